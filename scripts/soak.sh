@@ -33,6 +33,8 @@ step "build $release" build_release
 step "the program" cargo test --release --locked --test it -- --nocapture \
     soak suites listing openapi encrypted cluster_kills copy_model key_history faulty kills_under_load large_tree updates:: \
     versions_kills versions_space stake_kills shards::kills offsite::space
+WIZEFS_TEST_SNAPSHOTS="${WIZEFS_TEST_SNAPSHOTS:-100}" step "snapshots of busy programs" \
+    cargo test --release --locked --test it -- snapshots::busy
 WIZEFS_TEST_ALL_PLACES=1 step "the journey in every combination" rust_tests --package wizefs --tests -- journey::
 step "the libraries" cargo test --release --locked --workspace --exclude wizefs --no-fail-fast -- --show-output
 report

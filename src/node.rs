@@ -16,6 +16,7 @@ mod mounts;
 pub(crate) mod past;
 mod sessions;
 mod settings;
+pub(crate) mod snapshots;
 pub(crate) mod stake;
 pub(crate) mod versions;
 pub(crate) mod wallets;

@@ -70,6 +70,21 @@ impl Notary {
         number.map(u64::from_be_bytes).map_err(|_| SinkError::Broken("the number of the last change is damaged".into()))
     }
 
+    /// State changes that follow the one with the number `last`, in a bucket whose files then follow the log.
+    pub(crate) fn restate(
+        ledger: &Ledger,
+        bucket: &BucketId,
+        last: u64,
+        changes: &[(wizefs_ledger::Cause, FileOp)],
+    ) -> Result<(), LedgerError> {
+        let time_us = crate::api::now_us();
+        let draft = |(change, (cause, op))| Draft {
+            time_us,
+            statement: Statement::File { bucket: *bucket, change, cause, op },
+        };
+        ledger.submit_own((last + 1..).zip(changes.iter().cloned()).map(draft).collect(), &[]).map(drop)
+    }
+
     /// Name a bucket of which the ledger has refused a change. Each is named once, as `fsync` reports a failed write once.
     pub(crate) fn take_refusal(ledger: &Ledger, wanted: Option<&str>) -> Result<Option<Label>, LedgerError> {
         let mut buckets = Vec::new();

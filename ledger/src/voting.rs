@@ -41,6 +41,8 @@ pub mod records {
     pub const NOTE: &[u8] = b"\xFFnote/";
     /// An export. The id of its bucket follows.
     pub const EXPORT: &[u8] = b"\xFFexport/";
+    /// A snapshot. The id of its bucket follows. Under stake, it needs rules 3.
+    pub const SNAPSHOT: &[u8] = b"\xFFsnapshot/";
     /// A hold. The id of its bucket follows, in hex.
     pub const HOLD: &[u8] = b"\xFFhold/";
     /// The statement of a witness. Its name follows.
@@ -48,9 +50,9 @@ pub mod records {
     /// The main chain of a shard.
     pub const MAIN: &[u8] = b"\xFFmain";
 
-    /// The bucket in the key of a hold, a note or an export.
+    /// The bucket in the key of a hold, a note, an export or a snapshot.
     pub fn bucket_in(key: &[u8]) -> Option<crate::hash::BucketId> {
-        match key.strip_prefix(NOTE).or(key.strip_prefix(EXPORT)) {
+        match key.strip_prefix(NOTE).or(key.strip_prefix(EXPORT)).or(key.strip_prefix(SNAPSHOT)) {
             Some(rest) => rest.first_chunk().copied().map(crate::hash::Hash),
             None => str::from_utf8(key.strip_prefix(HOLD)?).ok()?.parse().ok(),
         }

@@ -6,7 +6,7 @@ set -euo pipefail
 
 user=65534
 also_as_root='journey|mount|mount_ends|in_place|first_day|programs|attributes|open_flags|fuse_edge_cases|locks|listing|removed_files'
-also_as_root+='|external_changes|crash|load|lz|zip|encrypted|permissions|copy_metadata|stake_guards|who|roles'
+also_as_root+='|external_changes|crash|load|lz|zip|encrypted|permissions|copy_metadata|stake_guards|who|roles|snapshots'
 
 [[ " $* " != *" --list "* ]] || exec "$@"
 # A new mount namespace would keep the mounts of other tests alive. So every test gets its own, and none mounts outside.

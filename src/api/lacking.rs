@@ -41,4 +41,7 @@ pub(crate) struct HandedReply {
     /// The first paths that it lacks. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) lacking: Vec<LackLine>,
+    /// Which later changes were undone to reach a snapshot, and which rights differ. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) warnings: Vec<String>,
 }

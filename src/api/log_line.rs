@@ -163,6 +163,8 @@ fn fill_pair(line: &mut LogLine, pair: &Pair) {
         line.target = Some(note.text);
     } else if key.starts_with(WHO_KEY) || key.starts_with(NOTE_KEY) {
         if value.as_ref().is_some_and(|value| !value.0.is_empty()) { "who" } else { "erase" }.clone_into(&mut line.op);
+    } else if key.starts_with(records::SNAPSHOT) {
+        "snapshot".clone_into(&mut line.op);
     } else if key.starts_with(EXPORT_KEY) {
         "export".clone_into(&mut line.op);
     } else if key == records::MAIN {

@@ -233,6 +233,9 @@ pub(crate) struct RepairReply {
     /// Present if the kept contents of the bucket were damaged.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) versions: Option<super::PacksChecked>,
+    /// Entries that have other owners, permissions or attributes than before. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) inexact: Vec<super::Inexact>,
 }
 
 /// A request to choose how many machines must have the files of a bucket.

@@ -35,6 +35,9 @@ pub(crate) struct OffsiteStatus {
     pub(crate) sending: bool,
     /// Whether the store is a folder on the disk of the root.
     pub(crate) same_disk: bool,
+    /// The last snapshot of each bucket that the store has. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) snapshots: Vec<super::Snapshot>,
 }
 
 /// `wizefs offsite add`. With the address of the present store, it changes the rest.
@@ -137,4 +140,7 @@ pub(crate) struct Rescued {
     pub(crate) problem: Option<ErrorFields>,
     /// Whether the chain has other machines.
     pub(crate) others: bool,
+    /// Which later changes were undone to reach a snapshot, and which rights differ. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) warnings: Vec<String>,
 }

@@ -65,6 +65,9 @@ pub(crate) struct ProvenPast {
     pub(crate) moment: super::Moment,
     /// Whether the file was being written. Then the proof is about the content that it had before.
     pub(crate) was_open: bool,
+    /// Whether a snapshot has taken this content while its program was writing.
+    #[serde(default)]
+    pub(crate) is_partial: bool,
 }
 
 /// `wizefs proof --since`.

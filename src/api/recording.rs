@@ -49,6 +49,9 @@ pub(crate) struct BucketReply {
     /// What this machine keeps of it. Null if that cannot be read.
     #[serde(default)]
     pub(crate) versions: Option<VersionsState>,
+    /// Its last snapshot. Absent if it has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) snapshot: Option<super::Snapshot>,
 }
 
 /// `wizefs status`: all of [`super::Status`], and more.
@@ -98,6 +101,9 @@ pub(crate) struct SyncReply {
     /// The buckets with contents that should be kept, and are not. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) not_kept: Vec<NotKept>,
+    /// The last snapshot of each bucket. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) snapshots: Vec<super::Snapshot>,
 }
 
 /// `wizefs list`.

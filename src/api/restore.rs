@@ -1,6 +1,6 @@
 //! Types for `restore`.
 
-use super::{Moment, Progress, WirePath};
+use super::{Inexact, Moment, Progress, WirePath};
 use crate::error::{Error, Kind};
 use crate::name::{BucketName, escape, pasted};
 use serde::{Deserialize, Serialize};
@@ -12,6 +12,8 @@ use wizefs_fs::BucketPath;
 pub(crate) struct RestoreQuery {
     /// WHEN. For a file, the default is its last content that is not the present one.
     pub(crate) at: Option<String>,
+    /// For a folder, take a time as it is, even if files were being written then.
+    pub(crate) exact: bool,
     /// Also remove what was not there then.
     pub(crate) delete: bool,
     /// Restore only the paths that this account has changed, unless others have saved them since.
@@ -67,7 +69,7 @@ pub(crate) struct Restored {
     pub(crate) folders: u64,
     /// The number of newer files, links and folders that stay, because `delete` was not given.
     pub(crate) newer: u64,
-    /// The number of pipes, sockets and devices that stay. The ledger does not say whether they were there then.
+    /// The number of pipes, sockets and devices that stay. No snapshot says that they were there then.
     #[serde(default)]
     pub(crate) special: u64,
     /// The paths that stay because of `by`. Absent if there is none.
@@ -83,8 +85,20 @@ pub(crate) struct Restored {
     pub(crate) lost_paths: Vec<WirePath>,
     /// What is not as it was then. Unless this is empty, the restore has failed.
     pub(crate) skipped: Vec<Skipped>,
-    /// Files that were being written then. They get the content that they had before.
+    /// Files that were being written then. They get an earlier or an unfinished content.
     pub(crate) were_open: Vec<WirePath>,
+    /// Entries that have other owners, permissions or attributes than then. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) inexact: Vec<Inexact>,
+    /// Database journals that are not restored with their databases. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) journals: Vec<WirePath>,
+    /// Present entries that get an earlier owner, group or ACL, or a wider mode. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) other_access: Vec<WirePath>,
+    /// Whether a folder was restored.
+    #[serde(default)]
+    pub(crate) is_folder: bool,
     /// The block to restore, with `delete`, to undo this. Null if nothing was changed.
     pub(crate) undo: Option<u64>,
     /// The path to restore for that. It is a folder above the restored path, if that had to be made.
@@ -157,6 +171,10 @@ pub(crate) enum RestoreLine {
 pub(crate) struct TreeQuery {
     /// WHEN. For a file, the default is its last content that is not the present one.
     pub(crate) at: Option<String>,
+    /// For a folder, take a time as it is, even if files were being written then.
+    pub(crate) exact: bool,
+    /// Send hard links without their bytes, and also pipes and devices.
+    pub(crate) links: bool,
     /// Leave out files whose content is not kept, instead of refusing the tree.
     pub(crate) force: bool,
     /// Send the entries without their bytes.
@@ -185,6 +203,10 @@ pub(crate) enum TreeKind {
     File,
     Symlink,
     Directory,
+    /// Another name of the earlier entry `target`.
+    Link,
+    /// A pipe or a device.
+    Special,
 }
 
 /// A file, link or folder in the stream of a tree.
@@ -200,10 +222,16 @@ pub(crate) struct TreeEntry {
     pub(crate) target: Option<WirePath>,
     /// Permission bits.
     pub(crate) mode: u32,
-    /// Owner and group; null for a folder.
+    /// Owner and group; null for a folder that no snapshot has.
     pub(crate) owner: Option<(u32, u32)>,
-    /// Modification time in nanoseconds since 1970; null for a folder.
+    /// Modification time in nanoseconds since 1970; null for a folder that no snapshot has.
     pub(crate) mtime_ns: Option<i64>,
     /// Whether its content did not come through wizefs.
     pub(crate) is_foreign: bool,
+    /// The names and values of its ACLs and other extended attributes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) xattrs: Vec<(Vec<u8>, Vec<u8>)>,
+    /// Of a pipe or a device: the `S_IFMT` bits, and the device number.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) special: Option<(u32, u64)>,
 }

@@ -174,7 +174,7 @@ pub(crate) struct HoldReply {
 }
 
 /// The point in the history of a bucket that a WHEN means.
-#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct Moment {
     /// The block that was named, or that has the last transaction of the bucket until then.
     pub(crate) block: u64,
@@ -186,6 +186,15 @@ pub(crate) struct Moment {
     pub(crate) at: String,
     /// Whether erased changes may hide files.
     pub(crate) may_hide_files: bool,
+    /// Whether the bucket is known to have had this very tree, open files included.
+    #[serde(default)]
+    pub(crate) has_existed: bool,
+    /// The snapshot with this tree, or else the last one before. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) snapshot: Option<super::Snapshot>,
+    /// Whether this is the snapshot before the time that was asked for, because files were being written then.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_earlier: bool,
 }
 
 /// `after block 815`, for sentences.
@@ -202,6 +211,9 @@ pub(crate) struct PastFile {
     pub(crate) moment: Moment,
     /// Whether the file was being written. Then this is the content that it had before.
     pub(crate) was_open: bool,
+    /// Whether a snapshot has taken this content while its program was writing. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_partial: bool,
     /// Whether its content did not come through wizefs.
     pub(crate) is_foreign: bool,
 }
@@ -216,6 +228,9 @@ pub(crate) struct VersionLine {
     pub(crate) kept: bool,
     /// Whether the file is this version now.
     pub(crate) present: bool,
+    /// Whether a snapshot has taken it while its program was writing. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) partial: bool,
 }
 
 /// An entry of a folder as it was.

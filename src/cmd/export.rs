@@ -88,8 +88,13 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let exported = context.with_node(|client| {
         // The present gets the warnings about changes that are not recorded.
         let at = args.at.as_deref().filter(|when| !matches!(When::parse(when), Ok(When::Now)));
-        let at = at.map(|when| moment::choose(out, client, &bucket, when)).transpose()?;
-        let at = at.map(|at| format!("&at={}", moment::query(&at))).unwrap_or_default();
+        let at = match at {
+            Some(typed) => {
+                let found = moment::choose(out, client, &bucket, typed)?;
+                format!("&at={}", moment::query_of_folder(&When::parse(typed)?, &found))
+            }
+            None => String::new(),
+        };
         let uri = format!("{}?lines=true&partial={}{at}", route(&bucket, "export", &path), args.partial);
         let progress = Progress::start(out, format!("exporting {bucket}"), Measure::Bytes, None);
         let created = OnceCell::new();

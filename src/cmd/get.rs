@@ -167,6 +167,9 @@ fn print_result(context: &Context, fetched: &Fetched, dest: &str, stdout_used: b
         if past.was_open {
             context.out.alert(&format!("{what} was being written then, so this is the content that it had before"));
         }
+        if past.is_partial {
+            context.out.alert(&format!("{what} was being written then, so this content may be unfinished"));
+        }
         if past.is_foreign {
             context.out.alert(&format!("this version of {what} is foreign: it did not come through wizefs"));
         }

@@ -42,7 +42,8 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     if context.out.json {
         context.out.document(&reply)?;
     }
-    let HandedReply { handed, lacking } = reply;
+    let HandedReply { handed, lacking, warnings } = reply;
+    warnings.iter().for_each(|warning| context.out.alert(warning));
     lacking.iter().for_each(|line| context.out.alert(&line.to_string()));
     context.out.done(&format!("{} is changed on {} from now on", handed.bucket, handed.node));
     if handed.missing == 0 {

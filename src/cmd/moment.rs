@@ -41,6 +41,27 @@ pub(super) fn query(moment: &Moment) -> String {
     segment(moment.at.as_bytes())
 }
 
+/// As [`query`], for a request that may be about a folder. The node decides whether a time means an earlier snapshot.
+pub(super) fn query_of_folder(when: &When, moment: &Moment) -> String {
+    match when {
+        When::Time(_) | When::Now if !moment.has_existed => segment(moment.time.as_bytes()),
+        _ => query(moment),
+    }
+}
+
+/// Say that a folder is that of an earlier snapshot, or that it may never have existed.
+pub(super) fn warn_if_mixed(out: &Terminal, moment: &Moment) {
+    if moment.is_earlier {
+        out.warn(&format!("files were being written at that time, so this is the snapshot of {}", local_time(moment)));
+    } else if !moment.has_existed {
+        let instead = moment.snapshot.as_ref().map(|it| format!("; the snapshot before it is {}", it.short()));
+        out.alert(&format!(
+            "this is no snapshot, so files that were open may not fit together{}",
+            instead.unwrap_or_default()
+        ));
+    }
+}
+
 /// `after block 815 (2026-12-25 08:02:13 CET)`.
 pub(super) fn describe(moment: &Moment) -> String {
     format!("{moment} ({})", local_time(moment))

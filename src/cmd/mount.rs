@@ -143,7 +143,7 @@ fn mount_past(context: &Context, args: &Args, first: FirstMount, when: When) -> 
         Some(client) => {
             args.listen.agree(|| client.get("/v1/status"))?;
             let moment = moment::find(&context.out, &client, &first.bucket, &when)?;
-            let uri = format!("/v1/buckets/{}/mounts?at={}", first.bucket, moment::query(&moment));
+            let uri = format!("/v1/buckets/{}/mounts?at={}", first.bucket, moment::query_of_folder(&when, &moment));
             client.call(Method::POST, &uri, Some(&first.request))?
         }
         None => become_node(context, &config, first, Some(when))?,
@@ -266,6 +266,10 @@ fn print_result(context: &Context, reply: &MountReply, notify: Option<i32>) -> R
     }
     let how = if mounted.read_only { "read-only" } else { "read-write" };
     context.out.done(&format!("{what} is mounted at {} ({how}, pid {pid})", mountpoint.display()));
+    if let Some(moment) = moment {
+        moment::warn_if_mixed(&context.out, moment);
+        moment.snapshot.iter().filter_map(|snapshot| snapshot.flaw()).for_each(|flaw| context.out.alert(&flaw));
+    }
     moment::alert_if_erased(&context.out, bucket, moment.as_ref().is_some_and(|moment| moment.may_hide_files));
     if !bypassing.is_empty() {
         let text = format!("opened {} before and bypass the mount: {}", mountpoint.display(), bypassing.join(", "));

@@ -133,6 +133,7 @@ fn show(out: &Terminal, status: &OffsiteStatus) -> Result<()> {
         if status.only_there > 0 { format!("; {} are only there", size(status.only_there)) } else { String::new() };
     out.line(&format!("has      {}, {}{only}", has(out, status), size(status.bytes)))?;
     status.lacks.iter().try_for_each(|line| out.line(&format!("lacks    {line}")))?;
+    super::status::show_snapshots(out, status.snapshots.iter())?;
     out.line(&format!(
         "checked  {}",
         status.checked.as_deref().map_or_else(|| "never".to_owned(), |time| out.time(time))

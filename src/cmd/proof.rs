@@ -136,9 +136,10 @@ fn prove(context: &Context, args: &Args, target: &Target, when: Option<&When>, c
     if let Some(difference) = dated.on_disk {
         warn(&context.out, target, difference);
     }
-    if dated.past.as_ref().is_some_and(|past| past.was_open) {
+    if let Some(past) = dated.past.as_ref().filter(|past| past.was_open || past.is_partial) {
         let path = format!("{}/{}", target.bucket, target.path);
-        context.out.alert(&format!("{path} was being written then, so this proves the content that it had before"));
+        let content = if past.was_open { "the content that it had before" } else { "a content that may be unfinished" };
+        context.out.alert(&format!("{path} was being written then, so this proves {content}"));
     }
     dated.warnings.iter().for_each(|warning| context.out.alert(warning));
     if let Some(text) = dated.made.proof.as_ref().or(dated.made.state.as_ref()) {

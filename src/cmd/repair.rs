@@ -2,7 +2,7 @@
 
 use super::verify::versions::damage;
 use super::{Context, complete};
-use crate::api::RepairReply;
+use crate::api::{Inexact, RepairReply};
 use crate::client::route;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, Target};
@@ -63,6 +63,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
 }
 
 fn print_result(context: &Context, bucket: &BucketName, reply: &RepairReply) {
+    Inexact::summarise(&reply.inexact).iter().for_each(|line| context.out.alert(line));
     let repaired = &reply.done.repaired;
     for path in repaired {
         context.out.done(&format!("{bucket}/{} has the recorded content again", path.text()));

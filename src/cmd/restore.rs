@@ -4,7 +4,7 @@ mod download;
 mod unpack;
 
 use super::{Context, complete, moment};
-use crate::api::{RestoreLine, Restored, Skipped, undo_command};
+use crate::api::{Inexact, RestoreLine, Restored, Skipped, WirePath, undo_command};
 use crate::client::{Client, ended_early, route};
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::Target;
@@ -36,9 +36,12 @@ pub struct Args {
     /// A bucket, or a file or folder in it
     #[arg(value_name = "ORIGIN[/PATH]", add = ArgValueCompleter::new(complete::targets))]
     target: OsString,
-    /// A time, a span such as 2h, a block or a version [default for a file: its last other content]
+    /// A time, a span such as 2h, a block or a version [default for a file: its last other save]
     #[arg(long, value_name = "WHEN")]
     at: Option<String>,
+    /// For a folder, use this very time even if files were being written, instead of the snapshot before
+    #[arg(long, requires = "at")]
+    exact: bool,
     /// Write into this folder, and leave the bucket as it is
     #[arg(long, value_name = "DIR")]
     to: Option<PathBuf>,
@@ -78,12 +81,14 @@ impl Request<'_> {
         let Target { bucket, path, .. } = &self.target;
         let at = self.at.as_ref().map(|at| format!("&at={at}")).unwrap_or_default();
         let delete = if self.args.delete { "&delete=true" } else { "" };
+        let exact = if self.args.exact { "&exact=true" } else { "" };
+        let links = if name == "tree" { "&links=true" } else { "" };
         let plan_id = self.plan_id.as_ref().map(|id| format!("&plan_id={id}")).unwrap_or_default();
         let by = match &self.args.by {
             Some(account) => format!("&by={}", utf8_percent_encode(account.trim(), NON_ALPHANUMERIC)),
             None => String::new(),
         };
-        format!("{}?force={force}&dry_run={dry_run}{delete}{at}{by}{plan_id}", route(bucket, name, path))
+        format!("{}?force={force}&dry_run={dry_run}{delete}{exact}{links}{at}{by}{plan_id}", route(bucket, name, path))
     }
 
     /// `ORIGIN[/PATH]`.
@@ -96,7 +101,7 @@ impl Request<'_> {
     fn find_moment(&mut self, out: &Terminal, client: &Client, when: Option<&When>) -> Result<()> {
         if self.at.is_none() {
             let found = moment::find(out, client, &self.target.bucket, when.unwrap_or(&When::Now))?;
-            self.at = when.map(|_| moment::query(&found));
+            self.at = when.map(|when| moment::query_of_folder(when, &found));
         }
         Ok(())
     }
@@ -190,22 +195,49 @@ fn confirm(out: &Terminal, planned: &Restored) -> Result<()> {
     if out.confirm(&question)? { Ok(()) } else { Err(Error::new(Kind::Failed, "nothing was restored")) }
 }
 
+fn named(paths: &[WirePath]) -> String {
+    let shown = |path: &WirePath| if path.text().is_empty() { "." } else { path.text() }.to_owned();
+    listed(&Vec::from_iter(paths.iter().map(shown)))
+}
+
+fn lacks_metadata(result: &Restored) -> bool {
+    result.moment.snapshot.as_ref().is_some_and(|snapshot| snapshot.lacks_metadata)
+}
+
 /// Say what is not as it was, and what an undo cannot do.
 fn warn_of_limits(out: &Terminal, result: &Restored) {
     moment::alert_if_erased(out, &result.bucket, result.moment.may_hide_files);
+    if result.is_folder && result.undo_by.is_none() {
+        moment::warn_if_mixed(out, &result.moment);
+    }
+    Inexact::summarise(&result.inexact).iter().for_each(|line| out.alert(line));
+    if lacks_metadata(result) {
+        out.warn("times and extended attributes may be others, because there was no space for them at that moment");
+    }
     if !result.were_open.is_empty() {
-        let paths: Vec<_> = result.were_open.iter().map(|path| path.text().to_owned()).collect();
-        out.alert(&format!("being written at that moment, so the content may be an earlier one: {}", listed(&paths)));
+        let paths = named(&result.were_open);
+        out.alert(&format!(
+            "being written at that moment, so the content may be an earlier or unfinished one: {paths}"
+        ));
+    }
+    if !result.journals.is_empty() {
+        out.alert(&format!(
+            "a database can be corrupt without its journal of the same moment: {}",
+            named(&result.journals)
+        ));
+        out.hint("before you open it, restore its whole folder with --delete or --to");
+    }
+    if !result.other_access.is_empty() {
+        out.warn(&format!("later changes of owners or permissions are undone: {}", named(&result.other_access)));
     }
     if !result.of_others.is_empty() {
-        let paths: Vec<String> = result.of_others.iter().map(|path| path.text().to_owned()).collect();
-        out.warn(&format!("not restored, because other accounts have saved them since: {}", listed(&paths)));
+        out.warn(&format!("not restored, because other accounts have saved them since: {}", named(&result.of_others)));
     }
     if result.lost > 0 {
         let files = count(result.lost, "file");
-        let paths: Vec<_> = result.lost_paths.iter().map(|path| path.text().to_owned()).collect();
-        let named = if paths.is_empty() { String::new() } else { format!(": {}", listed(&paths)) };
-        out.alert(&format!("the bytes of {files} are given up for good, because they are not kept{named}"));
+        let paths =
+            if result.lost_paths.is_empty() { String::new() } else { format!(": {}", named(&result.lost_paths)) };
+        out.alert(&format!("the bytes of {files} are given up for good, because they are not kept{paths}"));
     }
     if result.not_undone > result.lost && changes(result) > 0 {
         let paths = count(result.not_undone - result.lost, "path");
@@ -220,7 +252,7 @@ fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Res
     }
     if result.special > 0 {
         let files = count(result.special, "special file");
-        out.warn(&format!("{files} left, because pipes, sockets and devices are not recorded"));
+        out.warn(&format!("{files} left, because pipes, sockets and devices are removed only with their folder"));
     }
     if result.dry_run {
         return out.line(&format!("would {}", intention(result)));
@@ -228,7 +260,13 @@ fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Res
     let (what, moment) = (request.shown(), moment::describe(&result.moment));
     let mut done = format!("{} restored", count(result.restored, "file"));
     done.extend((result.removed > 0).then(|| format!(", {} removed", result.removed)));
-    let is_exact = result.newer + result.special == 0 && result.were_open.is_empty() && !result.moment.may_hide_files;
+    let is_exact = result.newer + result.special == 0
+        && result.were_open.is_empty()
+        && !result.moment.may_hide_files
+        && result.inexact.is_empty()
+        && result.journals.is_empty()
+        && !lacks_metadata(result)
+        && (result.moment.has_existed || !result.is_folder);
     let text = match &request.args.to {
         Some(folder) => format!("{what} {moment}: {done} to {}", folder.display()),
         None if request.args.by.is_some() => format!("{what}: {done}, as before the changes of that account"),

@@ -98,7 +98,19 @@ fn show(out: &Terminal, status: &StatusReply, is_staked: bool) -> Result<()> {
     out.line("")?;
     let buckets: Vec<BucketStatus> = status.buckets.iter().map(|bucket| bucket.status.clone()).collect();
     bucket_table(out, &buckets, &status.not_recording)?;
+    show_snapshots(out, status.buckets.iter().filter_map(|bucket| bucket.snapshot.as_ref()))?;
     show_versions(out, &status.buckets);
+    Ok(())
+}
+
+pub(super) fn show_snapshots<'a>(
+    out: &Terminal,
+    snapshots: impl Iterator<Item = &'a crate::api::Snapshot>,
+) -> Result<()> {
+    for snapshot in snapshots {
+        out.line(&format!("snapshot {} of {}   {}", snapshot.short(), snapshot.bucket, out.time(&snapshot.time)))?;
+        snapshot.flaw().inspect(|flaw| out.warn(flaw));
+    }
     Ok(())
 }
 

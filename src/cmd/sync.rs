@@ -1,19 +1,20 @@
 //! `wizefs sync`.
 
 use super::{Context, complete};
-use crate::api::{OffsiteStatus, ShardStatus, SyncReply};
+use crate::api::{OffsiteStatus, ShardStatus, Snapshot, SyncReply};
 use crate::client::segment;
 use crate::error::Result;
 use crate::name::BucketName;
 use crate::terminal::count;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
+use jiff::Timestamp;
 
 /// Wait until everything done so far is final.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Prints the names of files that are still being written. What they contain at this moment is recorded, or only their size if they are \
-overwritten meanwhile. Also prints large files that are almost all holes while they are hashed.
+Takes a snapshot of each bucket that has changed, open files included. Prints the names of files that are still being written, \
+and of large sparse files that are still being hashed.
 
 Examples:
   wizefs sync                             all buckets
@@ -55,6 +56,7 @@ struct Printed<'r> {
 /// # Errors
 /// As `Node::sync`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
+    let began = Timestamp::now();
     let bucket = args.origin.as_deref().map(BucketName::new).transpose()?;
     let scope =
         bucket.as_ref().map_or_else(String::new, |name| format!("/buckets/{}", segment(name.as_str().as_bytes())));
@@ -71,7 +73,8 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         let anchor = || client.call(Method::POST, "/v1/main/anchor", None::<&()>);
         Ok((reply, offsite, args.main.then(anchor).transpose()?))
     })?;
-    let SyncReply { synced, not_recording, not_kept } = &reply;
+    let SyncReply { synced, not_recording, not_kept, snapshots } = &reply;
+    snapshots.iter().filter_map(Snapshot::flaw).for_each(|flaw| context.out.alert(&flaw));
     not_kept.iter().for_each(|bucket| context.out.alert(&bucket.to_string()));
     not_recording.iter().for_each(|stopped| context.out.alert(&stopped.to_string()));
     for path in &synced.open_writers {
@@ -90,5 +93,9 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let anchored = shard.map(|shard| format!(", and {} has anchored it", shard.main)).unwrap_or_default();
     let (stored, height) = (if args.offsite { ", and in the store" } else { "" }, synced.height);
     context.out.done(&format!("everything{rest} up to block {height} is final ({transactions}){stored}{anchored}"));
+    for snapshot in snapshots.iter().filter(|snapshot| snapshot.time.parse().is_ok_and(|time: Timestamp| time >= began))
+    {
+        context.out.done(&format!("snapshot {} of {}", snapshot.short(), snapshot.bucket));
+    }
     Ok(())
 }

@@ -62,8 +62,9 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     Ok(())
 }
 
-fn cells(out: &Terminal, target: &Target, VersionLine { put, kept, present }: &VersionLine) -> Vec<String> {
+fn cells(out: &Terminal, target: &Target, VersionLine { put, kept, present, partial }: &VersionLine) -> Vec<String> {
     let notes = [
+        partial.then(|| "being written".to_owned()),
         present.then(|| "present".to_owned()),
         (put.cause.as_deref() == Some("foreign")).then(|| "foreign".to_owned()),
         (put.op == "accept").then(|| "accepted".to_owned()),

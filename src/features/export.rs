@@ -69,7 +69,8 @@ impl Export {
     /// As [`PastTree::at`]; [`Kind::NOT_KEPT`] or [`Kind::Busy`] unless the export may be partial.
     fn new(node: Arc<Node>, (name, path): (&BucketName, &BucketPath), query: &ExportQuery) -> Result<Export> {
         Cluster::of(&node).have_newest().map_err(unsigned)?;
-        let then = PastTree::at(&node, name, query.at.as_deref().unwrap_or("now"), &mut |_| ControlFlow::Continue(()))?;
+        let when = query.at.as_deref().unwrap_or("now");
+        let then = PastTree::at(&node, name, when, &mut |_| ControlFlow::Continue(()))?.for_path(&node, when, path)?;
         // Under stake, no other node may record the export.
         Readers::of(&node).expect_reader(&then.id, Cluster::of(&node).own_number().unwrap_or_default())?;
         // Changes that cannot become final would be missing without a word.

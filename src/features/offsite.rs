@@ -20,6 +20,7 @@ use crate::api::lines::Watch;
 use crate::api::{self, OffsiteStatus};
 use crate::clock::age;
 use crate::error::{Error, Kind, Result};
+use crate::node::snapshots;
 use crate::node::versions::{Remote, Versions};
 use crate::node::{Node, Role, errors};
 use crate::offsite::settings::{self, Address, Settings};
@@ -205,6 +206,7 @@ impl<'a> Offsite<'a> {
     fn sync(&self, watch: Watch<'_>) -> Result<OffsiteStatus> {
         Settings::expect(self.node.root())?;
         self.watched(watch, |stop| {
+            snapshots::request(self.node, None);
             if let Err(error) = self.node.sync(None, false) {
                 tracing::debug!(%error, "only what is final already is sent");
             }
@@ -253,7 +255,9 @@ impl<'a> Offsite<'a> {
         let waits_since_us = next.map_or(Some(position.time_us), |next| next.map(|block| block.header.time_us));
         let suspect = offsite::damaged("a pack in the store is damaged".to_owned());
         let suspect = self.remote().has_suspects(None)?.then(|| api::ErrorBody::from(&suspect).error);
+        let stored = position.height.map(|height| ledger.block(height)).transpose().map_err(errors::ledger)?;
         Ok(OffsiteStatus {
+            snapshots: snapshots::latest_of(self.node, None, stored.flatten().map_or(0, |it| it.header.log_size))?,
             block: position.height,
             time: position.height.map(|_| api::time_of(position.time_us)),
             bytes: spreads.iter().map(|(bytes, spread)| bytes - spread.unsent.min(*bytes)).sum::<u64>()

@@ -4,8 +4,9 @@ mod catch_up;
 mod change_home;
 mod compare;
 mod deleted;
-mod distrust;
+pub(super) mod distrust;
 mod download;
+mod final_rights;
 mod flaws;
 mod former_home;
 mod health;
@@ -15,8 +16,10 @@ mod list;
 mod mirror;
 mod refill;
 mod repair;
+mod rollback;
 mod serve;
 pub(super) mod sink;
+mod snapshots;
 mod versions;
 mod waiting;
 
@@ -75,6 +78,10 @@ pub(super) struct State {
     /// Which machines had which buckets when they were last asked.
     survey: Mutex<Vec<crate::api::BucketCopies>>,
     metadata: compare::Comparisons,
+    /// What a bucket still lacked after a takeover had returned it to a snapshot.
+    left_lacking: Mutex<BTreeMap<BucketId, crate::peer::copying::Lacking>>,
+    /// What the last rescue or takeover of a bucket has to say.
+    warnings: Mutex<BTreeMap<BucketName, Vec<String>>>,
     /// The inodes and contents that were saved before a foreign content replaced them.
     saved: Mutex<std::collections::BTreeSet<(u64, [u8; 32])>>,
 }
@@ -234,6 +241,7 @@ impl<'a> Copies<'a> {
             self.begin_comparison(bucket)?;
         }
         let size = self.node.ledger.size();
+        let has_snapshots = self.fetch_snapshots(bucket)?;
         let is_done = !is_leaving && self.copied(&bucket.id)? >= Some(size) || {
             if bucket_id(&self.node.conf(name)?)? != bucket.id {
                 return Err(Error::new(Kind::BucketExists, format!("another bucket of this node is called {name}")));
@@ -248,7 +256,7 @@ impl<'a> Copies<'a> {
         if is_done {
             self.state.metadata.complete(&bucket.id);
         }
-        Ok(is_done)
+        Ok(is_done && has_snapshots)
     }
 
     /// Keep the problems of a pass, and log those that are new.
@@ -349,7 +357,7 @@ impl<'a> Copies<'a> {
         }
         let notary = Notary::own(Arc::clone(&self.node.ledger), id).map_err(errors::ledger)?;
         let notary = notary.naming_actors(Arc::clone(&self.node.attribution), !self.node.is_encrypted(&id)?);
-        Ok(self.node.sealer.sink(self.node, Arc::new(notary), packs))
+        Ok(self.node.sealer.sink(self.node, id, Arc::new(notary), packs))
     }
 
     /// Whether a bucket is changed only from the chain, because it is a copy or behind.
@@ -456,6 +464,9 @@ impl<'a> Copies<'a> {
             position = position.min(logged.index.unwrap_or(position));
             ControlFlow::Break(())
         })?;
+        if let Some(snapshot) = self.unfetched_snapshot(bucket)? {
+            position = position.min(snapshot.index);
+        }
         Ok(Some(position).filter(|_| self.lacking(bucket, 1).is_ok_and(|lacking| lacking.is_empty())))
     }
 }

@@ -491,7 +491,7 @@ impl Node {
         let Ok(fs) = bucket.fs() else { return Ok(()) };
         let report = fs.sync().map_err(errors::fs)?;
         let named = |path: &BucketPath| format!("{name}/{path}");
-        unhashed.open_writers.extend(report.open_writers.iter().map(named));
+        unhashed.open_writers.extend(report.open_writers.iter().filter(|path| fs.is_pending(path)).map(named));
         unhashed.hashing.extend(report.hashing.iter().map(named));
         Ok(())
     }
@@ -573,7 +573,7 @@ fn unreadable(fs: &AnyBucket, name: &BucketName, path: &BucketPath) -> Option<Er
 /// Bring the ledger's record of `path` up to date. Returns false if that cannot be known, because a program is writing the file.
 pub(super) fn establish(fs: &AnyBucket, path: &BucketPath) -> Result<bool> {
     if fs.is_pending(path) {
-        return Ok(!fs.record().map_err(errors::fs)?.open_writers.contains(path));
+        return Ok(!fs.record().map_err(errors::fs)?.open_writers.contains(path) || !fs.is_pending(path));
     }
     if fs.is_undelivered(path) {
         fs.drain().map_err(errors::fs)?;

@@ -14,14 +14,17 @@ pub(crate) use diff::Diff;
 pub(in crate::node) use file_system::PastFs;
 pub(crate) use file_versions::{Version, versions_of};
 pub(crate) use moment::has_pending;
-pub(in crate::node) use moment::record;
+pub(crate) use moment::record;
 pub(crate) use proofs::PastProof;
 
 use super::files::ledger_paths::tree_path;
+use super::snapshots::{RightsAt, Snapshots};
+use super::versions::unwatched;
 use super::{Node, PastMounts, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
+use crate::when::When;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use wizefs_fs::BucketPath;
@@ -32,7 +35,7 @@ use wizefs_ledger::{
 };
 
 /// The mode of a folder that is only implied by its files.
-const FOLDER_MODE: u32 = 0o755;
+pub(in crate::node) const FOLDER_MODE: u32 = 0o755;
 
 /// How many transactions from a put on are searched for its rename.
 const NEAR_TRANSACTIONS: usize = 16;
@@ -60,6 +63,8 @@ pub(crate) struct PastFound {
     pub(crate) entry: Entry,
     /// The file was being written. Then `entry` is its last one with hashes, if it had one.
     pub(crate) was_open: bool,
+    /// The position in the log at which it was found.
+    pub(crate) end: u64,
 }
 
 impl PastFound {
@@ -97,6 +102,51 @@ impl PastTree {
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<PastTree> {
         moment::locate(node, name, when, progress)
+    }
+
+    /// What WHEN means for a folder. If it is a time at which files were being written, that is the snapshot before.
+    ///
+    /// # Errors
+    /// The ledger cannot be read.
+    pub(crate) fn for_folder(self, node: &Node, when: &str) -> Result<PastTree> {
+        if self.moment.has_existed || !matches!(When::parse(when)?, When::Time(_) | When::Now) {
+            return Ok(self);
+        }
+        let snapshots = Snapshots::of(node, &self.id);
+        let Some(snapshot) = snapshots.stand_in(&snapshots.position(self.end)?)? else { return Ok(self) };
+
+        let mut tree = moment::locate(node, &self.name, &snapshot.txid.to_string(), &mut unwatched)?;
+        tree.moment.is_earlier = true;
+        Ok(tree.with_keys(self.keys))
+    }
+
+    /// As [`PastTree::for_folder`], unless `path` was a file.
+    ///
+    /// # Errors
+    /// As [`PastTree::find`].
+    pub(crate) fn for_path(self, node: &Node, when: &str, path: &BucketPath) -> Result<PastTree> {
+        let is_folder = self.find(node, path)?.is_some_and(|found| found.entry.is_directory());
+        if !is_folder {
+            return Ok(self);
+        }
+
+        // The folder may be newer than the snapshot.
+        let earlier = self.clone().for_folder(node, when)?;
+        let had_it = earlier.find(node, path)?.is_some_and(|found| found.entry.is_directory());
+        Ok(if had_it { earlier } else { self })
+    }
+
+    /// The rights of its entries.
+    pub(crate) fn rights(&self, node: &Node) -> Result<RightsAt> {
+        RightsAt::new(node, &self.past, self.end)
+    }
+
+    /// Whether a snapshot has taken this version while its program was in the middle of writing it.
+    pub(crate) fn is_partial(&self, node: &Node, found: &PastFound) -> Result<bool> {
+        match node.logged(&found.entry.content_txid())? {
+            Some(put) if !found.entry.is_directory() => Snapshots::of(node, &self.id).is_partial(&put),
+            _ => Ok(false),
+        }
     }
 
     pub(in crate::node) fn with_keys(self, keys: Option<Arc<BucketKeys>>) -> PastTree {
@@ -164,10 +214,47 @@ impl PastTree {
 
     fn found_at(&self, node: &Node, end: u64, stored_path: TreePath, entry: Entry) -> Result<PastFound> {
         if !is_unhashed(&entry) {
-            return Ok(PastFound { stored_path, entry, was_open: false });
+            return Ok(PastFound { stored_path, entry, was_open: false, end });
         }
         let hashed = self.past.last_hashed(&node.ledger, end, &stored_path).map_err(errors::ledger)?;
-        Ok(PastFound { stored_path, entry: hashed.unwrap_or(entry), was_open: true })
+        Ok(PastFound { stored_path, entry: hashed.unwrap_or(entry), was_open: true, end })
+    }
+
+    /// What a stored path had before it was last replaced or removed.
+    fn before_last_change(&self, node: &Node, stored: &TreePath) -> Result<Option<PastFound>> {
+        let mut end = self.past.end();
+        // The removals of the folders above it count as its changes, too.
+        while let Some(Logged { index: Some(index), .. }) =
+            node.ledger.last_change_before(&self.id, stored, end).map_err(errors::ledger)?
+        {
+            end = index;
+            if let Some(entry) = self.past.entry(&node.ledger, end, stored).map_err(errors::ledger)? {
+                return self.found_at(node, end, stored.clone(), entry).map(Some);
+            }
+        }
+        Ok(None)
+    }
+
+    /// A folder as it is in this tree, or as it was when it was removed. If there was none, it gets an entry without rights.
+    fn last_folder(&self, node: &Node, stored_path: TreePath) -> Result<PastFound> {
+        let present = self.entry(node, &stored_path)?.filter(Entry::is_directory);
+        if present.is_none()
+            && let Some(removed) = self.before_last_change(node, &stored_path)?.filter(|it| it.entry.is_directory())
+        {
+            return Ok(removed);
+        }
+        self.found(node, stored_path, present.unwrap_or_else(|| top_folder(&self.id, None)))
+    }
+
+    /// If WHEN was the version that `path` has lost last: that file with the attributes that it got after its put.
+    fn with_last_attributes(&self, node: &Node, path: &BucketPath, found: PastFound) -> Result<PastFound> {
+        if self.put_path.is_none() || found.entry.is_directory() {
+            return Ok(found);
+        }
+        let last = self.before_last_change(node, &self.stored_path(path)?)?;
+        Ok(last
+            .filter(|last| !last.was_open && last.entry.content_txid() == found.entry.content_txid())
+            .unwrap_or(found))
     }
 
     /// The entry at a stored path. The top folder gets one too.
@@ -176,7 +263,7 @@ impl PastTree {
             return self.past.entry(&node.ledger, self.end, stored).map_err(errors::ledger);
         }
         let mode = self.past.root_mode(&node.ledger, self.end).map_err(errors::ledger)?;
-        Ok(Some(Entry { version: EntryVersion::V1, txid: self.id, node: EntryNode::Directory { id: self.id, mode } }))
+        Ok(Some(top_folder(&self.id, mode)))
     }
 
     /// Whether the last transaction before this moment is in the history of the file at a stored path.
@@ -225,6 +312,11 @@ impl PastTree {
         let Content::Symlink { target } = &entry.leaf()?.content else { return None };
         Some(self.keys.as_ref().and_then(|keys| keys.opened_target(target)).unwrap_or_else(|| target.clone()))
     }
+}
+
+/// An entry for the top folder of a bucket.
+pub(in crate::node) fn top_folder(id: &BucketId, mode: Option<u32>) -> Entry {
+    Entry { version: EntryVersion::V1, txid: *id, node: EntryNode::Directory { id: *id, mode } }
 }
 
 /// The keys of an encrypted bucket, which must be unlocked.

@@ -12,6 +12,7 @@ mod fill;
 mod hold;
 mod job;
 mod keeper;
+pub(super) mod manifests;
 mod remote;
 mod report;
 mod repository;
@@ -19,6 +20,7 @@ mod rows;
 mod settings;
 mod sweep;
 mod tally;
+mod undone;
 
 pub(crate) use hold::Holds;
 pub(super) use keeper::KEEPER;

@@ -12,6 +12,7 @@ use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{IF_WEAK, answer, bucket_at, warn_if_weak};
 use crate::name::BucketName;
 use crate::node::copies::Copies;
+use crate::node::snapshots;
 use crate::node::versions::Versions;
 use crate::node::{Node, Started, WantedMounts, errors};
 use crate::notary::Notary;
@@ -199,6 +200,7 @@ struct SyncQuery {
 
 impl SyncQuery {
     fn work(&self, node: &Node, name: Option<&BucketName>) -> Result<api::SyncReply> {
+        snapshots::request(node, name);
         let synced = node.sync(name, self.strict)?;
         if let Some(name) = Notary::take_refusal(node.ledger(), name.map(BucketName::as_str)).map_err(errors::ledger)? {
             let error = Error::new(Kind::Refused, format!("the ledger has refused a change in {name}"));
@@ -211,7 +213,13 @@ impl SyncQuery {
             let error = Error::new(Kind::NOT_KEPT, format!("everything is final, but not kept: {}", listed(&problems)));
             return Err(error.hint(format!("wizefs bucket versions {}", first.bucket)));
         }
-        Ok(api::SyncReply { synced, not_recording: WantedMounts::of(node).not_recording_of(name)?, not_kept })
+        let snapshots = snapshots::latest_of(node, name, u64::MAX)?;
+        Ok(api::SyncReply {
+            synced,
+            not_recording: WantedMounts::of(node).not_recording_of(name)?,
+            not_kept,
+            snapshots,
+        })
     }
 }
 

@@ -47,10 +47,11 @@ async fn restore(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Qu
 }
 
 async fn tree(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<api::TreeQuery>) -> Response {
-    let query = RestoreQuery { at: query.at, force: query.force, dry_run: query.dry_run, ..RestoreQuery::default() };
+    let api::TreeQuery { at, exact, links, force, dry_run } = query;
+    let query = RestoreQuery { at, exact, force, dry_run, ..RestoreQuery::default() };
     match target(&uri) {
         Ok((name, path)) => lines::mixed(move |lines| {
-            Export::send(&Restore { node: &node, name: &name, path: &path, query: &query }, lines)
+            Export::send(&Restore { node: &node, name: &name, path: &path, query: &query }, links, lines)
         }),
         Err(error) => error.into_response(),
     }

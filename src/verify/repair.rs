@@ -8,7 +8,7 @@ use crate::name::{BucketName, bucket_path};
 use crate::node::copies::Copies;
 use crate::node::versions::{Versions, unwatched};
 use crate::node::{Node, Replaced};
-use wizefs_fs::{BucketPath, ignoring_write_protection};
+use wizefs_fs::BucketPath;
 
 /// Compare a path with the ledger, and replace damaged and missing files. Foreign files stay. What is replaced is saved
 /// below `ROOT/replaced` first.
@@ -35,16 +35,24 @@ pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> R
     let mut failures: Vec<Error> = fetched.err().into_iter().collect();
     let (foreign, damaged): (Vec<Finding>, _) =
         found.into_iter().partition(|one| one.difference == Difference::Foreign);
-    let fetch =
-        |path: &BucketPath| ignoring_write_protection(|| Copies::of(node).fetch_recorded(&bucket, path, &replaced));
+    if !is_copy && !damaged.is_empty() {
+        // The repair takes owners and ACLs from the last snapshot.
+        crate::node::past::record(node, name)?;
+    }
+    let copies = Copies::of(node);
+    let mut repairs = copies.repairs(&bucket, &replaced)?;
     let mut fetched = Vec::new();
     for Finding { path, .. } in damaged {
         let path = bucket_path(&path.bytes())?;
-        match if is_copy { Ok(()) } else { fetch(&path) } {
+        if repairs.is_part_of_long_name(&path) {
+            continue;
+        }
+        match if is_copy { Ok(()) } else { repairs.repair(&path) } {
             Ok(()) => fetched.push(path),
             Err(error) => failures.push(error),
         }
     }
+    failures.extend(repairs.finish().err());
     failures.extend(node.seal_or_keep().err());
     // The files are right now, so they can heal the packs.
     let checked = path.is_root().then(|| Versions::of(node).check(name, &unwatched)).transpose();
@@ -69,6 +77,7 @@ pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> R
         saved: replaced.folder(),
         foreign,
         versions,
+        inexact: repairs.inexact,
     };
     incomplete(&reply, &failures).map_or(Ok(reply), Err)
 }

@@ -12,12 +12,16 @@ use std::process::Command;
 
 /// A mounted bucket `docs`, for a test that needs root.
 fn mounted(options: &str) -> Option<(TestRoot, PathBuf)> {
+    created_and_mounted("", options)
+}
+
+fn created_and_mounted(create_options: &str, options: &str) -> Option<(TestRoot, PathBuf)> {
     let root = TestRoot::with_fuse()?;
     if !rustix::process::geteuid().is_root() {
         eprintln!("SKIPPED, this test is for root");
         return None;
     }
-    root.run("create docs").expect(0);
+    root.run(&format!("create docs {create_options}")).expect(0);
     root.run(&format!("mount docs {options}")).expect(0);
     // Other users must be able to reach the mount.
     for dir in root.mnt("docs", "").ancestors().take_while(|dir| dir.starts_with(root.outside())) {
@@ -79,7 +83,7 @@ expect_same('written by another name')
 // docs: SEMANTICS#direct-reads-and-writes
 #[test]
 fn a_file_that_is_written_through_a_mapping_is_shown_as_the_disk_has_it() {
-    let Some((root, mount)) = mounted("") else { return };
+    let Some((root, mount)) = created_and_mounted("--versions off", "") else { return };
     let mut command = root.command(&["status"]);
     let wizefs = command.get_program().to_owned();
     drop(command.output());

@@ -87,6 +87,10 @@ fn three_machines_have_one_history_and_any_of_them_may_be_unplugged() {
         root.run("node").expect(0);
         expect_one_history(&all);
     }
+    for root in &roots {
+        // No snapshot is due afterwards, so no further block comes.
+        root.run_long("sync").expect(0);
+    }
     let ledger = expect_one_history(&all);
     for root in &roots {
         let history = root.run("log -n 100 --json").expect(0).json_lines();

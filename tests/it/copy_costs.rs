@@ -42,12 +42,13 @@ fn only_changed_parts_and_new_contents_are_sent() {
         let bytes = cost(&roots, change);
         assert!(bytes < 40_000, "{change}: {bytes}");
     }
+    let expect_only_manifest = |script| assert_eq!(cost(&roots, script), cost(&roots, "touch ."), "{script}");
     let inode = copied("d/mail").ino();
-    assert_eq!(cost(&roots, "mkdir archive; mv d archive/; mv archive/d archive/e"), 0);
+    expect_only_manifest("mkdir archive; mv d archive/; mv archive/d archive/e");
     assert_eq!(copied("archive/e/mail").ino(), inode);
-    assert_eq!(cost(&roots, "cp -p archive/e/mail twin; ln archive/e/mail link"), 0);
+    expect_only_manifest("cp -p archive/e/mail twin; ln archive/e/mail link");
     assert_eq!((copied("link").ino(), copied("twin").nlink()), (inode, 1));
-    assert_eq!(cost(&roots, "cp -p link new; mv new link"), 0);
+    expect_only_manifest("cp -p link new; mv new link");
     assert_eq!((copied("link").nlink(), copied("archive/e/mail").nlink()), (1, 1));
     assert!(cost(&roots, "truncate -s 20M image; echo boot | dd of=image bs=1M seek=9 conv=notrunc") < 40_000);
     assert!(copied("image").blocks() * 512 < 1 << 20);

@@ -99,7 +99,7 @@ fn a_list_that_no_copy_has_fetched_gives_the_group_no_rights() {
     holder.run("node").expect(0);
     holder.wait_for("the last changes", || holder.path("buckets/own/data/later").exists());
     holder.run_long(&format!("hand own {} --force", crate::cluster::name_of(holder))).expect(0);
-    holder.run_long("verify own").expect(26);
+    holder.run_long("verify own").expect(0);
     assert_eq!(holder.shell("stat -c %a root/buckets/own/data/a").stdout, "600\n");
 }
 

@@ -219,6 +219,7 @@ fn expect_status(root: &TestRoot, mounted: bool) {
     assert_eq!((bucket["state"].as_str(), bucket["mountpoint"].is_string()), (Some(state), mounted));
     let mut listed = root.run("list --json").expect(0).json();
     listed["buckets"][0]["versions"] = bucket["versions"].clone();
+    listed["buckets"][0]["snapshot"] = bucket["snapshot"].clone();
     assert_eq!((&listed["buckets"], &bucket["versions"]["mode"]), (&status["buckets"], &json!("on")));
 
     let entries = root.run("ls docs --json").expect(0).json();

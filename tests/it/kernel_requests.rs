@@ -51,12 +51,21 @@ fn what_the_kernel_has_seen_it_does_not_ask_for_again() {
 // docs: PERFORMANCE#why-creating-files-is-slow
 #[test]
 fn a_file_is_made_written_and_closed_in_four_requests() {
+    expect_requests("off", 0);
+}
+
+#[test]
+fn snapshots_add_one_request_for_each_write() {
+    expect_requests("on", 10);
+}
+
+fn expect_requests(versions: &str, writes: u64) {
     let Some(root) = TestRoot::with_fuse() else { return };
     if !rustix::process::geteuid().is_root() {
         eprintln!("SKIPPED, only root's mounts are passed through");
         return;
     }
-    root.run("create docs --mount").expect(0);
+    root.run(&format!("create docs --mount --versions {versions}")).expect(0);
     let mount = root.mnt("docs", "");
     let before = requests(&root);
     for number in 0..100 {
@@ -68,10 +77,11 @@ fn a_file_is_made_written_and_closed_in_four_requests() {
     let after = requests(&root);
     let more: BTreeMap<_, _> =
         after.iter().map(|(name, n)| (name.as_str(), n - before.get(name).unwrap_or(&0))).collect();
-    for (name, each) in [("lookup", 1), ("create", 1), ("getxattr", 1), ("release", 1), ("write", 0), ("flush", 0)] {
+    for (name, each) in [("lookup", 1), ("create", 1), ("getxattr", 1), ("release", 1), ("write", writes), ("flush", 0)]
+    {
         assert_eq!(more.get(name).copied().unwrap_or(0), each * 100, "{name}: {more:?}");
     }
-    assert!(more.values().sum::<u64>() <= 410, "{more:?}");
+    assert!(more.values().sum::<u64>() <= 410 + writes * 100, "{more:?}");
     root.run("unmount docs").expect(0);
 }
 

@@ -201,7 +201,8 @@ fn a_node_lists_its_blocks_and_sends_each_block_and_transaction() {
     let mut get = |path: &str| lab.runtime.block_on(ask(&mut sender, "GET", path, Vec::new()));
     let hashes: Vec<String> = serde_json::from_slice(&get("/peer/inv?after=0").1).unwrap();
     assert_eq!(status(&roots[0])["ledger"]["height"], hashes.len());
-    let block = get(&format!("/peer/block/{}", hashes.last().unwrap())).1;
+    let height = roots[0].run("log docs/a --json").expect(0).json_lines()[0]["block"].as_u64().unwrap();
+    let block = get(&format!("/peer/block/{}", hashes[height as usize - 1])).1;
     let block = wizefs_ledger::MergedBlock::from_bytes(&block).unwrap();
     assert_eq!(block.transactions, [get(&format!("/peer/tx/{txid}")).1]);
     assert_eq!((get(&format!("/peer/tx/{}", hashes[0])).0, get("/peer/tx/7").0), (404, 400));

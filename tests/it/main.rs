@@ -109,6 +109,7 @@ mod seed;
 mod shards;
 mod share;
 mod sites;
+mod snapshots;
 mod soak;
 mod stake;
 mod stake_files;

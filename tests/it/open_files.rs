@@ -50,7 +50,7 @@ print(flush=True); sys.stdin.read()";
     assert_eq!(before["nodes"][1]["complete"], false, "{before}");
     assert!(before["lacking"].as_array().unwrap().iter().any(|line| line["path"] == "docs/rows.db-wal"), "{before}");
     let synced = roots[0].run_long("sync docs --copies 2 --json").expect(0).json();
-    assert_eq!(synced["open_writers"], json!(["docs/rows.db", "docs/rows.db-shm", "docs/rows.db-wal"]));
+    assert_eq!(synced["open_writers"], json!(["docs/rows.db-shm"]), "the snapshot has the others as they are");
     assert_eq!(copies(&roots[0], "docs")["nodes"][1]["complete"], true);
     roots[0].run("sync --strict").expect(13);
     roots[0].run("verify docs").expect(0);

@@ -17,7 +17,7 @@ fn mounted(options: &str) -> Option<(TestRoot, PathBuf)> {
         eprintln!("SKIPPED, only root's mounts are passed through");
         return None;
     }
-    root.run("create docs").expect(0);
+    root.run("create docs --versions off").expect(0);
     root.run(&format!("mount docs {options}")).expect(0);
     let mount = root.mnt("docs", "");
     Some((root, mount))
@@ -255,7 +255,7 @@ fn set_id_bits_that_a_writer_took_away_are_not_shown_once_it_is_recorded() {
     fs::create_dir(&folder).unwrap();
     fs::write(folder.join("tool"), b"program").unwrap();
     fs::set_permissions(folder.join("tool"), fs::Permissions::from_mode(0o6755)).unwrap();
-    root.run("create shared --from work --mount").expect(0);
+    root.run("create shared --from work --mount --versions off").expect(0);
     let path = root.mnt("shared", "tool");
     assert_eq!(fs::metadata(&path).unwrap().mode() & 0o7777, 0o6755);
     OpenOptions::new().append(true).open(&path).unwrap().write_all(b" changed").unwrap();

@@ -143,11 +143,12 @@ impl TestRoot {
     /// Run a script of bash that must succeed. It can use the functions of `functions.sh`.
     #[track_caller]
     pub(crate) fn shell(&self, script: &str) -> Ran {
-        self.try_shell(script).expect(0)
+        self.try_shell(1, script).expect(0)
     }
 
+    /// As [`TestRoot::shell`], for a script that may fail, and repeats its work this often.
     #[track_caller]
-    fn try_shell(&self, script: &str) -> Ran {
+    pub(crate) fn try_shell(&self, rounds: u32, script: &str) -> Ran {
         let program = self.command(&[""]);
         let mut shell = Command::new("bash");
         let script = format!("{}noise_seed={}; umask 022; set -x\n{script}", include_str!("functions.sh"), seed());
@@ -159,7 +160,7 @@ impl TestRoot {
             };
         }
         let child = shell.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-        finish_within(PATIENCE * 15, child)
+        finish_within(PATIENCE * 15 * rounds, child)
     }
 
     /// Start a command line that continues to run.
@@ -298,7 +299,7 @@ fn never_accepts_only_the_expected_exit_code() {
     root.shell("never 6 wizefs list nosuch");
     for wrong in ["6 wizefs lsit nosuch", "6 wizfes list nosuch", "1 grep a nosuch", "1 true", "0 true", "wizefs false"]
     {
-        root.try_shell(&format!("never {wrong}; true")).expect(1);
+        root.try_shell(1, &format!("never {wrong}; true")).expect(1);
     }
 }
 

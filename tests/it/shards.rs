@@ -185,8 +185,9 @@ fn nobody_waits_for_a_main_chain_that_is_away_and_the_next_anchor_covers_the_gap
         assert!(lab.run_long(line).expect(62).stderr.contains("is away"), "{line}");
     }
     let shard = status(&lab)["shard"].clone();
+    // The put, and the snapshot of the sync.
     assert!(
-        shard["unanchored"] == 1 && shard["unanchored_since"].is_string() && shard["problem"]["exit"] == 62,
+        shard["unanchored"] == 2 && shard["unanchored_since"].is_string() && shard["problem"]["exit"] == 62,
         "{shard}"
     );
     main.run("node").expect(0);

@@ -77,6 +77,16 @@ const OPERATIONS: [Operation; 8] = [
 // docs: PERFORMANCE#why-creating-files-is-slow
 #[test]
 fn an_operation_costs_the_node_few_system_calls() {
+    expect_few_calls("off", &[]);
+}
+
+/// A write is read, made and answered, and its file is closed. The first reader then registers the file for passthrough.
+#[test]
+fn snapshots_add_only_the_system_calls_of_writes() {
+    expect_few_calls("on", &[("create, write, close", 4), ("open, read, close", 1)]);
+}
+
+fn expect_few_calls(versions: &str, added: &[(&str, usize)]) {
     let Some(root) = TestRoot::with_fuse() else { return };
     if !Command::new("strace").arg("-V").output().is_ok_and(|output| output.status.success()) {
         eprintln!("SKIPPED, this test needs strace");
@@ -86,12 +96,13 @@ fn an_operation_costs_the_node_few_system_calls() {
         eprintln!("SKIPPED, only root's mounts are passed through");
         return;
     }
-    root.run("create docs --mount").expect(0);
+    root.run(&format!("create docs --mount --versions {versions}")).expect(0);
     let (dir, trace) = (root.mnt("docs", "work"), root.outside().join("trace"));
     fs::create_dir(&dir).unwrap();
     let pid = root.run("status --json").expect(0).json()["node"]["pid"].as_u64().unwrap();
     let mut found = Vec::new();
     for (name, most, act) in OPERATIONS {
+        let most = most + added.iter().find(|(of, _)| *of == name).map_or(0, |(_, calls)| *calls);
         let traced = Traced::attach(pid, &trace);
         (0..TIMES).for_each(|n| act(&dir, n));
         // Recording is counted, too, but not in the threads that answer the kernel.

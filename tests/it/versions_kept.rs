@@ -139,10 +139,12 @@ fn a_rename_a_copy_and_a_small_change_cost_almost_nothing() {
         root.shell(&format!("cd root/mnt/docs; {script}; cd /; wizefs sync --strict"));
         state(&root, "docs")["bytes"].as_u64().unwrap() - before
     };
-    assert_eq!(growth("cp a b; mv b c; chmod 600 c; ln c d"), 0);
+    // A manifest compresses a little differently each time. Any other record would add its id of 32 bytes, and more.
+    let expect_only_manifest = |script| assert!(growth(script).abs_diff(growth("touch .")) < 32, "{script}");
+    expect_only_manifest("cp a b; mv b c; chmod 600 c; ln c d");
     let inserted = growth("(head -c 2000000 c; echo more; tail -c +2000001 c) > a");
     assert!((1..600_000).contains(&inserted), "{inserted}");
-    assert_eq!(growth("rm c d"), 0);
+    expect_only_manifest("rm c d");
     assert_eq!(first.get(&root), 0);
     let state = state(&root, "docs");
     assert!((1..600_000).contains(&state["replaced_bytes"].as_u64().unwrap()), "{state}");

@@ -69,7 +69,8 @@ fn removals_and_absence_are_proven_and_an_erasure_prevents_only_later_states() {
     root.run("create docs").expect(0);
     let [before, one, two] = [("b", "other"), ("a", "one"), ("a", "two")].map(|(path, text)| put(&root, path, text));
     root.run("remove a docs").expect(0);
-    let removed = root.run("sync --json").expect(0).json()["height"].clone();
+    root.run("sync").expect(0);
+    let removed = root.run("log docs/a -n 1 --json").expect(0).json_lines()[0]["block"].clone();
     put(&root, "a", "three");
     put(&root, "a", "four");
     let prove = |when: &Value, flags: &str| root.run(&format!("proof docs/a -o p --at {when} {flags} --json"));
@@ -92,7 +93,7 @@ fn removals_and_absence_are_proven_and_an_erasure_prevents_only_later_states() {
 
 // docs: VERSIONS#proving-the-past
 #[test]
-fn a_file_that_was_being_written_has_no_state() {
+fn the_proof_of_a_file_that_was_being_written_says_so() {
     let Some(root) = mounted(KINDS[0]) else { return };
     change(&root, "printf one > log");
     let mut file = fs::OpenOptions::new().append(true).open(root.mnt("docs", "log")).unwrap();
@@ -103,8 +104,8 @@ fn a_file_that_was_being_written_has_no_state() {
     let got = root.run(&format!("get log docs - --at {then}")).expect(0);
     let made = root.run(&format!("proof docs/log -o p --at {then}")).expect(0);
     verify(&root, &got.stdout, 0);
-    let was_open = got.stderr.contains("was being written");
-    assert_eq!(made.stderr.contains("was being written"), was_open);
-    root.run(&format!("proof docs/log -o p --at {then} --state")).expect(if was_open { 9 } else { 0 });
+    assert_eq!(got.stdout, "one more");
+    assert!(got.stderr.contains("may be unfinished") && made.stderr.contains("may be unfinished"), "{got:?} {made:?}");
+    root.run(&format!("proof docs/log -o p --at {then} --state")).expect(0);
     root.run("unmount docs").expect(0);
 }

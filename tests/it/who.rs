@@ -73,7 +73,7 @@ fn two_users_of_a_shared_file_are_both_named_also_after_a_kill() {
     root.expect_no_node();
     root.run("mount docs").expect(0);
     root.run("sync").expect(0);
-    assert_eq!(json!([by(&root, "docs/own", "uid"), by(&root, "docs/shared", "uid")]), json!([[1234], [1234, 2345]]));
+    assert_eq!(json!([by(&root, "docs/own", "uid"), by(&root, "docs/shared", "uid")]), json!([[1234], [2345, 1234]]));
     assert_eq!(
         json!([log(&root, "docs/killed")[0]["cause"], by(&root, "docs/killed", "uid")]),
         json!(["recovered", [1234, 2345]])

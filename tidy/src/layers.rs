@@ -5,8 +5,20 @@ use crate::sources::{expect_none, sources};
 use std::collections::BTreeSet;
 
 /// The folders of the core.
-const CORE: [&str; 11] =
-    ["buckets", "chain", "cluster", "copies", "files", "health", "mounts", "past", "stake", "versions", "wallets"];
+const CORE: [&str; 12] = [
+    "buckets",
+    "chain",
+    "cluster",
+    "copies",
+    "files",
+    "health",
+    "mounts",
+    "past",
+    "snapshots",
+    "stake",
+    "versions",
+    "wallets",
+];
 
 /// The features that may use another one, with their reasons.
 const BETWEEN_FEATURES: [(&str, &str, &str); 7] = [

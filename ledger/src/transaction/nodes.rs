@@ -8,7 +8,7 @@ use crate::wallet::PublicKey;
 /// Maximum number of nodes of a chain.
 pub const MAX_NODES: usize = 16;
 /// The newest rules by which this program judges transactions and blocks. A chain requires a number that all its nodes know.
-pub const RULES: u32 = 2;
+pub const RULES: u32 = 3;
 /// The rules of a chain until they are raised.
 pub const FIRST_RULES: u32 = 1;
 
@@ -74,6 +74,11 @@ impl Nodes {
     /// its parent.
     pub(crate) fn has_rules_2(&self) -> bool {
         self.rules >= 2
+    }
+
+    /// Whether the home of a bucket owns the keys of its snapshots under stake.
+    pub fn has_snapshots(&self) -> bool {
+        self.rules >= 3
     }
 
     /// Check that this program knows the rules. The error says what to do.

@@ -83,6 +83,7 @@ fn show(out: &Terminal, rescued: &Rescued) -> Result<()> {
         out.done(&format!("{buckets}, {files}, all match the ledger; older versions are fetched when needed"));
     }
     rescued.lacks.iter().try_for_each(|line| out.line(&format!("lacks    {line}")))?;
+    rescued.warnings.iter().for_each(|warning| out.alert(warning));
     rescued.moved.iter().for_each(|name| out.warn(&format!("the files of {name} are now in a folder inside the root")));
     if rescued.unnamed > 0 {
         let packs = count(rescued.unnamed, "pack");

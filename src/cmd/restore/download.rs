@@ -17,7 +17,7 @@ pub(super) fn into_folder(out: &Terminal, client: &Client, request: &Request<'_>
         return Ok(Restored { lost, ..fetch(client, &request.uri("tree", true), |_| Ok(()))? });
     }
     let mut foreign = Vec::new();
-    let result = fetch(client, &request.uri("tree", false), |part| {
+    let mut result = fetch(client, &request.uri("tree", false), |part| {
         match part {
             Part::Line(TreeLine::Start { bytes, .. }) => progress.set_total(bytes),
             Part::Line(TreeLine::Entry(entry)) => {
@@ -34,6 +34,7 @@ pub(super) fn into_folder(out: &Terminal, client: &Client, request: &Request<'_>
         Ok(())
     })?;
     destination.finish()?;
+    result.inexact.append(&mut destination.inexact);
     drop(progress);
     if !foreign.is_empty() {
         out.alert(&format!("foreign, so nobody vouches for the content: {}", listed(&foreign)));

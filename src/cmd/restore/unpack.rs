@@ -1,10 +1,10 @@
 //! Writes the stream of a tree into a folder. No link in that folder is followed, and a file gets its name when it is complete.
 
-use crate::api::{TreeEntry, TreeKind};
+use crate::api::{Inexact, TreeEntry, TreeKind};
 use crate::atomic_file;
 use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
-use rustix::fs::{AtFlags, CWD, FileType, Gid, Mode, OFlags, Timespec, Timestamps, UTIME_OMIT, Uid};
+use rustix::fs::{AtFlags, CWD, FileType, Mode, OFlags};
 use rustix::io::Errno;
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
@@ -12,7 +12,8 @@ use std::io;
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
-use wizefs_fs::{Attributes, BucketPath, sparse};
+use wizefs_fs::lease::through_procfs;
+use wizefs_fs::{Attributes, BucketPath, Metadata, sparse};
 
 const FOLDER: OFlags = OFlags::RDONLY.union(OFlags::DIRECTORY).union(OFlags::CLOEXEC);
 
@@ -26,12 +27,14 @@ pub(super) struct Destination<'a> {
     /// The name of a file or link until it is complete.
     temporary: OsString,
     arriving: Option<Arriving>,
+    pub(super) inexact: Vec<Inexact>,
 }
 
 struct Folder {
     fd: OwnedFd,
-    /// The permission bits that a new folder gets when all is in it.
-    mode: Option<u32>,
+    path: BucketPath,
+    /// What it gets when all is in it.
+    metadata: Option<Metadata>,
 }
 
 /// A file whose bytes are arriving.
@@ -40,7 +43,7 @@ struct Arriving {
     file: File,
     size: u64,
     written: u64,
-    attributes: Attributes,
+    metadata: Metadata,
 }
 
 /// Something that has the name of an entry.
@@ -54,16 +57,31 @@ fn malformed() -> Error {
     Error::new(Kind::Internal, "the node has sent a tree that cannot be understood")
 }
 
-fn attributes_of(entry: &TreeEntry) -> Result<Attributes> {
-    let ((uid, gid), mtime_ns) = entry.owner.zip(entry.mtime_ns).ok_or_else(malformed)?;
-    Ok(Attributes { mode: entry.mode, uid, gid, mtime_ns })
+fn metadata_of(entry: &TreeEntry) -> Metadata {
+    let own = (rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw());
+    let (uid, gid) = entry.owner.unwrap_or(own);
+    let mtime_ns = entry.mtime_ns.unwrap_or(crate::api::now_us() as i64 * 1000);
+
+    let mut metadata = Metadata::default().with(Attributes { mode: entry.mode, uid, gid, mtime_ns });
+    metadata.xattrs.extend(entry.xattrs.iter().cloned());
+    metadata
+}
+
+/// Open a folder that gets its permissions later. An earlier run may have left it write-protected.
+fn open_privately(above: impl AsFd, name: &OsStr, flags: OFlags) -> io::Result<OwnedFd> {
+    let fd = rustix::fs::openat(above, name, FOLDER | OFlags::PATH | flags, Mode::empty())?;
+    match through_procfs(&fd, |path| rustix::fs::chmod(path, Mode::RWXU)) {
+        // The folder of another user may still be writable.
+        Ok(()) | Err(Errno::PERM) => Ok(rustix::fs::openat(&fd, ".", FOLDER, Mode::empty())?),
+        Err(errno) => Err(errno.into()),
+    }
 }
 
 impl<'a> Destination<'a> {
     pub(super) fn new(top: &'a Path, force: bool) -> Result<Destination<'a>> {
         let name = atomic_file::temporary_name("restore");
         let temporary = name.map_err(|e| Error::io(Kind::Internal, "cannot draw a name", &e))?.into();
-        Ok(Destination { top, force, folders: Vec::new(), temporary, arriving: None })
+        Ok(Destination { top, force, folders: Vec::new(), temporary, arriving: None, inexact: Vec::new() })
     }
 
     /// Whether anything may be in the way.
@@ -106,8 +124,8 @@ impl<'a> Destination<'a> {
         self.finish_file()?;
         let path = bucket_path(&entry.path.bytes())?;
         if self.folders.is_empty() {
-            let mode = path.is_root().then_some(entry.mode);
-            self.open_top(mode).map_err(|error| self.failed(&BucketPath::ROOT, &error))?;
+            let metadata = path.is_root().then(|| metadata_of(entry));
+            self.open_top(metadata).map_err(|error| self.failed(&BucketPath::ROOT, &error))?;
         }
         let Some((_, name)) = path.split_last() else { return Ok(()) };
         let depth = path.components().count();
@@ -115,11 +133,14 @@ impl<'a> Destination<'a> {
         if self.folders.len() != depth {
             return Err(malformed());
         }
-        let added = match (entry.kind, &entry.target) {
-            (TreeKind::Directory, _) => self.add_folder(name, entry.mode),
-            (TreeKind::Symlink, Some(target)) => self.add_link(name, &target.bytes(), attributes_of(entry)?),
-            (TreeKind::Symlink, None) => return Err(malformed()),
-            (TreeKind::File, _) => self.add_file(&path, entry.size, attributes_of(entry)?),
+        let metadata = metadata_of(entry);
+        let added = match (entry.kind, &entry.target, entry.special) {
+            (TreeKind::Directory, ..) => self.add_folder((&path, name), metadata),
+            (TreeKind::File, ..) => self.add_file(&path, entry.size, metadata),
+            (TreeKind::Symlink, Some(target), _) => self.add_symlink((&path, name), &target.bytes(), &metadata),
+            (TreeKind::Link, Some(target), _) => self.add_link(name, &bucket_path(&target.bytes())?),
+            (TreeKind::Special, _, Some(special)) => self.add_special((&path, name), special, &metadata),
+            _ => return Err(malformed()),
         };
         added.map_err(|error| self.failed(&path, &error))
     }
@@ -128,23 +149,44 @@ impl<'a> Destination<'a> {
         Ok(&self.folders.last().ok_or(Errno::BADF)?.fd)
     }
 
-    fn open_top(&mut self, mode: Option<u32>) -> io::Result<()> {
-        let mode = mode.filter(|_| !self.top.exists());
-        std::fs::create_dir_all(self.top)?;
-        let fd = rustix::fs::openat(CWD, self.top, FOLDER, Mode::empty())?;
-        if mode.is_some() {
-            rustix::fs::fchmod(&fd, Mode::RWXU)?;
+    /// A folder that exists keeps its permissions, unless it is empty and too open, or `--force` cannot write to it.
+    fn open_top(&mut self, mut metadata: Option<Metadata>) -> io::Result<()> {
+        // After any other error than a missing folder, opening it fails too.
+        if let (Some(wanted), Ok(there)) = (&metadata, rustix::fs::stat(self.top)) {
+            let allowed = match wanted {
+                wanted if wanted.has_acl() => 0,
+                wanted if wanted.gid != there.st_gid => wanted.closed_mode(),
+                wanted => wanted.mode,
+            };
+            let is_too_open = there.st_mode & 0o055 & !allowed != 0;
+            let is_own = there.st_uid == rustix::process::geteuid().as_raw() && there.st_mode & libc::S_ISVTX == 0;
+            let is_protected = rustix::fs::access(self.top, rustix::fs::Access::WRITE_OK).is_err();
+
+            let is_changed = (is_too_open && is_own && !self.is_used()) || (is_protected && self.force);
+            if !is_changed {
+                metadata = None;
+                self.note(
+                    &BucketPath::ROOT,
+                    is_too_open.then_some("perhaps more permissions, because the folder existed"),
+                );
+            }
         }
-        self.folders.push(Folder { fd, mode });
+        std::fs::create_dir_all(self.top)?;
+
+        let fd = match metadata {
+            Some(_) => open_privately(CWD, self.top.as_os_str(), OFlags::empty())?,
+            None => rustix::fs::openat(CWD, self.top, FOLDER, Mode::empty())?,
+        };
+        self.folders.push(Folder { fd, path: BucketPath::ROOT, metadata });
         Ok(())
     }
 
-    fn add_folder(&mut self, name: &OsStr, mode: u32) -> io::Result<()> {
+    fn add_folder(&mut self, (path, name): (&BucketPath, &OsStr), metadata: Metadata) -> io::Result<()> {
         let above = self.folder()?;
         let is_folder = |mode| FileType::from_raw_mode(mode) == FileType::Directory;
-        let is_new = match rustix::fs::mkdirat(above, name, Mode::RWXU) {
+        let is_ours = match rustix::fs::mkdirat(above, name, Mode::RWXU) {
             Err(Errno::EXIST) if is_folder(rustix::fs::statat(above, name, AtFlags::SYMLINK_NOFOLLOW)?.st_mode) => {
-                false
+                self.force
             }
             Err(Errno::EXIST) if self.force => {
                 rustix::fs::unlinkat(above, name, AtFlags::empty())?;
@@ -152,37 +194,96 @@ impl<'a> Destination<'a> {
             }
             made => made.map(|()| true)?,
         };
-        let fd = rustix::fs::openat(above, name, FOLDER | OFlags::NOFOLLOW, Mode::empty())?;
-        self.folders.push(Folder { fd, mode: is_new.then_some(mode) });
+
+        let fd = if is_ours {
+            open_privately(above, name, OFlags::NOFOLLOW)?
+        } else {
+            let fd = rustix::fs::openat(above, name, FOLDER | OFlags::NOFOLLOW, Mode::empty())?;
+            self.note(path, Some("its own permissions, because the folder existed and --force was not given"));
+            fd
+        };
+        self.folders.push(Folder { fd, path: path.clone(), metadata: is_ours.then_some(metadata) });
         Ok(())
     }
 
     /// Leave only `depth` folders open.
     fn close_folders(&mut self, depth: usize) -> Result<()> {
-        for Folder { fd, mode } in self.folders.split_off(depth.min(self.folders.len())) {
-            let set = mode.map_or(Ok(()), |mode| rustix::fs::fchmod(fd, Mode::from_raw_mode(mode)));
-            set.map_err(|errno| self.failed(&BucketPath::ROOT, &errno.into()))?;
+        for Folder { fd, path, metadata } in self.folders.split_off(depth.min(self.folders.len())).into_iter().rev() {
+            if let Some(metadata) = metadata {
+                self.give(&path, &metadata, fd).map_err(|error| self.failed(&path, &error))?;
+            }
         }
         Ok(())
     }
 
-    fn add_link(&self, name: &OsStr, target: &[u8], attributes: Attributes) -> io::Result<()> {
-        let (folder, flags) = (self.folder()?, AtFlags::SYMLINK_NOFOLLOW);
-        rustix::fs::symlinkat(OsStr::from_bytes(target), folder, &self.temporary)?;
-        let (uid, gid) = (Uid::from_raw(attributes.uid), Gid::from_raw(attributes.gid));
-        let _only_root_may = rustix::fs::chownat(folder, &self.temporary, Some(uid), Some(gid), flags);
-        let (tv_sec, tv_nsec) =
-            (attributes.mtime_ns.div_euclid(1_000_000_000), attributes.mtime_ns.rem_euclid(1_000_000_000));
-        let last_access = Timespec { tv_sec: 0, tv_nsec: UTIME_OMIT };
-        let times = Timestamps { last_access, last_modification: Timespec { tv_sec, tv_nsec } };
-        rustix::fs::utimensat(folder, &self.temporary, &times, flags)?;
+    fn note(&mut self, path: &BucketPath, problem: Option<&str>) {
+        self.inexact.extend(problem.map(|problem| Inexact { path: path.into(), problem: problem.to_owned() }));
+    }
+
+    fn give(&mut self, path: &BucketPath, metadata: &Metadata, fd: impl AsFd) -> io::Result<()> {
+        let applied = metadata.give_to(fd).map_err(|error| error.errno())?;
+        self.note(path, Inexact::problem_of(applied));
+        Ok(())
+    }
+
+    /// Give what has the temporary name its metadata, and then its name.
+    fn finish_temporary(&mut self, (path, name): (&BucketPath, &OsStr), metadata: &Metadata) -> io::Result<()> {
+        let flags = OFlags::PATH | OFlags::NOFOLLOW | OFlags::CLOEXEC;
+        self.give(path, metadata, rustix::fs::openat(self.folder()?, &self.temporary, flags, Mode::empty())?)?;
         self.give_name(name)
     }
 
-    fn add_file(&mut self, path: &BucketPath, size: u64, attributes: Attributes) -> io::Result<()> {
+    fn add_symlink(&mut self, place: (&BucketPath, &OsStr), target: &[u8], metadata: &Metadata) -> io::Result<()> {
+        rustix::fs::symlinkat(OsStr::from_bytes(target), self.folder()?, &self.temporary)?;
+        self.finish_temporary(place, metadata)
+    }
+
+    fn add_special(
+        &mut self,
+        place: (&BucketPath, &OsStr),
+        (file_type, device): (u32, u64),
+        metadata: &Metadata,
+    ) -> io::Result<()> {
+        match rustix::fs::mknodat(
+            self.folder()?,
+            &self.temporary,
+            FileType::from_raw_mode(file_type),
+            Mode::empty(),
+            device,
+        ) {
+            Err(Errno::PERM | Errno::OPNOTSUPP) => self.note(place.0, Some("left out, because it cannot be made here")),
+            made => made.map_err(io::Error::from).and_then(|()| self.finish_temporary(place, metadata))?,
+        }
+        Ok(())
+    }
+
+    /// Make a hard link to an earlier entry, or a copy on a file system without them.
+    fn add_link(&self, name: &OsStr, first: &BucketPath) -> io::Result<()> {
+        let mut file = self.folders.first().ok_or(Errno::BADF)?.fd.try_clone()?;
+        for part in first.components() {
+            file = rustix::fs::openat(&file, part, OFlags::PATH | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty())?;
+        }
+
+        let folder = self.folder()?;
+        match through_procfs(&file, |from| {
+            rustix::fs::linkat(CWD, from, folder, &self.temporary, AtFlags::SYMLINK_FOLLOW)
+        }) {
+            Err(Errno::PERM | Errno::OPNOTSUPP | Errno::XDEV | Errno::MLINK) => {
+                sparse::copy(&through_procfs(&file, |from| File::open(from))?, &self.create_temporary()?)?;
+            }
+            linked => linked?,
+        }
+        self.give_name(name)
+    }
+
+    fn create_temporary(&self) -> io::Result<File> {
         let flags = OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL | OFlags::CLOEXEC;
-        let file = rustix::fs::openat(self.folder()?, &self.temporary, flags, Mode::RUSR | Mode::WUSR)?.into();
-        self.arriving = Some(Arriving { path: path.clone(), file, size, written: 0, attributes });
+        Ok(rustix::fs::openat(self.folder()?, &self.temporary, flags, Mode::RUSR | Mode::WUSR)?.into())
+    }
+
+    fn add_file(&mut self, path: &BucketPath, size: u64, metadata: Metadata) -> io::Result<()> {
+        let file = self.create_temporary()?;
+        self.arriving = Some(Arriving { path: path.clone(), file, size, written: 0, metadata });
         Ok(())
     }
 
@@ -197,11 +298,11 @@ impl<'a> Destination<'a> {
     }
 
     fn finish_file(&mut self) -> Result<()> {
-        let Some(Arriving { path, file, size, written, attributes }) = self.arriving.take() else { return Ok(()) };
+        let Some(Arriving { path, file, size, written, metadata }) = self.arriving.take() else { return Ok(()) };
         let (_, name) = path.split_last().filter(|_| written == size).ok_or_else(malformed)?;
-        let finish = || {
+        let mut finish = || {
             file.set_len(size)?;
-            attributes.give_to(&file).map_err(|error| error.errno())?;
+            self.give(&path, &metadata, &file)?;
             if self.force {
                 // A power cut must not leave an empty file in the place of the old one.
                 file.sync_data()?;

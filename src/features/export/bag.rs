@@ -282,10 +282,11 @@ impl Bag<'_> {
         let home = self.export.unasked_home().map(|home| {
             format!("{name} is changed on {home}, and the package lacks what is not recorded there yet: export it there to be sure")
         });
+        let unfinished = self.export.warn_of_writers()?;
         let of_witnesses = signed.warnings.into_iter().chain(self.choice.warnings.iter().cloned());
         // The result says who confirms the last change.
         let of_witnesses = of_witnesses.filter(|warning| warning != Witnesses::NONE_ASKED);
-        let warnings: BTreeSet<String> = of_witnesses.chain(differs).chain(home).collect();
+        let warnings: BTreeSet<String> = of_witnesses.chain(differs).chain(home).chain(unfinished).collect();
         Ok((signed.txid, warnings.into_iter().collect()))
     }
 }

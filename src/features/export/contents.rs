@@ -4,6 +4,7 @@ use super::Export;
 use crate::error::{Error, Kind, Result, listed};
 use crate::node::errors;
 use crate::node::past::PastFound;
+use crate::node::snapshots::Snapshots;
 use std::ops::ControlFlow;
 use wizefs_fs::Verified;
 use wizefs_fs::sealed::KEY_FILE;
@@ -63,6 +64,30 @@ impl Export {
                 Err(Error::new(Kind::NOT_KEPT, text).hint(hint))
             }
         }
+    }
+
+    /// Say if programs were writing at the moment of the export.
+    pub(super) fn warn_of_writers(&self) -> Result<Vec<String>> {
+        let moment = &self.then.moment;
+        let mut warnings: Vec<String> = Vec::new();
+        if moment.is_earlier {
+            warnings.push(format!("files were being written then, so this is the snapshot of {}", moment.time));
+        } else if !moment.has_existed && Snapshots::of(&self.node, &self.then.id).latest()?.is_some() {
+            warnings.push("this is no snapshot, so files that were open may not fit together".to_owned());
+        }
+
+        let mut unfinished: Vec<String> = Vec::new();
+        self.walk(&mut |path, entry| {
+            let was_open = entry.leaf().is_some_and(|leaf| leaf.evidence == wizefs_ledger::Evidence::Stat);
+            if was_open && self.then.is_partial(&self.node, &found(path, entry))? {
+                unfinished.push(self.then.opened_path(path).to_string());
+            }
+            Ok(())
+        })?;
+        if !unfinished.is_empty() {
+            warnings.push(format!("being written at that moment, so they may be unfinished: {}", listed(&unfinished)));
+        }
+        Ok(warnings)
     }
 
     /// Read all contents. Unless the export may be partial, it is refused if one is damaged.
@@ -137,5 +162,5 @@ fn refusal(error: Error) -> Error {
 
 fn found(path: &TreePath, entry: &Entry) -> PastFound {
     let was_open = entry.leaf().is_some_and(|leaf| matches!(leaf.content.file(), Some((_, None))));
-    PastFound { stored_path: path.clone(), entry: entry.clone(), was_open }
+    PastFound { stored_path: path.clone(), entry: entry.clone(), was_open, end: u64::MAX }
 }

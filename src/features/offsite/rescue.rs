@@ -315,6 +315,7 @@ fn fill_all(node: &Node, plan: &mut Plan) -> Result<Vec<BucketName>> {
 
 fn fill(node: &Node, conf: &BucketConf, plan: &mut Plan) -> Result<()> {
     let (remote, id, is_done) = (Versions::of(node).remote(), bucket_id(conf)?, AtomicBool::new(false));
+    Copies::of(node).prepare_refill(conf)?;
     let (packs, needed) = (remote.packs(&id)?, remote.needed(&id)?);
     // The files are made in the order of their paths, so each pack stays while the disk has room for it.
     packs.set_eviction(false);
@@ -330,8 +331,6 @@ fn fill(node: &Node, conf: &BucketConf, plan: &mut Plan) -> Result<()> {
         is_done.store(true, Ordering::Relaxed);
         problems
     })?;
-    packs.set_eviction(true);
-    packs.evict(0).map_err(errors::fs)?;
     let may_pass = |error: &&Error| matches!(error.kind, Kind::NoSpace | Kind::Unauthorised | Kind::Overloaded);
     let passing = remote.failure().filter(|_| !problems.is_empty());
     if let Some(error) = passing.as_ref().or_else(|| problems.iter().map(|(_, error)| error).find(may_pass)) {
@@ -344,7 +343,10 @@ fn fill(node: &Node, conf: &BucketConf, plan: &mut Plan) -> Result<()> {
             .insert(format!("{path}: {}", if is_unkept { "its content is not in the store" } else { &error.message }));
         plan.is_damaged |= error.kind == Kind::Damaged;
     }
-    plan.save(node.root()).and_then(|()| Copies::of(node).end_refill(conf, problems.is_empty()))
+    plan.save(node.root())?;
+    Copies::of(node).end_refill(conf, problems.is_empty())?;
+    packs.set_eviction(true);
+    packs.evict(0).map_err(errors::fs)
 }
 
 fn result(node: &Node, store: String, plan: Plan, moved: Vec<BucketName>) -> Result<Rescued> {
@@ -359,6 +361,7 @@ fn result(node: &Node, store: String, plan: Plan, moved: Vec<BucketName>) -> Res
         lacks: Vec::from_iter(plan.lacks),
         damaged: plan.is_damaged,
         moved,
+        warnings: buckets.iter().flat_map(|bucket| Copies::of(node).take_warnings(&bucket.origin)).collect(),
         unnamed: plan.unnamed,
         gap: plan.gap,
         problem: Health::load(node.ledger())?.stopped,

@@ -193,6 +193,8 @@ impl Node {
             (fs, _) => fs.import(watch),
         };
         let (report, unread) = imported.map_err(errors::fs)?;
+        // The first snapshot has the owners and ACLs.
+        bucket.fs()?.snapshot().map_err(errors::fs)?;
         // The description may have changed during the import.
         self.update_conf(&conf.origin, |conf| {
             conf.importing = false;

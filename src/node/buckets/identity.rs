@@ -4,6 +4,7 @@ use super::backing;
 use super::conf::bucket_id;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
+use crate::node::copies::Copies;
 use crate::node::mounts::guard::Guard;
 use crate::node::mounts::mountpoint::{self, MountedThere};
 use crate::node::{Node, errors};
@@ -137,8 +138,31 @@ impl<'a> Backing<'a> {
         // The disk of the root folder cannot be late.
         let matters =
             self.is_adopted_folder()? || present.disk != mountpoint::of_disk(&mountpoint::real(self.node.root.path()))?;
+        let known = self.known();
+        if let Some(known) = &known
+            && known.created.is_some()
+            && known.created != present.created
+        {
+            self.abandon_recovery()?;
+        }
+
         let present = matters.then_some(present);
-        if present == self.known() { Ok(()) } else { state_file::save(&self.file(), &present) }
+        if present == known { Ok(()) } else { state_file::save(&self.file(), &present) }
+    }
+
+    /// The intents of a crash are about the former backing.
+    fn abandon_recovery(&self) -> Result<()> {
+        let name = &self.conf.origin;
+        if self.conf.kind()? != BucketKind::Loopback || self.node.open.lock().contains_key(name) {
+            return Ok(());
+        }
+
+        let state = self.node.registry.lock().state_dir(name);
+        if wizefs_fs::recover::Session::abandon(&state).map_err(errors::fs)? {
+            let copies = Copies::of(self.node);
+            copies.note_warnings(name, copies.advise_rollback(name, &bucket_id(self.conf)?, "after wizefs repair")?)?;
+        }
+        Ok(())
     }
 
     fn find(&self) -> Result<Found> {

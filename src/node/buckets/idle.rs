@@ -5,6 +5,7 @@ use super::identity::Backing;
 use crate::api::MountState;
 use crate::error::Result;
 use crate::name::{BucketKind, BucketName};
+use crate::node::snapshots::Snapshots;
 use crate::node::{Node, OpenBucket};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -85,6 +86,10 @@ impl Node {
         let is_unused = || Arc::strong_count(&bucket) == 2 && bucket.unused.load(Ordering::Relaxed) >= LOOKS;
         if !is_unused() || !self.is_all_durable(&bucket) {
             return;
+        }
+        // A closed bucket has no timer. After an error, the next sync takes the snapshot.
+        if Snapshots::of(self, &bucket.id).are_behind().unwrap_or(false) {
+            drop(bucket.fs.read().snapshot());
         }
         // Held until the bucket is closed. Otherwise another request could open it a second time.
         let _opened_by_nobody = self.opening.lock();

@@ -7,6 +7,7 @@ use crate::error::{Error, Kind, Result};
 use crate::node::cluster::Cluster;
 use crate::node::cluster::{self, rollback};
 use crate::node::health::mass_changes::DETECTOR;
+use crate::node::snapshots;
 use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use crate::peer::Links;
@@ -95,11 +96,13 @@ impl Sealer {
     pub(in crate::node) fn sink(
         &self,
         node: &Node,
+        bucket: BucketId,
         notary: Arc<dyn ChangeSink>,
         packs: Option<Arc<Packs>>,
     ) -> Arc<dyn ChangeSink> {
         let links = Arc::clone(Cluster::of(node).links());
         Arc::new(WakingSink {
+            bucket,
             notary,
             packs,
             links,
@@ -294,6 +297,7 @@ impl Drop for Sealer {
 
 /// A sink whose submits wake the sealer. It admits no changes while the machine is set back, because its files may be old.
 struct WakingSink {
+    bucket: BucketId,
     notary: Arc<dyn ChangeSink>,
     packs: Option<Arc<Packs>>,
     links: Arc<Links>,
@@ -351,5 +355,28 @@ impl ChangeSink for WakingSink {
 
     fn content_writer(&self) -> Option<Arc<dyn ContentWriter>> {
         self.packs.as_ref()?.content_writer()
+    }
+
+    fn keeps(&self, size: u64, blake3: &[u8; 32]) -> bool {
+        // An index that cannot be read keeps nothing.
+        self.packs.as_ref().is_some_and(|packs| packs.is_kept(size, blake3).unwrap_or(false))
+    }
+
+    fn takes_snapshots(&self) -> bool {
+        self.packs.as_ref().is_some_and(|packs| packs.are_on())
+    }
+
+    fn drops_snapshots(&self) -> bool {
+        !snapshots::Record::are_allowed(&self.ledger)
+    }
+
+    fn submit_snapshot(&self, snapshot: &wizefs_fs::change::Snapshot) -> Result<(), SinkError> {
+        // The sealer syncs only the packs of buckets with pending changes.
+        if let Some(Err(error)) = self.packs.as_ref().map(|packs| packs.sync()) {
+            tracing::warn!(%error, "a manifest may not be kept");
+        }
+        snapshots::submit(&self.ledger, &self.bucket, snapshot).map_err(crate::notary::trouble)?;
+        self.shared.notice(false);
+        Ok(())
     }
 }

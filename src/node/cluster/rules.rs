@@ -4,10 +4,15 @@ use super::Cluster;
 use crate::clock::SECOND;
 use crate::error::{Error, Kind, Result, listed};
 use crate::node::Node;
+use crate::node::stake::Requests;
 use crate::peer::Asking;
 use crate::problem::Problem;
 use crate::runner::{Pace, Worker, only_if};
+use wizefs_ledger::stake::Request;
 use wizefs_ledger::{Nodes, RULES};
+
+/// The rules that stake and shards need.
+const ACTION_RULES: u32 = 2;
 
 /// Raises the rules as soon as this node is the master, and all nodes know them.
 pub(super) static RAISER: Worker<Node> = Worker {
@@ -21,20 +26,21 @@ pub(super) static RAISER: Worker<Node> = Worker {
 };
 
 fn can_raise(cluster: &Cluster<'_>) -> bool {
-    let Some(nodes) = cluster.node.ledger.nodes().filter(|nodes| nodes.rules < RULES) else { return false };
-    cluster.has_others() && cluster.consensus().is_some() && cluster.is_master() && are_known(cluster, &nodes)
+    let Some(nodes) = cluster.node.ledger.nodes() else { return false };
+    let has_consensus = nodes.is_staked() || cluster.consensus().is_some();
+    cluster.has_others() && has_consensus && nodes.rules < known_rules(cluster, &nodes) && cluster.is_master()
 }
 
 impl Cluster<'_> {
-    /// Refuse `what` while several machines do not have the rules of this program.
+    /// Refuse `what` while several machines do not have the rules for it.
     ///
     /// # Errors
     /// [`Kind::Unsupported`] names those with an older program; [`Kind::Busy`] while the rules are being raised.
     pub(crate) fn expect_rules(&self, what: &str) -> Result<()> {
-        if self.node.ledger.nodes().is_none_or(|nodes| nodes.rules >= RULES || nodes.list.len() == 1) {
+        if self.node.ledger.nodes().is_none_or(|nodes| nodes.rules >= ACTION_RULES || nodes.list.len() == 1) {
             return Ok(());
         }
-        let old = self.others().into_iter().filter(|other| self.links().rules_of(other.number) < RULES);
+        let old = self.others().into_iter().filter(|other| self.links().rules_of(other.number) < ACTION_RULES);
         let old: Vec<String> = old.map(|other| other.name.to_string()).collect();
         Err(match old.is_empty() {
             true => Error::new(Kind::Busy, format!("the chain is about to get the rules for {what}"))
@@ -55,20 +61,30 @@ impl Cluster<'_> {
     }
 }
 
-/// Whether all other nodes have just reported the rules of this program. One that is away may return with an earlier program.
-fn are_known(cluster: &Cluster<'_>, nodes: &Nodes) -> bool {
+/// The newest rules that all nodes have just reported. One that is away may return with an earlier program.
+fn known_rules(cluster: &Cluster<'_>, nodes: &Nodes) -> u32 {
     let links = cluster.links();
-    let mut others = nodes.list.iter().filter(|node| node.wallet != *cluster.node.wallet.public());
-    others.all(|node| links.heard(node.number).0 && links.rules_of(node.number) >= RULES)
+    let others = nodes.list.iter().filter(|node| node.wallet != *cluster.node.wallet.public());
+    others.map(|node| if links.heard(node.number).0 { links.rules_of(node.number) } else { 0 }).fold(RULES, u32::min)
 }
 
 fn raise(cluster: &Cluster<'_>) -> Result<()> {
     // Without a majority, the statement would wait here, and each further attempt would add one.
     cluster.have_newest()?;
+    if let Some(nodes) = cluster.node.ledger.nodes().filter(Nodes::is_staked) {
+        // Each machine makes the same request, which counts as its agreement.
+        let rules = known_rules(cluster, &nodes);
+        if rules > nodes.rules {
+            Requests::of(cluster.node).make(Request::Nodes(Nodes { rules, ..nodes }))?;
+        }
+        return Ok(());
+    }
+
     let nodes = cluster.change_nodes(|nodes| {
-        let is_due = nodes.rules < RULES && are_known(cluster, nodes);
+        let known = known_rules(cluster, nodes);
+        let is_due = nodes.rules < known;
         if is_due {
-            nodes.rules = RULES;
+            nodes.rules = known;
         }
         Ok(is_due)
     })?;

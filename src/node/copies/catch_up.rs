@@ -15,7 +15,7 @@ use wizefs_ledger::{Bucket, BucketId, History, Order};
 /// The last final change in a bucket.
 pub(in crate::node) struct LastChange {
     /// Its number within the bucket.
-    number: u64,
+    pub(super) number: u64,
     /// The height of its block.
     pub(in crate::node) block: u64,
 }
@@ -77,8 +77,20 @@ impl Copies<'_> {
         if self.node.is_stopping() {
             return Ok(false);
         }
+
+        if let Some(warning) = self.roll_back(name, bucket, true)? {
+            self.note_warnings(name, [warning])?;
+            is_whole = self.follow_home(name, bucket)?;
+            if self.node.is_stopping() {
+                return Ok(false);
+            }
+            let left = if is_whole { Default::default() } else { self.own_lacking(&bucket.id, true)? };
+            self.state.left_lacking.lock().insert(bucket.id, left);
+        }
+        self.note_warnings(name, self.give_final_rights(name, bucket, true)?)?;
         if !is_whole {
             self.note_unchecked(&bucket.id)?;
+            self.note_warnings(name, mirror::save_spare(self.node, name)?)?;
         }
         self.node.switch_role(name, &|| self.end_copy(name, &bucket.id))?;
         tracing::info!(bucket = %name, is_whole, "changed on this node from now on");

@@ -6,6 +6,7 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
+use crate::node::snapshots::Snapshots;
 use crate::node::stake::{Readers, Requests};
 use crate::peer::copying::Lacking;
 use std::time::Duration;
@@ -35,6 +36,7 @@ impl Copies<'_> {
         let handed = |missing, lacking| api::HandedReply {
             handed: api::Handed { v: api::V, bucket: name.clone(), node: node.to_owned(), missing },
             lacking,
+            warnings: self.take_warnings(name),
         };
         if bucket.record.owner == new.wallet {
             return Ok(handed(0, Vec::new()));
@@ -59,8 +61,10 @@ impl Copies<'_> {
             }
             None => {}
         }
-        let lacking = if force { self.fetch_for(&bucket, new)? } else { Lacking::default() };
-        let lines = self.lines(&bucket, new, &lacking)?;
+        let mut lacking = if force { self.fetch_for(&bucket, new)? } else { Lacking::default() };
+        let is_undone_elsewhere = force
+            && new.wallet != *self.node.wallet.public()
+            && Snapshots::of(self.node, &bucket.id).last_resort()?.is_some();
         let is_own = bucket.record.owner == *self.node.wallet.public();
         let _one_at_a_time = self.node.lifecycle.lock();
         if is_own {
@@ -78,7 +82,17 @@ impl Copies<'_> {
         tracing::info!(bucket = %name, %node, force, "handed over");
         drop(_one_at_a_time);
         self.wait_until_writable(name)?;
-        Ok(handed(lacking.count, lines))
+        if let Some(left) = self.state.left_lacking.lock().remove(&bucket.id).filter(|_| lacking.count > 0) {
+            lacking = left;
+        }
+
+        let mut reply = handed(lacking.count, self.lines(&bucket, new, &lacking)?);
+        if is_undone_elsewhere && !is_own {
+            reply.warnings.push(format!(
+                "{name} returns to its last snapshot; on {node}, wizefs problems names the later changes"
+            ));
+        }
+        Ok(reply)
     }
 
     /// Get the agreements that a change of the home needs under stake. Returns whether the bucket is handed over already.
@@ -110,6 +124,7 @@ impl Copies<'_> {
             return Err(error.hint(format!("wizefs unmount {name}")));
         }
         self.node.refuse_while_detached(name)?;
+        crate::node::snapshots::request(self.node, Some(name));
         self.node.sync(Some(name), true)?;
         let Some(lacking) = self.copy_to(bucket, new, TIMEOUT)? else { return Ok(()) };
         let text = format!("{name} is not handed over: {}", self.why_stuck(bucket, new, &lacking)?);

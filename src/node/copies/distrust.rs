@@ -17,12 +17,12 @@ pub(super) fn without_set_id(mode: u32) -> u32 {
 }
 
 /// The user and the group as which this node runs.
-pub(super) fn own_user() -> (u32, u32) {
+pub(in crate::node) fn own_user() -> (u32, u32) {
     (geteuid().as_raw(), getegid().as_raw())
 }
 
 /// Drop the extended attributes that a copy does not take. Returns false if that includes those of `user.`, because they are too large.
-pub(super) fn keep_user_xattrs(sent: &mut Metadata) -> bool {
+pub(in crate::node) fn keep_user_xattrs(sent: &mut Metadata) -> bool {
     sent.xattrs.retain(|name, _| name.starts_with(b"user."));
     let bytes: usize = sent.xattrs.iter().map(|(name, value)| BYTES_PER_XATTR + name.len() + value.len()).sum();
     if bytes > MOST_XATTR_BYTES {

@@ -12,7 +12,7 @@ mod moves;
 mod replay;
 mod tree;
 
-pub(super) use tree::{FOLDER_MODE, make_folders_above};
+pub(super) use tree::make_folders_above;
 
 use super::Copies;
 use super::sink::{self, ToDo};
@@ -20,13 +20,13 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::health::incidents;
 use crate::node::versions::Versions;
-use crate::node::{Replaced, errors};
+use crate::node::{Node, Replaced, errors};
 use crate::problem::{Code, Problem};
 use index::Index;
 use moves::NewMoves;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use wizefs_fs::{AnyBucket, BucketPath, LoopbackBucket};
+use wizefs_fs::{AnyBucket, Applied, Attributes, BucketPath, LoopbackBucket, Metadata, Replacing, Restoring, Source};
 use wizefs_ledger::{Bucket, BucketId, Entry, Ledger, TreePath};
 
 /// Number of paths that are updated before their data is synced.
@@ -46,6 +46,7 @@ struct Mirror<'a> {
     bucket: &'a Bucket,
     fs: &'a AnyBucket,
     copy: &'a LoopbackBucket,
+    files: Restoring,
     index: Index<'a>,
     /// The bucket's own folder.
     folder: &'a Path,
@@ -99,7 +100,10 @@ impl<'a> Pass<'a> {
                 sink::all_to_do(&node.ledger, id, PATHS, |path| !problems.contains_key(path) && is_wanted(path));
             let paths = paths.map_err(errors::ledger)?;
             if paths.is_empty() {
-                self.with(|mirror| mirror.empty_spare())?;
+                // An editor removes the old file of a document. If the new one never arrives, that is all that is left.
+                if self.folder.join(SPARE).exists() && (problems.is_empty() || self.is_home_there()) {
+                    self.with(|mirror| mirror.empty_spare())?;
+                }
                 remove_all_but(&self.folder.join(ARRIVING), &problems.keys().map(part_name).collect())?;
                 let is_done = problems.is_empty();
                 self.copies.note_problems(self.name, id, problems);
@@ -113,6 +117,11 @@ impl<'a> Pass<'a> {
         Ok(false)
     }
 
+    fn is_home_there(&self) -> bool {
+        let is_own = self.bucket.record.owner == *self.copies.node.wallet.public();
+        !is_own && self.copies.expect_answer_of_home(self.bucket).is_ok()
+    }
+
     /// The bucket is held only for one step, so that it can be mounted or closed in between.
     fn with<T>(&self, step: impl FnOnce(&Mirror<'_>) -> Result<T>) -> Result<T> {
         let Pass { copies, name, bucket, folder, replaced } = self;
@@ -124,13 +133,41 @@ impl<'a> Pass<'a> {
         };
         let (ledger, replaced) = (&*copies.node.ledger, replaced.as_ref());
         let (index, is_staked) = (Index::new(ledger, bucket.id), ledger.is_staked());
-        step(&Mirror { copies, ledger, bucket, fs: &fs, copy, index, folder, replaced, is_staked })
+        step(&Mirror {
+            copies,
+            ledger,
+            bucket,
+            fs: &fs,
+            copy,
+            files: Restoring::of_copy(copy),
+            index,
+            folder,
+            replaced,
+            is_staked,
+        })
     }
 }
 
 impl Mirror<'_> {
     fn entry(&self, path: &TreePath) -> Result<Option<Entry>> {
         self.ledger.entry(&self.bucket.id, path).map_err(errors::ledger)
+    }
+
+    fn write(&self, path: &BucketPath, source: Source<'_>, metadata: &Metadata) -> Result<Applied> {
+        self.files.write(path, source, metadata, Replacing::Anything).map_err(errors::fs)
+    }
+
+    /// Write an entry that gets its metadata at the end of its batch.
+    fn write_bare(&self, path: &BucketPath, source: Source<'_>, mode: u32) -> Result<()> {
+        let (uid, gid) = super::distrust::own_user();
+        let mtime_ns = crate::api::now_us() as i64 * 1000;
+        // If no machine sends metadata, a new version keeps the ACL of the old one. A free path has none.
+        let old = self
+            .files
+            .metadata(path)
+            .unwrap_or_else(|_| Metadata::default().with(Attributes { mode, uid, gid, mtime_ns }));
+        let attributes = Attributes { mode, uid: old.uid, gid: old.gid, mtime_ns };
+        self.write(path, source, &old.with(attributes)).map(drop)
     }
 
     /// Bring the changes in the copy to the disk, and then write `rows`, which say that they are made.
@@ -145,12 +182,8 @@ impl Mirror<'_> {
 
     /// Delete the spare contents that no marked path needs.
     fn empty_spare(&self) -> Result<()> {
-        let spare = self.folder.join(SPARE);
-        if !spare.exists() {
-            return Ok(());
-        }
         self.replay()?;
-        remove_all_but(&spare, &self.needed()?)
+        remove_all_but(&self.folder.join(SPARE), &self.needed()?)
     }
 
     /// The names in the spare folder of the contents that marked paths need.
@@ -172,6 +205,18 @@ impl Mirror<'_> {
             paths.extend(std::mem::take(&mut moves.ends).into_iter().map(|end| (end, ToDo::Deep)));
         }
     }
+}
+
+/// Keep the spare contents of a copy that becomes the home without all its files. Returns what the user must know.
+pub(super) fn save_spare(node: &Node, name: &BucketName) -> Result<Option<String>> {
+    let spare = node.registry.lock().state_dir(name).join(SPARE);
+    if !spare.read_dir().is_ok_and(|mut files| files.next().is_some()) {
+        return Ok(None);
+    }
+
+    let replaced = Replaced::new(node, name)?;
+    replaced.take(&spare)?;
+    Ok(replaced.folder().map(|folder| format!("the contents that {name} had before its last changes are in {folder}")))
 }
 
 /// Delete what a bucket has only while it is a copy.

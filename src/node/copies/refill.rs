@@ -48,6 +48,15 @@ impl Copies<'_> {
         self.is_copy(&bucket_id(conf)?)
     }
 
+    /// Return the recorded tree to its last snapshot, before any file is made.
+    pub(crate) fn prepare_refill(&self, conf: &BucketConf) -> Result<()> {
+        let (name, bucket) = self.bucket_by_id(&bucket_id(conf)?)?;
+        if bucket.record.owner == *self.node.wallet.public() {
+            self.note_warnings(&name, self.roll_back(&name, &bucket, false)?)?;
+        }
+        Ok(())
+    }
+
     /// Make each path what the ledger says. Returns those that failed, and why.
     pub(crate) fn refill(&self, conf: &BucketConf) -> Result<Vec<(String, crate::error::Error)>> {
         let (name, bucket) = self.bucket_by_id(&bucket_id(conf)?)?;
@@ -67,6 +76,7 @@ impl Copies<'_> {
         if bucket.record.owner != *self.node.wallet.public() {
             return Ok(());
         }
+        self.note_warnings(&name, sink::following(|| self.give_final_rights(&name, &bucket, false))?)?;
         if !is_whole {
             self.note_unchecked(&bucket.id)?;
         }

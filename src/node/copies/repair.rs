@@ -2,19 +2,23 @@
 
 use super::Copies;
 use super::download::{Download, unless_full};
-use super::mirror::FOLDER_MODE;
+use super::mirror::bucket_path;
+use crate::api::Inexact;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
 use crate::node::cluster::Cluster;
 use crate::node::copies::sink::{self, Marks, ToDo};
 use crate::node::files::conditions::Conditional;
+use crate::node::snapshots::{Rights, RightsAt};
 use crate::node::versions::Versions;
 use crate::node::{OpenBucket, Replaced, errors};
 use crate::peer::Wanted;
+use std::collections::HashMap;
 use std::io::Read;
 use std::time::Duration;
-use wizefs_fs::{AnyBucket, BucketPath, FoundKind};
-use wizefs_ledger::{BucketId, Content, EntryNode, TreePath};
+use wizefs_fs::error::FsResult;
+use wizefs_fs::{AnyBucket, Applied, BucketPath, FoundKind, Replacing, Restoring, Source};
+use wizefs_ledger::{BucketId, Content, Entry, Hashes, TreePath};
 
 /// How long a repair of a copy waits without progress.
 const STUCK: Duration = Duration::from_secs(30);
@@ -77,71 +81,233 @@ impl Copies<'_> {
         Err(Error::new(Kind::Unreachable, text).hint("wizefs nodes shows which ones are away"))
     }
 
-    /// Make a path of a bucket of this node what the ledger says. The content of a file comes from the packs, or else from another node. What was there is
-    /// saved in `replaced` first.
+    /// Begin to repair paths of a bucket of this node. What they have now is saved in `replaced` first.
+    pub(crate) fn repairs<'a>(&'a self, bucket: &'a OpenBucket, replaced: &'a Replaced) -> Result<Repairs<'a>> {
+        let past = self.past_of(&bucket.id)?;
+        let rights = RightsAt::new(self.node, &past, past.end())?;
+        Ok(Repairs {
+            copies: self,
+            bucket,
+            replaced,
+            rights,
+            written: HashMap::new(),
+            folders: Vec::new(),
+            inexact: Vec::new(),
+        })
+    }
+}
+
+/// The repairs of one command.
+pub(crate) struct Repairs<'a> {
+    copies: &'a Copies<'a>,
+    bucket: &'a OpenBucket,
+    replaced: &'a Replaced,
+    rights: RightsAt,
+    /// The repaired files that had several names, by their inodes in the manifest.
+    written: HashMap<u64, BucketPath>,
+    /// The folders that were made again.
+    folders: Vec<(TreePath, Entry)>,
+    pub(crate) inexact: Vec<Inexact>,
+}
+
+impl Repairs<'_> {
+    /// Make a path what the ledger says.
     ///
     /// # Errors
     /// [`Kind::Unsupported`] if a node that is alone does not keep the content; [`Kind::Unreachable`]; as [`Replaced::save`].
-    pub(crate) fn fetch_recorded(&self, bucket: &OpenBucket, path: &BucketPath, replaced: &Replaced) -> Result<()> {
-        let (name, at, stored) = (&bucket.name, bucket.tree_path(path)?, bucket.stored_path(path)?);
-        let known = self.node.ledger.bucket(&bucket.id).map_err(errors::ledger)?;
-        let entry = self.node.ledger.entry(&bucket.id, &at).map_err(errors::ledger)?;
-        let (Some(known), Some(entry)) = (known, entry) else {
-            let text = format!("{name}/{path} is not a file: only files can be fetched");
-            return Err(Error::new(Kind::Unsupported, text));
-        };
-        let used = bucket.fs()?;
+    pub(crate) fn repair(&mut self, path: &BucketPath) -> Result<()> {
+        let name = &self.bucket.name;
+        let stored = self.bucket.stored_path(path)?;
+        let used = self.bucket.fs()?;
         let fs = used.stored();
         let failed = |error| errors::cannot("repair", name, path, error);
-        let there = fs.inspect(&stored).map_err(failed)?.map(|found| found.kind);
-        let leaf = match (&entry.node, &fs) {
-            (EntryNode::Leaf(leaf), _) => leaf,
-            (EntryNode::Directory { mode: Some(mode), .. }, AnyBucket::Loopback(files))
-                if there == Some(FoundKind::Directory) =>
-            {
-                return files.set_mode(&stored, self.mode_to_give(&entry, *mode)).map_err(failed);
+        let files = Restoring::of(&fs).map_err(failed)?;
+
+        let (entry, rights, is_alike) = self.prepare(&fs, &files, path)?;
+        let write = |source: Source<'_>| files.write(&stored, source, &rights.metadata, Replacing::Anything);
+        let save = || self.replaced.save(&fs, &stored);
+
+        let applied = match entry.leaf().map(|leaf| &leaf.content) {
+            None if is_alike => write(Source::Present).map_err(failed)?,
+            None => save().and_then(|()| write(Source::Folder).map_err(failed))?,
+            Some(Content::Symlink { target }) => {
+                save().and_then(|()| write(Source::Symlink(target)).map_err(failed))?
             }
-            (EntryNode::Directory { mode, .. }, _) => {
-                return fs.make_dir(&stored, self.mode_to_give(&entry, mode.unwrap_or(FOLDER_MODE))).map_err(failed);
-            }
-        };
-        match (&leaf.content, &fs) {
-            (Content::File { size, hashes: Some(hashes) }, _) => {
-                let wanted = Wanted { size: *size, blake3: hashes.blake3 };
-                let put = |content: &mut dyn Read| {
-                    // This comes when all has arrived, so that it includes what a program has written in the meantime.
-                    let mut save = || replaced.save(&fs, &stored);
-                    let mut content = Conditional { content, wanted: &mut save, refused: None };
-                    let put = fs.put(&stored, Some(self.mode_to_give(&entry, leaf.mode)), &mut content);
-                    content.refused.map_or(Ok(put), Err)
-                };
-                let kept = Versions::of(self.node).open(&bucket.id, wanted.size, &wanted.blake3);
-                match kept.and_then(|kept| kept.check().map(|()| kept).map_err(errors::fs)) {
-                    Ok(kept) => drop(put(&mut kept.reader())?.map_err(failed)?),
-                    Err(why) if !Cluster::of(self.node).has_others() => return Err(nowhere(name, path, &why)),
-                    Err(_) => {
-                        let mut arriving = Download { copies: self, bucket: &known, path: &at, wanted }.whole()?;
-                        put(&mut arriving)?.map_err(|error| unless_full(error, &arriving))?;
-                    }
-                }
-                if let (AnyBucket::Loopback(files), Some(attributes)) = (&fs, self.attributes_to_give(&entry)) {
-                    files.set_attributes(&stored, attributes).map_err(failed)?;
-                }
-            }
-            (Content::File { hashes: None, .. }, _) => {
+            Some(Content::File { hashes: None, .. }) => {
                 return Err(Error::new(Kind::Busy, format!("{name}/{path} is still being written")));
             }
-            (Content::Symlink { target }, AnyBucket::Loopback(files)) => {
-                replaced.save(&fs, &stored)?;
-                there.map_or(Ok(0), |_| files.remove(&stored)).map_err(failed)?;
-                files.make_symlink(&stored, target).map_err(failed)?;
+            Some(Content::File { size, hashes: Some(Hashes { blake3, .. }) }) => {
+                match self.other_name(&fs, &rights, (&stored, blake3)) {
+                    Some(other) => save().and_then(|()| write(Source::Link(&other, *blake3)).map_err(failed))?,
+                    None => self.write_content(path, Wanted { size: *size, blake3: *blake3 }, save, write)?,
+                }
             }
-            (Content::Symlink { .. }, _) => {
-                let text = format!("{name}/{path} is a symbolic link in an archive: only files can be fetched");
-                return Err(Error::new(Kind::Unsupported, text));
-            }
+        };
+
+        if entry.is_directory() && !is_alike {
+            self.folders.push((tree_path(&stored)?, entry));
         }
+        if rights.has_links() {
+            self.written.insert(rights.metadata.inode, stored);
+        }
+        self.note(path, &rights, applied);
         tracing::info!(bucket = %name, %path, "replaced with the recorded content");
         Ok(())
+    }
+
+    /// Whether this is the folder with the first part of a long encrypted name. It comes back with its entry.
+    pub(crate) fn is_part_of_long_name(&self, path: &BucketPath) -> bool {
+        // The repair of the path reports the error.
+        let is_decrypted = self.bucket.stored_path(path).is_ok_and(|stored| stored != *path);
+        is_decrypted
+            && path.split_last().is_some_and(|(_, name)| wizefs_fs::cipher::is_carrier(name.as_encoded_bytes()))
+    }
+
+    /// Give the folders that were made again their pipes, devices and times.
+    pub(crate) fn finish(&mut self) -> Result<()> {
+        let node = self.copies.node;
+        for (folder, entry) in std::mem::take(&mut self.folders) {
+            let used = self.bucket.fs()?;
+            let files = Restoring::of(&used.stored()).map_err(errors::fs)?;
+            let write = |path: &TreePath, source: Source<'_>, rights: &Rights| {
+                files.write(&bucket_path(path)?, source, &rights.metadata, Replacing::Nothing).map_err(errors::fs)
+            };
+
+            for (special, rights) in self.rights.specials_in(node, &folder, &entry)? {
+                if let Some(path) = folder.join(&special.name) {
+                    write(&path, Source::Special(&special), &rights)?;
+                }
+            }
+            write(&folder, Source::Present, &self.rights.of(node, &folder, &entry, None)?)?;
+        }
+
+        // The next repair finds the other names of a file by its new inode.
+        if !self.written.is_empty() {
+            self.bucket.fs()?.snapshot().map_err(errors::fs)?;
+        }
+        Ok(())
+    }
+
+    /// Make the folders above a path. Returns its entry, its rights, and whether something of its kind is there.
+    fn prepare(&mut self, fs: &AnyBucket, files: &Restoring, path: &BucketPath) -> Result<(Entry, Rights, bool)> {
+        let name = &self.bucket.name;
+        let at = self.bucket.tree_path(path)?;
+        let stored = self.bucket.stored_path(path)?;
+        let Some(entry) = self.copies.node.ledger.entry(&self.bucket.id, &at).map_err(errors::ledger)? else {
+            return Err(Error::new(
+                Kind::Unsupported,
+                format!("{name}/{path} is not a file: only files can be fetched"),
+            ));
+        };
+
+        let failed = |error| errors::cannot("repair", name, path, error);
+        if let Some((folder, _)) = stored.split_last()
+            && fs.inspect(&folder).map_err(failed)?.is_none()
+        {
+            self.make_folder(fs, files, &folder)?;
+        }
+
+        let there = fs.inspect(&stored).map_err(failed)?.map(|found| found.kind);
+        let is_alike = there == Some(if entry.is_directory() { FoundKind::Directory } else { FoundKind::File });
+        let present = if is_alike { Some(files.metadata(&stored).map_err(failed)?) } else { None };
+        let rights = self.rights.of(self.copies.node, &at, &entry, present.as_ref())?;
+        Ok((entry, rights, is_alike))
+    }
+
+    /// Let `put` store a copy that the user has brought, and give it its rights. `put` gets a mask for its mode.
+    pub(crate) fn with_copy(
+        &mut self,
+        fs: &AnyBucket,
+        path: &BucketPath,
+        blake3: [u8; 32],
+        put: impl FnOnce(u32) -> Result<()>,
+    ) -> Result<()> {
+        let files = Restoring::of(fs).map_err(|error| errors::cannot("restore", &self.bucket.name, path, error))?;
+        let stored = self.bucket.stored_path(path)?;
+        let (entry, rights, is_alike) = self.prepare(&fs.stored(), &files, path)?;
+        // A put keeps the owner and the ACL of the file that it replaces.
+        let keeps_rights = is_alike && files.metadata(&stored).map_err(errors::fs)?.has_accounts_of(&rights.metadata);
+        if is_alike && entry.hashed().is_none_or(|(_, recorded)| recorded != blake3) {
+            // The rights are those of a later, foreign content.
+            return put(0o7777);
+        }
+        let other = self.other_name(&fs.stored(), &rights, (&stored, &blake3));
+        put(if keeps_rights { 0o7777 } else { 0o700 })?;
+
+        let source = other.as_ref().map_or(Source::Present, |other| Source::Link(other, blake3));
+        let applied = files.write(&stored, source, &rights.metadata, Replacing::Anything);
+        self.note(path, &rights, applied.map_err(errors::fs)?);
+        Ok(())
+    }
+
+    fn note(&mut self, path: &BucketPath, rights: &Rights, applied: Applied) {
+        self.inexact
+            .extend(rights.problem(applied).map(|problem| Inexact { path: path.into(), problem: problem.into() }));
+    }
+
+    /// Make a missing folder at a stored path, with those above it.
+    fn make_folder(&mut self, fs: &AnyBucket, files: &Restoring, stored: &BucketPath) -> Result<()> {
+        let mut folder = BucketPath::ROOT;
+        for name in stored.components() {
+            folder = folder.join(name).map_err(|error| errors::fs(error.into()))?;
+            let at = tree_path(&folder)?;
+            if fs.inspect(&folder).map_err(errors::fs)?.is_none()
+                && let Some(entry) = self.copies.node.ledger.entry(&self.bucket.id, &at).map_err(errors::ledger)?
+            {
+                let rights = self.rights.of(self.copies.node, &at, &entry, None)?;
+                let applied = files.write(&folder, Source::Folder, &rights.metadata, Replacing::Nothing);
+                self.note(&self.bucket.opened_path(&folder), &rights, applied.map_err(errors::fs)?);
+                self.folders.push((at, entry));
+            }
+        }
+        Ok(())
+    }
+
+    /// Another name of a file that has the right content. After an error, the file is written again.
+    fn other_name(
+        &self,
+        fs: &AnyBucket,
+        rights: &Rights,
+        (own, blake3): (&BucketPath, &[u8; 32]),
+    ) -> Option<BucketPath> {
+        let (AnyBucket::Loopback(files), true) = (fs, rights.has_links()) else { return None };
+        let inode = rights.metadata.inode;
+        if let Some(repaired) = self.written.get(&inode) {
+            return Some(repaired.clone());
+        }
+
+        let other = files.paths_of(inode, 2).ok()?.into_iter().find(|other| other != own)?;
+        let is_right = files.check_content(&other, blake3).ok()?.hashes.blake3 == *blake3;
+        files.known_content(&other).ok()?.filter(|_| is_right).map(|_| other)
+    }
+
+    /// The content comes from the packs, or else from another node.
+    fn write_content(
+        &self,
+        path: &BucketPath,
+        wanted: Wanted,
+        mut save: impl FnMut() -> Result<()>,
+        write: impl Fn(Source<'_>) -> FsResult<Applied>,
+    ) -> Result<Applied> {
+        let node = self.copies.node;
+        let name = &self.bucket.name;
+        let mut put = |content: &mut dyn Read| {
+            // The old file is saved when all has arrived, so that it includes what a program has written in the meantime.
+            let mut content = Conditional { content, wanted: &mut save, refused: None };
+            let written = write(Source::Bytes(&mut content));
+            content.refused.map_or(Ok(written), Err)
+        };
+
+        let kept = Versions::of(node).open(&self.bucket.id, wanted.size, &wanted.blake3);
+        match kept.and_then(|kept| kept.check().map(|()| kept).map_err(errors::fs)) {
+            Ok(kept) => put(&mut kept.reader())?.map_err(|error| errors::cannot("repair", name, path, error)),
+            Err(why) if !Cluster::of(node).has_others() => Err(nowhere(name, path, &why)),
+            Err(_) => {
+                let (_, bucket) = self.copies.bucket_by_id(&self.bucket.id)?;
+                let at = self.bucket.tree_path(path)?;
+                let mut arriving = Download { copies: self.copies, bucket: &bucket, path: &at, wanted }.whole()?;
+                put(&mut arriving)?.map_err(|error| unless_full(error, &arriving))
+            }
+        }
     }
 }

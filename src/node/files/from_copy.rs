@@ -112,11 +112,15 @@ impl<'n> FromCopy<'n> {
         };
         let mut hashing = Hashing { content: &mut copy, hashers: &hashers };
         let mut content = Conditional { content: &mut hashing, wanted: &mut wanted, refused: None };
-        let stored = ignoring_write_protection(|| match is_stored {
-            true => fs.stored().put_with_time(&stored_path, Some(mode), Some(mtime_ns), &mut content),
-            false => fs.put_with_time(path, Some(mode), Some(mtime_ns), &mut content),
-        });
-        stored.map_err(|e| content.refused.unwrap_or_else(|| errors::cannot("restore", name, path, e)))?;
+        let copies = Copies::of(self.node);
+        let mut repairs = copies.repairs(&self.bucket, &replaced)?;
+        repairs.with_copy(&fs, path, hashes.blake3, |mask| {
+            let stored = ignoring_write_protection(|| match is_stored {
+                true => fs.stored().put_with_time(&stored_path, Some(mode & mask), Some(mtime_ns), &mut content),
+                false => fs.put_with_time(path, Some(mode & mask), Some(mtime_ns), &mut content),
+            });
+            stored.map(drop).map_err(|e| content.refused.unwrap_or_else(|| errors::cannot("restore", name, path, e)))
+        })?;
         drop(fs);
         self.node.seal_or_keep().map_err(|error| {
             let saved = replaced.folder().map(|folder| format!("; the replaced bytes are saved in {folder}"));
@@ -125,7 +129,13 @@ impl<'n> FromCopy<'n> {
         })?;
         let done = api::Repaired { v: api::V, bucket: name.clone(), repaired: vec![path.into()] };
         self.node.forget_findings(name, &done.repaired);
-        Ok(api::RepairReply { done, saved: replaced.folder(), foreign: Vec::new(), versions: None })
+        Ok(api::RepairReply {
+            done,
+            saved: replaced.folder(),
+            foreign: Vec::new(),
+            versions: None,
+            inexact: repairs.inexact,
+        })
     }
 
     /// The error for a copy with another content. In an encrypted bucket it may be a damaged stored file, which nobody should `put`.

@@ -46,6 +46,12 @@ impl Replaced {
         let _may_be_absent = std::fs::remove_dir_all(&self.folder);
     }
 
+    /// Move a folder of the root here.
+    pub(crate) fn take(&self, folder: &Path) -> Result<()> {
+        let moved = self.create(&self.folder, |to| std::fs::rename(folder, to));
+        moved.map_err(|e| Error::io(Kind::Failed, format!("cannot save {}", folder.display()), &e))
+    }
+
     /// Bring what is at a stored path to the disk, if it is a file or a link.
     ///
     /// # Errors

@@ -16,7 +16,7 @@ use wizefs_fs::AnyBucket;
 type Inspection = fn(&Node, &BucketReply) -> Result<Option<Problem>>;
 
 /// Each with its area. One that fails hides no other.
-const INSPECTIONS: [(&str, Inspection); 8] = [
+const INSPECTIONS: [(&str, Inspection); 9] = [
     ("buckets", structure),
     ("buckets", |node, bucket| backings::inspect(node, &node.conf_or_known(&bucket.status.origin)?.0)),
     ("buckets", |node, bucket| Guard::of(node, &bucket.status.origin).inspect()),
@@ -24,6 +24,7 @@ const INSPECTIONS: [(&str, Inspection); 8] = [
     ("buckets", files),
     ("buckets", |node, bucket| mass_changes::inspect(node, &bucket.status.origin)),
     ("versions", versions),
+    ("versions", crate::node::snapshots::inspect),
     ("buckets", hashing),
 ];
 

@@ -6,6 +6,7 @@ use crate::api::{self, BucketStatus, MountState, NotRecording, NotRecordingReaso
 use crate::error::{Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::node::Role;
+use crate::node::snapshots;
 use crate::node::versions::Versions;
 use crate::problem::{Code, Problem};
 
@@ -112,6 +113,8 @@ impl WantedMounts<'_> {
         let not_recording = self.not_recording(&buckets);
         let with_versions = |status: BucketStatus| api::BucketReply {
             versions: Versions::of(self.node).state(&status.origin).ok(),
+            // A ledger that cannot be read is a problem of its own.
+            snapshot: snapshots::latest_of(self.node, Some(&status.origin), u64::MAX).unwrap_or_default().pop(),
             status,
         };
         let buckets = buckets.into_iter().map(with_versions).collect();

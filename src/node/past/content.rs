@@ -86,8 +86,12 @@ impl PastTree {
             sha256: leaf.sha256().map(|sha256| api::hex(&sha256)).unwrap_or_default(),
             verified: Some(true),
         };
-        let about =
-            api::PastFile { moment: self.moment.clone(), was_open: found.was_open, is_foreign: found.is_foreign() };
+        let about = api::PastFile {
+            moment: self.moment.clone(),
+            was_open: found.was_open,
+            is_partial: self.is_partial(node, found)?,
+            is_foreign: found.is_foreign(),
+        };
         Ok((Recorded::of(stored, leaf, (size, blake3), node.ledger.revision()), about))
     }
 

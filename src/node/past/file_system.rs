@@ -4,6 +4,7 @@ use super::children::{Child, Children};
 use super::{PastFound, PastTree, join, mode_of};
 use crate::error::{Error, Kind, Result};
 use crate::node::Node;
+use crate::node::snapshots::RightsAt;
 use parking_lot::Mutex;
 use rustix::io::Errno;
 use std::collections::HashMap;
@@ -12,6 +13,7 @@ use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
+use wizefs_fs::Metadata;
 use wizefs_fs::error::{FsError, FsResult};
 use wizefs_fs::handle::HandleTable;
 use wizefs_fs::stat::{self, Fixed, Stat};
@@ -24,7 +26,8 @@ use wizefs_ledger::{Content, Entry};
 pub(in crate::node) struct PastFs {
     node: Weak<Node>,
     tree: PastTree,
-    /// Folders have the time of the moment, because theirs is not recorded.
+    rights: RightsAt,
+    /// The time of a folder that no snapshot has.
     folder_time_ns: i64,
     /// The user and group of the node.
     own_ids: (u32, u32),
@@ -38,6 +41,18 @@ pub(in crate::node) struct PastFs {
 struct Inode {
     parent: Ino,
     found: PastFound,
+    /// If a snapshot has it.
+    metadata: Option<Metadata>,
+}
+
+impl Inode {
+    fn new(node: &Node, (tree, rights): (&PastTree, &RightsAt), parent: Ino, found: PastFound) -> Result<Inode> {
+        let mut rights = rights.of(node, &found.stored_path, &found.entry, None)?;
+        if let Some(keys) = &tree.keys {
+            keys.open_xattrs(&mut rights.metadata);
+        }
+        Ok(Inode { parent, found, metadata: rights.is_listed.then_some(rights.metadata) })
+    }
 }
 
 struct OpenFile {
@@ -54,10 +69,12 @@ struct Listed {
 
 impl PastFs {
     pub(in crate::node) fn new(node: &Node, tree: PastTree) -> Result<PastFs> {
-        let root = Inode { parent: Ino::ROOT, found: tree.existing(node, &BucketPath::ROOT)? };
+        let rights = tree.rights(node)?;
+        let root = Inode::new(node, (&tree, &rights), Ino::ROOT, tree.existing(node, &BucketPath::ROOT)?)?;
         let time = tree.moment.time.parse::<jiff::Timestamp>().unwrap_or_default();
         Ok(PastFs {
             node: Weak::clone(&node.weak),
+            rights,
             tree,
             folder_time_ns: time.as_microsecond().saturating_mul(1000),
             own_ids: (rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw()),
@@ -96,20 +113,24 @@ impl PastFs {
         }
         *lookups += 1;
         drop(inodes);
-        Ok(self.attr(ino, &inode.found.entry))
+        Ok(self.attr(ino, &inode))
     }
 
-    fn attr(&self, ino: Ino, entry: &Entry) -> Attr {
+    fn attr(&self, ino: Ino, inode: &Inode) -> Attr {
+        let entry = &inode.found.entry;
         let size = self.tree.size_of(entry);
-        let mtime_ns = entry.leaf().map_or(self.folder_time_ns, |leaf| leaf.mtime_ns);
+        let (mode, owner, mtime_ns) = match (&inode.metadata, entry.leaf()) {
+            (Some(listed), _) => (listed.mode, (listed.uid, listed.gid), listed.mtime_ns),
+            (None, Some(leaf)) => (leaf.mode, (leaf.uid, leaf.gid), leaf.mtime_ns),
+            (None, None) => (mode_of(entry), self.own_ids, self.folder_time_ns),
+        };
         // An ordinary user could not read the files of another owner.
-        let recorded_owner = entry.leaf().filter(|_| self.own_ids.0 == 0).map(|leaf| (leaf.uid, leaf.gid));
-        let (uid, gid) = recorded_owner.unwrap_or(self.own_ids);
+        let (uid, gid) = if self.own_ids.0 == 0 { owner } else { self.own_ids };
         let stat = Stat {
             dev: 0,
             ino: ino.0,
             kind: kind_of(entry),
-            mode: mode_of(entry),
+            mode,
             // For a folder, 1 means that its subfolders are not counted.
             nlink: 1,
             uid,
@@ -179,7 +200,8 @@ impl ReadFs for PastFs {
         let ino = ino_of(&folder, &child);
         let stored_path = join(&above.found.stored_path, &child.stored_name).map_err(|_| Errno::NAMETOOLONG)?;
         let found = self.tree.found(&node, stored_path, child.entry).map_err(|error| self.failed(error))?;
-        self.remember(ino, Arc::new(Inode { parent, found }))
+        let inode = Inode::new(&node, (&self.tree, &self.rights), parent, found).map_err(|error| self.failed(error))?;
+        self.remember(ino, Arc::new(inode))
     }
 
     fn known(&self, ino: Ino, parent: bool) -> FsResult<Attr> {
@@ -198,7 +220,7 @@ impl ReadFs for PastFs {
     }
 
     fn getattr(&self, ino: Ino) -> FsResult<Attr> {
-        Ok(self.attr(ino, &self.inode(ino)?.found.entry))
+        Ok(self.attr(ino, &*self.inode(ino)?))
     }
 
     fn readlink(&self, ino: Ino) -> FsResult<Vec<u8>> {
@@ -293,11 +315,14 @@ impl ReadFs for PastFs {
         Ok(space)
     }
 
-    fn getxattr(&self, _ino: Ino, _name: &OsStr) -> FsResult<Vec<u8>> {
-        Err(Errno::NODATA.into())
+    fn getxattr(&self, ino: Ino, name: &OsStr) -> FsResult<Vec<u8>> {
+        let inode = self.inode(ino)?;
+        Ok(inode.metadata.as_ref().and_then(|listed| listed.xattrs.get(name.as_bytes())).ok_or(Errno::NODATA)?.clone())
     }
 
-    fn listxattr(&self, _ino: Ino) -> FsResult<Vec<u8>> {
-        Ok(Vec::new())
+    fn listxattr(&self, ino: Ino) -> FsResult<Vec<u8>> {
+        let inode = self.inode(ino)?;
+        let names = inode.metadata.iter().flat_map(|listed| listed.xattrs.keys());
+        Ok(names.flat_map(|name| name.iter().copied().chain([0])).collect())
     }
 }

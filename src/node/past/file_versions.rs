@@ -3,6 +3,7 @@
 use super::{keys_of, moment, put_in, stored_path};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
+use crate::node::snapshots::Snapshots;
 use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use std::ops::ControlFlow;
@@ -18,6 +19,8 @@ pub(crate) struct Version {
     pub(crate) is_kept: bool,
     /// Whether the path has this version now.
     pub(crate) is_present: bool,
+    /// Whether a snapshot has taken it in the middle of a save.
+    pub(crate) is_partial: bool,
 }
 
 /// Pass the versions of the file at `path` to `visit`, newest first, until it breaks. A put with only a size is a version only
@@ -66,5 +69,5 @@ fn version_in(node: &Node, id: &BucketId, logged: Logged, present: Option<TxId>)
         Content::File { .. } => return Ok(None),
         Content::Symlink { .. } => true,
     };
-    Ok(Some(Version { logged, put, is_kept, is_present }))
+    Ok(Some(Version { is_partial: Snapshots::of(node, id).is_partial(&logged)?, logged, put, is_kept, is_present }))
 }

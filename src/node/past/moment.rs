@@ -6,6 +6,7 @@ use crate::api::time_of;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::buckets::conf::bucket_id;
+use crate::node::snapshots::{Record, Snapshots};
 use crate::node::{Node, errors};
 use crate::when::When;
 use std::ops::ControlFlow;
@@ -28,7 +29,11 @@ pub(super) fn locate(node: &Node, name: &BucketName, when: &str, progress: &mut 
             let tree = search.at_time(time_us)?;
             // Changes that are not final yet can only follow the last one.
             let is_newest = search.last_before(&tree.past, tree.past.end())? < tree.end;
-            if is_newest && (node.open_bucket(&tree.id).is_some() || has_pending(node, &tree.id)) {
+            // Only the next snapshot knows whether files were being written then.
+            let is_unknown = !tree.moment.has_existed && Snapshots::of(node, &tree.id).from(tree.end)?.is_none();
+            if (is_newest || (is_unknown && tree.moment.snapshot.is_some()))
+                && (node.open_bucket(&tree.id).is_some() || has_pending(node, &tree.id))
+            {
                 record(node, name)?;
                 return search.at_time(time_us);
             }
@@ -43,18 +48,22 @@ pub(super) fn is_here(node: &Node, name: &BucketName, id: &BucketId) -> bool {
 }
 
 /// Make the last changes of a bucket final. It may be locked or have lost its backing, because its past does not need that.
-pub(in crate::node) fn record(node: &Node, name: &BucketName) -> Result<()> {
+pub(crate) fn record(node: &Node, name: &BucketName) -> Result<()> {
     if let Err(error) = node.bucket(name).and_then(|bucket| bucket.fs()?.record().map_err(errors::fs)) {
         tracing::debug!(bucket = %name, %error, "nothing is recorded before its past is read");
     }
     match node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? {
-        Some(bucket) if has_pending(node, &bucket.id) => node.seal_or_keep(),
+        Some(bucket) if has_pending(node, &bucket.id) || has_pending_snapshot(node, &bucket.id) => node.seal_or_keep(),
         _ => Ok(()),
     }
 }
 
 pub(crate) fn has_pending(node: &Node, id: &BucketId) -> bool {
     node.ledger.pending_changes(u64::MAX).iter().any(|(bucket, _)| bucket == id)
+}
+
+fn has_pending_snapshot(node: &Node, id: &BucketId) -> bool {
+    node.ledger.pending_from(0).iter().any(|(_, _, transaction)| Record::stated_in(transaction, id).is_some())
 }
 
 /// Every bucket that had this name, oldest first. There is at least one.
@@ -77,8 +86,27 @@ impl Search<'_, '_> {
     fn now(&mut self) -> Result<PastTree> {
         let past = self.bucket(|_| Ok(true))?;
         self.refuse_namesake(&past)?;
-        let last = self.logged(self.last_before(&past, past.end())?)?;
-        self.tree_after(past, &last)
+        let last = self.last_before(&past, past.end())?;
+        self.tree_until(past, last, u64::MAX)
+    }
+
+    /// The moment after the transaction with this index, and after the changes of metadata that followed it until a time.
+    fn tree_until(&self, past: Past, index: u64, time_us: u64) -> Result<PastTree> {
+        let snapshots = Snapshots::of(self.node, &past.bucket());
+        let mut last = index;
+        // The first snapshot with this tree stands for the transaction itself.
+        let mut next = snapshots.position(index + 1)?.snapshot().map(|first| first.index.max(index) + 1);
+
+        while let Some(start) = next.take()
+            && let Some(later) = snapshots.from(start)?
+            && later.time_us <= time_us
+            && later.index < past.end()
+            && self.last_before(&past, later.index)? == index
+        {
+            last = later.index;
+            next = Some(last + 1);
+        }
+        self.tree_after(past, &self.logged(last)?)
     }
 
     /// Under stake, a copy outlasts its bucket, and any member may take the name. Its files must not pass for those of the copy.
@@ -108,8 +136,9 @@ impl Search<'_, '_> {
             time: time_of(header.time_us),
             at: height.to_string(),
             may_hide_files: past.may_hide_files(header.log_size),
+            ..api::Moment::default()
         };
-        Ok(self.tree(past, header.log_size, moment))
+        self.tree(past, header.log_size, moment)
     }
 
     fn after_transaction(&mut self, digits: &str) -> Result<PastTree> {
@@ -127,7 +156,7 @@ impl Search<'_, '_> {
             Ok(ledger.transaction_at(index).map_err(errors::ledger)?.is_some_and(|logged| logged.time_us <= time_us))
         })?;
         let end = past.end_at_time(ledger, time_us).map_err(errors::ledger)?.ok_or_else(|| lacking(past.end()))?;
-        self.tree_after(past, &self.logged(end - 1)?)
+        self.tree_until(past, end - 1, time_us)
     }
 
     /// The transaction that begins with these digits, and its index.
@@ -205,11 +234,20 @@ impl Search<'_, '_> {
         // The id of a put would mean more than this moment: it also names a version of its file under any later name.
         let at = if is_within_block { time.clone() } else { header.height.to_string() };
         let may_hide_files = past.may_hide_files(index + 1);
-        Ok(self.tree(past, index + 1, api::Moment { block: header.height, is_within_block, time, at, may_hide_files }))
+        let moment =
+            api::Moment { block: header.height, is_within_block, time, at, may_hide_files, ..Default::default() };
+        self.tree(past, index + 1, moment)
     }
 
-    fn tree(&self, past: Past, end: u64, moment: api::Moment) -> PastTree {
-        PastTree { name: self.name.clone(), id: past.bucket(), past, end, moment, keys: None, put_path: None }
+    fn tree(&self, past: Past, end: u64, mut moment: api::Moment) -> Result<PastTree> {
+        let snapshots = Snapshots::of(self.node, &past.bucket());
+        let position = snapshots.position(end)?;
+        moment.has_existed = snapshots.has_existed(&position)?;
+        if let Some(nearest) = position.snapshot().or(position.before.as_ref()) {
+            moment.snapshot = Some(snapshots.describe(self.name, nearest)?);
+        }
+
+        Ok(PastTree { name: self.name.clone(), id: past.bucket(), past, end, moment, keys: None, put_path: None })
     }
 
     /// The index of the bucket's last transaction before a position that is after its creation.

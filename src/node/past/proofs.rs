@@ -42,7 +42,12 @@ impl<'a> PastProof<'a> {
         let subject = self.subject(found.as_ref(), request.state)?;
         let content = |_: &Entry| tree.open(node, found.as_ref()?).ok();
         let dated = request.dated(node, &tree.name, path, subject, &content)?;
-        let past = api::ProvenPast { moment: tree.moment.clone(), was_open: found.is_some_and(|found| found.was_open) };
+
+        let mut past = api::ProvenPast { moment: tree.moment.clone(), was_open: false, is_partial: false };
+        if let Some(found) = &found {
+            past.was_open = found.was_open;
+            past.is_partial = tree.is_partial(node, found)?;
+        }
         Ok(api::DatedProof { past: Some(past), ..dated })
     }
 

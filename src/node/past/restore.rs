@@ -6,6 +6,8 @@
 mod account;
 mod compare;
 mod export;
+mod journals;
+mod links;
 mod plan;
 mod recheck;
 mod steps;
@@ -21,7 +23,8 @@ use crate::node::copies::Copies;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::files::replaced::Replaced;
 use crate::node::health::mass_changes;
-use crate::node::versions::Versions;
+use crate::node::snapshots::{self, RightsAt};
+use crate::node::versions::{Versions, unwatched};
 use crate::node::{Node, errors};
 use account::Footprint;
 use compare::Place;
@@ -31,8 +34,7 @@ use std::os::unix::ffi::OsStrExt;
 use wizefs_fs::cipher::is_carrier;
 use wizefs_fs::sealed::KEY_FILE;
 use wizefs_fs::{AnyBucket, BucketPath, FoundKind, Restoring};
-use wizefs_ledger::state::EntryVersion;
-use wizefs_ledger::{Content, Entry, EntryNode};
+use wizefs_ledger::{BucketId, Content, Entry};
 use workers::Meter;
 
 /// Gets the lines of a restore. It breaks if nobody reads them any more.
@@ -55,7 +57,7 @@ struct Job<'a> {
     now: PastTree,
     stored: AnyBucket,
     files: Restoring,
-    is_adopted: bool,
+    rights: RightsAt,
     /// With `by`, it takes the place of `then`.
     footprint: Option<Footprint>,
 }
@@ -76,11 +78,9 @@ impl Restore<'_> {
         let _protection = Versions::of(node).protect(&bucket.id);
         let mut progress = |progress| report(RestoreLine::Progress { progress, plan: None });
         let then = self.tree(&mut progress)?;
-        if then.id != bucket.id {
-            let error =
-                Error::new(Kind::Refused, format!("at that time, {name} was another bucket, which was deleted"));
-            return Err(error.hint("--to DIR writes its files into a folder"));
-        }
+        expect_same_bucket(&then, &bucket.id)?;
+        // An undo needs the present owners and ACLs.
+        snapshots::request(node, Some(name));
         let now = PastTree::at(node, name, "now", &mut progress)?;
         seal_before(node)?;
         let footprint = self.query.by.as_ref().map(|account| Footprint::of(node, account, &then, &now)).transpose()?;
@@ -89,22 +89,24 @@ impl Restore<'_> {
         let job = Job {
             node,
             query: self.query,
+            rights: then.rights(node)?,
             then,
             now,
             stored: fs.stored(),
             files,
-            is_adopted: bucket.adopted,
             footprint,
         };
         let (plan, top) = Meter::watch(node, &mut progress, |meter| job.plan_for(self.path, meter))?;
 
         let mut result = job.result_before(&plan, &top);
+        self.describe_top(&job.then, Some(&job.now), &mut result)?;
         let mut planned = result.clone();
         plan.steps.all().for_each(|step| job.count(step, &mut planned));
         if self.query.dry_run {
             return Ok(api::Restored { plan_id: Some(plan.id()), ..planned });
         }
         if plan.steps.all().next().is_none() {
+            job.date_folders(&plan.steps);
             drop(fs);
             return self.finish(&job, &mut planned, &mut progress).map(|()| planned);
         }
@@ -146,25 +148,51 @@ impl Restore<'_> {
         result: &mut api::Restored,
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<()> {
+        job.stored.request_snapshot();
         self.node.sync(Some(self.name), false)?;
         job.recheck(self.path, &PastTree::at(self.node, self.name, "now", progress)?, result)
     }
 
-    /// The bucket at the moment of the request. The default for a file is its last content that is not the present one.
+    /// The bucket at the moment of the request. The default for a file is its last save that is not the present one.
     fn tree(&self, progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>) -> Result<PastTree> {
         let when = match &self.query.at {
             Some(when) => when.clone(),
             None => self.last_other_version()?,
         };
-        PastTree::at(self.node, self.name, &when, progress)
+        let tree = PastTree::at(self.node, self.name, &when, progress)?;
+        if self.query.exact || self.query.by.is_some() { Ok(tree) } else { tree.for_path(self.node, &when, self.path) }
+    }
+
+    /// Say whether the path was a folder, a file in the middle of a save, or a database with a journal.
+    fn describe_top(&self, then: &PastTree, now: Option<&PastTree>, result: &mut api::Restored) -> Result<()> {
+        if let Some(top) = then.find(self.node, self.path)? {
+            result.is_folder = top.entry.is_directory();
+            if !result.is_folder {
+                result.journals = journals::of_file(self.node, then, now, self.path)?;
+            }
+            if !top.was_open && then.is_partial(self.node, &top)? {
+                result.were_open.push(self.path.into());
+            }
+        }
+        Ok(())
     }
 
     fn last_other_version(&self) -> Result<String> {
+        let stored_path = || PastTree::at(self.node, self.name, "now", &mut unwatched)?.stored_path(self.path);
         let (mut present, mut other) = (None, None);
         let listed = versions_of(self.node, self.name, self.path, &mut |version| {
             if version.is_present && self.is_on_disk(&version.put.content)? {
                 present = Some(version.put.content);
             } else if present.as_ref() != Some(&version.put.content) {
+                let has_bytes = present.as_ref().and_then(Content::file).is_some_and(|(size, _)| size > 0);
+                // Editors create an empty file under another name first.
+                let is_empty = matches!(version.put.content.file(), Some((0, _)));
+                let is_temporary = is_empty && (version.is_partial || version.put.path != stored_path()?);
+                if is_temporary || (version.is_partial && (has_bytes || !version.is_kept)) {
+                    // It counts only if the file has no save. A removed or emptied log comes back with its last lines.
+                    other.get_or_insert(version.logged.txid.to_string());
+                    return Ok(ControlFlow::Continue(()));
+                }
                 other = Some(version.logged.txid.to_string());
                 return Ok(ControlFlow::Break(()));
             }
@@ -213,6 +241,7 @@ impl Job<'_> {
     fn plan_for(&self, path: &BucketPath, meter: &Meter) -> Result<(Plan, BucketPath)> {
         let stored = self.then.stored_path(path)?;
         let Some(wanted) = self.wanted_at(path)? else { return Ok((Plan::default(), path.clone())) };
+        let wanted = wanted.map(|found| self.then.with_last_attributes(self.node, path, found)).transpose()?;
         let place = self.place(stored.as_bytes(), wanted)?;
         let mut missing = Vec::new();
         let top = match (&place.wanted, place.path.split_last()) {
@@ -232,9 +261,11 @@ impl Job<'_> {
         // A part of a long name is no path for a user.
         let is_named = |folder: &&Place| !is_long_name_folder(&self.then, &folder.path);
         let highest = missing.iter().find(is_named).map_or_else(|| path.clone(), |folder| self.opened(&folder.path));
-        let mut differences: Vec<_> = missing.into_iter().map(Into::into).collect();
+        let mut differences: Vec<_> =
+            missing.into_iter().filter_map(|place| self.examine(place, None, meter)).collect();
+        differences.iter_mut().for_each(|folder| folder.specials.clear());
         differences.extend(self.compare(top, meter)?);
-        let plan = self.plan(differences, meter)?;
+        let plan = self.plan(differences, path.is_root(), meter)?;
         self.refuse_unless_forced(&plan)?;
         Ok((plan, highest))
     }
@@ -245,10 +276,11 @@ impl Job<'_> {
         let folder_of = |path: &BucketPath| path.split_last().map(|(folder, _)| folder);
         for folder in std::iter::successors(folder_of(path), folder_of) {
             let stored_path = tree_path(&folder)?;
-            // A version may have been in other folders.
-            let implied = implied_folder(&self.then);
-            let entry = self.then.entry(self.node, &stored_path)?.filter(Entry::is_directory).unwrap_or(implied);
-            let place = self.place(folder.as_bytes(), Some(PastFound { stored_path, entry, was_open: false }))?;
+            // A version says nothing about its folders. They may have had other names and permissions then.
+            let is_in_moment = self.then.put_path.is_none()
+                && self.then.entry(self.node, &stored_path)?.is_some_and(|entry| entry.is_directory());
+            let tree = if is_in_moment { &self.then } else { &self.now };
+            let place = self.place(folder.as_bytes(), Some(tree.last_folder(self.node, stored_path)?))?;
             match &place.found {
                 None => missing.push(place),
                 Some(found) if found.kind == FoundKind::Directory => break,
@@ -288,6 +320,10 @@ impl Job<'_> {
         api::Skipped::new(&self.opened(stored), error)
     }
 
+    fn inexact(&self, stored: &BucketPath, problem: &str) -> api::Inexact {
+        api::Inexact { path: (&self.opened(stored)).into(), problem: problem.to_owned() }
+    }
+
     /// The result without any step. `top` is the highest path that the plan changes.
     fn result_before(&self, plan: &Plan, top: &BucketPath) -> api::Restored {
         let of_others = self.footprint.iter().flat_map(|footprint| &footprint.of_others);
@@ -304,6 +340,9 @@ impl Job<'_> {
             not_undone: plan.unrecorded.len() as u64,
             skipped: plan.skipped.iter().map(|(path, error)| self.skipped(path, error)).collect(),
             were_open: plan.were_open.iter().map(|path| (&self.opened(path)).into()).collect(),
+            inexact: plan.doubts.iter().map(|(path, doubt)| self.inexact(path, doubt)).collect(),
+            journals: plan.journals.iter().map(Into::into).collect(),
+            other_access: plan.other_access.iter().map(|path| (&self.opened(path)).into()).collect(),
             undo_path: top.into(),
             ..empty_result(&self.then, self.query)
         }
@@ -318,6 +357,15 @@ impl Job<'_> {
     }
 }
 
+fn expect_same_bucket(then: &PastTree, id: &BucketId) -> Result<()> {
+    let name = &then.name;
+    if then.id != *id {
+        let error = Error::new(Kind::Refused, format!("at that time, {name} was another bucket, which was deleted"));
+        return Err(error.hint("--to DIR writes its files into a folder"));
+    }
+    Ok(())
+}
+
 /// If the last changes cannot become final, no block has the state to which an undo goes back.
 fn seal_before(node: &Node) -> Result<()> {
     node.seal().map_err(|error| match error.kind {
@@ -325,10 +373,6 @@ fn seal_before(node: &Node) -> Result<()> {
             .hint("wizefs problems names the cause; --to DIR restores into another folder meanwhile"),
         _ => error,
     })
-}
-
-fn implied_folder(tree: &PastTree) -> Entry {
-    Entry { version: EntryVersion::V1, txid: tree.id, node: EntryNode::Directory { id: tree.id, mode: None } }
 }
 
 fn empty_result(then: &PastTree, query: &api::RestoreQuery) -> api::Restored {
@@ -347,6 +391,10 @@ fn empty_result(then: &PastTree, query: &api::RestoreQuery) -> api::Restored {
         lost_paths: Vec::new(),
         skipped: Vec::new(),
         were_open: Vec::new(),
+        inexact: Vec::new(),
+        journals: Vec::new(),
+        other_access: Vec::new(),
+        is_folder: false,
         undo: None,
         undo_by: query.by.as_ref().and_then(|_| crate::who::describe(&crate::acting::client()).pop()?.account()),
         undo_path: (&BucketPath::ROOT).into(),

@@ -3,6 +3,7 @@
 //! A row notes each erasure before it begins. So the next job finishes one that was interrupted.
 
 use super::job::{Effort, Job, PAGE};
+use super::manifests::Marker;
 use super::settings::{Settings, Source};
 use super::sweep::Kept;
 use super::tally::content_put;
@@ -64,7 +65,11 @@ impl Job<'_> {
         let write = |page: &mut Vec<_>| self.ledger.write_local(&std::mem::take(page)).map_err(errors::ledger);
         let mut page = Vec::new();
         self.each_replaced(past, 0..past.end(), &mut |row| {
-            page.extend(goes(&row).then(|| (self.forgotten_key(&row), Some(Vec::new()))));
+            if goes(&row) {
+                page.push((self.forgotten_key(&row), Some(Vec::new())));
+                page.extend(self.xattrs_erasure(self.snapshots().before(row.index)?, &row.path)?);
+                page.extend(self.xattrs_erasure_of_put(&row.put)?);
+            }
             if page.len() < PAGE { Ok(()) } else { write(&mut page) }
         })?;
         write(&mut page)
@@ -76,7 +81,10 @@ impl Job<'_> {
         let keeps_none = self.repository.settings().mode != VersionsMode::On && !self.is_frozen()?;
         let is_held = Holds::of(self.node).get(&self.bucket.id)?.is_some();
         let mut oldest = past.end();
-        self.each_replaced(&past, if keeps_none { 0..0 } else { 0..past.end() }, &mut |row| {
+        let first = if keeps_none { self.needed_from()?.min(past.end()) } else { 0 };
+        Marker::begin(self, &sweep)?.mark_from(first)?;
+        self.mark_undone(&sweep, &past)?;
+        self.each_replaced(&past, first..past.end(), &mut |row| {
             if !is_held && self.is_forgotten(&row)? {
                 return Ok(());
             }
@@ -91,6 +99,8 @@ impl Job<'_> {
     }
 
     fn end_erasure(&self) -> Result<()> {
+        // Later attributes of these files are kept.
+        self.ledger.clear_local(&rows::key(&self.bucket.id, rows::ERASED_XATTRS, &[])).map_err(errors::ledger)?;
         if self.erasure()? == Some(Erasure::Transaction) {
             self.ledger.purge_local(&rows::prefix(&self.bucket.id)).map_err(errors::ledger)?;
         }
@@ -164,11 +174,13 @@ impl Versions<'_> {
             return forget().map(|()| None);
         }
         let transaction = self.node.logged(txid)?.and_then(|logged| logged.transaction);
+        let xattrs = job.xattrs_erasure_of_put(txid)?;
         let content = transaction.as_ref().and_then(content_put).map(|(content, _)| content);
         // The row of a content that is not kept has its path, and goes when its replacement is counted.
         job.count()?;
         job.note(Erasure::Transaction)?;
         forget()?;
+        self.node.ledger.write_local(xattrs.as_slice()).map_err(errors::ledger)?;
         let mut other = None;
         let erased = job.erase(&mut |blake3, path| {
             if other.is_none() && content.is_some_and(|(size, own)| size > 0 && own == *blake3) {

@@ -321,6 +321,10 @@ impl Remote<'_> {
             return one("its copy on this machine is not up to date");
         }
         let mut found = Vec::from_iter(super::report::unkept(repository, &tally).map(|why| format!("{name}: {why}")));
+        // A rescue takes open files from the snapshot.
+        if job.snapshots().latest()?.is_some_and(|snapshot| snapshot.record.unsure.is_empty()) {
+            return Ok(found);
+        }
         let Some(open) = versions.node.open_bucket(&repository.id) else { return Ok(found) };
         for path in open.fs_at_once().map_or(Ok(Vec::new()), |fs| fs.unsealed(MOST_OPEN)).map_err(errors::fs)? {
             let entry = ledger.entry(&repository.id, &crate::node::files::ledger_paths::tree_path(&path)?);

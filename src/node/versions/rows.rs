@@ -19,6 +19,12 @@ pub(super) const TALLY: u8 = b't';
 pub(super) const UNKEPT: u8 = b'u';
 /// Begins the rows of versions whose content the user has erased. The id of the put follows.
 pub(super) const FORGOTTEN: u8 = b'f';
+/// Begins the rows with the new parts of manifests. The hash of the head follows.
+pub(super) const MANIFEST: u8 = b'm';
+/// Begins the rows of files whose earlier extended attributes are being erased. The inode follows.
+pub(super) const ERASED_XATTRS: u8 = b'x';
+/// The row with the changes of rollbacks.
+pub(super) const UNDONE: u8 = b'r';
 /// The row of a copy that has not learnt the mode of its home yet.
 pub(super) const UNASKED: u8 = b'a';
 /// Begins the row of a bucket whose packs may still have bytes that were erased. The bucket's id follows.

@@ -3,6 +3,7 @@
 
 use super::Holds;
 use super::job::Job;
+use super::manifests::Marker;
 use super::settings::Source;
 use super::tally::{Update, content_put};
 use crate::api::VersionsMode;
@@ -57,11 +58,17 @@ impl Job<'_> {
         })
     }
 
+    /// What was replaced from this index on must stay in every mode, because a rescue would return to the snapshot there.
+    pub(super) fn needed_from(&self) -> Result<u64> {
+        Ok(self.snapshots().last_resort()?.map_or(u64::MAX, |snapshot| snapshot.index + 1))
+    }
+
     /// Whether the oldest replaced content that may still be kept is not protected.
     pub(super) fn has_droppable(&self) -> Result<bool> {
+        let needed_from = self.needed_from()?;
         let mut oldest_us = None;
         let scanned = self.past()?.replaced(self.ledger, self.repository.tally().dropped, &mut |row| {
-            oldest_us = Some(row.time_us).filter(|_| !self.is_key_file(&row.path));
+            oldest_us = Some(row.time_us).filter(|_| row.index < needed_from && !self.is_key_file(&row.path));
             if oldest_us.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
         scanned.map_err(errors::ledger)?;
@@ -114,8 +121,13 @@ impl Job<'_> {
         let (sweep, past) = self.begin_sweep(Purpose::Room, &mut |_, _| ())?;
         let protected_since_us = self.protected_since_us()?;
         let mut oldest = past.end();
+        let needed_from = self.needed_from()?;
+        self.mark_undone(&sweep, &past)?;
+        let mut manifests = Marker::begin(self, &sweep)?;
+        let protected_from = past.end_at_time(self.ledger, protected_since_us).map_err(errors::ledger)?.unwrap_or(0);
+        manifests.mark_from(protected_from.min(needed_from))?;
         self.each_replaced(&past, tally.dropped..past.end(), &mut |row| {
-            if row.time_us < protected_since_us {
+            if row.time_us < protected_since_us && row.index < needed_from {
                 return Ok(());
             }
             oldest = oldest.min(row.index);
@@ -129,6 +141,7 @@ impl Job<'_> {
         let tenths = if is_full { SWEPT_TENTHS } else { FULL_TENTHS };
         let target = (capacity / 10 * tenths).saturating_sub(if is_in_vain { 0 } else { needed.total });
         oldest = oldest.min(self.mark_newest(&sweep, &past, (tally.dropped, protected_since_us), target)?);
+        manifests.mark_from(oldest)?;
         // Another machine may have begun a hold meanwhile.
         if protected_since_us > 0 && Holds::of(self.node).get(&self.bucket.id)?.is_some() {
             return Ok(false);

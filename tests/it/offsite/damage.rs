@@ -62,7 +62,12 @@ fn a_rescue_gives_the_state_before_a_gap_and_names_the_files_of_a_lost_pack() {
     new.shell("wizefs verify; wizefs get b docs -; never 11 wizefs get c docs -; ls store/packs > packs; never 26 wizefs sync --offsite");
     new.shell("wizefs stop; ls store/packs | cmp - packs; wizefs offsite remove; wizefs offsite add next --recovery next.rescue");
 
+    // The last pack has the manifest, and the one before it the content.
     root.shell("rm -r store; cp -a whole store; rm $(ls store/packs/* | tail -1)");
+    let (_, ran) = drill(&root, 0);
+    assert!(ran.stderr.contains("metadata of its last snapshot"), "{ran:?}");
+
+    root.shell("rm -r store; cp -a whole store; rm $(ls store/packs/* | tail -2)");
     let (new, ran) = drill(&root, 26);
     assert!(ran.stdout.contains("docs/d: ") && ran.stdout.contains("has lost packs/"), "{ran:?}");
     new.run("get c docs -").expect(0);

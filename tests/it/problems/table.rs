@@ -466,6 +466,23 @@ rows! {
             other hand docs lab --force; echo late >&7",
         repair: "follow 'wizefs mount docs.office'; grep late root/mnt/docs.office/late; acknowledge",
     }
+    takeover_beside_an_open_file {
+        code: "recovery-differs",
+        subject: "theirs",
+        prepare: needs_fuse,
+        cause: "join_other; mkdir m; other create theirs; other mount theirs m; echo 1 > m/db; echo 1 > m/journal; other sync --copies 2
+            exec 7>> m/db; echo 2 >&7; rm m/journal; echo 1 > late; other put late theirs
+            wizefs hand theirs office --force 2>&1 | grep 'undone: theirs/journal'",
+        repair: "wizefs get journal theirs -; acknowledge",
+    }
+    open_file_that_cannot_be_captured {
+        code: "snapshot-incomplete",
+        subject: "docs",
+        prepare: needs_fuse,
+        cause: "wizefs mount docs; exec 7> root/mnt/docs/image; truncate -s 2T root/mnt/docs/image
+            sleep 600 >&7 2>&1 & echo $! > writer; wizefs sync",
+        repair: "rm root/mnt/docs/image; kill $(cat writer); follow 'wizefs sync docs'",
+    }
     broken_hook {
         code: "notify-failed",
         cause: "touch deaf; wizefs verify --every 0",

@@ -23,7 +23,7 @@ impl Step<'_> {
         };
         match body {
             Body::Hand { bucket, owner } => self.check_hand((bucket, owner), nodes, author),
-            Body::KeyValue(pair) if pair.later_body().is_none() && !self.owns_key(node, &pair.key)? => {
+            Body::KeyValue(pair) if pair.later_body().is_none() && !self.owns_key(nodes, node, &pair.key)? => {
                 let used = self.use_request(&Request::Value(pair.clone()), nodes, author);
                 used.map(drop).or_else(|error| match error {
                     ApplyError::Refused(why) => refuse(format!("the key does not begin with {}/, so {why}", node.name)),
@@ -35,7 +35,10 @@ impl Step<'_> {
     }
 
     /// Each key has at most one node that writes it, so that nobody can take the place of another's record.
-    fn owns_key(&self, node: &NodeRecord, key: &[u8]) -> Result<bool, ApplyError> {
+    fn owns_key(&self, nodes: &Nodes, node: &NodeRecord, key: &[u8]) -> Result<bool, ApplyError> {
+        if key.starts_with(records::SNAPSHOT) && !nodes.has_snapshots() {
+            return Ok(false);
+        }
         if let Some(bucket) = records::bucket_in(key) {
             // Only the log of exports is read, so a reader takes nobody's place.
             let may_export = key.starts_with(records::EXPORT) && self.look().readers(&bucket)?.contains(&node.wallet);

@@ -2,7 +2,6 @@
 
 use super::metadata::{Asked, Given};
 use super::moves::NewMoves;
-use super::tree::FOLDER_MODE;
 use super::{Mirror, Problems, bucket_path};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -10,11 +9,12 @@ use crate::node::chain::first_put::last_vouched_put;
 use crate::node::copies::distrust::without_set_id;
 use crate::node::copies::download::Room;
 use crate::node::copies::sink::{self, Marks, ToDo};
+use crate::node::past::FOLDER_MODE;
 use crate::node::{Replaced, errors};
 use crate::peer::Wanted;
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
-use wizefs_fs::{BucketPath, FoundKind};
+use wizefs_fs::{BucketPath, FoundKind, Source};
 use wizefs_ledger::{Cause, Content, EntryNode, Leaf, TreePath};
 
 /// What the chain has at a path. Under stake, this lacks the set-id bits that another machine has stated.
@@ -40,6 +40,8 @@ pub(super) struct Item {
     pub(super) is_trusted: bool,
     /// The permission bits of the file that the copy had there.
     pub(super) old_mode: Option<u32>,
+    /// Those of its folder there.
+    pub(super) old_folder_mode: Option<u32>,
 }
 
 impl Item {
@@ -105,8 +107,8 @@ impl Mirror<'_> {
             let is_trusted = !self.is_staked || entry.as_ref().is_some_and(|it| self.copies.has_stated_leaf(it));
             let taken = |mode| if is_trusted { mode } else { without_set_id(mode) };
             // A folder keeps the bits that it has, because its entry does not say who has stated them.
-            let present = old.as_ref().filter(|old| old.kind == FoundKind::Directory).map_or(0, |old| old.mode);
-            let of_folder = |mode: u32| taken(mode) | mode & present;
+            let old_folder_mode = old.as_ref().filter(|old| old.kind == FoundKind::Directory).map(|old| old.mode);
+            let of_folder = |mode: u32| taken(mode) | mode & old_folder_mode.unwrap_or(0);
             let recorded = match entry.map(|entry| entry.node) {
                 _ if path.is_root() => {
                     let bucket = self.ledger.bucket(&self.bucket.id).map_err(errors::ledger)?;
@@ -126,6 +128,7 @@ impl Mirror<'_> {
                 is_outdated: false,
                 is_trusted,
                 old_mode,
+                old_folder_mode,
             });
         }
         Ok(items)
@@ -144,7 +147,7 @@ impl Mirror<'_> {
             Recorded::Folder(mode) => {
                 clear()?;
                 // It is private until it has its access control list.
-                self.copy.make_dir(&item.at, mode.map_or(FOLDER_MODE, |_| 0o700)).map_err(errors::fs)?;
+                self.write_bare(&item.at, Source::Folder, mode.map_or(FOLDER_MODE, |_| 0o700))?;
                 return self.mark_below(item, true);
             }
             Recorded::Leaf(leaf) => &leaf.content,
@@ -158,7 +161,7 @@ impl Mirror<'_> {
             Content::File { .. } => clear(),
             Content::Symlink { target } if found.as_ref().and_then(|it| it.target.as_ref()) == Some(target) => Ok(()),
             Content::Symlink { target } => {
-                clear().and_then(|()| self.copy.make_symlink(&item.at, target).map_err(errors::fs))
+                clear().and_then(|()| self.write_bare(&item.at, Source::Symlink(target), 0o777))
             }
         }
     }

@@ -17,7 +17,7 @@ use std::io::Read;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::sync_channel;
-use wizefs_fs::{Attributes, BucketPath, FoundKind, sparse};
+use wizefs_fs::{Attributes, BucketPath, FoundKind, Metadata, Source, sparse};
 
 /// Files that are fetched at once.
 const AT_ONCE: usize = 4;
@@ -77,12 +77,12 @@ impl Mirror<'_> {
         problems
     }
 
-    /// [`Mirror::reuse`] for each file. Those that replace nothing and are no hard links come first, on several threads. Files with
+    /// [`Mirror::reuse`] for each file. Those of a rescue come first, on several threads. Files with
     /// the same content share a thread, because they share its spare file.
     fn reuse_all<'a>(&self, files: &[(&'a Item, Wanted)], room: &Room<'_>) -> Vec<(&'a Item, Wanted, Result<bool>)> {
         let (mut new, mut others) = (BTreeMap::<[u8; 32], Vec<_>>::new(), Vec::new());
         for file @ (item, wanted) in files {
-            let is_new = item.given.is_none() && item.old_mode.is_none();
+            let is_new = item.given.as_ref().is_none_or(|given| given.is_listed) && item.old_mode.is_none();
             if is_new { new.entry(wanted.blake3).or_default() } else { &mut others }.push(*file);
         }
         let reuse = |files: Vec<(&'a Item, Wanted)>| -> Vec<_> {
@@ -111,7 +111,7 @@ impl Mirror<'_> {
             if let Some(ready) = self.duplicate(&other, (item, wanted), room)?
                 && self.place_if_right(item, wanted, ready)?
             {
-                metadata.map(|it| self.copy.set_metadata(&item.at, &it)).transpose().map_err(errors::fs)?;
+                metadata.map(|it| self.write(&item.at, Source::Present, &it)).transpose()?;
                 return Ok(true);
             }
         }
@@ -121,18 +121,20 @@ impl Mirror<'_> {
         self.unpack(item, wanted, room)?.map_or(Ok(false), |ready| self.place_if_right(item, wanted, ready))
     }
 
-    /// Make a file from the packs in one pass, if it replaces nothing and has only the attributes of the chain. A rescue has many of
-    /// those. Returns whether that has worked, and leaves it to [`Mirror::unpack`] to find out why not.
+    /// Make a file from the packs in one pass, if it replaces nothing. A rescue has many of those. Returns whether that has worked,
+    /// and leaves it to [`Mirror::unpack`] to find out why not.
     fn unpack_new(&self, item: &Item, wanted: Wanted, room: &Room<'_>) -> bool {
-        let (Recorded::Leaf(leaf), None, None, true) = (&item.recorded, &item.given, item.old_mode, item.is_trusted)
-        else {
-            return false;
-        };
+        let (Recorded::Leaf(leaf), None, true) = (&item.recorded, item.old_mode, item.is_trusted) else { return false };
         let attributes = Attributes { mode: leaf.mode, uid: leaf.uid, gid: leaf.gid, mtime_ns: leaf.mtime_ns };
+        let metadata = match &item.given {
+            None => Metadata::default().with(attributes),
+            Some(given) if given.is_listed => given.metadata.clone(),
+            Some(_) => return false,
+        };
         let Ok(packs) = Versions::of(self.copies.node).remote().packs(&self.bucket.id) else { return false };
         packs.is_kept(wanted.size, &wanted.blake3).unwrap_or(false)
             && room.take(wanted.size).is_ok_and(|_taken| {
-                self.copy.unpack(&item.at, attributes, &packs, (wanted.size, wanted.blake3)).is_ok()
+                self.write(&item.at, Source::Packs(&packs, wanted.size, wanted.blake3), &metadata).is_ok()
             })
     }
 
@@ -180,7 +182,7 @@ impl Mirror<'_> {
                 && self.has_content(&other, wanted, item.what)?
             {
                 self.found(&item.path)?.map_or(Ok(()), |found| self.remove(&found))?;
-                return self.copy.make_link(&other, &item.at).map(|()| true).map_err(errors::fs);
+                return self.write_bare(&item.at, Source::Link(&other, wanted.blake3), PRIVATE).map(|()| true);
             }
         }
         let Some((inode, names)) = own else { return Ok(false) };
@@ -255,16 +257,14 @@ impl Mirror<'_> {
     /// Give a content its name. A file that turns out to have another content is deleted.
     fn place(&self, item: &Item, wanted: Wanted, ready: Ready) -> Result<()> {
         self.replacing(&item.at, || match ready {
-            Ready::Bytes(bytes) => {
-                self.copy.put(&item.at, Some(PRIVATE), &mut &bytes[..]).map(drop).map_err(errors::fs)
-            }
+            Ready::Bytes(bytes) => self.write_bare(&item.at, Source::Bytes(&mut &bytes[..]), PRIVATE),
             Ready::File(file, node) => self.move_in(&file, (item, wanted), node),
         })?;
         self.claim(item, wanted)
     }
 
     fn move_in(&self, file: &Path, (item, wanted): (&Item, Wanted), outlined_by: Option<u64>) -> Result<()> {
-        let moved = self.copy.move_in(file, &item.at, &wanted.blake3).map_err(errors::fs);
+        let moved = self.write_bare(&item.at, Source::Moved(file, wanted.blake3), PRIVATE);
         if moved.as_ref().is_err_and(|error| error.kind == Kind::Damaged) {
             outlined_by.into_iter().for_each(|node| self.copies.links().doubt(node));
             std::fs::remove_file(file).map_err(failed)?;

@@ -8,13 +8,18 @@ use crate::node::cluster::Cluster;
 use crate::node::copies::distrust::{keep_rights, keep_user_xattrs, own_user};
 use crate::node::copies::sink::HasMetadata;
 use crate::node::errors;
+use crate::node::past::top_folder;
+use crate::node::snapshots::{Rights, RightsAt, Snapshots};
 use crate::peer::copying::{Answer, Source};
-use wizefs_fs::{Attributes, Metadata};
+use wizefs_fs::Metadata;
+use wizefs_fs::Source::Present;
 use wizefs_ledger::{Leaf, NodeRecord, TreePath};
 
 /// The metadata of a path on another node.
 pub(super) struct Given {
-    metadata: Metadata,
+    pub(super) metadata: Metadata,
+    /// Whether it comes from the manifest of a snapshot.
+    pub(super) is_listed: bool,
     /// The identity of its inode, among those of all nodes.
     pub(super) origin: u64,
     /// The user and the group as which that node runs.
@@ -33,14 +38,19 @@ pub(super) enum Asked {
 }
 
 impl Mirror<'_> {
-    /// Ask the home for the metadata of these paths, and the other copies for what it does not say.
+    /// Ask the home for the metadata of these paths, then its snapshots, and the other copies for the rest.
     pub(super) fn ask_for_metadata(&self, items: &mut [Item]) -> Result<Asked> {
         let mut open: Vec<&mut Item> =
             items.iter_mut().filter(|it| !matches!(it.recorded, Recorded::Nothing)).collect();
         let mut nodes = self.copies.sources(self.bucket)?;
         nodes.sort_by_key(|node| node.wallet != self.bucket.record.owner);
         let mut asked = Asked::Away;
+        let is_alone = nodes.is_empty();
+        let mut has_read_manifest = false;
         for node in nodes {
+            if node.wallet != self.bucket.record.owner && !std::mem::replace(&mut has_read_manifest, true) {
+                self.read_manifest(&mut open, false)?;
+            }
             match self.ask_node(&node, &mut open) {
                 _ if node.wallet != self.bucket.record.owner => {}
                 Err(error) if self.copies.answers_for_metadata(self.bucket, node.number) => {
@@ -50,11 +60,40 @@ impl Mirror<'_> {
                 Ok(()) | Err(_) => asked = Asked::Done,
             }
         }
+        if !has_read_manifest {
+            self.read_manifest(&mut open, is_alone)?;
+        }
         if !open.is_empty() {
             HasMetadata::of(self.ledger, &self.bucket.id)?.min(HasMetadata::Most).set(self.ledger, &self.bucket.id)?;
             open.iter().for_each(|item| self.note_loss(item, "attributes", "no machine has sent them"));
         }
         Ok(asked)
+    }
+
+    /// Take what the last snapshot has, if nothing has changed since or no machine can know better. Those paths leave `open`.
+    fn read_manifest(&self, open: &mut Vec<&mut Item>, is_alone: bool) -> Result<()> {
+        let node = self.copies.node;
+        let snapshots = Snapshots::of(node, &self.bucket.id);
+        let Some(latest) = snapshots.latest()?.filter(|_| !open.is_empty()) else { return Ok(()) };
+        let past = self.copies.past_of(&self.bucket.id)?;
+        let all = RightsAt::new(node, &past, past.end())?;
+        if all.exact().is_none() && !is_alone {
+            return Ok(());
+        }
+
+        let home = snapshots.origin_of(&latest);
+        for item in open.iter_mut() {
+            let entry =
+                if item.path.is_root() { Some(top_folder(&self.bucket.id, None)) } else { self.entry(&item.path)? };
+            let Some(entry) = entry else { continue };
+            let Rights { metadata, is_listed, .. } = all.of(node, &item.path, &entry, None)?;
+            if is_listed {
+                let origin = metadata.inode ^ home.reverse_bits();
+                item.given = Some(Given { metadata, is_listed, origin, user: own_user(), is_of_home: true });
+            }
+        }
+        open.retain(|item| item.given.is_none());
+        Ok(())
     }
 
     /// Ask one node. The paths for which it has an answer leave `open`.
@@ -79,7 +118,8 @@ impl Mirror<'_> {
                             self.note_loss(open[unknown], "extended attributes", "they are too large");
                         }
                         let origin = metadata.inode ^ node.number.reverse_bits();
-                        open.remove(unknown).given = Some(Given { metadata, origin, user: answers.user, is_of_home });
+                        open.remove(unknown).given =
+                            Some(Given { metadata, is_listed: false, origin, user: answers.user, is_of_home });
                     }
                 }
             }
@@ -96,8 +136,9 @@ impl Mirror<'_> {
         };
         let given = match (&item.given, leaf, mode) {
             (Some(given), ..) => given,
-            (None, Some(leaf), _) if leaf.content.file().is_some() => return self.apply_recorded(item, leaf, asked),
-            (None, None, Some(mode)) => return self.copy.set_mode(&item.at, mode).map_err(errors::fs),
+            (None, _, Some(mode)) if leaf.is_none_or(|leaf| leaf.content.file().is_some()) => {
+                return self.apply_recorded(item, mode, leaf, asked);
+            }
             (None, ..) => return Ok(()),
         };
         let mut wanted = if given.is_of_home { given.metadata.clone() } else { self.merged(item, given, leaf) };
@@ -108,30 +149,34 @@ impl Mirror<'_> {
             }
         }
         wanted.mode = mode.unwrap_or(wanted.mode);
-        let has = self.copy.set_metadata(&item.at, &wanted).map_err(errors::fs)?;
+        let applied = self.write(&item.at, Present, &wanted)?;
         // What belongs to the user of one node may belong to the user of the other.
-        if (has.uid != wanted.uid && wanted.uid != given.user.0)
-            || (has.gid != wanted.gid && wanted.gid != given.user.1)
-        {
+        if (applied.lacks_owner && wanted.uid != given.user.0) || (applied.lacks_group && wanted.gid != given.user.1) {
             self.note_loss(item, "owner", "only a node of root can set it");
         }
-        if !wanted.xattrs.keys().all(|name| has.xattrs.contains_key(name)) {
+        if applied.lacks_xattrs {
             self.note_loss(item, "extended attributes", "its disk or its user cannot set them");
         }
         Ok(())
     }
 
-    /// Give a file the attributes that the chain has. New rights of the group alone may stand for an access control list, and would
+    /// Give an entry the attributes that the chain has. New rights of the group alone may stand for an access control list, and would
     /// then be too wide without it. So they wait for the home.
-    fn apply_recorded(&self, item: &Item, leaf: &Leaf, asked: &Asked) -> Result<()> {
-        let of_group_alone = leaf.mode & 0o070 & !(leaf.mode << 3);
-        let withheld = item.old_mode.filter(|_| !matches!(asked, Asked::Done)).map_or(0, |old| of_group_alone & !old);
-        let (uid, gid) = match item.is_trusted {
-            true => (leaf.uid, leaf.gid),
-            false => self.copy.metadata(&item.at).map_or_else(|_| own_user(), |present| (present.uid, present.gid)),
-        };
-        let attributes = Attributes { mode: leaf.mode & !withheld, uid, gid, mtime_ns: leaf.mtime_ns };
-        self.copy.set_attributes(&item.at, attributes).map_err(errors::fs)?;
+    fn apply_recorded(&self, item: &Item, mode: u32, leaf: Option<&Leaf>, asked: &Asked) -> Result<()> {
+        let of_group_alone = mode & 0o070 & !(mode << 3);
+        let old_mode = item.old_mode.or(item.old_folder_mode).filter(|_| !matches!(asked, Asked::Done));
+        let withheld = old_mode.map_or(0, |old| of_group_alone & !old);
+
+        let mut wanted = self.files.metadata(&item.at).map_err(errors::fs)?;
+        wanted.mode = mode & !withheld;
+        if let Some(leaf) = leaf {
+            wanted.mtime_ns = leaf.mtime_ns;
+            if item.is_trusted {
+                (wanted.uid, wanted.gid) = (leaf.uid, leaf.gid);
+            }
+        }
+        self.write(&item.at, Present, &wanted)?;
+
         let unknown = || Error::new(Kind::Unreachable, "no machine has sent its access control list").without_hint();
         if withheld == 0 { Ok(()) } else { Err(unknown()) }
     }

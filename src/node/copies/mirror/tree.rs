@@ -4,13 +4,11 @@ use super::{Mirror, SPARE, bucket_path};
 use crate::error::{Error, Kind, Result};
 use crate::node::copies::download::Room;
 use crate::node::errors;
+use crate::node::past::FOLDER_MODE;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use wizefs_fs::{BucketPath, Found, FoundKind, LoopbackBucket};
 use wizefs_ledger::TreePath;
-
-/// Permission bits of a folder of which nobody says anything else.
-pub(in crate::node::copies) const FOLDER_MODE: u32 = 0o755;
 
 /// Create the missing folders above a path. `remove` gets what is in their way.
 pub(in crate::node::copies) fn make_folders_above(

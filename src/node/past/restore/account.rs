@@ -1,6 +1,6 @@
 //! `restore --by`: finds the paths that one account has changed, and what each of them had just before.
 
-use super::{content_of, implied_folder};
+use super::content_of;
 use crate::error::{Error, Kind, Result};
 use crate::node::past::{PastFound, PastTree};
 use crate::node::{Node, errors};
@@ -87,7 +87,14 @@ impl Replay<'_> {
             record.iter().flat_map(|record| &record.by).filter_map(|actor| actor.account()).collect();
 
         if accounts.iter().any(|account| self.names.contains(account)) {
-            return self.add_own(&body.op, index);
+            self.add_own(&body.op, index)?;
+            // A put may also have the work of others.
+            if let FileOp::Put(put) = &body.op
+                && accounts.iter().any(|account| !self.names.contains(account))
+            {
+                self.add_save(put, index)?;
+            }
+            return Ok(());
         }
         match &body.op {
             FileOp::Put(put) | FileOp::Accept(put) if !accounts.is_empty() => self.add_save(put, index)?,
@@ -199,8 +206,7 @@ impl Replay<'_> {
 
             let is_folder = |found: &PastFound| found.entry.is_directory();
             if needed.contains(&bytes) && !wanted.as_ref().is_some_and(is_folder) {
-                let implied = PastFound { stored_path: path.clone(), entry: implied_folder(self.now), was_open: false };
-                wanted = present.filter(is_folder).or(Some(implied));
+                wanted = Some(self.now.last_folder(self.node, path.clone())?);
             }
             if let Some((folder, _)) = path.split() {
                 left.insert(folder.as_bytes().to_vec());

@@ -6,16 +6,17 @@ use super::workers::Meter;
 use super::{Job, content_of, is_key_file};
 use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
-use crate::node::copies::Copies;
 use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
-use crate::node::past::{FOLDER_MODE, PastFound, PastTree, is_foreign};
+use crate::node::past::{PastFound, PastTree, is_foreign};
+use crate::node::snapshots::{Rights, RightsAt};
 use crate::parallel::in_parallel;
 use rustix::io::Errno;
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
-use wizefs_fs::{BucketPath, Found, FoundKind, FsError, Observed};
+use wizefs_fs::manifest::Special;
+use wizefs_fs::{BucketPath, Found, FoundKind, FsError, Metadata, Observed};
 use wizefs_ledger::{Content, Entry};
 
 /// The number of paths that the threads examine together.
@@ -30,12 +31,19 @@ pub(super) struct Place {
     pub(super) found: Option<Found>,
 }
 
-/// A path at which the trees differ.
+/// A path at which the trees differ, or that the plan needs for hard links, pipes or the time of a folder.
+#[derive(Default)]
 pub(super) struct Difference {
     pub(super) path: BucketPath,
     pub(super) wanted: Option<PastFound>,
     pub(super) recorded: Option<Entry>,
     pub(super) present: Option<Observed>,
+    /// What the wanted entry gets.
+    pub(super) rights: Rights,
+    /// Of what is on the disk, if it is of the wanted kind.
+    pub(super) metadata: Option<Metadata>,
+    /// The pipes and devices in a wanted folder.
+    pub(super) specials: Vec<(Special, Rights)>,
     /// Whether the disk has the wanted content, target or folder.
     pub(super) has_wanted: bool,
     /// The same for what is recorded.
@@ -47,13 +55,17 @@ pub(super) struct Difference {
 impl From<Place> for Difference {
     /// The difference at a place where the disk has nothing.
     fn from(Place { path, wanted, recorded, .. }: Place) -> Difference {
-        Difference { path, wanted, recorded, present: None, has_wanted: false, has_recorded: false, problem: None }
+        Difference { path, wanted, recorded, ..Difference::default() }
     }
 }
 
 impl Difference {
     pub(super) fn kind(&self) -> Option<FoundKind> {
         self.present.as_ref().map(|present| present.found().kind)
+    }
+
+    pub(super) fn has_right_metadata(&self) -> bool {
+        self.metadata.as_ref().is_some_and(|present| self.rights.are_met_by(present))
     }
 
     /// Whether the content on the disk may stay. One that is recorded otherwise, or as foreign, must be put again.
@@ -137,7 +149,7 @@ impl Job<'_> {
     }
 
     /// `None` if the trees agree.
-    fn examine(&self, mut place: Place, problem: Option<Error>, meter: &Meter) -> Option<Difference> {
+    pub(super) fn examine(&self, mut place: Place, problem: Option<Error>, meter: &Meter) -> Option<Difference> {
         let found = place.found.take();
         let mut it = Difference { problem, ..place.into() };
         if let (Some(found), None) = (found, &it.problem) {
@@ -148,8 +160,17 @@ impl Job<'_> {
             }
             meter.add(u64::from(is_file), if is_file { size } else { 0 });
         }
+        if it.problem.is_none() {
+            it.problem = self.add_rights(&mut it).err();
+        }
+
+        let has_links = it.rights.has_links() || it.present.as_ref().is_some_and(Observed::has_other_names);
+        let is_needed = it.rights.is_listed && (has_links || it.kind() == Some(FoundKind::Directory));
         let is_same = it.has_right_content()
-            && self.new_mode(&it).is_none()
+            && it.has_right_metadata()
+            && !is_needed
+            && it.rights.doubt.is_none()
+            && it.problem.is_none()
             && it.wanted.as_ref().is_some_and(|wanted| !wanted.was_open);
         (!is_same).then_some(it)
     }
@@ -188,15 +209,24 @@ impl Job<'_> {
         })
     }
 
-    /// The wanted permission bits, if what is on the disk has others.
-    pub(super) fn new_mode(&self, it: &Difference) -> Option<u32> {
-        let found = it.present.as_ref()?.found();
-        // In an adopted folder, another program may have made such a folder with any bits.
-        let was_implied =
-            !it.path.is_root() && !self.is_adopted && it.recorded.as_ref().and_then(Entry::mode).is_some();
-        let entry = &it.wanted.as_ref()?.entry;
-        let wanted = Copies::of(self.node).mode_to_give(entry, entry.mode().or(was_implied.then_some(FOLDER_MODE))?);
-        (found.kind != FoundKind::Symlink && found.mode != wanted).then_some(wanted)
+    fn add_rights(&self, it: &mut Difference) -> Result<()> {
+        let Some(PastFound { stored_path, entry, end, .. }) = &it.wanted else { return Ok(()) };
+        let kind = match content_of(entry) {
+            None => FoundKind::Directory,
+            Some(Content::File { .. }) => FoundKind::File,
+            Some(Content::Symlink { .. }) => FoundKind::Symlink,
+        };
+        if it.kind() == Some(kind) {
+            it.metadata = Some(self.files.metadata(&it.path).map_err(errors::fs)?);
+        }
+
+        // With `by`, each path has its own moment.
+        let all = if *end == self.then.end { &self.rights } else { &RightsAt::new(self.node, &self.now.past, *end)? };
+        it.rights = all.of(self.node, stored_path, entry, it.metadata.as_ref())?;
+        if entry.is_directory() {
+            it.specials = all.specials_in(self.node, stored_path, entry)?;
+        }
+        Ok(())
     }
 
     /// The place of a stored path, at which `wanted` shall be.

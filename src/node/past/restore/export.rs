@@ -7,10 +7,11 @@ use crate::api::lines::Lines;
 use crate::api::{self, TreeEntry, TreeLine};
 use crate::error::{Error, Result};
 use crate::name::bucket_path;
-use crate::node::copies::Copies;
 use crate::node::errors;
-use crate::node::past::{PastFound, PastTree, mode_of};
+use crate::node::past::{PastFound, PastTree, join, record};
+use crate::node::snapshots::{self, Rights, RightsAt, Snapshots};
 use crate::node::versions::Versions;
+use std::collections::HashMap;
 use std::io::Write;
 use std::ops::ControlFlow;
 use wizefs_fs::BucketPath;
@@ -21,6 +22,9 @@ pub(crate) struct Export<'a> {
     request: &'a Restore<'a>,
     then: PastTree,
     top: PastFound,
+    rights: RightsAt,
+    /// Whether the client knows hard links, pipes and devices.
+    has_links: bool,
 }
 
 fn send(lines: &mut Lines, line: &TreeLine) -> Result<()> {
@@ -32,19 +36,43 @@ impl<'a> Export<'a> {
     ///
     /// # Errors
     /// Before the first entry, unless it is forced: [`crate::error::Kind::NOT_KEPT`].
-    pub(crate) fn send(request: &'a Restore<'a>, lines: &mut Lines) -> Result<()> {
+    pub(crate) fn send(request: &'a Restore<'a>, has_links: bool, lines: &mut Lines) -> Result<()> {
         let node = request.node;
         let then = request.tree(&mut |_| lines.are_read())?;
         let _protection = Versions::of(node).protect(&then.id);
-        let top = then.existing(node, request.path)?;
-        let export = Export { request, then, top };
+        let top = then.with_last_attributes(node, request.path, then.existing(node, request.path)?)?;
+        let position = Snapshots::of(node, &then.id).position(then.end)?;
+        if position.snapshot().is_none() && position.after.is_none() {
+            // Only the next snapshot has the rights of the newest entries.
+            snapshots::request(node, Some(request.name));
+            record(node, request.name)?;
+        }
+
+        let export = Export { request, rights: RightsAt::new(node, &then.past, top.end)?, then, top, has_links };
         let bytes = export.check(lines)?;
         send(lines, &TreeLine::Start { bytes, moment: export.then.moment.clone() })?;
         let mut result = empty_result(&export.then, request.query);
+        request.describe_top(&export.then, None, &mut result)?;
+
+        let mut first_names: HashMap<_, api::WirePath> = HashMap::new();
         export.walk(&mut |path, found| {
-            match export.send_entry(path, found, lines)? {
-                Ok(()) if found.entry.is_directory() => result.folders += u64::from(path != request.path),
+            let rights = export.rights.of(node, &found.stored_path, &found.entry, None)?;
+            result.inexact.extend(rights.doubt.map(|doubt| api::Inexact { path: path.into(), problem: doubt.into() }));
+            let file = (has_links && rights.has_links()).then(|| (rights.metadata.inode, found.entry.hashed()));
+            let mut entry = export.describe(path, found, rights);
+            if let Some(first) = file.and_then(|file| first_names.get(&file)) {
+                entry.kind = api::TreeKind::Link;
+                entry.target = Some(first.clone());
+            }
+
+            let name = entry.path.clone();
+            match export.send_entry(entry, found, lines)? {
+                Ok(()) if found.entry.is_directory() => {
+                    result.folders += u64::from(path != request.path);
+                    export.send_specials(found, lines)?;
+                }
                 Ok(()) => {
+                    first_names.extend(file.map(|file| (file, name)));
                     result.restored += 1;
                     result.were_open.extend(found.was_open.then(|| path.into()));
                 }
@@ -90,14 +118,13 @@ impl<'a> Export<'a> {
     }
 
     /// The inner error says why this entry is left out.
-    fn send_entry(&self, path: &BucketPath, found: &PastFound, lines: &mut Lines) -> Result<Result<(), Error>> {
+    fn send_entry(&self, entry: TreeEntry, found: &PastFound, lines: &mut Lines) -> Result<Result<(), Error>> {
         let (node, query) = (self.request.node, self.request.query);
         if query.force
             && let Some(problem) = unavailable(node, &self.then, found)?
         {
             return Ok(Err(problem));
         }
-        let entry = self.describe(path, found);
         let has_bytes = entry.kind == api::TreeKind::File && !query.dry_run;
         send(lines, &TreeLine::Entry(entry))?;
         if !has_bytes {
@@ -117,7 +144,20 @@ impl<'a> Export<'a> {
         }
     }
 
-    fn describe(&self, path: &BucketPath, found: &PastFound) -> TreeEntry {
+    fn send_specials(&self, folder: &PastFound, lines: &mut Lines) -> Result<()> {
+        if !self.has_links {
+            return Ok(());
+        }
+        for (special, rights) in self.rights.specials_in(self.request.node, &folder.stored_path, &folder.entry)? {
+            let path = self.then.opened_path(&join(&folder.stored_path, &special.name)?);
+            let special = Some((special.file_type, special.device));
+            let entry = TreeEntry { kind: api::TreeKind::Special, special, ..self.describe(&path, folder, rights) };
+            send(lines, &TreeLine::Entry(entry))?;
+        }
+        Ok(())
+    }
+
+    fn describe(&self, path: &BucketPath, found: &PastFound, rights: Rights) -> TreeEntry {
         let top = self.request.path;
         let depth = top.components().count() - usize::from(!self.top.entry.is_directory());
         let below: Vec<_> = path.components().skip(depth).map(|name| name.as_encoded_bytes()).collect();
@@ -126,16 +166,22 @@ impl<'a> Export<'a> {
             Some(Content::File { .. }) => api::TreeKind::File,
             Some(Content::Symlink { .. }) => api::TreeKind::Symlink,
         };
-        let copies = Copies::of(self.request.node);
-        let attributes = copies.attributes_to_give(&found.entry);
+        let is_known = rights.is_listed || !found.entry.is_directory();
+        let mut metadata = rights.metadata;
+        if let Some(keys) = &self.then.keys {
+            keys.open_xattrs(&mut metadata);
+        }
+
         TreeEntry {
             path: api::path_of(&below.join(&b'/')),
             kind,
             size: self.then.size_of(&found.entry),
             target: self.then.target_of(&found.entry).map(|target| api::path_of(&target)),
-            mode: copies.mode_to_give(&found.entry, mode_of(&found.entry)),
-            owner: attributes.map(|it| (it.uid, it.gid)),
-            mtime_ns: attributes.map(|it| it.mtime_ns),
+            mode: metadata.mode,
+            owner: is_known.then_some((metadata.uid, metadata.gid)),
+            mtime_ns: is_known.then_some(metadata.mtime_ns),
+            xattrs: metadata.xattrs.into_iter().collect(),
+            special: None,
             is_foreign: found.is_foreign(),
         }
     }

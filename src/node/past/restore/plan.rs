@@ -1,18 +1,21 @@
 //! Decides what to do about each difference, and finds out beforehand what would fail or be lost.
 
 use super::compare::Difference;
-use super::steps::{Step, Steps};
+use super::links::{Links, Sharing};
+use super::steps::{Step, Steps, What};
 use super::workers::Meter;
-use super::{Job, content_of, is_long_name_folder, unavailable};
+use super::{Job, content_of, is_long_name_folder, journals, unavailable};
 use crate::api;
 use crate::error::{Error, Kind, Result};
-use crate::node::copies::Copies;
 use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
-use crate::node::past::{FOLDER_MODE, PastFound, is_foreign, is_unhashed, mode_of};
+use crate::node::past::{PastFound, is_foreign, is_unhashed};
+use crate::node::snapshots::Rights;
 use crate::node::versions::Versions;
 use crate::parallel::in_parallel;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt;
 use wizefs_fs::{BucketPath, FoundKind, Observed};
 use wizefs_ledger::Entry;
 
@@ -32,6 +35,12 @@ pub(super) struct Plan {
     /// The paths that are not on the disk as they are recorded, or are foreign. No undo puts them back.
     pub(super) unrecorded: BTreeSet<BucketPath>,
     pub(super) were_open: Vec<BucketPath>,
+    /// The entries whose rights are not all known.
+    pub(super) doubts: Vec<(BucketPath, &'static str)>,
+    /// The entries that get another owner, group or ACL, or more permissions for others.
+    pub(super) other_access: Vec<BucketPath>,
+    /// Newer database journals that stay, by their decrypted paths.
+    pub(super) journals: Vec<BucketPath>,
     pub(super) newer: u64,
     /// The number of pipes, sockets and devices that stay.
     pub(super) special: u64,
@@ -61,6 +70,9 @@ struct Planner<'a> {
     replaced: BTreeMap<Stored, Vec<BucketPath>>,
     /// The last folder that is removed with all in it.
     removed_folder: Option<BucketPath>,
+    links: Links,
+    /// The pipes and devices that are wanted.
+    specials: BTreeSet<BucketPath>,
 }
 
 fn identity(entry: &Entry) -> Option<Identity> {
@@ -77,11 +89,11 @@ fn not_kept(why: &str) -> Error {
 }
 
 /// Take the files out of `differences` that were only moved. No name of such a move waits for another step.
-fn take_moves(differences: Vec<Difference>) -> (Vec<Difference>, BTreeMap<BucketPath, Difference>) {
-    let mut free = BTreeMap::<Identity, Vec<BucketPath>>::new();
+fn take_moves(job: &Job<'_>, differences: Vec<Difference>) -> (Vec<Difference>, BTreeMap<BucketPath, Difference>) {
+    let mut free = BTreeMap::<Identity, Vec<(BucketPath, Rights)>>::new();
     for it in differences.iter().rev().filter(|it| it.present.is_none() && it.problem.is_none()) {
         if let Some(identity) = it.wanted.as_ref().and_then(|wanted| identity(&wanted.entry)) {
-            free.entry(identity).or_default().push(it.path.clone());
+            free.entry(identity).or_default().push((it.path.clone(), it.rights.clone()));
         }
     }
     let (mut rest, mut moves) = (Vec::new(), BTreeMap::new());
@@ -92,8 +104,13 @@ fn take_moves(differences: Vec<Difference>) -> (Vec<Difference>, BTreeMap<Bucket
                 && it.present.as_ref().is_some_and(|file| is_at_rest(file) && file.found().mode == identity.1)
         };
         let identity = it.recorded.as_ref().filter(|_| it.wanted.is_none()).and_then(identity).filter(is_as_recorded);
-        match identity.and_then(|identity| free.get_mut(&identity)?.pop()) {
-            Some(to) => drop(moves.insert(to, it)),
+        // A file with other rights, or with none that can be read, is written again.
+        let fits = |(_, rights): &mut (BucketPath, Rights)| {
+            let is_alone = !rights.has_links() && !it.present.as_ref().is_some_and(Observed::has_other_names);
+            !rights.is_listed || (is_alone && job.files.metadata(&it.path).is_ok_and(|now| rights.are_met_by(&now)))
+        };
+        match identity.and_then(|identity| free.get_mut(&identity)?.pop_if(fits)) {
+            Some((to, _)) => drop(moves.insert(to, it)),
             None => rest.push(it),
         }
     }
@@ -102,13 +119,20 @@ fn take_moves(differences: Vec<Difference>) -> (Vec<Difference>, BTreeMap<Bucket
 
 impl Job<'_> {
     /// Make the plan for `differences`, in which each folder comes before what is in it.
-    pub(super) fn plan(&self, differences: Vec<Difference>, meter: &Meter) -> Result<Plan> {
+    pub(super) fn plan(&self, differences: Vec<Difference>, is_whole: bool, meter: &Meter) -> Result<Plan> {
         // What programs have changed during the comparison must be in the ledger, so that it is noticed.
         self.stored.drain().map_err(errors::fs)?;
         let (differences, moves) =
-            if self.query.delete { take_moves(differences) } else { (differences, BTreeMap::new()) };
-        let mut planner =
-            Planner { job: self, plan: Plan::default(), moves, replaced: BTreeMap::new(), removed_folder: None };
+            if self.query.delete { take_moves(self, differences) } else { (differences, BTreeMap::new()) };
+        let mut planner = Planner {
+            job: self,
+            plan: Plan::default(),
+            moves,
+            replaced: BTreeMap::new(),
+            removed_folder: None,
+            links: Links::new(&differences, is_whole),
+            specials: BTreeSet::new(),
+        };
         for it in differences {
             meter.check()?;
             if planner.plan.skipped.last().is_some_and(|(skipped, _)| is_below(&it.path, skipped)) {
@@ -141,7 +165,7 @@ impl Planner<'_> {
         if it.kind() == Some(FoundKind::Special) && it.wanted.is_none() && !is_in_removed {
             // The ledger does not say since when a pipe or socket is there.
             it.present = None;
-            self.plan.special += 1;
+            self.plan.special += u64::from(!self.specials.contains(&it.path));
         }
         let is_written = it.present.as_ref().is_some_and(Observed::is_written);
         if !it.has_recorded && !is_written && (it.present.is_some() || it.recorded.is_some()) {
@@ -152,17 +176,36 @@ impl Planner<'_> {
         let is_gone =
             it.present.is_none() && it.recorded.is_some() && it.recorded.as_ref().map(is_folder) != wants_folder;
         let gone = (is_gone && (self.job.query.delete || it.wanted.is_some())).then(|| it.path.clone());
+        let is_shown = !self.moves.contains_key(&it.path) && !is_long_name_folder(&self.job.then, &it.path);
+        let doubt = it.rights.doubt.filter(|_| is_shown).map(|doubt| (it.path.clone(), doubt));
+        let has_other_access = it.metadata.as_ref().is_some_and(|present| {
+            !present.has_accounts_of(&it.rights.metadata) || it.rights.metadata.mode & !present.mode & 0o077 != 0
+        });
+        let other_access = (is_shown && has_other_access).then(|| it.path.clone());
         match it.wanted.take() {
             None if self.job.query.delete => self.remove(it)?,
-            None => {
-                self.plan.newer += u64::from(it.present.is_some() && !is_long_name_folder(&self.job.then, &it.path))
-            }
+            None => self.leave(&it)?,
             Some(wanted) if wanted.entry.is_directory() => {
                 self.add_folder(Difference { wanted: Some(wanted), ..it })?
             }
             Some(wanted) => self.add_file(Difference { wanted: Some(wanted.clone()), ..it }, wanted)?,
         }
+        self.plan.doubts.extend(doubt);
+        self.plan.other_access.extend(other_access);
         self.plan.steps.clear_way.extend(gone.map(Step::RecordRemoval));
+        Ok(())
+    }
+
+    fn leave(&mut self, it: &Difference) -> Result<()> {
+        let Some(present) = it.present.as_ref().filter(|_| !is_long_name_folder(&self.job.then, &it.path)) else {
+            return Ok(());
+        };
+        self.plan.newer += 1;
+
+        let path = self.job.opened(&it.path);
+        if present.found().size > 0 && journals::is_of_restored(self.job.node, &self.job.then, &path)? {
+            self.plan.journals.push(path);
+        }
         Ok(())
     }
 
@@ -180,31 +223,63 @@ impl Planner<'_> {
         Ok(())
     }
 
-    fn add_folder(&mut self, it: Difference) -> Result<()> {
-        if it.kind() == Some(FoundKind::Directory) {
-            let new_mode = self.job.new_mode(&it);
-            self.plan.steps.make_folders.extend(new_mode.map(|mode| Step::SetFolderMode(it.path, mode)));
-            return Ok(());
+    fn add_folder(&mut self, mut it: Difference) -> Result<()> {
+        let step = |what| Step::write(it.path.clone(), what, it.rights.clone(), None);
+        match &it.metadata {
+            Some(present) if present.has_rights_of(&it.rights.metadata) => {}
+            Some(_) => self.plan.steps.make_folders.push(step(What::Metadata)),
+            None => {
+                if it.present.is_some() {
+                    self.expect_delete("it was a folder then, and a newer file is in its place")?;
+                }
+                self.give_up(&it)?;
+                self.plan.steps.make_folders.push(step(What::Folder));
+                self.plan.steps.clear_way.extend(it.present.take().map(Step::Remove));
+            }
         }
-        if it.present.is_some() {
-            self.expect_delete("it was a folder then, and a newer file is in its place")?;
+
+        if it.rights.is_listed {
+            self.plan.steps.folder_times.push((it.path.clone(), it.rights.metadata.mtime_ns));
         }
-        self.give_up(&it)?;
-        let mode = it.wanted.map_or(FOLDER_MODE, |wanted| mode_of(&wanted.entry));
-        self.plan.steps.clear_way.extend(it.present.map(Step::Remove));
-        self.plan.steps.make_folders.push(Step::MakeFolder(it.path, mode));
+        self.add_specials(it)
+    }
+
+    fn add_specials(&mut self, folder: Difference) -> Result<()> {
+        for (special, rights) in folder.specials {
+            let path = folder.path.join(OsStr::from_bytes(&special.name)).map_err(|error| errors::fs(error.into()))?;
+            self.specials.insert(path.clone());
+
+            match self.job.stored.inspect(&path).map_err(errors::fs)? {
+                Some(found) if found.kind == FoundKind::Special => {
+                    if !self.job.files.metadata(&path).map_err(errors::fs)?.has_rights_of(&rights.metadata) {
+                        let present = self.job.files.observe(found).map_err(errors::fs)?;
+                        self.plan.steps.link.push(Step::write(path, What::Metadata, rights, Some(present)));
+                    }
+                }
+                // It counts as a newer path.
+                Some(_) if !self.job.query.delete => {}
+                _ => self.plan.steps.link.push(Step::write(path, What::Special(special), rights, None)),
+            }
+        }
         Ok(())
     }
 
     fn add_file(&mut self, it: Difference, wanted: PastFound) -> Result<()> {
         let (path, was_open) = (it.path.clone(), wanted.was_open);
-        if (was_open && self.is_still_unhashed(&it)?) || (it.has_right_content() && self.job.new_mode(&it).is_none()) {
+        let sharing = self.links.sharing(&it);
+        let is_right = match sharing {
+            Sharing::Own => it.has_right_content() && it.has_right_metadata(),
+            Sharing::Done => true,
+            Sharing::Split | Sharing::LinkTo(..) => false,
+        };
+
+        if is_right || (was_open && self.is_still_unhashed(&it)?) {
             self.plan.unrecorded.remove(&path);
         } else if let Some(Difference { present: Some(file), path: from, recorded, .. }) = self.moves.remove(&path) {
             self.expect_unchanged(&from, recorded.as_ref(), &file)?;
             self.plan.steps.remove_files.push(Step::Move(file, path.clone()));
         } else {
-            self.add_content(it, wanted)?;
+            self.add_content(it, wanted, sharing)?;
         }
         self.plan.were_open.extend(was_open.then_some(path));
         Ok(())
@@ -217,13 +292,16 @@ impl Planner<'_> {
         Ok(has_its_size && self.job.then.entry(self.job.node, &tree_path(&it.path)?)?.as_ref() == Some(recorded))
     }
 
-    fn add_content(&mut self, it: Difference, wanted: PastFound) -> Result<()> {
-        // The other names of a file would get its new mode, too.
-        let is_alone = |file: &&Observed| !file.has_other_names() && file.reported_blake3().is_some();
-        if let Some(file) = it.present.as_ref().filter(is_alone).filter(|_| it.has_right_content()) {
+    fn add_content(&mut self, it: Difference, wanted: PastFound, sharing: Sharing) -> Result<()> {
+        // Newer names of a file would get its old rights, too.
+        let may_stay = |file: &&Observed| {
+            (it.rights.has_links() || !file.has_other_names())
+                && file.reported_blake3().is_some()
+                && it.has_right_content()
+        };
+        if let (Some(file), Sharing::Own) = (it.present.as_ref().filter(may_stay), &sharing) {
             self.expect_unchanged(&it.path, it.recorded.as_ref(), file)?;
-            let attributes = Copies::of(self.job.node).attributes_to_give(&wanted.entry);
-            self.plan.steps.put.extend(attributes.map(|new| Step::SetAttributes(file.clone(), new)));
+            self.plan.steps.put.push(Step::write(it.path, What::Metadata, it.rights, it.present));
             return Ok(());
         }
         if let Some(problem) = unavailable(self.job.node, &self.job.then, &wanted)? {
@@ -234,14 +312,26 @@ impl Planner<'_> {
                 Error::new(Kind::Refused, "this version did not come through wizefs, and a put would vouch for it");
             return Err(error.hint("--to DIR writes it into another folder, and --force skips it"));
         }
+        if !matches!(sharing, Sharing::LinkTo(..)) {
+            self.links.lead(&it);
+            if self.links.has_names_outside(&it) {
+                self.plan.doubts.push((it.path.clone(), "fewer hard links, because the other names are not restored"));
+            }
+        }
         let path = it.path.clone();
+        let rights = it.rights.clone();
         let replaced = if it.kind() == Some(FoundKind::Directory) {
             self.expect_delete("it was a file then, and a newer folder is in its place")?;
             self.remove(it).map(|()| None)?
         } else {
             self.give_up(&it).map(|()| it.present)?
         };
-        self.plan.steps.put.push(Step::Put(path, Box::new(wanted), replaced));
+        match sharing {
+            Sharing::LinkTo(other, blake3) => {
+                self.plan.steps.link.push(Step::write(path, What::Link(other, blake3), rights, replaced))
+            }
+            _ => self.plan.steps.put.push(Step::write(path, What::Leaf(Box::new(wanted)), rights, replaced)),
+        }
         Ok(())
     }
 
@@ -281,7 +371,9 @@ impl Planner<'_> {
                 }
                 return Ok(());
             }
-            _ if present.found().kind == FoundKind::Special => "it is a special file, which is never kept",
+            // The snapshot before the restore has it.
+            _ if present.found().kind == FoundKind::Special && self.job.rights.exact().is_some() => return Ok(()),
+            _ if present.found().kind == FoundKind::Special => "it is a special file, which is not kept",
             Some(recorded) if is_unhashed(recorded) => "only its size is recorded, so its present bytes are not kept",
             Some(_) => "it is damaged or was changed outside wizefs, so its present bytes are not kept",
             None => "it did not come through wizefs, so its bytes are not kept",
@@ -324,7 +416,7 @@ impl Planner<'_> {
     fn open_sources(&mut self, lacking: &[Stored]) -> Result<()> {
         let Steps { put, sources, only_copies, .. } = &mut self.plan.steps;
         for step in put {
-            if let Step::Put(_, wanted, _) = step
+            if let Some(wanted) = step.leaf()
                 && let Some(content) = wanted.entry.hashed()
                 && lacking.binary_search(&content).is_ok()
             {

@@ -4,13 +4,14 @@ use super::workers::Meter;
 use super::{Job, content_of, is_long_name_folder};
 use crate::api;
 use crate::error::{Error, Kind, Result};
-use crate::node::copies::Copies;
 use crate::node::errors;
 use crate::node::past::PastFound;
+use crate::node::snapshots::Rights;
 use crate::parallel::in_parallel;
 use std::collections::HashMap;
 use std::io::{self, Read};
-use wizefs_fs::{Attributes, BucketPath, FoundKind, FsError, Observed, Verified};
+use wizefs_fs::manifest::Special;
+use wizefs_fs::{Applied, BucketPath, FoundKind, FsError, Observed, Replacing, Source, Verified};
 use wizefs_ledger::Content;
 
 /// One change, at stored paths.
@@ -18,12 +19,27 @@ pub(super) enum Step {
     /// The ledger has something there that the disk lacks.
     RecordRemoval(BucketPath),
     Remove(Observed),
-    MakeFolder(BucketPath, u32),
-    SetFolderMode(BucketPath, u32),
     Move(Observed, BucketPath),
-    SetAttributes(Observed, Attributes),
-    /// A file or link, and what it replaces.
-    Put(BucketPath, Box<PastFound>, Option<Observed>),
+    Write(Box<Write>),
+}
+
+/// An entry that is written.
+pub(super) struct Write {
+    pub(super) path: BucketPath,
+    pub(super) what: What,
+    pub(super) rights: Rights,
+    /// What it replaces or changes, unless that is a folder.
+    pub(super) present: Option<Observed>,
+}
+
+pub(super) enum What {
+    /// A file or a symbolic link.
+    Leaf(Box<PastFound>),
+    /// Another name of the file at this path, which has this BLAKE3.
+    Link(BucketPath, [u8; 32]),
+    Folder,
+    Special(Special),
+    Metadata,
 }
 
 /// The steps of a restore. The lists are worked off in this order, so that removals make room first.
@@ -36,6 +52,10 @@ pub(super) struct Steps {
     pub(super) remove_folders: Vec<Step>,
     /// Worked off by several threads.
     pub(super) put: Vec<Step>,
+    /// Hard links, pipes and devices.
+    pub(super) link: Vec<Step>,
+    /// The modification times of folders, which the other steps change. They count as no change.
+    pub(super) folder_times: Vec<(BucketPath, i64)>,
     /// Wanted contents that only a replaced file has, by their BLAKE3. They are opened before the first step.
     pub(super) sources: HashMap<[u8; 32], Verified>,
     /// Those files. They are saved until the last step, because an open file does not outlast a kill.
@@ -53,22 +73,41 @@ impl Steps {
     }
 
     pub(super) fn all(&self) -> impl Iterator<Item = &Step> {
-        self.of_names().chain(&self.put)
+        self.of_names().chain(&self.put).chain(&self.link)
     }
 }
 
 impl Step {
+    pub(super) fn write(path: BucketPath, what: What, rights: Rights, present: Option<Observed>) -> Step {
+        Step::Write(Box::new(Write { path, what, rights, present }))
+    }
+
     pub(super) fn path(&self) -> &BucketPath {
         match self {
-            Step::Remove(old) | Step::SetAttributes(old, _) => &old.found().path,
-            Step::RecordRemoval(path) | Step::MakeFolder(path, _) | Step::SetFolderMode(path, _) => path,
-            Step::Move(_, path) | Step::Put(path, ..) => path,
+            Step::Remove(old) => &old.found().path,
+            Step::RecordRemoval(path) | Step::Move(_, path) => path,
+            Step::Write(write) => &write.path,
+        }
+    }
+
+    /// The file or symbolic link that it writes.
+    pub(super) fn leaf(&self) -> Option<&PastFound> {
+        let Step::Write(write) = self else { return None };
+        if let What::Leaf(wanted) = &write.what { Some(wanted) } else { None }
+    }
+
+    /// Whether it brings back anything but a folder.
+    fn restores_file(&self) -> bool {
+        match self {
+            Step::Write(write) => !matches!((&write.what, &write.present), (What::Folder | What::Metadata, None)),
+            Step::Move(..) => true,
+            Step::Remove(_) | Step::RecordRemoval(_) => false,
         }
     }
 
     /// The number of bytes that it writes.
     pub(super) fn bytes(&self) -> u64 {
-        let Step::Put(_, wanted, _) = self else { return 0 };
+        let Some(wanted) = self.leaf() else { return 0 };
         content_of(&wanted.entry).and_then(Content::file).map_or(0, |(size, _)| size)
     }
 }
@@ -106,8 +145,8 @@ impl Job<'_> {
         match step {
             Step::RecordRemoval(_) => {}
             Step::Remove(old) if old.found().kind != FoundKind::Directory => result.removed += 1,
-            Step::Remove(_) | Step::MakeFolder(..) | Step::SetFolderMode(..) => result.folders += u64::from(is_folder),
-            Step::Move(..) | Step::SetAttributes(..) | Step::Put(..) => result.restored += 1,
+            _ if step.restores_file() => result.restored += 1,
+            _ => result.folders += u64::from(is_folder),
         }
     }
 
@@ -119,17 +158,23 @@ impl Job<'_> {
         let take = |step: &Step| {
             meter.check()?;
             let taken = self.take(step, steps, meter);
-            meter.add(u64::from(matches!(step, Step::Put(..) | Step::Move(..) | Step::SetAttributes(..))), 0);
+            meter.add(u64::from(step.restores_file()), 0);
             if taken.as_ref().is_err_and(is_fatal) {
                 meter.stop();
             }
             taken
         };
-        let mut outcomes: Vec<Result<()>> = steps.of_names().map(take).collect();
+        let mut outcomes: Vec<Result<Applied>> = steps.of_names().map(take).collect();
         outcomes.extend(in_parallel(steps.put.iter().collect(), take));
+        outcomes.extend(steps.link.iter().map(take));
+        self.date_folders(steps);
+
         for (step, outcome) in steps.all().zip(outcomes) {
             match outcome {
-                Ok(()) => self.count(step, result),
+                Ok(applied) => {
+                    self.count(step, result);
+                    result.inexact.extend(api::Inexact::problem_of(applied).map(|it| self.inexact(step.path(), it)));
+                }
                 Err(error) if is_fatal(&error) => {
                     return Err(Error {
                         message: format!("cannot restore {}: {error}", self.shown(step.path())),
@@ -142,39 +187,56 @@ impl Job<'_> {
         meter.check()
     }
 
-    fn take(&self, step: &Step, steps: &Steps, meter: &Meter) -> Result<()> {
+    /// Give the folders their times.
+    pub(super) fn date_folders(&self, steps: &Steps) {
+        for (path, mtime_ns) in &steps.folder_times {
+            let dated = self.files.metadata(path).and_then(|mut metadata| {
+                metadata.mtime_ns = *mtime_ns;
+                self.files.write(path, Source::Present, &metadata, Replacing::Anything)
+            });
+            if let Err(error) = dated {
+                // The result names a folder that could not be made, or that a program has removed.
+                tracing::debug!(%path, %error, "a folder keeps its time");
+            }
+        }
+    }
+
+    fn take(&self, step: &Step, steps: &Steps, meter: &Meter) -> Result<Applied> {
         let taken = match step {
             Step::RecordRemoval(path) => self.files.record_removal(path),
             Step::Remove(old) => self.files.remove(old),
-            Step::MakeFolder(path, mode) => self.files.make_dir(path, *mode),
-            Step::SetFolderMode(path, mode) => self.files.set_dir_mode(path, *mode),
             Step::Move(file, to) => self.files.rename(file, to),
-            Step::SetAttributes(file, attributes) => self.files.set_attributes(file, *attributes),
-            Step::Put(path, wanted, replaced) => {
-                let source = wanted.entry.hashed().and_then(|(_, blake3)| steps.sources.get(&blake3));
-                return self.put(path, (wanted, source), replaced.as_ref(), meter);
-            }
+            Step::Write(write) => return self.write(write, steps, meter),
         };
-        taken.map_err(errors::fs)
+        taken.map(|()| Applied::default()).map_err(errors::fs)
     }
 
-    fn put(
-        &self,
-        path: &BucketPath,
-        (wanted, source): (&PastFound, Option<&Verified>),
-        replaced: Option<&Observed>,
-        meter: &Meter,
-    ) -> Result<()> {
-        let attributes = Copies::of(self.node)
-            .attributes_to_give(&wanted.entry)
-            .ok_or_else(|| Error::new(Kind::Internal, "a folder is no file"))?;
-        if let Some(Content::Symlink { target }) = content_of(&wanted.entry) {
-            replaced.map_or(Ok(()), |old| self.files.remove(old)).map_err(errors::fs)?;
-            return self.files.make_symlink(path, target, attributes).map_err(errors::fs);
+    fn write(&self, Write { path, what, rights, present }: &Write, steps: &Steps, meter: &Meter) -> Result<Applied> {
+        let mut metadata = rights.metadata.clone();
+        if let Some((folder, _)) = path.split_last().filter(|_| rights.inherits_owner) {
+            let parent = self.files.metadata(&folder).map_err(errors::fs)?;
+            (metadata.uid, metadata.gid) = (parent.uid, parent.gid);
         }
-        let source = source.cloned().map_or_else(|| self.then.open_stored(self.node, wanted), Ok)?;
+        let write =
+            |source: Source<'_>| self.files.write(path, source, &metadata, present.as_ref().into()).map_err(errors::fs);
+
+        let wanted = match what {
+            What::Link(other, blake3) => return write(Source::Link(other, *blake3)),
+            What::Folder => return write(Source::Folder),
+            What::Special(special) => return write(Source::Special(special)),
+            What::Metadata => return write(Source::Present),
+            What::Leaf(wanted) => wanted,
+        };
+        if let Some(Content::Symlink { target }) = content_of(&wanted.entry) {
+            return write(Source::Symlink(target));
+        }
+
+        let source = match wanted.entry.hashed().and_then(|(_, blake3)| steps.sources.get(&blake3)) {
+            Some(source) => source.clone(),
+            None => self.then.open_stored(self.node, wanted)?,
+        };
         let mut content = Metered { content: source.reader(), meter, failure: None };
-        let stored = self.files.put(path, attributes, replaced, &mut content);
-        stored.map_err(|error| content.failure.unwrap_or_else(|| errors::fs(error)))
+        let written = write(Source::Bytes(&mut content));
+        written.map_err(|error| content.failure.unwrap_or(error))
     }
 }

@@ -1,0 +1,76 @@
+//! Types for snapshots.
+
+use super::WirePath;
+use crate::name::BucketName;
+use serde::{Deserialize, Serialize};
+
+/// A position in the log whose tree existed at one instant.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct Snapshot {
+    /// The bucket.
+    pub(crate) bucket: BucketName,
+    /// The transaction of its record, which is also its WHEN.
+    pub(crate) at: String,
+    /// Its instant.
+    pub(crate) time: String,
+    /// The first 100 files that could not be captured.
+    pub(crate) unsure: Vec<WirePath>,
+    /// Whether it lacks owners, ACLs and links, because the packs had no room for them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) lacks_metadata: bool,
+}
+
+impl Snapshot {
+    /// The beginning of `at`, for people.
+    pub(crate) fn short(&self) -> &str {
+        self.at.get(..12).unwrap_or(&self.at)
+    }
+
+    /// What it lacks, as a sentence.
+    pub(crate) fn flaw(&self) -> Option<String> {
+        let paths: Vec<String> = self.unsure.iter().map(|path| path.text().to_owned()).collect();
+        let bucket = &self.bucket;
+        if !paths.is_empty() {
+            Some(format!("the last snapshot of {bucket} could not capture {}", crate::error::listed(&paths)))
+        } else if self.lacks_metadata {
+            Some(format!("the last snapshot of {bucket} lacks owners and ACLs, because there is no space for versions"))
+        } else {
+            None
+        }
+    }
+}
+
+/// An entry that has not got all its metadata back.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct Inexact {
+    /// The path.
+    #[serde(flatten)]
+    pub(crate) path: WirePath,
+    /// What differs, and why.
+    pub(crate) problem: String,
+}
+
+impl Inexact {
+    /// What could not be set, if anything.
+    pub(crate) fn problem_of(applied: wizefs_fs::Applied) -> Option<&'static str> {
+        if applied.is_closed {
+            Some("fewer permissions, because the group or the ACL cannot be set here")
+        } else if applied.lacks_owner || applied.lacks_group {
+            Some("another owner or group, because only root can set them")
+        } else if applied.lacks_xattrs {
+            Some("missing extended attributes, because they cannot be set here")
+        } else {
+            None
+        }
+    }
+
+    /// One sentence for each kind of problem.
+    pub(crate) fn summarise(all: &[Inexact]) -> Vec<String> {
+        let mut paths: std::collections::BTreeMap<&str, Vec<String>> = Default::default();
+        for one in all {
+            let path = if one.path.text().is_empty() { "." } else { one.path.text() };
+            paths.entry(&one.problem).or_default().push(path.to_owned());
+        }
+        paths.iter().map(|(problem, paths)| format!("{problem}: {}", crate::error::listed(paths))).collect()
+    }
+}

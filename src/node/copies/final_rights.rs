@@ -1,0 +1,184 @@
+//! The last step of a rescue or a takeover: every entry gets the rights that the snapshots have for it.
+//!
+//! A copy always has the recorded modes. Before programs use it, an entry whose group or ACL is unknown or cannot be set is closed, and
+//! the log gets that mode.
+
+use super::Copies;
+use super::distrust::own_user;
+use super::mirror::bucket_path;
+use super::rollback::named;
+use crate::error::Result;
+use crate::name::BucketName;
+use crate::node::errors;
+use crate::node::health::incidents;
+use crate::node::past::top_folder;
+use crate::node::snapshots::{Rights, RightsAt, Snapshots};
+use crate::problem::{Code, Problem};
+use std::collections::BTreeMap;
+use wizefs_fs::{Replacing, Restoring, Source};
+use wizefs_ledger::{Bucket, Cause, Entry, FileOp, TreePath};
+
+struct Walk<'a> {
+    copies: &'a Copies<'a>,
+    bucket: &'a Bucket,
+    files: Restoring,
+    rights: RightsAt,
+    /// Whether the entries have got their metadata from the former home, and not by guess.
+    is_takeover: bool,
+    /// The owner of the top folder, if this node cannot give files away. Its own user takes that place.
+    former_user: Option<(u32, u32)>,
+    new_modes: Vec<(Cause, FileOp)>,
+    /// The paths that are not as they were, by what differs.
+    inexact: BTreeMap<String, Vec<String>>,
+}
+
+impl Copies<'_> {
+    /// Returns what the user must know.
+    pub(super) fn give_final_rights(
+        &self,
+        name: &BucketName,
+        bucket: &Bucket,
+        is_takeover: bool,
+    ) -> Result<Vec<String>> {
+        let past = self.past_of(&bucket.id)?;
+        let rights = RightsAt::new(self.node, &past, past.end())?;
+        if is_takeover && rights.exact().is_none() {
+            return Ok(Vec::new());
+        }
+
+        let has_snapshot = Snapshots::of(self.node, &bucket.id).position(past.end())?.snapshot().is_some();
+        if has_snapshot && rights.exact().is_none() && !Snapshots::of(self.node, &bucket.id).is_archive()? {
+            self.note_warnings(name, [format!("the store lacks the metadata of its last snapshot of {name}")])?;
+        }
+
+        let open = self.node.stored_bucket(name)?;
+        let fs = open.fs()?;
+        let files = Restoring::of(&fs.stored()).map_err(errors::fs)?;
+        let top = top_folder(&bucket.id, bucket.record.mode);
+        let owner = rights.of(self.node, &TreePath::root(), &top, None)?.metadata;
+        let former_user = (own_user().0 != 0 && owner.uid != own_user().0).then_some((owner.uid, owner.gid));
+        let mut walk = Walk {
+            copies: self,
+            bucket,
+            files,
+            rights,
+            is_takeover,
+            former_user,
+            new_modes: vec![],
+            inexact: BTreeMap::new(),
+        };
+
+        let mut left = vec![(TreePath::root(), top)];
+        while let Some((path, entry)) = left.pop() {
+            if entry.is_directory() {
+                let children = self.node.ledger.list(&bucket.id, &path).map_err(errors::ledger)?.unwrap_or_default();
+                left.extend(children.into_iter().filter_map(|(name, entry)| Some((path.join(&name)?, entry))));
+                walk.make_specials(&path, &entry)?;
+            }
+            walk.give(&path, &entry)?;
+        }
+
+        let Walk { new_modes, inexact, .. } = walk;
+        fs.sync().and_then(|_| fs.persist()).map_err(errors::fs)?;
+        drop(fs);
+        if !new_modes.is_empty() && self.can_state(bucket, is_takeover) {
+            self.restate(name, bucket, new_modes)?;
+        }
+        Ok(inexact
+            .iter()
+            .map(|(problem, paths)| format!("some entries have {problem}: {}", named(bucket, paths)))
+            .collect())
+    }
+
+    /// A rescued machine of a cluster states nothing before it has heard from the others.
+    pub(super) fn can_state(&self, bucket: &Bucket, is_takeover: bool) -> bool {
+        let is_alone = self.node.ledger.standing() == wizefs_ledger::Standing::Alone;
+        bucket.record.owner == *self.node.wallet.public() && (is_takeover || is_alone)
+    }
+
+    /// Keep what a rescue or a takeover has to say, for its command and for the list of problems.
+    pub(in crate::node) fn note_warnings(
+        &self,
+        name: &BucketName,
+        warnings: impl IntoIterator<Item = String>,
+    ) -> Result<()> {
+        let mut all = self.state.warnings.lock();
+        let known = all.entry(name.clone()).or_default();
+        let before = known.len();
+        for warning in warnings {
+            if !known.contains(&warning) {
+                known.push(warning);
+            }
+        }
+        if known.len() == before {
+            return Ok(());
+        }
+
+        let problem =
+            Problem::new(Code::RECOVERY_DIFFERS, name, format!("that {}", known.join("; ")), "check these files");
+        incidents::note(self.node, &problem, self.node.runner.now_us())
+    }
+
+    pub(crate) fn take_warnings(&self, name: &BucketName) -> Vec<String> {
+        self.state.warnings.lock().remove(name).unwrap_or_default()
+    }
+}
+
+impl Walk<'_> {
+    fn make_specials(&mut self, folder: &TreePath, entry: &Entry) -> Result<()> {
+        for (special, rights) in self.rights.specials_in(self.copies.node, folder, entry)? {
+            let Some(path) = folder.join(&special.name) else { continue };
+            // An error means that the name is free.
+            if self.files.metadata(&bucket_path(&path)?).is_err() {
+                self.write(&path, Source::Special(&special), &rights)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn give(&mut self, path: &TreePath, entry: &Entry) -> Result<()> {
+        let at = bucket_path(path)?;
+        // A missing file is named already.
+        let Ok(present) = self.files.metadata(&at) else { return Ok(()) };
+        let known = Some(&present).filter(|_| self.is_takeover || path.is_root());
+        let mut rights = self.rights.of(self.copies.node, path, entry, known)?;
+        if path.is_root() && !rights.is_listed && self.may_have_had_private_top()? {
+            rights.close();
+            let problem = "lost their ACLs and later changes of owners, because there is no snapshot";
+            self.inexact.insert(problem.to_owned(), vec![format!("{}/*", self.bucket.record.name)]);
+        }
+
+        if self.former_user == Some((rights.metadata.uid, rights.metadata.gid)) {
+            (rights.metadata.uid, rights.metadata.gid) = (present.uid, present.gid);
+        }
+        if rights.doubt.is_none() && rights.are_met_by(&present) {
+            return Ok(());
+        }
+        self.write(path, Source::Present, &rights)?;
+
+        let mode = self.files.metadata(&at).map_err(errors::fs)?.mode;
+        if !path.is_root() && !self.copies.has_mode(&self.bucket.id, entry, mode) {
+            self.new_modes.push(self.copies.change_to(path, entry, mode));
+        }
+        Ok(())
+    }
+
+    /// The top folder may have been all that kept other accounts out. The store has that of an adopted folder.
+    fn may_have_had_private_top(&self) -> Result<bool> {
+        let node = self.copies.node;
+        let snapshots = Snapshots::of(node, &self.bucket.id);
+        let is_adopted = node.conf(&BucketName::new(self.bucket.record.name.as_str())?)?.adopted;
+        Ok(own_user().0 == 0 && !is_adopted && !snapshots.is_archive()? && !snapshots.has_only_commands(0..u64::MAX)?)
+    }
+
+    fn write(&mut self, path: &TreePath, source: Source<'_>, rights: &Rights) -> Result<()> {
+        let problem = match self.files.write(&bucket_path(path)?, source, &rights.metadata, Replacing::Nothing) {
+            Ok(applied) => rights.problem(applied).map(str::to_owned),
+            Err(error) => Some(format!("not got their metadata ({error})")),
+        };
+        if let Some(problem) = problem {
+            self.inexact.entry(problem).or_default().push(format!("{}/{path}", self.bucket.record.name));
+        }
+        Ok(())
+    }
+}

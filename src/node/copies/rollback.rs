@@ -1,0 +1,355 @@
+//! Returns a bucket to its last snapshot after a rescue or a takeover, because the last recorded tree may never have existed.
+//!
+//! The new home states the changes that lead back, and its copy then follows them like any others. So this needs no key of an
+//! encrypted bucket, can be repeated after a crash, and is over before a program can write. Later saves remain as versions.
+
+use super::{Copies, sink};
+use crate::api;
+use crate::error::{Result, listed};
+use crate::name::BucketName;
+use crate::node::errors;
+use crate::node::health::mass_changes;
+use crate::node::snapshots::{Record, Snapshot, Snapshots};
+use crate::node::versions::Versions;
+use crate::notary::Notary;
+use std::collections::{BTreeMap, HashSet};
+use std::ops::ControlFlow;
+use wizefs_fs::sealed::KEY_FILE;
+use wizefs_ledger::{Bucket, BucketId, BucketKind, Cause, Entry, FileOp, Order, Past, Put, TreePath};
+
+const CHANGES_AT_ONCE: usize = 4096;
+const SHORT_STEP_US: u64 = 300 * 1_000_000;
+
+/// The size and the BLAKE3 of a stored content.
+type Stored = (u64, [u8; 32]);
+
+/// An old key file would bring back an old passphrase.
+pub(super) fn is_key_file(bucket: &Bucket, path: &TreePath) -> bool {
+    bucket.record.kind == BucketKind::Sealed && path.as_bytes() == KEY_FILE.as_bytes()
+}
+
+/// Paths for a warning. That is saved in the root, so it only counts those of an encrypted bucket.
+pub(super) fn named(bucket: &Bucket, paths: &[String]) -> String {
+    if bucket.record.kind == BucketKind::Sealed { format!("encrypted paths ({})", paths.len()) } else { listed(paths) }
+}
+
+/// A path at which a snapshot and the present tree differ.
+struct Difference {
+    path: TreePath,
+    then: Option<Entry>,
+    now: Option<Entry>,
+}
+
+/// A snapshot to which this machine can return.
+struct Choice {
+    snapshot: Snapshot,
+    differences: Vec<Difference>,
+    /// The files for which an earlier snapshot may be better. The top folder stands for the manifest.
+    flaws: Vec<TreePath>,
+}
+
+struct Rollback<'a> {
+    copies: &'a Copies<'a>,
+    bucket: &'a Bucket,
+    snapshots: Snapshots<'a>,
+    past: Past,
+    /// Whether the present files are here, as after a takeover. A rescue has only the packs so far.
+    has_files: bool,
+    /// The paths whose present contents have not arrived.
+    lacking: Vec<TreePath>,
+}
+
+impl Copies<'_> {
+    /// Return to the last snapshot that is complete here, if programs have changed anything since. Returns what the user must know.
+    pub(super) fn roll_back(&self, name: &BucketName, bucket: &Bucket, has_files: bool) -> Result<Option<String>> {
+        let snapshots = Snapshots::of(self.node, &bucket.id);
+        let Some(latest) = snapshots.latest()? else { return Ok(None) };
+        if !self.can_state(bucket, has_files) {
+            return self.advise_rollback(name, &bucket.id, "before programs use it");
+        }
+        self.node.seal()?;
+
+        let past = self.past_of(&bucket.id)?;
+        let mut rollback = Rollback { copies: self, bucket, snapshots, past, has_files, lacking: Vec::new() };
+        rollback.lacking = rollback.find_lacking()?;
+        if rollback.lacking.is_empty() && snapshots.ends_with_handover()? {
+            return Ok(None);
+        }
+
+        let Some(Choice { snapshot, differences, .. }) = rollback.choose()? else {
+            let warning = format!(
+                "{name} has no recent snapshot that is complete here, so files that were open may not fit together"
+            );
+            return Ok((!snapshots.has_only_commands(latest.index..u64::MAX)?).then_some(warning));
+        };
+
+        let mut warnings: Vec<String> = Vec::new();
+        if !differences.is_empty() {
+            warnings.push(rollback.run(name, &snapshot, &differences)?);
+        }
+        let unsure: Vec<String> =
+            snapshots.unsure_paths(&snapshot)?.iter().map(|path| format!("{name}/{path}")).collect();
+        if !unsure.is_empty() {
+            let paths = named(bucket, &unsure);
+            warnings.push(format!("the snapshot could not capture {paths}, which may not fit the other files"));
+        }
+        Ok((!warnings.is_empty()).then(|| warnings.join("; ")))
+    }
+
+    /// Where the node cannot return to a snapshot itself: the command that does, if that is needed.
+    pub(in crate::node) fn advise_rollback(
+        &self,
+        name: &BucketName,
+        id: &BucketId,
+        when: &str,
+    ) -> Result<Option<String>> {
+        let snapshots = Snapshots::of(self.node, id);
+        let Some(snapshot) = snapshots.last_resort()? else { return Ok(None) };
+        let command = format!("wizefs restore {name} --at {} --delete", snapshots.describe(name, &snapshot)?.short());
+        Ok(Some(format!("files of {name} that were open may not fit together; {when}, run: {command}")))
+    }
+
+    /// State changes of a bucket that is still a copy, and make them final.
+    pub(super) fn restate(&self, name: &BucketName, bucket: &Bucket, changes: Vec<(Cause, FileOp)>) -> Result<()> {
+        mass_changes::exempting(self.node, name, || {
+            for some in changes.chunks(CHANGES_AT_ONCE) {
+                let last = self.last_change_in(&bucket.id)?.map_or(0, |last| last.number);
+                Notary::restate(&self.node.ledger, &bucket.id, last, some).map_err(errors::ledger)?;
+                self.node.seal()?;
+            }
+            Ok(())
+        })
+    }
+
+    /// The change that makes a path what an entry says, with this mode.
+    pub(super) fn change_to(&self, path: &TreePath, entry: &Entry, mode: u32) -> (Cause, FileOp) {
+        let path = path.clone();
+        let mode = self.mode_to_give(entry, mode);
+        let (Some(leaf), Some(stated)) = (entry.leaf(), self.attributes_to_give(entry)) else {
+            return (Cause::Recovered, FileOp::Mkdir { path, mode });
+        };
+
+        let cause = if leaf.cause == Cause::Foreign { Cause::Foreign } else { Cause::Recovered };
+        let wizefs_fs::Attributes { uid, gid, mtime_ns, .. } = stated;
+        let put = Put { path, content: leaf.content.clone(), mode, uid, gid, mtime_ns, evidence: leaf.evidence };
+        (cause, FileOp::Put(put))
+    }
+}
+
+impl Rollback<'_> {
+    fn is_kept(&self, (size, blake3): Stored) -> Result<bool> {
+        Ok(size == 0 || Versions::of(self.copies.node).is_kept(&self.bucket.id, size, &blake3)?)
+    }
+
+    /// The time of the newest content that has arrived here. A copy may have been off for days.
+    fn newest_arrival_us(&self) -> Result<u64> {
+        let mut time_us = 0;
+        self.snapshots.each_change(0..u64::MAX, Order::NewestFirst, &mut |change, logged, _| {
+            if let FileOp::Put(put) = &change.op
+                && let Some((size @ 1.., Some(blake3))) = put.content.file()
+                && self.is_kept((size, blake3))?
+            {
+                time_us = logged.time_us;
+                return Ok(ControlFlow::Break(()));
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(time_us)
+    }
+
+    fn find_lacking(&self) -> Result<Vec<TreePath>> {
+        let ledger = &self.copies.node.ledger;
+        if self.has_files {
+            let marked = sink::all_to_do(ledger, &self.bucket.id, usize::MAX, |_| true).map_err(errors::ledger)?;
+            return Ok(marked.into_iter().map(|(path, _)| path).filter(|path| !path.is_root()).collect());
+        }
+
+        let mut lacking = Vec::new();
+        let walked = self.past.walk(ledger, self.past.end(), &TreePath::root(), &mut |path, entry| {
+            // `flaws` asks again, and returns the error.
+            if entry.hashed().is_some_and(|content| !self.is_kept(content).unwrap_or(false)) {
+                lacking.push(path.clone());
+            }
+            ControlFlow::Continue(())
+        });
+        walked.map_err(errors::ledger)?;
+        Ok(lacking)
+    }
+
+    /// The newest recent snapshot to which this machine can return. An earlier one undoes more, so it must have a file that this lacks.
+    fn choose(&self) -> Result<Option<Choice>> {
+        if Versions::of(self.copies.node).mode(&self.bucket.id) == api::VersionsMode::Off {
+            return Ok(None);
+        }
+        let arrival_us = self.newest_arrival_us()?;
+
+        let mut best: Option<Choice> = None;
+        let mut end = u64::MAX;
+        while let Some(snapshot) = self.snapshots.before(end)? {
+            end = snapshot.index;
+            if best.as_ref().is_some_and(|best| best.flaws.is_empty())
+                || !self.snapshots.is_recent(&snapshot, arrival_us)?
+            {
+                break;
+            }
+            if self.snapshots.has_work_of_other_home(&snapshot)? {
+                break;
+            }
+            let flaws = self.flaws(&snapshot)?;
+            if let Some(best) = &best
+                && (flaws.len() >= best.flaws.len() || !self.is_better(&snapshot, best)?)
+            {
+                continue;
+            }
+
+            let is_present = self.snapshots.has_only_commands(snapshot.index..u64::MAX)?;
+            let differences = if is_present { Vec::new() } else { self.differences(&snapshot)? };
+            if self.can_undo(&differences)? {
+                best = Some(Choice { snapshot, differences, flaws });
+            }
+        }
+        Ok(best)
+    }
+
+    /// Whether the content that a snapshot has at a path is here. `None` if it has none.
+    fn has_content(&self, snapshot: &Snapshot, path: &TreePath) -> Result<Option<bool>> {
+        let content = if path.is_root() {
+            snapshot.record.head().map(|head| (head.size, head.blake3))
+        } else {
+            let entry = self.past.entry(&self.copies.node.ledger, snapshot.index, path).map_err(errors::ledger)?;
+            entry.and_then(|entry| entry.hashed())
+        };
+        content.map(|content| self.is_kept(content)).transpose()
+    }
+
+    fn flaws(&self, snapshot: &Snapshot) -> Result<Vec<TreePath>> {
+        let mut flaws = Vec::new();
+        if snapshot.record.may_be_skipped() {
+            flaws = self.snapshots.unsure_paths(snapshot)?;
+        }
+        for path in self.lacking.iter().chain(&self.has_files.then(TreePath::root)) {
+            if self.has_content(snapshot, path)? == Some(false) {
+                flaws.push(path.clone());
+            }
+        }
+        Ok(flaws)
+    }
+
+    /// Whether an earlier snapshot is worth the work that it undoes.
+    fn is_better(&self, earlier: &Snapshot, later: &Choice) -> Result<bool> {
+        for path in &later.flaws {
+            if self.has_content(earlier, path)? == Some(true) {
+                return Ok(true);
+            }
+        }
+        // A repository is broken without its new objects, too. If they were on their way, that justifies a short step back.
+        Ok(self.has_files
+            && !later.snapshot.record.may_be_skipped()
+            && later.snapshot.time_us.abs_diff(earlier.time_us) <= SHORT_STEP_US)
+    }
+
+    /// Whether all earlier contents are here, and no later one would be lost.
+    fn can_undo(&self, differences: &[Difference]) -> Result<bool> {
+        let mut wanted: HashSet<Stored> = HashSet::new();
+        let mut replaced: HashSet<Stored> = HashSet::new();
+        for Difference { path, then, now } in differences {
+            wanted.extend(then.as_ref().and_then(Entry::hashed));
+            if self.has_files && self.lacking.binary_search(path).is_err() {
+                replaced.extend(now.as_ref().and_then(Entry::hashed));
+            }
+        }
+
+        for content in wanted.symmetric_difference(&replaced) {
+            if !self.is_kept(*content)? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Each folder comes before what is in it.
+    fn differences(&self, snapshot: &Snapshot) -> Result<Vec<Difference>> {
+        let mut differences = Vec::new();
+        let mut folders = vec![(TreePath::root(), [Some(self.bucket.id); 2])];
+
+        while let Some((folder, ids)) = folders.pop() {
+            let mut entries: BTreeMap<Vec<u8>, [Option<Entry>; 2]> = BTreeMap::new();
+            for (side, end) in [snapshot.index, self.past.end()].into_iter().enumerate() {
+                let Some(id) = &ids[side] else { continue };
+                let children = self.past.children(&self.copies.node.ledger, end, id, b"", usize::MAX);
+                for (name, entry) in children.map_err(errors::ledger)? {
+                    entries.entry(name).or_default()[side] = Some(entry);
+                }
+            }
+
+            for (name, [then, now]) in entries {
+                let Some(path) = folder.join(&name).filter(|path| !is_key_file(self.bucket, path)) else { continue };
+                let ids = [&then, &now].map(|entry| entry.as_ref().and_then(Entry::directory_id));
+                if ids != [None; 2] {
+                    folders.push((path.clone(), ids));
+                }
+
+                let state = |entry: &Entry| (entry.is_directory(), entry.content_txid());
+                // A file that the snapshot could not capture keeps its later content.
+                let is_uncaptured =
+                    then.as_ref().and_then(Entry::leaf).is_some_and(|it| matches!(it.content.file(), Some((_, None))));
+                if then.as_ref().map(state) != now.as_ref().map(state) && !is_uncaptured {
+                    differences.push(Difference { path, then, now });
+                }
+            }
+        }
+        Ok(differences)
+    }
+
+    fn run(&self, name: &BucketName, snapshot: &Snapshot, differences: &[Difference]) -> Result<String> {
+        let mut changes: Vec<(Cause, FileOp)> = Vec::new();
+        for Difference { path, then, now } in differences.iter().rev() {
+            let path = path.clone();
+            match now {
+                Some(now) if then.as_ref().is_some_and(|then| then.is_directory() == now.is_directory()) => {}
+                Some(now) if now.is_directory() => changes.push((Cause::Recovered, FileOp::Rmdir { path })),
+                Some(_) => changes.push((Cause::Recovered, FileOp::Remove { path })),
+                None => {}
+            }
+        }
+
+        let node = self.copies.node;
+        let rights = crate::node::snapshots::RightsAt::new(node, &self.past, snapshot.index + 1)?;
+        let mut paths: Vec<String> = Vec::new();
+        for Difference { path, then, .. } in differences {
+            if let Some(entry) = then {
+                let mode = match entry.mode() {
+                    Some(mode) => mode,
+                    None => rights.of(node, path, entry, None)?.metadata.mode,
+                };
+                changes.push(self.copies.change_to(path, entry, mode));
+            }
+            paths.push(format!("{name}/{path}"));
+        }
+
+        let block = node.height();
+        let _protection = Versions::of(node).protect(&self.bucket.id);
+        self.copies.restate(name, self.bucket, changes)?;
+        Versions::of(node).keep_undone(&self.bucket.id, snapshot.index..node.ledger.size())?;
+        self.repeat(snapshot)?;
+
+        let time = crate::clock::timestamp(snapshot.time_us);
+        Ok(format!(
+            "{name} is back at its snapshot of {time}. Later contents and permissions are undone: {}. wizefs diff {name} {} {block} lists them, \
+             and wizefs restore PATH --at {block} brings one back",
+            named(self.bucket, &paths),
+            self.snapshots.describe(name, snapshot)?.short(),
+        ))
+    }
+
+    /// State that the present tree is that of a snapshot, with its manifest.
+    fn repeat(&self, snapshot: &Snapshot) -> Result<()> {
+        let node = self.copies.node;
+        let change = self.copies.last_change_in(&self.bucket.id)?.map_or(0, |last| last.number);
+        let origin = Some(self.snapshots.origin_of(snapshot));
+        let record = Record { change, since: change, gaps: Vec::new(), partial: 0, origin, ..snapshot.record.clone() };
+
+        record.state(&node.ledger, &self.bucket.id, api::now_us(), &[]).map_err(errors::ledger)?;
+        node.seal()
+    }
+}

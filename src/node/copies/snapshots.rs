@@ -1,0 +1,149 @@
+//! A copy fetches what its home's snapshots need beside the present files: their manifests, and the contents that have left the tree
+//! since the last one.
+
+use super::Copies;
+use crate::api::VersionsMode;
+use crate::error::{Error, Kind, Result};
+use crate::node::errors;
+use crate::node::snapshots::{Snapshot, Snapshots};
+use crate::node::versions::Versions;
+use crate::notary::bucket_key;
+use crate::peer::Wanted;
+use rustix::io::Errno;
+use std::cell::RefCell;
+use std::collections::HashSet;
+use std::io::Read;
+use std::ops::ControlFlow;
+use wizefs_fs::FsError;
+use wizefs_fs::manifest::{MAX_PART_BYTES, Manifest, Part};
+use wizefs_ledger::{Bucket, BucketId, Past, TreePath};
+
+/// Row with the position in the log up to which snapshots are fetched.
+const FETCHED: u8 = b'n';
+/// A copy that is further behind fetches only this many manifests.
+const MAX_MANIFESTS: usize = 200;
+/// The new parts of one manifest stay in memory until it is complete.
+const MAX_NEW_BYTES: u64 = 512 << 20;
+
+impl Copies<'_> {
+    fn fetched_until(&self, id: &BucketId) -> Result<u64> {
+        let row = self.node.ledger.local(&bucket_key(id, FETCHED, &[])).map_err(errors::ledger)?;
+        Ok(row.and_then(|bytes| bytes.first_chunk().copied()).map_or(0, u64::from_be_bytes))
+    }
+
+    /// The first snapshot that this copy has still to fetch.
+    pub(super) fn unfetched_snapshot(&self, id: &BucketId) -> Result<Option<Snapshot>> {
+        if Versions::of(self.node).mode(id) == VersionsMode::Off {
+            return Ok(None);
+        }
+        Snapshots::of(self.node, id).from(self.fetched_until(id)?)
+    }
+
+    pub(super) fn past_of(&self, id: &BucketId) -> Result<Past> {
+        let mut go_on = |_| if self.node.is_stopping() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
+        let past = self.node.ledger.past(id, &mut go_on).map_err(errors::ledger)?;
+        past.ok_or_else(|| Error::new(Kind::Stopping, "the node is stopping"))
+    }
+
+    /// Fetch the new snapshots. Returns false if that must wait for the home.
+    pub(super) fn fetch_snapshots(&self, bucket: &Bucket) -> Result<bool> {
+        let Some(first) = self.unfetched_snapshot(&bucket.id)? else { return Ok(true) };
+        let snapshots = Snapshots::of(self.node, &bucket.id);
+        let mut new: Vec<Snapshot> = Vec::new();
+        while let Some(snapshot) = snapshots.before(new.last().map_or(u64::MAX, |later| later.index))? {
+            if snapshot.index < first.index || new.len() == MAX_MANIFESTS {
+                break;
+            }
+            new.push(snapshot);
+        }
+        let Some(latest) = new.first() else { return Ok(true) };
+
+        let fetch = |snapshot: &Snapshot| -> Result<()> {
+            snapshot.record.head().map_or(Ok(()), |head| self.fetch_manifest(bucket, head))?;
+            if snapshot.index == latest.index { self.fetch_replaced_since(bucket, snapshot) } else { Ok(()) }
+        };
+        for snapshot in &new {
+            if fetch(snapshot).is_ok() {
+                continue;
+            }
+            if self.node.is_stopping() || self.expect_answer_of_home(bucket).is_err() {
+                return Ok(false);
+            }
+            if let Err(error) = fetch(snapshot) {
+                // No machine keeps it. A takeover then uses an earlier one, and says so.
+                tracing::debug!(bucket = %bucket.record.name, %error, "a snapshot is incomplete here");
+            }
+        }
+
+        Versions::of(self.node).persist(&bucket.id);
+        let row = (bucket_key(&bucket.id, FETCHED, &[]), Some((latest.index + 1).to_be_bytes().to_vec()));
+        self.node.ledger.write_local(&[row]).map_err(errors::ledger)?;
+        Ok(true)
+    }
+
+    fn fetch_part(&self, bucket: &Bucket, part: Part) -> Result<Vec<u8>> {
+        let wanted = Wanted { size: part.size.min(MAX_PART_BYTES), blake3: part.blake3 };
+        // A request needs a path, but the packs are searched by hash.
+        let path = TreePath::new(b"manifest").map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
+
+        let mut bytes = Vec::new();
+        self.fetch_replaced(bucket, &path, wanted)?.read_to_end(&mut bytes).map_err(|e| errors::fs(e.into()))?;
+        if blake3::hash(&bytes) != part.blake3 {
+            return Err(Error::new(Kind::Damaged, "a part of a manifest has arrived damaged"));
+        }
+        Ok(bytes)
+    }
+
+    /// Parts are stored from the leaves up, so a page that is kept has everything below it.
+    fn fetch_manifest(&self, bucket: &Bucket, head: Part) -> Result<()> {
+        let versions = Versions::of(self.node);
+        let failed = |error: Error| FsError::os(error.message, Errno::IO);
+        let fetched: RefCell<Vec<Vec<u8>>> = RefCell::default();
+        let mut seen: HashSet<Part> = HashSet::new();
+        let mut total: u64 = 0;
+
+        // The walk reads each part right after its visit.
+        let load = |_| Ok(fetched.borrow().last().cloned().unwrap_or_default());
+        let walked = Manifest::walk(head, &load, &mut |part, inode| {
+            if !seen.insert(part) || versions.is_kept(&bucket.id, part.size, &part.blake3).map_err(failed)? {
+                return Ok(false);
+            }
+            total = total.saturating_add(part.size);
+            if total > MAX_NEW_BYTES || self.node.is_stopping() {
+                return Err(FsError::Interrupted);
+            }
+
+            match self.fetch_part(bucket, part) {
+                Ok(bytes) => fetched.borrow_mut().push(bytes),
+                // The home has erased these extended attributes.
+                Err(_) if inode.is_some() && self.expect_answer_of_home(bucket).is_ok() => {}
+                Err(error) => return Err(failed(error)),
+            }
+            Ok(true)
+        });
+        walked.map_err(errors::fs)?;
+
+        fetched.take().iter().rev().try_for_each(|bytes| versions.store(&bucket.id, &mut &bytes[..]))
+    }
+
+    /// A database removes its journal a moment after the snapshot, so the copy never has that as a file.
+    pub(super) fn fetch_replaced_since(&self, bucket: &Bucket, snapshot: &Snapshot) -> Result<()> {
+        let mut replaced = Vec::new();
+        let scanned = self.past_of(&bucket.id)?.replaced(&self.node.ledger, snapshot.index, &mut |row| {
+            replaced.push(row.clone());
+            ControlFlow::Continue(())
+        });
+        scanned.map_err(errors::ledger)?;
+
+        let versions = Versions::of(self.node);
+        for row in replaced {
+            let is_in_snapshot = self.node.logged(&row.put)?.is_some_and(|put| put.index < Some(snapshot.index));
+            let is_needed = is_in_snapshot && !super::rollback::is_key_file(bucket, &row.path);
+            if is_needed && !versions.is_kept(&bucket.id, row.size, &row.blake3)? {
+                let wanted = Wanted { size: row.size, blake3: row.blake3 };
+                versions.store(&bucket.id, &mut self.fetch_replaced(bucket, &row.path, wanted)?)?;
+            }
+        }
+        Ok(())
+    }
+}

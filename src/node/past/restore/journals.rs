@@ -1,0 +1,48 @@
+//! Finds the SQLite journals that a restore leaves out. SQLite applies any journal that it finds, which can corrupt a restored database.
+
+use crate::api::WirePath;
+use crate::error::{Kind, Result};
+use crate::node::Node;
+use crate::node::past::PastTree;
+use wizefs_fs::BucketPath;
+
+const SUFFIXES: [&[u8]; 2] = [b"-wal", b"-journal"];
+
+/// The hash of a file that is not empty.
+fn hash_in(node: &Node, tree: &PastTree, path: &BucketPath) -> Result<Option<[u8; 32]>> {
+    match tree.find(node, path) {
+        Ok(Some(found)) if tree.size_of(&found.entry) > 0 => Ok(found.entry.hashed().map(|(_, blake3)| blake3)),
+        // With its suffix, the name may be too long.
+        Err(error) if error.kind != Kind::BadPath => Err(error),
+        _ => Ok(None),
+    }
+}
+
+/// The journals of one restored file that differ between `then` and the place that it is written to.
+pub(super) fn of_file(
+    node: &Node,
+    then: &PastTree,
+    now: Option<&PastTree>,
+    file: &BucketPath,
+) -> Result<Vec<WirePath>> {
+    let mut journals = Vec::new();
+    for suffix in SUFFIXES {
+        let Ok(path) = BucketPath::new([file.as_bytes(), suffix].concat()) else { continue };
+        let present = match now {
+            Some(now) => hash_in(node, now, &path)?,
+            None => None,
+        };
+        if hash_in(node, then, &path)? != present {
+            journals.push((&path).into());
+        }
+    }
+    Ok(journals)
+}
+
+/// Whether a newer file is the journal of one that `then` has.
+pub(super) fn is_of_restored(node: &Node, then: &PastTree, newer: &BucketPath) -> Result<bool> {
+    match SUFFIXES.iter().find_map(|suffix| newer.as_bytes().strip_suffix(*suffix)).map(BucketPath::new) {
+        Some(Ok(file)) => Ok(hash_in(node, then, &file)?.is_some()),
+        _ => Ok(false),
+    }
+}

@@ -1,0 +1,125 @@
+//! Says whether the tree at a position in the log has existed, and which snapshot stands in for it otherwise.
+
+use super::{Snapshot, Snapshots};
+use crate::error::Result;
+use crate::node::errors;
+use crate::who::Records;
+use std::ops::ControlFlow;
+use wizefs_ledger::{Cause, Order};
+
+/// A snapshot stands in for at most this much later work. A bucket may have had no snapshots for months.
+const MAX_LAG_US: u64 = 3600 * 1_000_000;
+/// The most changes that are read to see whether commands have made all of them.
+const MAX_COMMANDS: usize = 20_000;
+
+/// A position in the log, between its snapshots.
+#[derive(Debug, Clone)]
+pub(crate) struct Position {
+    end: u64,
+    pub(crate) before: Option<Snapshot>,
+    pub(crate) after: Option<Snapshot>,
+    /// The index, the number and the time of the last change before it.
+    last_index: u64,
+    last_change: u64,
+    last_time_us: u64,
+}
+
+impl Position {
+    /// The snapshot that has this very tree.
+    pub(crate) fn snapshot(&self) -> Option<&Snapshot> {
+        let before = self.before.as_ref().filter(|snapshot| snapshot.index > self.last_index);
+        before.or(self.after.as_ref().filter(|snapshot| snapshot.record.change == self.last_change))
+    }
+
+    /// The next snapshot, if it has seen everything from here on.
+    pub(super) fn witness(&self) -> Option<&Snapshot> {
+        self.after.as_ref().filter(|snapshot| snapshot.record.since <= self.last_change)
+    }
+}
+
+impl Snapshots<'_> {
+    /// The position after all transactions with a lower index than `end`.
+    pub(crate) fn position(&self, end: u64) -> Result<Position> {
+        let before = self.before(end)?;
+        let after = self.from(end)?;
+        let mut position = Position { end, before, after, last_index: 0, last_change: 0, last_time_us: 0 };
+
+        self.each_change(0..end, Order::NewestFirst, &mut |change, logged, index| {
+            position.last_index = index;
+            position.last_change = change.change;
+            position.last_time_us = logged.time_us;
+            Ok(ControlFlow::Break(()))
+        })?;
+        Ok(position)
+    }
+
+    /// Whether it is known that no written file was waiting to be recorded at a position.
+    pub(crate) fn has_existed(&self, position: &Position) -> Result<bool> {
+        if position.snapshot().is_some() {
+            return Ok(true);
+        }
+        if let Some(next) = position.witness() {
+            return Ok(!next.record.gaps.iter().any(|(start, end)| (*start..*end).contains(&position.last_change)));
+        }
+        self.has_only_commands(position.before.as_ref().map_or(0, |snapshot| snapshot.index)..position.end)
+    }
+
+    /// Whether no program has changed anything through the mount. A command records each change before the next.
+    pub(in crate::node) fn has_only_commands(&self, indexes: std::ops::Range<u64>) -> Result<bool> {
+        let mut records = Records::default();
+        let mut count = 0;
+        let mut are_commands = true;
+
+        self.each_change(indexes, Order::NewestFirst, &mut |change, logged, _| {
+            are_commands = match change.cause {
+                Cause::Put | Cause::Import => true,
+                // Folders and renames always have this cause.
+                Cause::Mount => {
+                    let record = records.of(&self.node.attribution, logged).map_err(errors::ledger)?;
+                    record.is_some_and(|record| record.by.iter().all(|actor| actor.via != "mount"))
+                }
+                _ => false,
+            };
+            count += 1;
+            Ok(if are_commands && count < MAX_COMMANDS { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
+        })?;
+        Ok(are_commands)
+    }
+
+    /// Whether a snapshot lacks at most an hour of the work that was done until `time_us`.
+    pub(in crate::node) fn is_recent(&self, snapshot: &Snapshot, time_us: u64) -> Result<bool> {
+        let mut next_change_us = time_us;
+        self.each_change(snapshot.index..u64::MAX, Order::OldestFirst, &mut |_, logged, _| {
+            next_change_us = logged.time_us;
+            Ok(ControlFlow::Break(()))
+        })?;
+        Ok(time_us.saturating_sub(next_change_us) <= MAX_LAG_US)
+    }
+
+    /// The snapshot to use instead of a position whose tree may never have existed.
+    pub(crate) fn stand_in(&self, position: &Position) -> Result<Option<Snapshot>> {
+        match &position.before {
+            Some(before) if !self.has_existed(position)? && self.is_recent(before, position.last_time_us)? => {
+                Ok(Some(before.clone()))
+            }
+            _ => Ok(None),
+        }
+    }
+
+    /// The snapshot to which a rescue would return, if the present tree is not good enough.
+    pub(in crate::node) fn last_resort(&self) -> Result<Option<Snapshot>> {
+        let position = self.position(self.node.ledger.size())?;
+        let mut earlier = position.before.clone();
+        while let Some(snapshot) = earlier {
+            if !self.is_recent(&snapshot, position.last_time_us)? {
+                break;
+            }
+            if !snapshot.record.may_be_skipped() {
+                let is_needed = !self.has_only_commands(snapshot.index..position.end)?;
+                return Ok(is_needed.then_some(snapshot));
+            }
+            earlier = self.before(snapshot.index)?;
+        }
+        self.stand_in(&position)
+    }
+}

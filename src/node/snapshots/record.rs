@@ -1,0 +1,125 @@
+//! The record of a snapshot: one value on the chain.
+
+use crate::api;
+use crate::node::versions::manifests;
+use serde::{Deserialize, Serialize};
+use std::sync::atomic::{AtomicU64, Ordering};
+use wizefs_fs::manifest::Part;
+use wizefs_ledger::stake::records::SNAPSHOT;
+use wizefs_ledger::store::Direction;
+use wizefs_ledger::{Body, BucketId, Draft, Hash, Ledger, LedgerError, Pair, Row, Statement, Transaction};
+
+/// The most puts that a record names.
+const MAX_PUTS: usize = 100;
+
+/// FORMAT.md describes the fields.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(in crate::node) struct Record {
+    pub(in crate::node) change: u64,
+    pub(in crate::node) since: u64,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(in crate::node) gaps: Vec<(u64, u64)>,
+    pub(in crate::node) partial: u64,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(in crate::node) unsure: Vec<u64>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(in crate::node) requested: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(in crate::node) manifest: Option<(String, u64)>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(in crate::node) origin: Option<u64>,
+}
+
+/// `log_size` is at most the index that the record will get, so keys are in the order of the log.
+pub(super) fn key(bucket: &BucketId, log_size: u64, serial: u64) -> Vec<u8> {
+    [SNAPSHOT, &bucket.0, &log_size.to_be_bytes(), &serial.to_be_bytes()].concat()
+}
+
+/// The next possible key in a direction. `None` if `key` is none of this bucket's.
+pub(super) fn neighbour(bucket: &BucketId, key: &[u8], direction: Direction) -> Option<Vec<u8>> {
+    let prefix = [SNAPSHOT, &bucket.0].concat();
+    let number = u128::from_be_bytes(key.strip_prefix(&prefix[..])?.try_into().ok()?);
+    let next = if direction == Direction::Forward { number.checked_add(1) } else { number.checked_sub(1) }?;
+    Some([&prefix[..], &next.to_be_bytes()].concat())
+}
+
+impl Record {
+    /// Any node can state a value, so one that is no record is skipped.
+    pub(super) fn parse(value: &[u8]) -> Option<Record> {
+        serde_json::from_slice(value).ok()
+    }
+
+    /// The record that a transaction states for this bucket.
+    pub(in crate::node) fn stated_in(transaction: &Transaction, bucket: &BucketId) -> Option<Record> {
+        let Body::KeyValue(pair) = transaction.body()? else { return None };
+        pair.key.strip_prefix(SNAPSHOT)?.strip_prefix(&bucket.0)?;
+        Record::parse(api::whole_value(pair)?)
+    }
+
+    /// Whether a rescue may prefer an earlier snapshot. After `sync`, the user relies on all files that it has not named.
+    pub(in crate::node) fn may_be_skipped(&self) -> bool {
+        !self.unsure.is_empty() && !self.requested
+    }
+
+    /// The head of its manifest.
+    pub(in crate::node) fn head(&self) -> Option<Part> {
+        let (hash, size) = self.manifest.as_ref()?;
+        Some(Part::new(hash.parse::<Hash>().ok()?.0, *size))
+    }
+
+    /// Whether the chain accepts records. Under stake, a node of an earlier program would refuse their key.
+    pub(in crate::node) fn are_allowed(ledger: &Ledger) -> bool {
+        ledger.nodes().is_none_or(|nodes| !nodes.is_staked() || nodes.has_snapshots())
+    }
+
+    pub(in crate::node) fn state(
+        &self,
+        ledger: &Ledger,
+        bucket: &BucketId,
+        time_us: u64,
+        rows: &[Row],
+    ) -> Result<(), LedgerError> {
+        /// Orders the records that wait for the same block, even if the clock goes back.
+        static SERIAL: AtomicU64 = AtomicU64::new(0);
+        if !Record::are_allowed(ledger) {
+            return Ok(());
+        }
+        SERIAL.fetch_max(time_us, Ordering::Relaxed);
+        let key = key(bucket, ledger.size(), SERIAL.fetch_add(1, Ordering::Relaxed));
+
+        let value = serde_json::to_vec(self).map_err(|error| LedgerError::Refused(error.to_string()))?;
+        let pairs = Pair::setting(&key, Some(&value)).map_err(|why| LedgerError::Refused(why.into()))?;
+        let drafts = pairs.into_iter().map(|pair| Draft { time_us, statement: Statement::KeyValue(pair) });
+        ledger.submit_own(drafts.collect(), rows).map(drop)
+    }
+}
+
+/// State a snapshot that a bucket has taken.
+pub(in crate::node) fn submit(
+    ledger: &Ledger,
+    bucket: &BucketId,
+    snapshot: &wizefs_fs::change::Snapshot,
+) -> Result<(), LedgerError> {
+    let manifest = snapshot.manifest.as_ref();
+    let record = Record {
+        change: snapshot.change,
+        since: snapshot.since,
+        gaps: snapshot.gaps.iter().map(|gap| (gap.start, gap.end)).collect(),
+        partial: snapshot.partial,
+        unsure: snapshot.uncaptured.iter().copied().take(MAX_PUTS).collect(),
+        requested: snapshot.is_requested && !snapshot.uncaptured.is_empty(),
+        manifest: manifest.map(|written| (Hash(written.head.blake3).to_string(), written.head.size)),
+        origin: None,
+    };
+
+    let rows = Vec::from_iter(manifest.and_then(|written| manifests::row_of(bucket, written)));
+    match record.state(ledger, bucket, snapshot.time_us, &rows) {
+        // Later changes must not wait behind a record that can never be accepted.
+        Err(LedgerError::Refused(why)) => {
+            tracing::warn!(%why, "the ledger refuses a snapshot");
+            Ok(())
+        }
+        stated => stated,
+    }
+}

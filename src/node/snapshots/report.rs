@@ -1,0 +1,152 @@
+//! Snapshots for `sync`, `status` and the list of problems.
+
+use super::{Record, Snapshot, Snapshots};
+use crate::api::{self, BucketReply, VersionsMode};
+use crate::clock::MINUTE;
+use crate::error::Result;
+use crate::name::{BucketKind, BucketName, bucket_path};
+use crate::node::buckets::conf::bucket_id;
+use crate::node::copies::Copies;
+use crate::node::versions::Versions;
+use crate::node::{Node, errors};
+use crate::problem::{Code, Problem};
+use std::ops::ControlFlow;
+use wizefs_ledger::{Order, TreePath};
+
+impl Snapshots<'_> {
+    /// The stored paths of the files that a snapshot could not capture.
+    pub(in crate::node) fn unsure_paths(&self, snapshot: &Snapshot) -> Result<Vec<TreePath>> {
+        let mut paths: Vec<TreePath> = Vec::new();
+        let Some(first) = snapshot.record.unsure.iter().min() else { return Ok(paths) };
+
+        self.each_change(0..snapshot.index, Order::NewestFirst, &mut |change, _, _| {
+            if snapshot.record.unsure.contains(&change.change) {
+                paths.push(change.op.paths().0.clone());
+            }
+            Ok(if change.change > *first { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
+        })?;
+        Ok(paths)
+    }
+
+    pub(crate) fn describe(&self, name: &BucketName, snapshot: &Snapshot) -> Result<api::Snapshot> {
+        let mut unsure: Vec<api::WirePath> = Vec::new();
+        for stored in self.unsure_paths(snapshot)? {
+            let mut path = bucket_path(stored.as_bytes())?;
+            if let Some(open) = self.node.open_bucket(&self.bucket) {
+                path = open.opened_path(&path);
+            }
+            unsure.push((&path).into());
+        }
+
+        Ok(api::Snapshot {
+            bucket: name.clone(),
+            at: snapshot.txid.to_string(),
+            time: api::time_of(snapshot.time_us),
+            unsure,
+            lacks_metadata: self.lacks_metadata(snapshot)?,
+        })
+    }
+
+    /// An archive has no owners, ACLs or hard links, so its snapshots have no manifest.
+    pub(in crate::node) fn is_archive(&self) -> Result<bool> {
+        let bucket = self.node.ledger.bucket(&self.bucket).map_err(errors::ledger)?;
+        let is_folder = |kind| matches!(kind, wizefs_ledger::BucketKind::Loopback | wizefs_ledger::BucketKind::Sealed);
+        Ok(bucket.is_some_and(|bucket| !is_folder(bucket.record.kind)))
+    }
+
+    fn is_encrypted(&self) -> Result<bool> {
+        let bucket = self.node.ledger.bucket(&self.bucket).map_err(errors::ledger)?;
+        Ok(bucket.is_some_and(|bucket| bucket.record.kind == wizefs_ledger::BucketKind::Sealed))
+    }
+
+    /// Whether the packs had no room for the manifest of a snapshot.
+    fn lacks_metadata(&self, snapshot: &Snapshot) -> Result<bool> {
+        Ok(snapshot.record.manifest.is_none() && !self.is_archive()?)
+    }
+
+    /// Whether the bucket should have snapshots, and its last one is outdated or lacks its manifest.
+    pub(in crate::node) fn are_behind(&self) -> Result<bool> {
+        let mut has_changed = crate::node::past::has_pending(self.node, &self.bucket);
+        let mut start = 0;
+        if let Some(latest) = self.latest()? {
+            has_changed |= self.lacks_metadata(&latest)?;
+            start = latest.index;
+        }
+
+        self.each_change(start..u64::MAX, Order::NewestFirst, &mut |_, _, _| {
+            has_changed = true;
+            Ok(ControlFlow::Break(()))
+        })?;
+        Ok(has_changed && Versions::of(self.node).mode(&self.bucket) != VersionsMode::Off)
+    }
+}
+
+fn names(node: &Node, only: Option<&BucketName>) -> Vec<BucketName> {
+    only.map_or_else(|| node.bucket_names(), |name| vec![name.clone()])
+}
+
+/// Let the next sync of one bucket, or of all, take a snapshot even if only commands have made changes.
+pub(crate) fn request(node: &Node, only: Option<&BucketName>) {
+    let request = |name: &BucketName| -> Result<()> {
+        let conf = node.conf(name)?;
+        let is_changed_here = conf.kind()? != BucketKind::Zip && !Copies::of(node).follows(&conf)?;
+        if is_changed_here && Snapshots::of(node, &bucket_id(&conf)?).are_behind()? {
+            node.bucket(name)?.fs()?.request_snapshot();
+        }
+        Ok(())
+    };
+
+    for name in names(node, only) {
+        // The sync reports why a bucket cannot be opened.
+        if let Err(error) = request(&name) {
+            tracing::debug!(bucket = %name, %error, "no snapshot is requested");
+        }
+    }
+}
+
+/// The last snapshot before a position in the log, of one bucket or of all that take them.
+pub(crate) fn latest_of(node: &Node, only: Option<&BucketName>, end: u64) -> Result<Vec<api::Snapshot>> {
+    let mut found = Vec::new();
+    for name in names(node, only) {
+        // The bucket has just been deleted, or is broken, which is a problem of its own.
+        let Ok(id) = node.conf(&name).and_then(|conf| bucket_id(&conf)) else { continue };
+        let snapshots = Snapshots::of(node, &id);
+        if let Some(snapshot) = snapshots.before(end)?
+            && Versions::of(node).mode(&id) != VersionsMode::Off
+        {
+            found.push(snapshots.describe(&name, &snapshot)?);
+        }
+    }
+    Ok(found)
+}
+
+/// Report a bucket of this node whose snapshots are missing or incomplete.
+pub(crate) fn inspect(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
+    let name = &bucket.status.origin;
+    let has_versions = bucket.versions.as_ref().is_some_and(|versions| versions.mode != VersionsMode::Off);
+    if !has_versions || bucket.status.home.is_some() {
+        return Ok(None);
+    }
+
+    let (message, remedy) = if !Record::are_allowed(&node.ledger) {
+        (format!("{name} gets no snapshots, because the chain has older rules"), "update wizefs on all machines".into())
+    } else if let Some(snapshot) = &bucket.snapshot
+        && let Some(mut flaw) = snapshot.flaw()
+    {
+        // Problems are saved in the root and sent to `notify`, so they must not have decrypted names.
+        if !snapshot.unsure.is_empty() && Snapshots::of(node, &bucket_id(&node.conf(name)?)?).is_encrypted()? {
+            flaw = format!("the last snapshot of {name} could not capture encrypted files ({})", snapshot.unsure.len());
+        }
+        if snapshot.unsure.is_empty() {
+            (flaw, format!("free some space, or raise the limit: wizefs bucket versions {name} --space SIZE"))
+        } else {
+            (
+                flaw,
+                format!("wizefs sync {name} retries; if that fails, restart the programs that have these files open"),
+            )
+        }
+    } else {
+        return Ok(None);
+    };
+    Ok(Some(Problem::new(Code::SNAPSHOT_INCOMPLETE, name, message, remedy).after(MINUTE)))
+}

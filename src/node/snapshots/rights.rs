@@ -1,0 +1,315 @@
+//! Decides which owner, permissions and other metadata a recorded entry gets when it is written.
+//!
+//! At a snapshot, its manifest has them. Between two, a manifest has those of the entries that have not changed in between. If none
+//! knows an entry, no account gets a permission by guess.
+
+use super::source::Source;
+use super::{Snapshot, Snapshots};
+use crate::api;
+use crate::error::Result;
+use crate::node::copies::Copies;
+use crate::node::copies::distrust::{keep_user_xattrs, own_user};
+use crate::node::past::FOLDER_MODE;
+use crate::node::versions::manifests::if_kept;
+use crate::node::{Node, errors};
+use std::ops::ControlFlow;
+use wizefs_fs::manifest::{self, Manifest, Special};
+use wizefs_fs::{Attributes, Metadata};
+use wizefs_ledger::{BucketId, Entry, Past, TreePath};
+
+/// They belong to a content, so another version does not get them.
+const CAPABILITIES: &[u8] = b"security.capability";
+
+const CLOSED: &str = "fewer permissions, because no snapshot has the owner and the ACL";
+const OWNER_GUESSED: &str = "perhaps another owner, because no snapshot has it";
+const PRESENT_KEPT: &str = "the present group and ACL, because no snapshot has those of that moment";
+const IN_BETWEEN: &str = "perhaps other times or extended attributes, because they changed between two snapshots";
+const UNTRUSTED: &str =
+    "another owner or fewer permissions, because owners and ACLs of other machines do not apply under stake";
+const MODE_OF_LOG: &str = "more permissions for the group than in the snapshot, so check whether an ACL is missing";
+const XATTRS_LOST: &str = "missing extended attributes, because they are not kept";
+
+/// What an entry gets.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Rights {
+    pub(crate) metadata: Metadata,
+    /// Whether a manifest has this very entry.
+    pub(crate) is_listed: bool,
+    /// The number of its other names. They have the same inode in their metadata.
+    pub(crate) other_names: u32,
+    /// A new folder of unknown owner gets the owner of its parent.
+    pub(crate) inherits_owner: bool,
+    /// In which way it is not as it was.
+    pub(crate) doubt: Option<&'static str>,
+}
+
+/// The rights of all entries at one position in the log.
+pub(crate) struct RightsAt {
+    bucket: BucketId,
+    /// The snapshot with this very tree, or else the nearest earlier and the nearest later one.
+    sources: Vec<Source>,
+    /// Whether the first source has this very tree.
+    is_exact: bool,
+    is_archive: bool,
+    may_have_acls: bool,
+    /// Whether commands have made all changes since the earlier source. They pass ACLs on.
+    has_only_commands: bool,
+}
+
+fn has_same_access(a: &manifest::Entry, b: &manifest::Entry) -> bool {
+    a.metadata.mode == b.metadata.mode && a.metadata.has_accounts_of(&b.metadata)
+}
+
+impl Rights {
+    /// Leave permissions only to the owner.
+    pub(crate) fn close(&mut self) {
+        self.metadata.mode &= !0o077;
+        self.doubt = Some(CLOSED);
+    }
+
+    pub(crate) fn has_links(&self) -> bool {
+        self.other_names > 0
+    }
+
+    /// Whether an entry with this metadata can stay as it is.
+    pub(crate) fn are_met_by(&self, present: &Metadata) -> bool {
+        let wanted = &self.metadata;
+        if self.is_listed {
+            present.has_rights_of(wanted) && present.mtime_ns == wanted.mtime_ns
+        } else {
+            let has_owner = (present.uid, present.gid) == (wanted.uid, wanted.gid);
+            present.mode == wanted.mode && (has_owner || own_user().0 != 0)
+        }
+    }
+
+    /// In which way an entry that was written is not as it was.
+    pub(crate) fn problem(&self, applied: wizefs_fs::Applied) -> Option<&'static str> {
+        self.doubt.or(api::Inexact::problem_of(applied))
+    }
+}
+
+impl RightsAt {
+    pub(crate) fn new(node: &Node, past: &Past, end: u64) -> Result<RightsAt> {
+        let snapshots = Snapshots::of(node, &past.bucket());
+        let position = snapshots.position(end)?;
+        let latest = snapshots.latest()?;
+        let is_archive = snapshots.is_archive()?;
+        // The later snapshots may be newer than the caller's index.
+        let newest = node.ledger.past(&past.bucket(), &mut |_| ControlFlow::Continue(())).map_err(errors::ledger)?;
+        let past = newest.as_ref().unwrap_or(past);
+
+        let mut sources: Vec<Source> = Vec::new();
+        if let Some(snapshot) = position.snapshot() {
+            sources.extend(Source::open(node, past, end, snapshot)?);
+        }
+        let is_exact = !sources.is_empty();
+        if !is_exact && !is_archive {
+            sources.extend(Source::nearest(node, past, end, position.before.as_ref())?);
+            match (Source::nearest(node, past, end, position.after.as_ref())?, &latest) {
+                (None, Some(latest)) if latest.index >= end => sources.extend(Source::open(node, past, end, latest)?),
+                (later, _) => sources.extend(later),
+            }
+        }
+
+        let has_only_commands = match sources.first() {
+            Some(first) if !first.is_later() => snapshots.has_only_commands(first.snapshot.index..end)?,
+            _ => false,
+        };
+        let may_have_acls = match sources.last() {
+            Some(last) if has_only_commands || (last.is_later() && position.witness().is_some()) => {
+                last.manifest.has_had_acls()
+            }
+            _ => !is_archive,
+        };
+        Ok(RightsAt { bucket: past.bucket(), sources, is_exact, is_archive, may_have_acls, has_only_commands })
+    }
+
+    /// The snapshot that has this very tree, if its manifest is kept.
+    pub(crate) fn exact(&self) -> Option<&Snapshot> {
+        self.sources.first().filter(|_| self.is_exact).map(|source| &source.snapshot)
+    }
+
+    /// What the entry at a stored path gets. `present` is the metadata of an entry of its kind that is there now.
+    pub(crate) fn of(&self, node: &Node, path: &TreePath, entry: &Entry, present: Option<&Metadata>) -> Result<Rights> {
+        let mut rights = match &self.find(node, path, entry)?[..] {
+            [(_, earlier), (_, later)] if path.is_root() && !has_same_access(earlier, later) => {
+                self.guess_folder(node, path, entry, present)
+            }
+            [(source, listed), others @ ..] => {
+                let mut rights = self.listed(node, source, listed, entry, present)?;
+                let unlogged = |it: &manifest::Entry| (it.xattrs, entry.leaf().map(|_| it.metadata.mtime_ns));
+                if others.iter().any(|(_, later)| unlogged(later) != unlogged(listed)) {
+                    rights.doubt.get_or_insert(IN_BETWEEN);
+                }
+                rights
+            }
+            [] if entry.is_directory() => self.guess_folder(node, path, entry, present),
+            [] => self.guess_leaf(node, path, entry, present)?,
+        };
+
+        if crate::who::has_role_write() && !entry.is_directory() {
+            rights.metadata.mode &= 0o1777;
+            rights.metadata.xattrs.remove(CAPABILITIES);
+        }
+        Ok(rights)
+    }
+
+    /// The entry in each manifest that has it in this state.
+    fn find(&self, node: &Node, path: &TreePath, entry: &Entry) -> Result<Vec<(&Source, manifest::Entry)>> {
+        let mut all = Vec::new();
+        for source in &self.sources {
+            let is_at_path = self.is_exact || path.is_root();
+            let found = if is_at_path { source.look_up(node, path)? } else { source.find(node, path, entry)? };
+            all.extend(found.map(|listed| (source, listed)));
+        }
+        Ok(all)
+    }
+
+    fn listed(
+        &self,
+        node: &Node,
+        source: &Source,
+        listed: &manifest::Entry,
+        entry: &Entry,
+        present: Option<&Metadata>,
+    ) -> Result<Rights> {
+        let complete = if_kept(Manifest::metadata(listed, &|part| source.load(node, part)))?;
+        let mut doubt = complete.is_none().then_some(XATTRS_LOST);
+        let mut metadata = complete.unwrap_or_else(|| {
+            // The present attributes are better than none.
+            let mut metadata = listed.metadata.clone();
+            metadata.xattrs = present.map(|present| present.xattrs.clone()).unwrap_or_default();
+            metadata.xattrs.remove(CAPABILITIES);
+            metadata.with_access_of(&listed.metadata)
+        });
+
+        // The log lacks the modes of the top folder and of implied ones.
+        if let Some(mode) = entry.mode().filter(|_| entry.directory_id() != Some(self.bucket)) {
+            if mode & !metadata.mode & 0o070 != 0 {
+                doubt = Some(MODE_OF_LOG);
+            }
+            if mode != metadata.mode || !source.is_trusted(node) {
+                metadata.mode = Copies::of(node).mode_to_give(entry, mode);
+            }
+        }
+
+        // What an entry has already needs no trust.
+        if !source.is_trusted(node) && !present.is_some_and(|present| present.has_rights_of(&metadata)) {
+            if metadata.has_acl() {
+                metadata.mode &= !0o077;
+            }
+            keep_user_xattrs(&mut metadata);
+            if entry.mode().is_none() {
+                metadata.mode &= 0o1777;
+            }
+            (metadata.uid, metadata.gid) = match (Copies::of(node).attributes_to_give(entry), present) {
+                (Some(stated), _) => (stated.uid, stated.gid),
+                (None, Some(present)) => (present.uid, present.gid),
+                (None, None) => own_user(),
+            };
+            if !metadata.has_accounts_of(&listed.metadata) {
+                doubt = Some(UNTRUSTED);
+            }
+        }
+        Ok(Rights { metadata, is_listed: true, other_names: listed.other_names, inherits_owner: false, doubt })
+    }
+
+    /// A version that no snapshot has. Its put has the owner and the mode, but the bits of the group may be the mask of an ACL.
+    fn guess_leaf(&self, node: &Node, path: &TreePath, entry: &Entry, present: Option<&Metadata>) -> Result<Rights> {
+        let Some(stated) = Copies::of(node).attributes_to_give(entry) else { return Ok(Rights::default()) };
+        let is_alike = |other: &Metadata| (other.uid, other.gid, other.mode) == (stated.uid, stated.gid, stated.mode);
+
+        let mut alike: Vec<(&Source, manifest::Entry)> = Vec::new();
+        for source in &self.sources {
+            let other = match source.look_up(node, path)? {
+                None => source.look_up(node, &source.follow(node, path)?)?,
+                other => other,
+            };
+            alike.extend(other.filter(|other| is_alike(&other.metadata)).map(|other| (source, other)));
+        }
+
+        // The ACL may have changed between that version and this one.
+        let is_confirmed = match &alike[..] {
+            [] => false,
+            [(source, _), ..] if !self.may_have_acls || (self.has_only_commands && !source.is_later()) => true,
+            [(_, earlier), (_, later), ..] => has_same_access(earlier, later),
+            [(_, only)] => present.is_some_and(|present| present.has_accounts_of(&only.metadata)),
+        };
+        if is_confirmed {
+            let (source, other) = &alike[0];
+            let mut rights = self.listed(node, source, other, entry, present)?;
+            rights.metadata.mtime_ns = stated.mtime_ns;
+            rights.metadata.xattrs.remove(CAPABILITIES);
+            return Ok(Rights { is_listed: false, ..rights });
+        }
+
+        let mut metadata = present.cloned().unwrap_or_default().with(stated);
+        metadata.xattrs.remove(CAPABILITIES);
+
+        let is_file = entry.leaf().is_some_and(|leaf| leaf.content.file().is_some());
+        let doubt = if !is_file || !self.may_have_acls {
+            None
+        } else if present.is_some_and(is_alike) {
+            self.uses_acls().then_some(PRESENT_KEPT)
+        } else {
+            metadata.mode = self.closed_mode(&metadata);
+            (metadata.mode != stated.mode).then_some(CLOSED)
+        };
+        Ok(Rights { metadata, doubt, ..Rights::default() })
+    }
+
+    fn uses_acls(&self) -> bool {
+        self.sources.iter().any(|source| source.manifest.has_had_acls())
+    }
+
+    /// An ACL may have kept single accounts out of an entry that is open to all.
+    fn closed_mode(&self, metadata: &Metadata) -> u32 {
+        if self.uses_acls() { metadata.mode & !0o077 } else { metadata.closed_mode() }
+    }
+
+    /// A folder that no snapshot has. The log has only its mode.
+    fn guess_folder(&self, node: &Node, path: &TreePath, entry: &Entry, present: Option<&Metadata>) -> Rights {
+        let (uid, gid) = own_user();
+        let new = Attributes { mode: FOLDER_MODE, uid, gid, mtime_ns: api::now_us() as i64 * 1000 };
+        let mut metadata = present.cloned().unwrap_or_else(|| Metadata::default().with(new));
+        if let Some(mode) = entry.mode() {
+            metadata.mode = Copies::of(node).mode_to_give(entry, mode);
+        }
+
+        let stated = metadata.mode;
+        if !self.is_archive {
+            // The log has nothing about the top folder, or about one that stands in for an unknown folder.
+            let is_unknown = entry.directory_id() == Some(self.bucket) && (!path.is_root() || !self.sources.is_empty());
+            let closed = if is_unknown { 0o700 } else { self.closed_mode(&metadata) };
+            metadata.mode &= closed | present.map_or(0, |present| present.mode);
+        }
+        let doubt = if metadata.mode != stated {
+            Some(CLOSED)
+        } else if present.is_some() {
+            (!self.sources.is_empty()).then_some(PRESENT_KEPT)
+        } else {
+            (uid == 0 && !self.is_archive && !path.is_root()).then_some(OWNER_GUESSED)
+        };
+
+        let inherits_owner = present.is_none() && (self.is_archive || metadata.mode & 0o5 == 0o5);
+        Rights { metadata, inherits_owner, doubt, ..Rights::default() }
+    }
+
+    /// The pipes and devices that a folder had.
+    pub(crate) fn specials_in(&self, node: &Node, path: &TreePath, folder: &Entry) -> Result<Vec<(Special, Rights)>> {
+        let Some((source, listed)) = self.find(node, path, folder)?.into_iter().next() else { return Ok(Vec::new()) };
+        if !source.is_trusted(node) {
+            return Ok(Vec::new());
+        }
+
+        let found = if_kept(source.manifest.specials_in(listed.metadata.inode, &|part| source.load(node, part)))?;
+        let mut specials = Vec::new();
+        for entry in found.unwrap_or_default() {
+            let is_allowed = |special: &Special| special.file_type == libc::S_IFIFO || !crate::who::has_role_write();
+            if let Some(special) = entry.special.filter(is_allowed) {
+                specials.push((special, Rights { metadata: entry.metadata, is_listed: true, ..Rights::default() }));
+            }
+        }
+        Ok(specials)
+    }
+}

@@ -1,0 +1,171 @@
+//! The manifests of snapshots in the packs: reads their parts, and keeps them through a sweep.
+
+use super::job::Job;
+use super::tally::content_put;
+use super::{Versions, rows};
+use crate::error::Result;
+use crate::node::errors;
+use crate::node::snapshots::{Record, Snapshot, Snapshots};
+use rustix::io::Errno;
+use std::collections::HashSet;
+use wizefs_fs::FsError;
+use wizefs_fs::error::FsResult;
+use wizefs_fs::manifest::{Manifest, Part, Written};
+use wizefs_fs::packs::{STORE_DAMAGED, Sweep};
+use wizefs_ledger::{BucketId, TreePath, TxId};
+
+/// A manifest with more new parts gets no row.
+const MAX_ADDED: usize = 4096;
+
+/// The manifest before, and the parts that were added to it.
+type Added = (Part, Vec<(Part, Option<u64>)>);
+
+/// The row that saves a sweep from reading a manifest, which may be in the offsite store only.
+pub(in crate::node) fn row_of(bucket: &BucketId, written: &Written) -> Option<wizefs_ledger::Row> {
+    let added: Added = (written.base.filter(|_| written.added.len() <= MAX_ADDED)?, written.added.clone());
+    // The row is only a shortcut.
+    rows::set(rows::key(bucket, rows::MANIFEST, &written.head.blake3), &added).ok()
+}
+
+/// `None` for a part that is not kept, or is damaged.
+pub(in crate::node) fn if_kept<T>(read: FsResult<T>) -> Result<Option<T>> {
+    match read {
+        Ok(value) => Ok(Some(value)),
+        Err(FsError::Damaged(_)) => Ok(None),
+        Err(error) if matches!(error.errno(), Errno::NODATA | STORE_DAMAGED) => Ok(None),
+        Err(error) => Err(errors::fs(error)),
+    }
+}
+
+impl Versions<'_> {
+    /// The verified bytes of a part. `ENODATA` if it is not kept.
+    pub(crate) fn read_part(&self, id: &BucketId, part: Part) -> FsResult<Vec<u8>> {
+        let packs = self.packs(id).ok_or(Errno::NODATA)?;
+        let mut pieces = packs.open_content(part.size, &part.blake3)?.all();
+
+        let mut bytes = Vec::new();
+        while let Some(piece) = pieces.next_piece()? {
+            bytes.extend_from_slice(&piece);
+        }
+        Ok(bytes)
+    }
+
+    /// Keep a content that another machine has sent.
+    pub(in crate::node) fn store(&self, id: &BucketId, content: &mut dyn std::io::Read) -> Result<()> {
+        let repository = self.repository(id)?;
+        repository.packs.store(content, repository.limit(false)).map_err(errors::fs)
+    }
+}
+
+/// Marks manifests for one sweep.
+pub(super) struct Marker<'a> {
+    job: &'a Job<'a>,
+    sweep: &'a Sweep<'a>,
+    seen: HashSet<Part>,
+}
+
+impl<'a> Marker<'a> {
+    /// Mark the newest manifests whole, because the next one builds on them.
+    pub(super) fn begin(job: &'a Job<'a>, sweep: &'a Sweep<'a>) -> Result<Marker<'a>> {
+        let mut marker = Marker { job, sweep, seen: HashSet::new() };
+        let pending = job.ledger.pending_from(0);
+        let mut heads: Vec<Part> = Vec::new();
+        for (_, _, transaction) in &pending {
+            heads.extend(Record::stated_in(transaction, &job.bucket.id).and_then(|record| record.head()));
+        }
+
+        let mut end = u64::MAX;
+        while let Some(snapshot) = job.snapshots().before(end)? {
+            heads.extend(snapshot.record.head());
+            end = if snapshot.record.head().is_some() || job.snapshots().is_archive()? { 0 } else { snapshot.index };
+        }
+
+        for head in heads {
+            marker.walk(head, true)?;
+        }
+        Ok(marker)
+    }
+
+    /// Mark the manifests that describe the trees from this position on.
+    pub(super) fn mark_from(&mut self, start: u64) -> Result<()> {
+        let snapshots = self.job.snapshots();
+        let mut next = snapshots.before(start)?.map_or(0, |snapshot| snapshot.index);
+
+        while let Some(snapshot) = snapshots.from(next)? {
+            self.job.advance(0, 0)?;
+            next = snapshot.index + 1;
+            let Some(head) = snapshot.record.head().filter(|head| !self.seen.contains(head)) else { continue };
+
+            match rows::get::<Added>(self.job.ledger, &rows::key(&self.job.bucket.id, rows::MANIFEST, &head.blake3))? {
+                Some((base, added)) if self.seen.contains(&base) => {
+                    for (part, inode) in added {
+                        self.mark(part, inode).map_err(errors::fs)?;
+                    }
+                }
+                _ => self.walk(head, false)?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Mark a part, unless it has the extended attributes of an erased file. Returns whether it is new, and kept.
+    fn mark(&mut self, part: Part, inode: Option<u64>) -> FsResult<bool> {
+        if let Some(inode) = inode
+            && self.job.ledger.local(&self.job.erased_key(inode)).map_err(crate::notary::trouble)?.is_some()
+        {
+            return Ok(false);
+        }
+        if self.seen.contains(&part) || !self.job.repository.packs.is_kept(part.size, &part.blake3)? {
+            return Ok(false);
+        }
+        self.sweep.mark(part.size, &part.blake3)?;
+        Ok(self.seen.insert(part))
+    }
+
+    fn walk(&mut self, head: Part, is_present: bool) -> Result<()> {
+        let job = self.job;
+        let load = |part| Versions::of(job.node).read_part(&job.bucket.id, part);
+        let walked = Manifest::walk(head, &load, &mut |part, inode| {
+            let is_new = self.mark(part, inode.filter(|_| !is_present))?;
+            // A damaged page must not cost the pages beside it.
+            Ok(is_new && inode.is_none() && !matches!(load(part), Err(FsError::Damaged(_))))
+        });
+        match walked {
+            // Another machine has stated something that is no manifest.
+            Err(FsError::Damaged(_)) => Ok(()),
+            walked => walked.map_err(errors::fs),
+        }
+    }
+}
+
+impl Job<'_> {
+    pub(super) fn snapshots(&self) -> Snapshots<'_> {
+        Snapshots::of(self.node, &self.bucket.id)
+    }
+
+    fn erased_key(&self, inode: u64) -> Vec<u8> {
+        rows::key(&self.bucket.id, rows::ERASED_XATTRS, &inode.to_be_bytes())
+    }
+
+    /// As [`Job::xattrs_erasure`], for the first snapshot after a put.
+    pub(super) fn xattrs_erasure_of_put(&self, txid: &TxId) -> Result<Option<wizefs_ledger::Row>> {
+        let Some(logged) = self.node.logged(txid)? else { return Ok(None) };
+        match (logged.index, logged.transaction.as_ref().and_then(content_put)) {
+            (Some(index), Some((_, path))) => self.xattrs_erasure(self.snapshots().from(index)?, path),
+            _ => Ok(None),
+        }
+    }
+
+    /// The row that lets a sweep erase the extended attributes of the file that a snapshot has at a path.
+    pub(super) fn xattrs_erasure(
+        &self,
+        snapshot: Option<Snapshot>,
+        path: &TreePath,
+    ) -> Result<Option<wizefs_ledger::Row>> {
+        let Some(head) = snapshot.and_then(|snapshot| snapshot.record.head()) else { return Ok(None) };
+        let load = |part| Versions::of(self.node).read_part(&self.bucket.id, part);
+
+        let found = if_kept(Manifest::open(head, &load).and_then(|manifest| manifest.find(path.as_bytes(), &load)))?;
+        Ok(found.flatten().map(|entry| (self.erased_key(entry.metadata.inode), Some(Vec::new()))))
+    }
+}

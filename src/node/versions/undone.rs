@@ -1,0 +1,38 @@
+//! Keeps the saves that a rescue or a takeover has undone, also in a bucket that keeps only present contents. No user has replaced them.
+
+use super::job::Job;
+use super::{Versions, rows};
+use crate::api::now_us;
+use crate::error::Result;
+use crate::node::errors;
+use std::ops::Range;
+use wizefs_fs::packs::Sweep;
+use wizefs_ledger::{BucketId, Past};
+
+/// For each rollback: its time, and the indexes of the changes that have replaced those contents.
+type Rollbacks = Vec<(u64, Range<u64>)>;
+
+impl Versions<'_> {
+    pub(in crate::node) fn keep_undone(&self, id: &BucketId, indexes: Range<u64>) -> Result<()> {
+        let key = rows::key(id, rows::UNDONE, &[]);
+        let mut all: Rollbacks = rows::get(&self.node.ledger, &key)?.unwrap_or_default();
+        all.push((now_us(), indexes));
+        self.node.ledger.write_local(&[rows::set(key, &all)?]).map_err(errors::ledger)
+    }
+}
+
+impl Job<'_> {
+    /// They stay for the bucket's number of days, unless the user erases them.
+    pub(super) fn mark_undone(&self, sweep: &Sweep<'_>, past: &Past) -> Result<()> {
+        let all: Rollbacks =
+            rows::get(self.ledger, &rows::key(&self.bucket.id, rows::UNDONE, &[]))?.unwrap_or_default();
+        let since_us = self.repository.settings().protected_since_us();
+
+        for (_, indexes) in all.into_iter().filter(|(time_us, _)| *time_us >= since_us) {
+            self.each_replaced(past, indexes, &mut |row| {
+                if self.is_forgotten(&row)? { Ok(()) } else { sweep.mark(row.size, &row.blake3).map_err(errors::fs) }
+            })?;
+        }
+        Ok(())
+    }
+}

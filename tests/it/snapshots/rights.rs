@@ -1,0 +1,104 @@
+//! No account gets a permission that it did not have, unless the command says so.
+
+use super::{PLAIN, run};
+
+const HAS_ACL: &str = "has_acl() { getfacl -n $1 | grep -q user:1234; }";
+
+fn with_acls(script: &str) {
+    run(PLAIN, &format!("{HAS_ACL}\n{script}"));
+}
+
+// docs: VERSIONS#owners-and-permissions
+#[test]
+fn an_acl_holds_from_its_own_moment_between_two_snapshots() {
+    with_acls(
+        r#"mkdir -m 750 m/hr; setfacl -m u:1234:rx m/hr; take
+        setfacl -x u:1234 m/hr; wizefs put pass s/hr/pay; closed=$(now); mv m/hr m/staff; take
+        wizefs restore s --at $closed --to a; never 1 has_acl a/hr; [ $(stat -c %a a/hr) = 750 ]
+
+        wizefs put pass s; closed=$(now); setfacl -m u:1234:rx m/staff; take
+        wizefs restore s --at $closed 2>&1 | says 'permissions are undone: staff'; never 1 has_acl m/staff"#,
+    );
+}
+
+#[test]
+fn a_version_between_two_different_acls_comes_back_closed() {
+    with_acls(
+        r#"echo public > m/f; chmod 640 m/f; setfacl -m u:1234:r m/f; take; setfacl -x u:1234 m/f
+        chmod 640 pass; wizefs put pass s/f; echo last > m/f; take
+        wizefs restore s/f --to out; cmp pass out/f; never 1 has_acl out/f
+        wizefs restore s/f; cmp pass m/f; never 1 has_acl m/f; [ $(stat -c %a m/f) = 640 ]"#,
+    );
+}
+
+#[test]
+fn a_file_that_no_snapshot_has_is_private_where_acls_are_used() {
+    with_acls(
+        r#"mkdir m/d; setfacl -dm u:1234:- m/d; take; chmod 644 pass; wizefs put pass s/d/f; wizefs remove d/f s
+        wizefs restore s/d/f 2>&1 | says 'fewer permissions'; [ $(stat -c %a m/d/f) = 600 ]"#,
+    );
+}
+
+#[test]
+fn full_packs_keep_the_known_rights_and_reopen_nothing() {
+    with_acls(
+        r#"mkdir -m 750 m/a m/b; setfacl -m u:1234:rx m/a m/b; noise 3000000 > m/big; take; wizefs bucket versions s --space 1M
+        setfacl -x u:1234 m/a; at=$(take); rmdir m/b
+        wizefs restore s --at $at 2>&1 | never 1 grep 'is as it was'; never 1 has_acl m/a; has_acl m/b"#,
+    );
+}
+
+#[test]
+fn an_adopted_folder_is_scanned_when_it_is_mounted() {
+    with_acls(
+        r#"mkdir -p work/d n; wizefs create w --from work; setfacl -m u:1234:- work/d; wizefs mount w n; touch n/f
+        wizefs restore w --at $(wizefs sync w --json | field at) --to out; has_acl out/d"#,
+    );
+}
+
+#[test]
+fn a_bucket_without_a_snapshot_gets_one_when_it_is_mounted() {
+    run(
+        ("--versions off", ""),
+        r#"mkdir m/d; wizefs unmount s; wizefs bucket versions s on; up m
+        has_snapshot() { wizefs status | grep '^snapshot .* of s '; }; eventually has_snapshot"#,
+    );
+}
+
+#[test]
+fn an_existing_destination_is_closed_or_named() {
+    with_acls(
+        r#"mkdir -m 700 m/hr; touch m/hr/pay; at=$(take); mkdir -m 755 empty used; touch used/own
+        wizefs restore s/hr --at $at --to empty; wizefs restore s/hr --at $at --to used 2>&1 | says 'more permissions'
+        [ $(stat -c %a empty used | paste -sd,) = 700,755 ]"#,
+    );
+}
+
+#[test]
+fn undoing_an_account_takes_its_acls_back_and_names_those_of_others() {
+    with_acls(
+        r#"is_root || exit 0
+        mkdir m/d; echo good > m/f; chown 5001 m/d m/f; chmod 755 m; setfacl -m u:1234:r m/f; at=$(take)
+        setpriv --reuid 5001 sh -c 'setfacl -m u:1234:rx m/d; echo bad > m/f'; take; setfacl -x u:1234 m/f
+        wizefs restore s --at $at --by 5001 2>&1 | says 'undone: d; f'; grep good m/f; never 1 has_acl m/d"#,
+    );
+}
+
+#[test]
+fn a_removed_file_and_its_folder_come_back_as_they_were_last() {
+    with_acls(
+        r#"mkdir -m 755 m/a; echo x > m/a/f; take; mv m/a m/b; chmod 710 m/b; setfattr -n user.tag -v 1 m/b/f; take; rm -r m/b
+        wizefs restore s/b/f 2>&1 | says 'is as it was'; [ $(stat -c %a m/b) = 710 ]; getfattr -n user.tag m/b/f
+        at=$(take); chmod 700 m/b; wizefs restore s --at $at 2>&1 | says 'permissions are undone: b'
+        mkdir -m 750 m/b/c; echo y > m/b/c/g; take; rm -r m/b; wizefs restore s/b/c/g; [ $(stat -c %a m/b/c) = 750 ]"#,
+    );
+}
+
+#[test]
+fn changes_in_a_copied_root_reach_the_snapshot() {
+    with_acls(
+        r#"mkdir -p m/app/sub m/d; echo x | tee m/app/sub/f m/d/f m/log; take; wizefs stop; mv root old; cp -a old root; up m
+        mv m/app m/v1; setfacl -m u:1234:r m/d/f; echo more >> m/log
+        wizefs restore s --at $(take) --to out; diff -r m out; has_acl out/d/f; wizefs verify s"#,
+    );
+}
