@@ -844,10 +844,16 @@ var Skipped = ({ skipped }) => {
     })
   ] });
 };
+var isMixed = (of) => !!of.is_folder && !of.undo_by && !of.moment.has_existed;
 var Remarks = ({ of }) => /* @__PURE__ */ a($, { children: [
   of.newer > 0 && /* @__PURE__ */ a("p", { children: t.restore.newer(of.newer) }),
   !!of.special && /* @__PURE__ */ a("p", { children: t.restore.special(of.special) }),
   of.were_open.length > 0 && /* @__PURE__ */ a("p", { children: t.restore.wereOpen(of.were_open.length) }),
+  of.moment.is_earlier && /* @__PURE__ */ a("p", { children: t.restore.earlier }),
+  isMixed(of) && /* @__PURE__ */ a("p", { children: t.restore.mixed }),
+  of.inexact && /* @__PURE__ */ a("p", { children: t.restore.inexact(of.inexact.length) }),
+  of.journals && /* @__PURE__ */ a("p", { children: t.restore.journals }),
+  of.other_access && /* @__PURE__ */ a("p", { children: t.restore.otherAccess(of.other_access.length) }),
   of.moment.may_hide_files && /* @__PURE__ */ a("p", { children: t.past.mayHide }),
   of.not_undone > 0 && /* @__PURE__ */ a("p", { children: t.restore.notUndone(of.not_undone) })
 ] });
@@ -967,7 +973,7 @@ var Working = ({ run: { progress, plan } }) => {
   ] });
 };
 var Outcome = ({ result, name, isUndo }) => {
-  const isExact = result.newer + (result.special ?? 0) === 0 && result.were_open.length === 0 && !result.moment.may_hide_files;
+  const isExact = result.newer + (result.special ?? 0) === 0 && result.were_open.length === 0 && !result.moment.may_hide_files && !result.inexact && !result.journals && !result.moment.snapshot?.lacks_metadata && !isMixed(result);
   const success = !isExact ? t.restore.doneNearly : isUndo ? t.restore.undone : t.restore.done(name);
   return /* @__PURE__ */ a("div", { role: "status", children: [
     /* @__PURE__ */ a("p", { class: "big", children: result.skipped.length > 0 ? /* @__PURE__ */ a(Mark, { state: "bad", children: t.restore.notAll }) : /* @__PURE__ */ a(Mark, { state: "ok", children: success }) }),

@@ -178,7 +178,7 @@ var changesIn = async (url2, { start: start2, end: end3 }, most = Infinity) => {
       if (older > MAX_OLDER || found.size >= most) break;
       const isNote2 = line2.op === "note";
       if (isNote2 && number2) notes.set(number2, [line2, ...notes.get(number2) ?? []]);
-      if (time < start2 || time >= end3 || line2.op === "who") continue;
+      if (time < start2 || time >= end3 || line2.op === "who" || line2.op === "snapshot") continue;
       const own3 = isNote2 ? [] : notes.get(number2) ?? [];
       for (const note of own3) found.delete(note.txid);
       found.set(line2.txid, { line: line2, notes: own3 });
@@ -5539,7 +5539,7 @@ var Newest = () => {
           needs: [],
           columns: 2,
           load: newest,
-          row: (line2) => line2.op !== "who" && /* @__PURE__ */ a(LogRow, { line: line2 }, line2.txid)
+          row: (line2) => line2.op !== "who" && line2.op !== "snapshot" && /* @__PURE__ */ a(LogRow, { line: line2 }, line2.txid)
         }
       )
     ] })
@@ -5684,7 +5684,9 @@ var Past = ({ bucket, at, path, isFile }) => {
   const time = asked ?? moment?.time;
   const now2 = link("folders", bucket, folder);
   const bringAllBack = () => {
-    if (moment) wanted.value = { bucket, path: folder, at: moment.at, time: moment.time, isFolder: true, next: now2 };
+    if (!moment) return;
+    const when = moment.has_existed ? moment.at : moment.time;
+    wanted.value = { bucket, path: folder, at: when, time: moment.time, isFolder: true, next: now2 };
   };
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a(Crumbs, { bucket, folder, linkTo: (above) => pastLink(bucket, at, above) }) }),

@@ -26,7 +26,7 @@ export const changesIn = async (url: string, { start, end }: Period, most = Infi
       if (older > MAX_OLDER || found.size >= most) break;
       const isNote = line.op === 'note';
       if (isNote && number) notes.set(number, [line, ...(notes.get(number) ?? [])]);
-      if (time < start || time >= end || line.op === 'who') continue;
+      if (time < start || time >= end || line.op === 'who' || line.op === 'snapshot') continue;
       const own = isNote ? [] : (notes.get(number) ?? []);
       for (const note of own) found.delete(note.txid);
       found.set(line.txid, { line, notes: own });

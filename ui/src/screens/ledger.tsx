@@ -75,7 +75,7 @@ const Newest = (): JSX.Element => {
           columns={2}
           load={newest}
           // Each change says who made it, so the records of names would only repeat that.
-          row={(line) => line.op !== 'who' && <LogRow key={line.txid} line={line} />}
+          row={(line) => line.op !== 'who' && line.op !== 'snapshot' && <LogRow key={line.txid} line={line} />}
         />
       </table>
     </>

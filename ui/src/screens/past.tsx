@@ -31,7 +31,10 @@ export const Past = ({ bucket, at, path, isFile }: Props): JSX.Element => {
   const time = asked ?? moment?.time;
   const now = link('folders', bucket, folder);
   const bringAllBack = (): void => {
-    if (moment) wanted.value = { bucket, path: folder, at: moment.at, time: moment.time, isFolder: true, next: now };
+    if (!moment) return;
+    // Only a time lets the node choose the snapshot before.
+    const when = moment.has_existed ? moment.at : moment.time;
+    wanted.value = { bucket, path: folder, at: when, time: moment.time, isFolder: true, next: now };
   };
   return (
     <>

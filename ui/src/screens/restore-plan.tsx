@@ -103,12 +103,20 @@ export const Skipped = ({ skipped }: { skipped: SkippedPath[] }): JSX.Element | 
   );
 };
 
+/** Whether a folder is restored to a moment at which its files may not fit together. */
+export const isMixed = (of: Restored): boolean => !!of.is_folder && !of.undo_by && !of.moment.has_existed;
+
 /** Where the result differs from the moment, or its undo from the present. */
 export const Remarks = ({ of }: { of: Restored }): JSX.Element => (
   <>
     {of.newer > 0 && <p>{t.restore.newer(of.newer)}</p>}
     {!!of.special && <p>{t.restore.special(of.special)}</p>}
     {of.were_open.length > 0 && <p>{t.restore.wereOpen(of.were_open.length)}</p>}
+    {of.moment.is_earlier && <p>{t.restore.earlier}</p>}
+    {isMixed(of) && <p>{t.restore.mixed}</p>}
+    {of.inexact && <p>{t.restore.inexact(of.inexact.length)}</p>}
+    {of.journals && <p>{t.restore.journals}</p>}
+    {of.other_access && <p>{t.restore.otherAccess(of.other_access.length)}</p>}
     {of.moment.may_hide_files && <p>{t.past.mayHide}</p>}
     {of.not_undone > 0 && <p>{t.restore.notUndone(of.not_undone)}</p>}
   </>

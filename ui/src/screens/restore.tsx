@@ -10,7 +10,7 @@ import { type Wanted, atQuery, routeOf, wanted, work } from '../past.ts';
 import { decode, last, pathOf } from '../path.ts';
 import { notice } from '../session.ts';
 import { t } from '../texts.ts';
-import { Aim, Plan, Remarks, Skipped } from './restore-plan.tsx';
+import { Aim, Plan, Remarks, Skipped, isMixed } from './restore-plan.tsx';
 
 type Line = { progress: Progress; plan?: RestorePlan | null };
 
@@ -118,7 +118,13 @@ const Working = ({ run: { progress, plan } }: { run: Run }): JSX.Element => {
 /** There is no tick if anything was skipped, and "as it was" is said only if that is the whole truth. */
 const Outcome = ({ result, name, isUndo }: { result: Restored; name: string; isUndo: boolean }): JSX.Element => {
   const isExact =
-    result.newer + (result.special ?? 0) === 0 && result.were_open.length === 0 && !result.moment.may_hide_files;
+    result.newer + (result.special ?? 0) === 0 &&
+    result.were_open.length === 0 &&
+    !result.moment.may_hide_files &&
+    !result.inexact &&
+    !result.journals &&
+    !result.moment.snapshot?.lacks_metadata &&
+    !isMixed(result);
   const success = !isExact ? t.restore.doneNearly : isUndo ? t.restore.undone : t.restore.done(name);
   return (
     <div role="status">

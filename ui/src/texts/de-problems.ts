@@ -27,6 +27,8 @@ export const health: typeof en.health = {
     'bucket-hangs': 'Die Platte des Ordners antwortet nicht',
     'not-recording': 'Der Ordner wird nicht aufgezeichnet',
     'mount-differs': 'Ein Ordner ist anders eingehängt als eingestellt',
+    'snapshot-incomplete': 'Ein Snapshot ist unvollständig',
+    'recovery-differs': 'Ein Ordner weicht nach der Wiederherstellung ab',
     'files-set-aside': 'Dateien wurden in einen eigenen Ordner verschoben',
     'stray-files': 'Dateien wurden außerhalb des eingehängten Ordners gespeichert',
     'restart-needed': 'Neustart nach einem Upgrade nötig',

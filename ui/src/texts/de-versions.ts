@@ -59,7 +59,7 @@ export const restore: typeof en.restore = {
   folders: (count) => `${count} Ordner ${one(count, 'wird', 'werden')} angelegt, entfernt oder geändert.`,
   newer: (count) => `${entries(count)} ${one(count, 'ist neuer und bleibt', 'sind neuer und bleiben')}.`,
   special: (count) =>
-    `${entries(count)} ${one(count, 'bleibt', 'bleiben')}, weil Pipes, Sockets und Geräte nicht aufgezeichnet werden.`,
+    `${entries(count)} ${one(count, 'bleibt', 'bleiben')}, weil Pipes, Sockets und Geräte nie entfernt werden.`,
   removeNewer: 'Auch entfernen, was neuer ist',
   whatReturns: 'Was seitdem geändert, verschoben oder gelöscht wurde',
   whatIsNewer: 'Was neuer ist',
@@ -84,7 +84,13 @@ export const restore: typeof en.restore = {
     'Laden Sie diese Dateien vorher herunter. Wurden sie von außen geändert, können Sie stattdessen den Ordner prüfen und die Änderungen behalten. Bewahrt der Ordner keine Fassungen auf oder fehlt der Platz, ändern Sie das unter Fassungen.',
   giveUp: 'Diese Inhalte für immer aufgeben',
   wereOpen: (count) =>
-    `${files(count)} ${one(count, 'wurde', 'wurden')} damals gerade geschrieben und ${one(count, 'bekommt', 'bekommen')} den Inhalt von davor.`,
+    `${files(count)} ${one(count, 'wurde', 'wurden')} damals gerade geschrieben und ${one(count, 'bekommt', 'bekommen')} einen früheren oder unfertigen Inhalt.`,
+  earlier: 'Zu dieser Zeit wurden Dateien geschrieben, deshalb gilt der Snapshot davor.',
+  mixed: 'Von diesem Zeitpunkt gibt es keinen Snapshot. Dateien, die geöffnet waren, passen vielleicht nicht zusammen.',
+  inexact: (count) => `Für ${entries(count)} lassen sich Eigentümer und Rechte nicht genau wiederherstellen.`,
+  journals:
+    'Eine Datenbank kommt ohne ihr Journal zurück und kann beschädigt sein. Sicher ist nur der ganze Ordner ohne neuere Dateien.',
+  otherAccess: (count) => `Für ${entries(count)} werden spätere Änderungen an Eigentümer oder Rechten zurückgenommen.`,
   goOn: 'Jetzt zurückholen',
   goOnWithRest: 'Den Rest zurückholen',
   stop: 'Anhalten',

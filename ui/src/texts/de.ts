@@ -456,6 +456,7 @@ export const de: Texts = {
     witness: 'zeichnete eine Bestätigung der Zeit auf',
     'hold-end': 'beendete eine Löschsperre',
     note: 'Notiz',
+    snapshot: 'erstellte einen Snapshot von',
     who: 'zeichnete auf, wer etwas ändert',
     export: 'als Beweismittel exportiert',
     erase: 'löschte einen Namen oder eine Notiz',

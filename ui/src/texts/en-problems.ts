@@ -26,6 +26,8 @@ export const health = {
     'bucket-hangs': 'The disk of the folder does not respond',
     'not-recording': 'The folder is not recording',
     'mount-differs': 'A folder is not mounted as configured',
+    'snapshot-incomplete': 'A snapshot is incomplete',
+    'recovery-differs': 'A folder differs after its recovery',
     'files-set-aside': 'Files were moved to a separate folder',
     'stray-files': 'Files were saved outside the mounted folder',
     'restart-needed': 'Restart needed after an upgrade',

@@ -59,7 +59,7 @@ export const restore = {
   folders: (count: number) => `${count} ${one(count, 'folder is', 'folders are')} made, removed or changed.`,
   newer: (count: number) => `${entries(count)} ${one(count, 'is newer, and stays', 'are newer, and stay')}.`,
   special: (count: number) =>
-    `${entries(count)} ${one(count, 'stays', 'stay')}, because pipes, sockets and devices are not recorded.`,
+    `${entries(count)} ${one(count, 'stays', 'stay')}, because pipes, sockets and devices are never removed.`,
   removeNewer: 'Also remove what is newer',
   whatReturns: 'What was changed, moved or deleted since',
   whatIsNewer: 'What is newer',
@@ -82,7 +82,14 @@ export const restore = {
     'Download these files first. If they were changed from outside, you can instead check the folder and keep the changes. If the folder keeps no versions or has no room for them, change that under Versions.',
   giveUp: 'Give up these contents for good',
   wereOpen: (count: number) =>
-    `${files(count)} ${one(count, 'was', 'were')} being written then, and ${one(count, 'gets', 'get')} the content from before.`,
+    `${files(count)} ${one(count, 'was', 'were')} being written then, and ${one(count, 'gets', 'get')} an earlier or unfinished content.`,
+  earlier: 'Files were being written at that time, so the snapshot before it is used.',
+  mixed: 'There is no snapshot of this moment, so files that were open may not fit together.',
+  inexact: (count: number) =>
+    `Check the owner and the permissions of ${entries(count)}. They cannot be restored exactly.`,
+  journals:
+    'A database is restored without its journal, and can be corrupt. Restore its whole folder, and remove newer files.',
+  otherAccess: (count: number) => `Later changes of owners or permissions are undone for ${entries(count)}.`,
   goOn: 'Bring it back',
   goOnWithRest: 'Bring back the rest',
   stop: 'Stop',

@@ -444,6 +444,7 @@ export const en = {
     witness: 'recorded a confirmation of the time',
     'hold-end': 'ended a legal hold',
     note: 'note',
+    snapshot: 'took a snapshot of',
     who: 'recorded who makes changes',
     export: 'exported as evidence',
     erase: 'erased a name or a note',
