@@ -19,6 +19,11 @@ compare_versions() {
     WIZEFS_FILES=200 WIZEFS_LOAD_MIB=16 WIZEFS_TRANSACTIONS=2000 WIZEFS_LOAD_ROUNDS=1 benches/versions/run.py "$wizefs"
 }
 
+compare_snapshots() {
+    build
+    WIZEFS_FILES=400 WIZEFS_LOAD_ROUNDS=1 benches/snapshots/run.py "$wizefs"
+}
+
 compare_packages() {
     has bagit.py || tool_is_missing "bagit.py is missing (pip install bagit)"
     build
@@ -62,6 +67,7 @@ step "benchmark of archives, a quick round" env WIZEFS_BENCH_MEMBERS=1000 WIZEFS
     cargo bench --locked -p wizefs-fs --bench archives
 step "REST beside nginx, a quick round" load_quickly
 step "versions beside restic and borg, a quick round" compare_versions
+step "snapshots beside bindfs, a quick round" compare_snapshots
 step "packages beside bagit-python, a quick round" compare_packages
 step "the offsite store beside restic, a quick round" compare_offsite
 step "stake beside Raft and etcd, a quick round" compare_stake

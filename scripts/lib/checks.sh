@@ -19,6 +19,7 @@ check_python() {
     "${mypy[@]}" benches/versions/run.py tests/it/authority.py
     "${mypy[@]}" benches/evidence/run.py scripts/released_api.py
     "${mypy[@]}" benches/offsite/run.py tests/it/s3_server.py
+    "${mypy[@]}" benches/snapshots/run.py
     "${mypy[@]}" benches/cluster
 }
 
