@@ -500,6 +500,27 @@ impl AnyBucket {
         }
     }
 
+    /// As [`AnyBucket::record`] for one closed file, without a snapshot.
+    ///
+    /// # Errors
+    /// The same errors.
+    pub fn record_file(&self, path: &BucketPath) -> FsResult<()> {
+        match self {
+            Self::Loopback(bucket) => bucket.record_file(path),
+            Self::Zip(_) => Ok(()),
+            Self::Lz(bucket) => bucket.inner().record_file(path),
+            Self::Sealed(bucket) => bucket.inner().record_file(&bucket.stored_path(path)?),
+        }
+    }
+
+    /// The stored paths of the large files whose hashes delay all later changes.
+    ///
+    /// # Errors
+    /// The backing cannot be read.
+    pub fn delaying_files(&self) -> FsResult<Vec<BucketPath>> {
+        self.inner().map_or(Ok(Vec::new()), |bucket| bucket.recorder().large_frozen_paths())
+    }
+
     /// Take a snapshot now, if the bucket gets them and anything has changed.
     ///
     /// # Errors

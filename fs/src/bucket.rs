@@ -256,12 +256,7 @@ impl LoopbackBucket {
         let start = (Instant::now(), change_clock_ns());
         let mut waiting = Vec::new();
         for inode in self.recorder.dirty_inodes() {
-            let mut writing = inode.writing.lock();
-            // Forget an earlier refusal, because the file may be readable now.
-            writing.refused = false;
-            let reports = writing.reports;
-            drop(writing);
-            self.recorder.queue.push(&inode, true);
+            let reports = self.hurry(&inode);
             let patience = inode.brief_writer_left();
             waiting.push((inode, reports, patience));
         }
@@ -290,6 +285,32 @@ impl LoopbackBucket {
         self.recorder.end_sealed()?;
         report.through = self.recorder.stream.delivered();
         Ok(report)
+    }
+
+    /// Bring the ledger up to date with one file, unless a program keeps it open. This takes no snapshot, and hashes no other file.
+    pub(crate) fn record_file(&self, path: &BucketPath) -> FsResult<()> {
+        // A missing file has only its removal to deliver.
+        if let Ok((inode, _)) = self.find(path)
+            && self.recorder.is_changing(&inode)
+        {
+            let start = (Instant::now(), change_clock_ns());
+            let reports = self.hurry(&inode);
+            self.wait_for_report(&inode, reports, start, inode.brief_writer_left())?;
+        }
+
+        if self.is_undelivered(path) { self.recorder.stream.drain_for_client() } else { Ok(()) }
+    }
+
+    /// Let a worker settle a file at once. Returns how often it has been reported so far.
+    fn hurry(&self, inode: &Arc<Inode>) -> u64 {
+        let mut writing = inode.writing.lock();
+        // Forget an earlier refusal, because the file may be readable now.
+        writing.refused = false;
+        let reports = writing.reports;
+        drop(writing);
+
+        self.recorder.queue.push(inode, true);
+        reports
     }
 
     /// Wait until the content of `inode` has been reported more than `reports` times. Stop waiting if the file stays open for

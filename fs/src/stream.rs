@@ -219,7 +219,7 @@ impl Stream {
                 // The sink has just reported that it works again.
                 Some(SinkError::Failing(_)) if !is_tried && !state.stopping => {
                     is_tried = true;
-                    self.await_delivery(&mut state);
+                    self.await_delivery(&mut state, true);
                 }
                 Some(problem) => return Err(problem.clone().into()),
                 None if state.queue.len() < QUEUE_MAX => return Ok(()),
@@ -401,15 +401,15 @@ impl Stream {
             if state.stopping && state.queue.is_empty() {
                 return Err(FsError::Interrupted);
             }
-            if is_blocking {
-                state.blocked_since.get_or_insert_with(Instant::now);
-            }
-            self.await_delivery(&mut state);
+            self.await_delivery(&mut state, is_blocking);
         }
         Ok(())
     }
 
-    fn await_delivery(&self, state: &mut MutexGuard<'_, State>) {
+    fn await_delivery(&self, state: &mut MutexGuard<'_, State>, is_blocking: bool) {
+        if is_blocking {
+            state.blocked_since.get_or_insert_with(Instant::now);
+        }
         state.awaited = true;
         self.work.notify_one();
         self.progress.wait(state);
@@ -420,13 +420,22 @@ impl Stream {
     /// # Errors
     /// As [`Stream::wait`].
     pub fn drain(&self) -> FsResult<()> {
+        self.wait_for_queue(false)
+    }
+
+    /// As [`Stream::drain`], for a client. The wait counts for [`Stream::blocked_for`].
+    pub(crate) fn drain_for_client(&self) -> FsResult<()> {
+        self.wait_for_queue(true)
+    }
+
+    fn wait_for_queue(&self, is_blocking: bool) -> FsResult<()> {
         let mut state = self.state.lock();
         let until = state.handed;
         while state.written < until {
             if let Some(problem) = &state.problem {
                 return Err(problem.clone().into());
             }
-            self.await_delivery(&mut state);
+            self.await_delivery(&mut state, is_blocking);
         }
         Ok(())
     }

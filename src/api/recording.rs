@@ -52,6 +52,9 @@ pub(crate) struct BucketReply {
     /// Its last snapshot. Absent if it has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) snapshot: Option<super::Snapshot>,
+    /// The large files that are being hashed. Later changes become final after that. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) hashing: Vec<super::WirePath>,
 }
 
 /// `wizefs status`: all of [`super::Status`], and more.

@@ -99,6 +99,15 @@ fn show(out: &Terminal, status: &StatusReply, is_staked: bool) -> Result<()> {
     let buckets: Vec<BucketStatus> = status.buckets.iter().map(|bucket| bucket.status.clone()).collect();
     bucket_table(out, &buckets, &status.not_recording)?;
     show_snapshots(out, status.buckets.iter().filter_map(|bucket| bucket.snapshot.as_ref()))?;
+    for bucket in &status.buckets {
+        for path in &bucket.hashing {
+            out.warn(&format!(
+                "hashing {}/{}; later changes become final after that",
+                bucket.status.origin,
+                path.text()
+            ));
+        }
+    }
     show_versions(out, &status.buckets);
     Ok(())
 }

@@ -572,6 +572,11 @@ fn unreadable(fs: &AnyBucket, name: &BucketName, path: &BucketPath) -> Option<Er
 
 /// Bring the ledger's record of `path` up to date. Returns false if that cannot be known, because a program is writing the file.
 pub(super) fn establish(fs: &AnyBucket, path: &BucketPath) -> Result<bool> {
+    if !fs.is_pending(path) && !fs.is_undelivered(path) {
+        return Ok(true);
+    }
+
+    fs.record_file(path).map_err(errors::fs)?;
     if fs.is_pending(path) {
         return Ok(!fs.record().map_err(errors::fs)?.open_writers.contains(path) || !fs.is_pending(path));
     }

@@ -7,7 +7,7 @@ mod rights;
 mod source;
 
 pub(in crate::node) use record::{Record, submit};
-pub(crate) use report::{inspect, latest_of, request};
+pub(crate) use report::{delaying_files, inspect, latest_of, request};
 pub(crate) use rights::{Rights, RightsAt};
 
 use super::{Node, errors};

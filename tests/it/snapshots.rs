@@ -174,3 +174,14 @@ fn a_planned_handover_undoes_nothing() {
     roots[0].shell(&in_bucket(PLAIN, script));
     roots[1].shell("echo x | wizefs put - s/x; wizefs get f s - | grep new");
 }
+
+#[test]
+fn a_large_file_is_named_while_it_is_hashed_and_does_not_block_a_download() {
+    run(
+        PLAIN,
+        r#"exec 7> m/image; truncate -s 60G m/image
+        is_named() { wizefs status 2>&1 | grep 'hashing s/image'; }; eventually is_named
+        echo new > m/letter; wizefs get letter s - | grep new
+        is_skipped() { wizefs status 2>&1 | grep 'could not capture image'; }; eventually is_skipped; truncate -s 0 m/image"#,
+    );
+}

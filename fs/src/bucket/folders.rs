@@ -25,7 +25,7 @@ impl LoopbackBucket {
         // `mkdir` counts a lookup for the kernel, but the kernel did not ask.
         self.fs.forget(made.ino, 1);
         self.notify_kernel(&dir, name);
-        self.recorder.stream.drain()
+        self.recorder.stream.drain_for_client()
     }
 
     /// Remove the empty directory at `path`.
@@ -36,7 +36,7 @@ impl LoopbackBucket {
         let (dir, name) = self.place_for(path)?;
         self.fs.rmdir(dir.ino, name, NODE).map_err(|e| with_path(path, e))?;
         self.notify_kernel(&dir, name);
-        self.recorder.stream.drain()
+        self.recorder.stream.drain_for_client()
     }
 
     /// Move `from` to `to`. Replaces whatever rename(2) may replace.
@@ -49,7 +49,7 @@ impl LoopbackBucket {
         moved.map_err(|e| with_path(from, e))?;
         self.notify_kernel(&old.0, old.1);
         self.notify_kernel(&new.0, new.1);
-        self.recorder.stream.drain()
+        self.recorder.stream.drain_for_client()
     }
 
     /// The directory of the last component of `path`.

@@ -11,6 +11,7 @@ use crate::hashing::Hashed;
 use crate::inode::{Dirty, EditState, Frozen, Inode, Occasion, View, Writing};
 use crate::lease::LeaseAnswer;
 use crate::meter::HASHED_BYTES;
+use crate::path::BucketPath;
 use crate::read_twice::END_BYTES;
 use crate::stat::Stat;
 use crate::stream::Pending;
@@ -21,10 +22,10 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-/// A file with more holes is not frozen, because zeros are hashed like other bytes. The first limit is for a closed file, which a
-/// worker hashes without delaying the log.
-const MAX_HOLES_CLOSED: u64 = 1 << 30;
-const MAX_HOLES_OPEN: u64 = 64 << 30;
+/// A file with more holes is not frozen, because zeros are hashed like other bytes.
+const MAX_HOLES: u64 = 64 << 30;
+/// The same limit for a closed file whose data is not about to be lost. A worker hashes that without delaying the log.
+const MAX_HOLES_AT_REST: u64 = 1 << 30;
 /// An automatic snapshot gives up a large view when a program has waited for the log this long.
 const PATIENCE: Duration = Duration::from_secs(2);
 const CHUNK_BYTES: u64 = 1 << 20;
@@ -47,8 +48,11 @@ impl Recorder {
     }
 
     /// Whether a view of the file could be hashed in time.
-    pub(super) fn can_freeze(&self, inode: &Inode, writing: &Writing, stat: &Stat) -> bool {
-        let max_holes = if writing.writers == 0 { MAX_HOLES_CLOSED } else { MAX_HOLES_OPEN };
+    pub(super) fn can_freeze(&self, inode: &Inode, writing: &Writing, stat: &Stat, occasion: Occasion) -> bool {
+        // A large save is frozen only just before a program changes or removes it.
+        let is_at_risk = occasion == Occasion::Save && stat.holes() < stat.size;
+        let max_holes = if writing.writers > 0 || is_at_risk { MAX_HOLES } else { MAX_HOLES_AT_REST };
+
         let is_unfilled = self.behind.get().is_some_and(|behind| (behind.is_unfilled)(inode));
         !is_unfilled && (stat.holes() <= max_holes || !self.is_hollow(inode))
     }
@@ -72,7 +76,7 @@ impl Recorder {
 
         let view = View::new(stat.size);
         state.check_stamp(inode);
-        let is_captured = !state.is_disturbed && self.can_freeze(inode, writing, &stat);
+        let is_captured = !state.is_disturbed && self.can_freeze(inode, writing, &stat, occasion);
         if !is_captured {
             view.abandon();
         }
@@ -127,6 +131,20 @@ impl Recorder {
             frozen.result.get().map(|(hashes, evidence, _)| (*hashes, *evidence))
         };
         Pending::Hashes { is_slow, compute: Box::new(compute) }
+    }
+
+    /// The paths of the large frozen files. Later changes wait for their hashes.
+    pub(crate) fn large_frozen_paths(&self) -> FsResult<Vec<BucketPath>> {
+        let mut paths: Vec<BucketPath> = Vec::new();
+        for inode in self.dirty_inodes() {
+            let is_large = inode.edits().state.lock().frozen.iter().any(|frozen| frozen.is_large());
+            if is_large {
+                let _no_rename = self.lock_names();
+                paths.extend(self.current_links(&inode, None)?.into_iter().map(|(_, path)| path));
+            }
+        }
+        paths.sort();
+        Ok(paths)
     }
 
     /// Hash the present views of a file. The caller holds no lock of the inode.

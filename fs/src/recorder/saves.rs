@@ -147,7 +147,7 @@ impl Recorder {
         let mut state = inode.edits().state.lock();
         let mut freeze = || -> FsResult<()> {
             let is_finished = state.active == 0 && state.is_saved();
-            if is_finished && self.can_freeze(inode, writing, &inode.stat()?) {
+            if is_finished && self.can_freeze(inode, writing, &inode.stat()?, Occasion::Save) {
                 self.freeze(names, inode, (writing, &mut state), Occasion::Save)?;
             }
             Ok(())

@@ -115,6 +115,8 @@ impl WantedMounts<'_> {
             versions: Versions::of(self.node).state(&status.origin).ok(),
             // A ledger that cannot be read is a problem of its own.
             snapshot: snapshots::latest_of(self.node, Some(&status.origin), u64::MAX).unwrap_or_default().pop(),
+            // So is a backing that cannot be read.
+            hashing: snapshots::delaying_files(self.node, &status.origin).unwrap_or_default(),
             status,
         };
         let buckets = buckets.into_iter().map(with_versions).collect();

@@ -120,6 +120,16 @@ pub(crate) fn latest_of(node: &Node, only: Option<&BucketName>, end: u64) -> Res
     Ok(found)
 }
 
+/// The large files of a bucket whose hashes delay its later changes.
+pub(crate) fn delaying_files(node: &Node, name: &BucketName) -> Result<Vec<api::WirePath>> {
+    let open = node.open.lock().get(name).cloned();
+    let Some(bucket) = open else { return Ok(Vec::new()) };
+    let Some(fs) = bucket.fs_at_once() else { return Ok(Vec::new()) };
+
+    let stored = fs.delaying_files().map_err(errors::fs)?;
+    Ok(stored.iter().map(|path| (&bucket.opened_path(path)).into()).collect())
+}
+
 /// Report a bucket of this node whose snapshots are missing or incomplete.
 pub(crate) fn inspect(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
     let name = &bucket.status.origin;

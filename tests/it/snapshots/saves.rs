@@ -107,3 +107,12 @@ fn a_restore_of_a_file_skips_what_was_never_a_save() {
         exec 7> m/f; echo dated >&7; take; touch -c -d 2020-01-01 m/f; exec 7>&-; take; echo last > m/f; wizefs restore s/f; grep dated m/f"#,
     );
 }
+
+#[test]
+fn a_sparse_save_survives_its_removal() {
+    run(
+        PLAIN,
+        r#"python3 -c 'f = open("m/image", "w"); f.write("boot"); f.truncate(1100 << 20)'; sleep 0.3; rm m/image
+        wizefs sync; wizefs versions s/image | says '1.1 GiB  yes'"#,
+    );
+}
