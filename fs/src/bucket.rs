@@ -405,7 +405,8 @@ impl LoopbackBucket {
     pub fn close(&self) -> FsResult<()> {
         self.recorder.snapshots.schedule.stop();
         let synced = self.sync();
-        if let Err(error) = self.recorder.suspend_snapshots() {
+        let suspended = self.recorder.suspend_snapshots();
+        if let Err(error) = &suspended {
             tracing::debug!(%error, "the next snapshot scans all entries");
         }
         self.recorder.saves.stop();
@@ -417,7 +418,7 @@ impl LoopbackBucket {
                 tracing::error!("a thread of the bucket panicked");
             }
         }
-        let clean = synced.is_ok() && self.recorder.dirty_count() == 0;
+        let clean = synced.is_ok() && suspended.is_ok() && self.recorder.dirty_count() == 0;
         if clean {
             // Every change has been reported, so no intent is needed any more.
             self.recorder.intents.retire(u64::MAX);

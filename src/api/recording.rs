@@ -104,7 +104,7 @@ pub(crate) struct SyncReply {
     /// The buckets with contents that should be kept, and are not. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) not_kept: Vec<NotKept>,
-    /// The last snapshot of each bucket. Absent if there is none.
+    /// The snapshots that contain everything done so far. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) snapshots: Vec<super::Snapshot>,
 }

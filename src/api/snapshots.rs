@@ -51,6 +51,8 @@ pub(crate) struct Inexact {
 }
 
 impl Inexact {
+    pub(crate) const TIME: &str = "a different modification time, because it cannot be set";
+
     /// What could not be set, if anything.
     pub(crate) fn problem_of(applied: wizefs_fs::Applied) -> Option<&'static str> {
         if applied.is_closed {
@@ -58,7 +60,9 @@ impl Inexact {
         } else if applied.lacks_owner || applied.lacks_group {
             Some("another owner or group, because only root can set them")
         } else if applied.lacks_xattrs {
-            Some("missing extended attributes, because they cannot be set here")
+            Some("different extended attributes, because they cannot be set here")
+        } else if applied.lacks_time {
+            Some(Self::TIME)
         } else {
             None
         }

@@ -200,7 +200,7 @@ struct SyncQuery {
 
 impl SyncQuery {
     fn work(&self, node: &Node, name: Option<&BucketName>) -> Result<api::SyncReply> {
-        snapshots::request(node, name);
+        let outdated = snapshots::request(node, name);
         let synced = node.sync(name, self.strict)?;
         if let Some(name) = Notary::take_refusal(node.ledger(), name.map(BucketName::as_str)).map_err(errors::ledger)? {
             let error = Error::new(Kind::Refused, format!("the ledger has refused a change in {name}"));
@@ -213,7 +213,8 @@ impl SyncQuery {
             let error = Error::new(Kind::NOT_KEPT, format!("everything is final, but not kept: {}", listed(&problems)));
             return Err(error.hint(format!("wizefs bucket versions {}", first.bucket)));
         }
-        let snapshots = snapshots::latest_of(node, name, u64::MAX)?;
+        let mut snapshots = snapshots::latest_of(node, name, u64::MAX)?;
+        snapshots.retain(|snapshot| !outdated.contains(&snapshot.bucket));
         Ok(api::SyncReply {
             synced,
             not_recording: WantedMounts::of(node).not_recording_of(name)?,

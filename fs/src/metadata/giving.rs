@@ -19,8 +19,10 @@ pub struct Applied {
     pub lacks_owner: bool,
     /// It has another group.
     pub lacks_group: bool,
-    /// An ACL or another extended attribute is missing.
+    /// An ACL or another extended attribute is missing, or cannot be removed.
     pub lacks_xattrs: bool,
+    /// It has another modification time.
+    pub lacks_time: bool,
     /// It has fewer permissions than recorded, because they would have gone to the wrong accounts.
     pub is_closed: bool,
 }
@@ -115,18 +117,20 @@ impl Metadata {
         }
 
         if found.mtime_ns != self.mtime_ns {
-            self.give_time(fd)?;
+            applied.lacks_time = !self.give_time(fd)?;
         }
         Ok(applied)
     }
 
-    /// Returns the names of those that cannot be set.
-    fn give_xattrs(&self, fd: BorrowedFd<'_>, found: &Metadata) -> FsResult<Vec<&[u8]>> {
+    /// Returns the names of those that cannot be set or removed.
+    fn give_xattrs<'a>(&'a self, fd: BorrowedFd<'_>, found: &'a Metadata) -> FsResult<Vec<&'a [u8]>> {
+        let mut lacking: Vec<&[u8]> = Vec::new();
         for name in found.xattrs.keys().filter(|name| !self.xattrs.contains_key(*name)) {
             match through_procfs(fd, |path| rustix::fs::removexattr(path, OsStr::from_bytes(name))) {
                 // The new owner has cleared it.
                 Err(Errno::NODATA) => {}
-                removed => _ = if_possible(removed)?,
+                removed if if_possible(removed)? => {}
+                _ => lacking.push(name),
             }
         }
 
@@ -134,7 +138,6 @@ impl Metadata {
         let mut wanted = Vec::from_iter(self.xattrs.iter().filter(|(name, _)| is_of_file(name)));
         wanted.sort_by_key(|(name, _)| is_acl(name));
 
-        let mut lacking = Vec::new();
         for (name, value) in wanted {
             let text = OsStr::from_bytes(name);
             let set = through_procfs(fd, |path| rustix::fs::setxattr(path, text, value, XattrFlags::empty()));
@@ -146,7 +149,7 @@ impl Metadata {
         Ok(lacking)
     }
 
-    fn give_time(&self, fd: BorrowedFd<'_>) -> FsResult<()> {
+    fn give_time(&self, fd: BorrowedFd<'_>) -> FsResult<bool> {
         const SECOND_NS: i64 = 1_000_000_000;
         let times = Timestamps {
             last_access: Timespec { tv_sec: 0, tv_nsec: UTIME_OMIT },
@@ -156,6 +159,6 @@ impl Metadata {
             },
         };
         // For a symbolic link, this path leads to the link itself.
-        if_possible(through_procfs(fd, |path| rustix::fs::utimensat(CWD, path, &times, AtFlags::empty()))).map(drop)
+        if_possible(through_procfs(fd, |path| rustix::fs::utimensat(CWD, path, &times, AtFlags::empty())))
     }
 }

@@ -128,7 +128,7 @@ impl Walk<'_> {
     fn make_specials(&mut self, folder: &TreePath, entry: &Entry) -> Result<()> {
         for (special, rights) in self.rights.specials_in(self.copies.node, folder, entry)? {
             let Some(path) = folder.join(&special.name) else { continue };
-            // An error means that the name is free.
+            // If the error is not that the name is free, writing fails too and names the path.
             if self.files.metadata(&bucket_path(&path)?).is_err() {
                 self.write(&path, Source::Special(&special), &rights)?;
             }
@@ -138,8 +138,16 @@ impl Walk<'_> {
 
     fn give(&mut self, path: &TreePath, entry: &Entry) -> Result<()> {
         let at = bucket_path(path)?;
-        // A missing file is named already.
-        let Ok(present) = self.files.metadata(&at) else { return Ok(()) };
+        let present = match self.files.metadata(&at) {
+            Ok(present) => present,
+            // A missing file is named already.
+            Err(error) if error.errno() == rustix::io::Errno::NOENT => return Ok(()),
+            Err(error) => {
+                self.note(path, format!("unchecked permissions ({})", error.errno()));
+                return Ok(());
+            }
+        };
+
         let known = Some(&present).filter(|_| self.is_takeover || path.is_root());
         let mut rights = self.rights.of(self.copies.node, path, entry, known)?;
         if path.is_root() && !rights.is_listed && self.may_have_had_private_top()? {
@@ -177,8 +185,12 @@ impl Walk<'_> {
             Err(error) => Some(format!("not got their metadata ({error})")),
         };
         if let Some(problem) = problem {
-            self.inexact.entry(problem).or_default().push(format!("{}/{path}", self.bucket.record.name));
+            self.note(path, problem);
         }
         Ok(())
+    }
+
+    fn note(&mut self, path: &TreePath, problem: String) {
+        self.inexact.entry(problem).or_default().push(format!("{}/{path}", self.bucket.record.name));
     }
 }

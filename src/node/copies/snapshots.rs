@@ -2,7 +2,8 @@
 //! since the last one.
 
 use super::Copies;
-use crate::api::VersionsMode;
+use crate::api::{VersionsMode, now_us};
+use crate::clock::age;
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
 use crate::node::snapshots::{Snapshot, Snapshots};
@@ -24,6 +25,8 @@ const FETCHED: u8 = b'n';
 const MAX_MANIFESTS: usize = 200;
 /// The new parts of one manifest stay in memory until it is complete.
 const MAX_NEW_BYTES: u64 = 512 << 20;
+/// How long the newest manifest is retried. The home may have lost it, and that must not stop the copy for good.
+const RETRY_TIME: std::time::Duration = std::time::Duration::from_secs(120);
 
 impl Copies<'_> {
     fn fetched_until(&self, id: &BucketId) -> Result<u64> {
@@ -70,7 +73,13 @@ impl Copies<'_> {
                 return Ok(false);
             }
             if let Err(error) = fetch(snapshot) {
-                // No machine keeps it. A takeover then uses an earlier one, and says so.
+                if snapshot.index == latest.index
+                    && error.kind != Kind::NoSpace
+                    && self.awaits_manifest(bucket, snapshot)?
+                {
+                    return Ok(false);
+                }
+                // No machine keeps it, or the packs are full. A takeover then uses an earlier one, and says so.
                 tracing::debug!(bucket = %bucket.record.name, %error, "a snapshot is incomplete here");
             }
         }
@@ -79,6 +88,18 @@ impl Copies<'_> {
         let row = (bucket_key(&bucket.id, FETCHED, &[]), Some((latest.index + 1).to_be_bytes().to_vec()));
         self.node.ledger.write_local(&[row]).map_err(errors::ledger)?;
         Ok(true)
+    }
+
+    /// Whether the manifest of a new snapshot is missing here although the home should have it.
+    fn awaits_manifest(&self, bucket: &Bucket, snapshot: &Snapshot) -> Result<bool> {
+        let Some(head) = snapshot.record.head() else { return Ok(false) };
+        if bucket.record.owner == *self.node.wallet.public() || age(now_us(), snapshot.time_us) > RETRY_TIME {
+            return Ok(false);
+        }
+        if Versions::of(self.node).is_kept(&bucket.id, head.size, &head.blake3)? {
+            return Ok(false);
+        }
+        Ok(self.ask_for_keeping(bucket)?.is_some_and(|keeping| keeping.mode != VersionsMode::Off))
     }
 
     fn fetch_part(&self, bucket: &Bucket, part: Part) -> Result<Vec<u8>> {
@@ -97,7 +118,10 @@ impl Copies<'_> {
     /// Parts are stored from the leaves up, so a page that is kept has everything below it.
     fn fetch_manifest(&self, bucket: &Bucket, head: Part) -> Result<()> {
         let versions = Versions::of(self.node);
-        let failed = |error: Error| FsError::os(error.message, Errno::IO);
+        let failed = |error: Error| {
+            let errno = if error.kind == Kind::NoSpace { Errno::NOSPC } else { Errno::IO };
+            FsError::os(error.message, errno)
+        };
         let fetched: RefCell<Vec<Vec<u8>>> = RefCell::default();
         let mut seen: HashSet<Part> = HashSet::new();
         let mut total: u64 = 0;

@@ -106,7 +106,7 @@ impl Restore<'_> {
             return Ok(api::Restored { plan_id: Some(plan.id()), ..planned });
         }
         if plan.steps.all().next().is_none() {
-            job.date_folders(&plan.steps);
+            job.date_folders(&plan.steps, &mut planned);
             drop(fs);
             return self.finish(&job, &mut planned, &mut progress).map(|()| planned);
         }

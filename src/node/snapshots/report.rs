@@ -85,8 +85,9 @@ fn names(node: &Node, only: Option<&BucketName>) -> Vec<BucketName> {
     only.map_or_else(|| node.bucket_names(), |name| vec![name.clone()])
 }
 
-/// Let the next sync of one bucket, or of all, take a snapshot even if only commands have made changes.
-pub(crate) fn request(node: &Node, only: Option<&BucketName>) {
+/// Let the next sync of one bucket, or of all, take a snapshot even if only commands have made changes. Returns the buckets that
+/// cannot take one, for example because they are locked.
+pub(crate) fn request(node: &Node, only: Option<&BucketName>) -> Vec<BucketName> {
     let request = |name: &BucketName| -> Result<()> {
         let conf = node.conf(name)?;
         let is_changed_here = conf.kind()? != BucketKind::Zip && !Copies::of(node).follows(&conf)?;
@@ -96,12 +97,14 @@ pub(crate) fn request(node: &Node, only: Option<&BucketName>) {
         Ok(())
     };
 
+    let mut failed: Vec<BucketName> = Vec::new();
     for name in names(node, only) {
-        // The sync reports why a bucket cannot be opened.
         if let Err(error) = request(&name) {
             tracing::debug!(bucket = %name, %error, "no snapshot is requested");
+            failed.push(name);
         }
     }
+    failed
 }
 
 /// The last snapshot before a position in the log, of one bucket or of all that take them.

@@ -120,3 +120,14 @@ fn an_erasure_takes_the_attributes_of_its_file_and_leaves_the_manifest() {
         never 1 grep -rl $(noise 30 | base32) root/versions; wizefs restore s --at $at --to out; same out"#;
     run(PLAIN, &format!("{TREE}\n{script}"));
 }
+
+#[test]
+fn a_folder_time_that_cannot_be_restored_is_named() {
+    run(
+        PLAIN,
+        r#"is_root || exit 0
+        mkdir m/d; at=$(take); touch -d 2001-01-01 m/d; chattr +i root/buckets/s/data/d || { echo SKIPPED: no chattr; exit 0; }
+        trap 'chattr -i root/buckets/s/data/d' EXIT
+        wizefs restore s --at $at > said 2>&1; says 'modification time.*: d' < said; never 1 grep 'is as it was' said"#,
+    );
+}

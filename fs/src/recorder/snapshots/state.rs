@@ -28,6 +28,13 @@ struct Saved {
 }
 
 impl Recorder {
+    /// The saved state, unless the log has later changes.
+    fn saved_state(&self) -> FsResult<Option<Saved>> {
+        // A row of another version only costs a scan.
+        let saved = self.stream.row(KEY)?.and_then(|bytes| Saved::try_from_slice(&bytes).ok());
+        Ok(saved.filter(|saved| saved.last == self.stream.last()))
+    }
+
     /// Continue where the bucket was closed.
     pub(crate) fn resume_snapshots(&self, was_closed_cleanly: bool, is_adopted: bool) -> FsResult<()> {
         self.snapshots.is_adopted.store(is_adopted, Ordering::Release);
@@ -35,11 +42,9 @@ impl Recorder {
         self.snapshots.were_off.store(false, Ordering::Release);
 
         let mut state = self.snapshots.state.lock();
-        // A row of another version only costs a scan.
-        let saved = self.stream.row(KEY)?.and_then(|bytes| Saved::try_from_slice(&bytes).ok());
-        match saved {
+        match self.saved_state()? {
             _ if !are_on => {}
-            Some(saved) if was_closed_cleanly && saved.last == self.stream.last() => {
+            Some(saved) if was_closed_cleanly => {
                 *state = saved.state;
                 self.stream.touched.add(saved.touched.iter().map(Vec::as_slice));
             }
@@ -73,9 +78,12 @@ impl Recorder {
         Ok(())
     }
 
-    /// Save the state when the bucket closes.
+    /// Save the state when the bucket closes. After an error, the next opening must not trust the old row.
     pub(crate) fn suspend_snapshots(&self) -> FsResult<()> {
-        self.stream.expect_running()?;
+        if self.queue.is_stopping() {
+            // The bucket is closed already.
+            return Ok(());
+        }
         let mut state = std::mem::take(&mut *self.snapshots.state.lock());
         let last = self.stream.last();
         if !self.snapshots.unlogged.take_gaps(last + 1).is_empty() {
@@ -95,9 +103,13 @@ impl Recorder {
             table::delete(KEY.to_vec())
         };
 
-        if row.value != self.stream.row(KEY)? {
-            self.stream.sink().submit(&[], &[row])?;
+        if row.value == self.stream.row(KEY)? {
+            return Ok(());
         }
-        Ok(())
+        match self.stream.sink().submit(&[], &[row]) {
+            // Without a valid row, the next snapshot scans all entries.
+            Err(_) if self.saved_state()?.is_none() => Ok(()),
+            saved => Ok(saved?),
+        }
     }
 }

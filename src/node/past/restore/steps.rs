@@ -167,7 +167,6 @@ impl Job<'_> {
         let mut outcomes: Vec<Result<Applied>> = steps.of_names().map(take).collect();
         outcomes.extend(in_parallel(steps.put.iter().collect(), take));
         outcomes.extend(steps.link.iter().map(take));
-        self.date_folders(steps);
 
         for (step, outcome) in steps.all().zip(outcomes) {
             match outcome {
@@ -184,20 +183,24 @@ impl Job<'_> {
                 Err(error) => result.skipped.push(self.skipped(step.path(), &error)),
             }
         }
+        self.date_folders(steps, result);
         meter.check()
     }
 
-    /// Give the folders their times.
-    pub(super) fn date_folders(&self, steps: &Steps) {
+    /// Give the folders their times, and add the failures to `result`.
+    pub(super) fn date_folders(&self, steps: &Steps, result: &mut api::Restored) {
         for (path, mtime_ns) in &steps.folder_times {
             let dated = self.files.metadata(path).and_then(|mut metadata| {
                 metadata.mtime_ns = *mtime_ns;
                 self.files.write(path, Source::Present, &metadata, Replacing::Anything)
             });
-            if let Err(error) = dated {
-                // The result names a folder that could not be made, or that a program has removed.
-                tracing::debug!(%path, %error, "a folder keeps its time");
-            }
+            let problem = match dated {
+                Ok(applied) => api::Inexact::problem_of(applied),
+                // The result already names a folder that could not be made, or that a program has removed.
+                Err(error) if error.errno() == rustix::io::Errno::NOENT => None,
+                Err(_) => Some(api::Inexact::TIME),
+            };
+            result.inexact.extend(problem.map(|problem| self.inexact(path, problem)));
         }
     }
 
