@@ -108,6 +108,8 @@ impl EditState {
 pub(crate) enum Occasion {
     /// Its program has finished a save.
     Save,
+    /// A save with too many holes for [`Occasion::Save`] is about to be removed.
+    SparseRemoval,
     /// Somebody waits for the result.
     Request,
     Timer,

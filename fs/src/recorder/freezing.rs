@@ -49,8 +49,7 @@ impl Recorder {
 
     /// Whether a view of the file could be hashed in time.
     pub(super) fn can_freeze(&self, inode: &Inode, writing: &Writing, stat: &Stat, occasion: Occasion) -> bool {
-        // A large save is frozen only just before a program changes or removes it.
-        let is_at_risk = occasion == Occasion::Save && stat.holes() < stat.size;
+        let is_at_risk = occasion == Occasion::SparseRemoval && stat.holes() < stat.size;
         let max_holes = if writing.writers > 0 || is_at_risk { MAX_HOLES } else { MAX_HOLES_AT_REST };
 
         let is_unfilled = self.behind.get().is_some_and(|behind| (behind.is_unfilled)(inode));
@@ -163,7 +162,7 @@ impl Recorder {
                 None
             });
 
-            if frozen.is_large() && frozen.occasion != Occasion::Save {
+            if frozen.is_large() && matches!(frozen.occasion, Occasion::Timer | Occasion::Request) {
                 self.snapshots.schedule.note_hash(began.elapsed());
             }
 
@@ -190,7 +189,7 @@ impl Recorder {
             frozen.file(inode)?
         };
 
-        let may_give_up = frozen.occasion == Occasion::Timer && frozen.is_large();
+        let may_give_up = matches!(frozen.occasion, Occasion::Timer | Occasion::SparseRemoval) && frozen.is_large();
         let mut hashing = self.outboards.hashing_of(&file, frozen.view.size)?;
         let mut buffer = vec![0; frozen.view.size.min(CHUNK_BYTES) as usize];
         let mut end: Vec<u8> = Vec::new();

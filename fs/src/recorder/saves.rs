@@ -135,11 +135,11 @@ impl Recorder {
     pub(crate) fn freeze_finished_save(&self, inode: &Arc<Inode>) {
         if has_finished_save(inode) {
             let names = self.lock_names();
-            self.freeze_save(&names, inode, &mut inode.writing.lock());
+            self.freeze_save(&names, inode, &mut inode.writing.lock(), Occasion::Save);
         }
     }
 
-    fn freeze_save(&self, names: &Namespace<'_>, inode: &Arc<Inode>, writing: &mut Writing) {
+    fn freeze_save(&self, names: &Namespace<'_>, inode: &Arc<Inode>, writing: &mut Writing, occasion: Occasion) {
         if inode.edits().state.lock().has_unseen_writer {
             self.watch_unseen(inode);
         }
@@ -147,8 +147,8 @@ impl Recorder {
         let mut state = inode.edits().state.lock();
         let mut freeze = || -> FsResult<()> {
             let is_finished = state.active == 0 && state.is_saved();
-            if is_finished && self.can_freeze(inode, writing, &inode.stat()?, Occasion::Save) {
-                self.freeze(names, inode, (writing, &mut state), Occasion::Save)?;
+            if is_finished && self.can_freeze(inode, writing, &inode.stat()?, occasion) {
+                self.freeze(names, inode, (writing, &mut state), occasion)?;
             }
             Ok(())
         };
@@ -162,8 +162,10 @@ impl Recorder {
     /// A name of the file is about to be removed or replaced. Its saves must stay readable.
     pub(crate) fn keep_saves(&self, names: &Namespace<'_>, inode: &Arc<Inode>, writing: &mut Writing) {
         let Some(edits) = inode.edits.get() else { return };
-        if has_finished_save(inode) {
-            self.freeze_save(names, inode, writing);
+        for occasion in [Occasion::Save, Occasion::SparseRemoval] {
+            if has_finished_save(inode) {
+                self.freeze_save(names, inode, writing, occasion);
+            }
         }
 
         let state = edits.state.lock();
