@@ -3,6 +3,7 @@
 //! `compare` finds the differences, `plan` refuses what would fail or lose bytes, and `steps` makes the changes. All of them work
 //! with stored paths and contents. `recheck` finds what others have changed meanwhile. `export` sends a tree to a client instead.
 
+mod access;
 mod account;
 mod compare;
 mod export;

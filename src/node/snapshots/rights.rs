@@ -60,6 +60,17 @@ fn has_same_access(a: &manifest::Entry, b: &manifest::Entry) -> bool {
     a.metadata.mode == b.metadata.mode && a.metadata.has_accounts_of(&b.metadata)
 }
 
+/// A file may have got a hard link between two snapshots. Then only the later one counts it.
+fn other_names(file: &manifest::Entry, in_others: &[(&Source, manifest::Entry)]) -> u32 {
+    let mut count = file.other_names;
+    for (_, other) in in_others {
+        if other.metadata.inode == file.metadata.inode {
+            count = count.max(other.other_names);
+        }
+    }
+    count
+}
+
 impl Rights {
     /// Leave permissions only to the owner.
     pub(crate) fn close(&mut self) {
@@ -137,6 +148,8 @@ impl RightsAt {
             }
             [(source, listed), others @ ..] => {
                 let mut rights = self.listed(node, source, listed, entry, present)?;
+                rights.other_names = other_names(listed, others);
+
                 let unlogged = |it: &manifest::Entry| (it.xattrs, entry.leaf().map(|_| it.metadata.mtime_ns));
                 if others.iter().any(|(_, later)| unlogged(later) != unlogged(listed)) {
                     rights.doubt.get_or_insert(IN_BETWEEN);
@@ -240,7 +253,7 @@ impl RightsAt {
             let mut rights = self.listed(node, source, other, entry, present)?;
             rights.metadata.mtime_ns = stated.mtime_ns;
             rights.metadata.xattrs.remove(CAPABILITIES);
-            return Ok(Rights { is_listed: false, ..rights });
+            return Ok(Rights { is_listed: false, other_names: other_names(other, &alike), ..rights });
         }
 
         let mut metadata = present.cloned().unwrap_or_default().with(stated);

@@ -131,3 +131,22 @@ fn a_folder_time_that_cannot_be_restored_is_named() {
         wizefs restore s --at $at > said 2>&1; says 'modification time.*: d' < said; never 1 grep 'is as it was' said"#,
     );
 }
+
+#[test]
+fn a_hard_link_between_two_snapshots_comes_back() {
+    run(
+        PLAIN,
+        r#"echo x > m/a; take; ln m/a m/b; time=$(now); mkdir m/later; take; rm m/a m/b
+        wizefs restore s --at $time --to out; [ out/a -ef out/b ]
+        wizefs restore s --at $time; [ m/a -ef m/b ]"#,
+    );
+}
+
+#[test]
+fn a_pipe_with_a_long_encrypted_name_comes_back() {
+    run(
+        ENCRYPTED,
+        r#"name=$(printf %0240d 1); mkdir m/d; mkfifo m/d/$name; touch m/d/${name}f
+        wizefs restore s --at $(take) --to out; [ -p out/d/$name ]; diff <(ls -A m/d) <(ls -A out/d)"#,
+    );
+}

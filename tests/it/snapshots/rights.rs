@@ -102,3 +102,13 @@ fn changes_in_a_copied_root_reach_the_snapshot() {
         wizefs restore s --at $(take) --to out; diff -r m out; has_acl out/d/f; wizefs verify s"#,
     );
 }
+
+#[test]
+fn a_chmod_after_a_rename_is_named_when_it_is_undone() {
+    run(
+        PLAIN,
+        r#"mkdir -m 755 m/d; echo x > m/f; chmod 644 m/f; at=$(take); mv m/d m/e; mv m/f m/g; chmod go= m/e m/g
+        wizefs restore s --at $at --by $(id -un) --dry-run 2>&1 | says 'undone: d; f'
+        wizefs restore s --at $at --delete 2>&1 | says 'undone: d; f'"#,
+    );
+}

@@ -56,6 +56,10 @@ impl<'a> Export<'a> {
 
         let mut first_names: HashMap<_, api::WirePath> = HashMap::new();
         export.walk(&mut |path, found| {
+            if is_long_name_folder(&export.then, &bucket_path(found.stored_path.as_bytes())?) {
+                return export.send_specials(found, lines);
+            }
+
             let rights = export.rights.of(node, &found.stored_path, &found.entry, None)?;
             result.inexact.extend(rights.doubt.map(|doubt| api::Inexact { path: path.into(), problem: doubt.into() }));
             let file = (has_links && rights.has_links()).then(|| (rights.metadata.inode, found.entry.hashed()));
@@ -93,7 +97,7 @@ impl<'a> Export<'a> {
         let mut visited = Ok(());
         let walked = then.past.walk(&node.ledger, then.end, &self.top.stored_path, &mut |path, entry| {
             visited = bucket_path(path.as_bytes()).and_then(|stored| {
-                if is_key_file(then, &stored) || is_long_name_folder(then, &stored) {
+                if is_key_file(then, &stored) {
                     return Ok(());
                 }
                 visit(&then.opened_path(path), &then.found(node, path.clone(), entry.clone())?)

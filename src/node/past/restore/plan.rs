@@ -1,5 +1,6 @@
 //! Decides what to do about each difference, and finds out beforehand what would fail or be lost.
 
+use super::access::NewPaths;
 use super::compare::Difference;
 use super::links::{Links, Sharing};
 use super::steps::{Step, Steps, What};
@@ -71,6 +72,7 @@ struct Planner<'a> {
     /// The last folder that is removed with all in it.
     removed_folder: Option<BucketPath>,
     links: Links,
+    new_paths: NewPaths,
     /// The pipes and devices that are wanted.
     specials: BTreeSet<BucketPath>,
 }
@@ -131,6 +133,7 @@ impl Job<'_> {
             replaced: BTreeMap::new(),
             removed_folder: None,
             links: Links::new(&differences, is_whole),
+            new_paths: NewPaths::of(&differences),
             specials: BTreeSet::new(),
         };
         for it in differences {
@@ -178,10 +181,7 @@ impl Planner<'_> {
         let gone = (is_gone && (self.job.query.delete || it.wanted.is_some())).then(|| it.path.clone());
         let is_shown = !self.moves.contains_key(&it.path) && !is_long_name_folder(&self.job.then, &it.path);
         let doubt = it.rights.doubt.filter(|_| is_shown).map(|doubt| (it.path.clone(), doubt));
-        let has_other_access = it.metadata.as_ref().is_some_and(|present| {
-            !present.has_accounts_of(&it.rights.metadata) || it.rights.metadata.mode & !present.mode & 0o077 != 0
-        });
-        let other_access = (is_shown && has_other_access).then(|| it.path.clone());
+        let other_access = (is_shown && self.new_paths.changes_access(self.job, &it)).then(|| it.path.clone());
         match it.wanted.take() {
             None if self.job.query.delete => self.remove(it)?,
             None => self.leave(&it)?,
