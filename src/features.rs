@@ -27,7 +27,7 @@ use std::sync::Arc;
 use tokio::task::JoinHandle;
 
 /// The workers of a node that serves, in the order of their last rounds.
-static WORKERS: [&Worker<Node>; 12] = [
+static WORKERS: [&Worker<Node>; 13] = [
     &witnesses::ASKER,
     &shards::ANCHORER,
     &offsite::SENDER,
@@ -35,6 +35,7 @@ static WORKERS: [&Worker<Node>; 12] = [
     &scheduled::CHECKER,
     &crate::node::MOUNT_WATCHER,
     &crate::verify::MOUNTER,
+    &crate::node::snapshots::FIRST_SNAPSHOTS,
     &mass_changes::DETECTOR,
     &ui::SAMPLER,
     &health::INSPECTOR,

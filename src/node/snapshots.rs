@@ -1,11 +1,13 @@
 //! The snapshots of a bucket, as the log has them. Its recorder takes them.
 
+mod first;
 mod position;
 mod record;
 mod report;
 mod rights;
 mod source;
 
+pub(crate) use first::FIRST_SNAPSHOTS;
 pub(in crate::node) use record::{Record, submit};
 pub(crate) use report::{delaying_files, inspect, latest_of, request};
 pub(crate) use rights::{Rights, RightsAt};

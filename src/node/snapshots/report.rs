@@ -54,11 +54,6 @@ impl Snapshots<'_> {
         Ok(bucket.is_some_and(|bucket| !is_folder(bucket.record.kind)))
     }
 
-    fn is_encrypted(&self) -> Result<bool> {
-        let bucket = self.node.ledger.bucket(&self.bucket).map_err(errors::ledger)?;
-        Ok(bucket.is_some_and(|bucket| bucket.record.kind == wizefs_ledger::BucketKind::Sealed))
-    }
-
     /// Whether the packs had no room for the manifest of a snapshot.
     fn lacks_metadata(&self, snapshot: &Snapshot) -> Result<bool> {
         Ok(snapshot.record.manifest.is_none() && !self.is_archive()?)
@@ -147,7 +142,7 @@ pub(crate) fn inspect(node: &Node, bucket: &BucketReply) -> Result<Option<Proble
         && let Some(mut flaw) = snapshot.flaw()
     {
         // Problems are saved in the root and sent to `notify`, so they must not have decrypted names.
-        if !snapshot.unsure.is_empty() && Snapshots::of(node, &bucket_id(&node.conf(name)?)?).is_encrypted()? {
+        if !snapshot.unsure.is_empty() && node.is_encrypted(&bucket_id(&node.conf(name)?)?)? {
             flaw = format!("the last snapshot of {name} could not capture encrypted files ({})", snapshot.unsure.len());
         }
         if snapshot.unsure.is_empty() {

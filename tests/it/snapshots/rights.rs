@@ -112,3 +112,12 @@ fn a_chmod_after_a_rename_is_named_when_it_is_undone() {
         wizefs restore s --at $at --delete 2>&1 | says 'undone: d; f'"#,
     );
 }
+
+#[test]
+fn a_bucket_that_is_not_mounted_gets_its_first_snapshot_from_the_node() {
+    run(
+        ("--versions off", ""),
+        r#"mkdir m/d; wizefs unmount s; wizefs bucket versions s on; wizefs node --listen off
+        has_snapshot() { sleep 1; wizefs status | grep '^snapshot .* of s '; }; eventually has_snapshot"#,
+    );
+}
