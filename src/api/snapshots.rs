@@ -33,7 +33,7 @@ impl Snapshot {
         if !paths.is_empty() {
             Some(format!("the last snapshot of {bucket} could not capture {}", crate::error::listed(&paths)))
         } else if self.lacks_metadata {
-            Some(format!("the last snapshot of {bucket} lacks owners and ACLs, because there is no space for versions"))
+            Some(format!("the last snapshot of {bucket} has no owners or ACLs, because the version store is full"))
         } else {
             None
         }

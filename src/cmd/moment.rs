@@ -56,7 +56,7 @@ pub(super) fn warn_if_mixed(out: &Terminal, moment: &Moment) {
     } else if !moment.has_existed {
         let instead = moment.snapshot.as_ref().map(|it| format!("; the snapshot before it is {}", it.short()));
         out.alert(&format!(
-            "this is no snapshot, so files that were open may not fit together{}",
+            "this is not a snapshot, so files that were open may be inconsistent{}",
             instead.unwrap_or_default()
         ));
     }

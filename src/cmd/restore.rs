@@ -212,7 +212,7 @@ fn warn_of_limits(out: &Terminal, result: &Restored) {
     }
     Inexact::summarise(&result.inexact).iter().for_each(|line| out.alert(line));
     if lacks_metadata(result) {
-        out.warn("times and extended attributes may be others, because there was no space for them at that moment");
+        out.warn("times and extended attributes may differ, because the version store was full at that time");
     }
     if !result.were_open.is_empty() {
         let paths = named(&result.were_open);

@@ -49,7 +49,7 @@ fn a_time_means_the_snapshot_before_only_if_a_file_was_being_written() {
         wizefs export s case.zip --at $busy; unzip -l case.zip | grep data/journal
 
         wizefs restore s --at $busy --exact --delete > said 2>&1; [ ! -e m/journal ]
-        grep 'this is no snapshot' said; never 1 grep 'is as it was' said
+        grep 'this is not a snapshot' said; never 1 grep 'is as it was' said
         wizefs restore s --at $first --delete 2>&1 | grep 'is as it was'"#,
     );
 }
@@ -111,7 +111,7 @@ fn a_folder_that_is_newer_than_the_snapshot_is_restored_with_a_warning() {
     run(
         PLAIN,
         r#"exec 7> m/log; take; echo line >&7; wizefs put pass s/new/f; time=$(now); echo bad > m/new/f; take
-        wizefs restore s/new --at $time --delete 2>&1 | says 'this is no snapshot'; cmp pass m/new/f"#,
+        wizefs restore s/new --at $time --delete 2>&1 | says 'this is not a snapshot'; cmp pass m/new/f"#,
     );
 }
 

@@ -213,12 +213,11 @@ impl Kernel for Mounted {
 /// Mount, find out whether the kernel can read backing files itself, and start to answer requests.
 fn start(
     bucket: &AnyBucket,
-    adapter: Adapter,
+    mut adapter: Adapter,
     watch: Watch,
     mountpoint: &Path,
     options: &MountOptions,
 ) -> FsResult<BackgroundSession> {
-    let mut adapter = adapter;
     adapter.recorder = bucket.inner().map(|bucket| Arc::clone(bucket.recorder()));
     let session = mounted(adapter, watch, mountpoint, options)?;
     // The kernel would read what is stored.

@@ -45,7 +45,7 @@ pub(crate) struct EditState {
     pub(crate) stamp: Option<(i64, u64)>,
     /// An unseen write has happened since the watch began.
     pub(crate) is_disturbed: bool,
-    /// Intents that tell a recovery who has written in this round.
+    /// One intent for each writer since the last put, so that crash recovery can name them.
     pub(crate) intents: Vec<u64>,
     /// Whether the file has an intent for its content, and not only for its name.
     pub(crate) has_write_intent: bool,

@@ -36,7 +36,7 @@ pub(crate) enum Closing {
     Never,
 }
 
-/// Whether a call has worked. It is no error that the user may not make it, or that the file system lacks the feature.
+/// Returns `Ok(false)` if the call is not permitted or not supported.
 fn if_possible(done: Result<(), Errno>) -> FsResult<bool> {
     match done {
         Ok(()) => Ok(true),

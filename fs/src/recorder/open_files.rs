@@ -123,8 +123,7 @@ impl Recorder {
         Ok(())
     }
 
-    /// Read a file twice, and report that content with the evidence `stat`. If it is overwritten meanwhile, or cannot be read, report
-    /// its size.
+    /// Read a file twice. If both reads match, report the content with the evidence `stat`. Otherwise report only the size.
     ///
     /// # Errors
     /// As [`Recorder::report_open`].

@@ -23,7 +23,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-/// How long the first attempt to close the gate waits for changes in progress. Other changes wait meanwhile, so it then retreats.
+/// The timeout of the first attempt to close the gate. A waiting snapshot blocks new writers, so it backs off and retries.
 const FIRST_WAIT: Duration = Duration::from_millis(2);
 const LAST_WAIT: Duration = Duration::from_secs(1);
 /// If more files or entries than this have changed, most are handled before the gate closes.
@@ -181,7 +181,7 @@ impl Recorder {
         self.save_state(state, snapshot.change)?;
         slot.0.get_or_init(|| Some(snapshot));
 
-        // A log that grows behind the mount still gets a version of its own.
+        // An append-only file that is written behind the mount cannot be frozen. Record it after the snapshot instead.
         for (inode, _) in uncaptured {
             if self.has_unseen_writer(&inode) {
                 self.read_open_content(&inode)?;

@@ -4,7 +4,7 @@ use crate::table::RowKey;
 use parking_lot::Mutex;
 use std::collections::HashSet;
 
-/// With more keys, a scan of all entries is no slower.
+/// Above this many keys, the next snapshot does a full scan instead.
 const MAX_KEYS: usize = 200_000;
 
 #[derive(Debug, Default)]

@@ -73,7 +73,7 @@ impl Export {
         if moment.is_earlier {
             warnings.push(format!("files were being written then, so this is the snapshot of {}", moment.time));
         } else if !moment.has_existed && Snapshots::of(&self.node, &self.then.id).latest()?.is_some() {
-            warnings.push("this is no snapshot, so files that were open may not fit together".to_owned());
+            warnings.push("this is not a snapshot, so files that were open may be inconsistent".to_owned());
         }
 
         let mut unfinished: Vec<String> = Vec::new();

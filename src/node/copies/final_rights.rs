@@ -182,7 +182,7 @@ impl Walk<'_> {
     fn write(&mut self, path: &TreePath, source: Source<'_>, rights: &Rights) -> Result<()> {
         let problem = match self.files.write(&bucket_path(path)?, source, &rights.metadata, Replacing::Nothing) {
             Ok(applied) => rights.problem(applied).map(str::to_owned),
-            Err(error) => Some(format!("not got their metadata ({error})")),
+            Err(error) => Some(format!("incomplete metadata ({error})")),
         };
         if let Some(problem) = problem {
             self.note(path, problem);

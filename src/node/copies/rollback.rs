@@ -78,7 +78,7 @@ impl Copies<'_> {
 
         let Some(Choice { snapshot, differences, .. }) = rollback.choose()? else {
             let warning = format!(
-                "{name} has no recent snapshot that is complete here, so files that were open may not fit together"
+                "{name} has no recent snapshot that is complete here, so files that were open may be inconsistent"
             );
             return Ok((!snapshots.has_only_commands(latest.index..u64::MAX)?).then_some(warning));
         };
@@ -106,7 +106,7 @@ impl Copies<'_> {
         let snapshots = Snapshots::of(self.node, id);
         let Some(snapshot) = snapshots.last_resort()? else { return Ok(None) };
         let command = format!("wizefs restore {name} --at {} --delete", snapshots.describe(name, &snapshot)?.short());
-        Ok(Some(format!("files of {name} that were open may not fit together; {when}, run: {command}")))
+        Ok(Some(format!("files of {name} that were open may be inconsistent; {when}, run: {command}")))
     }
 
     /// State changes of a bucket that is still a copy, and make them final.

@@ -1,6 +1,6 @@
 //! Reads the metadata of recorded names from the backing.
 //!
-//! A scan may run beside programs. What they change meanwhile is touched again, and the last scan runs behind the closed gate.
+//! Programs can write during a scan. Their changes are marked as touched, and a final scan reads those while the gate is closed.
 
 use super::builder::entry_key;
 use crate::error::{FsError, FsResult};
