@@ -33,6 +33,8 @@ const LATE: Duration = Duration::from_secs(2);
 const BACKLOG_MAX: usize = QUEUE_MAX / 2;
 /// Saves are frozen in bursts, with pauses that are longer than [`CALM`].
 const CALM_AFTER_FROZEN: Duration = Duration::from_millis(50);
+/// Replaces [`LATE`] for frozen saves. Their delivery includes hashing, so it waits as long as the workers do.
+const LATE_IF_FROZEN: Duration = Duration::from_secs(4);
 /// Number of delivered items that are removed before another thread may have the lock.
 const TURN: usize = 32;
 /// Number of waiting changes from which removed files are freed later.
@@ -500,7 +502,10 @@ impl Stream {
     /// Wait while programs keep making changes, but not for too long.
     fn gather(&self, state: &mut MutexGuard<'_, State>) {
         let start = Instant::now();
-        while !state.is_urgent() && start.elapsed() < LATE {
+        let is_frozen = state.queue.front().is_some_and(|first| first.item.pending.is_some());
+        let late = if is_frozen { LATE_IF_FROZEN } else { LATE };
+
+        while !state.is_urgent() && start.elapsed() < late {
             let left = state.busy_until.saturating_duration_since(Instant::now());
             if left.is_zero() {
                 break;

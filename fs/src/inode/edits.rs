@@ -115,6 +115,12 @@ pub(crate) enum Occasion {
     Timer,
 }
 
+impl Occasion {
+    pub(crate) fn is_snapshot(self) -> bool {
+        matches!(self, Occasion::Request | Occasion::Timer)
+    }
+}
+
 /// A content whose put waits for its hashes.
 #[derive(Debug)]
 pub(crate) struct Frozen {

@@ -48,7 +48,7 @@ impl Recorder {
     }
 
     /// Whether a view of the file could be hashed in time.
-    pub(super) fn can_freeze(&self, inode: &Inode, writing: &Writing, stat: &Stat, occasion: Occasion) -> bool {
+    fn can_freeze(&self, inode: &Inode, writing: &Writing, stat: &Stat, occasion: Occasion) -> bool {
         let is_at_risk = occasion == Occasion::SparseRemoval && stat.holes() < stat.size;
         let max_holes = if writing.writers > 0 || is_at_risk { MAX_HOLES } else { MAX_HOLES_AT_REST };
 
@@ -73,9 +73,15 @@ impl Recorder {
             return Ok(());
         }
 
+        let can_freeze = self.can_freeze(inode, writing, &stat, occasion);
+        if !can_freeze && !occasion.is_snapshot() {
+            // A worker may still hash this save.
+            return Ok(());
+        }
+
         let view = View::new(stat.size);
         state.check_stamp(inode);
-        let is_captured = !state.is_disturbed && self.can_freeze(inode, writing, &stat, occasion);
+        let is_captured = !state.is_disturbed && can_freeze;
         if !is_captured {
             view.abandon();
         }
@@ -162,7 +168,7 @@ impl Recorder {
                 None
             });
 
-            if frozen.is_large() && matches!(frozen.occasion, Occasion::Timer | Occasion::Request) {
+            if frozen.is_large() && frozen.occasion.is_snapshot() {
                 self.snapshots.schedule.note_hash(began.elapsed());
             }
 
@@ -211,7 +217,7 @@ impl Recorder {
             return Ok(None);
         }
         let hashed = hashing.finish()?;
-        if !end.is_empty() && frozen.occasion != Occasion::Save {
+        if !end.is_empty() && frozen.occasion.is_snapshot() {
             self.ends.keep(hashed.hashes.blake3, &end);
         }
         Ok(Some(hashed))

@@ -5,7 +5,6 @@
 
 use super::queue::REST;
 use super::{Namespace, Recorder};
-use crate::error::FsResult;
 use crate::inode::{Inode, LARGE_BYTES, Occasion, Writing};
 use parking_lot::{Condvar, Mutex};
 use std::collections::{BTreeMap, VecDeque};
@@ -145,14 +144,10 @@ impl Recorder {
         }
 
         let mut state = inode.edits().state.lock();
-        let mut freeze = || -> FsResult<()> {
-            let is_finished = state.active == 0 && state.is_saved();
-            if is_finished && self.can_freeze(inode, writing, &inode.stat()?, occasion) {
-                self.freeze(names, inode, (writing, &mut state), occasion)?;
-            }
-            Ok(())
-        };
-        if let Err(error) = freeze() {
+        if state.active > 0 || !state.is_saved() {
+            return;
+        }
+        if let Err(error) = self.freeze(names, inode, (writing, &mut state), occasion) {
             // The file stays unreported, so a worker tries again and reports the failure.
             tracing::warn!(ino = inode.ino.0, %error, "cannot freeze a save");
             state.save_at = None;
