@@ -182,6 +182,26 @@ test('a folder is seen as it was, and all of it comes back', async (t) => {
   assert.equal(await button(page, 'Bring all of this back').count(), 0);
 });
 
+test('a restore warns of a newer journal and of undone permissions', async (t) => {
+  const node = withCase(t);
+  write(node, { 'shop.db': 'one' });
+  chmodSync(place(node, 'shop.db'), 0o644);
+  const good = write(node, {});
+  chmodSync(place(node, 'shop.db'), 0o600);
+  write(node, { 'shop.db': 'two', 'shop.db-wal': 'three' });
+
+  const page = await visit(node, `past/case/${good}`);
+  const dialog = page.getByRole('dialog');
+  await press(page, 'Bring all of this back');
+  await says(dialog, 'restored without its journal');
+  await says(dialog, 'Later changes of owners or permissions are undone');
+  assert.deepEqual(await look(page, 'restore-warnings'), []);
+
+  await press(page, 'Bring it back');
+  await says(dialog, 'The files are back');
+  await says(dialog, 'restored without its journal');
+});
+
 test('what cannot come back is explained, and no bytes are given up unasked', async (t) => {
   const node = withCase(t);
   const good = write(node, { 'erased.txt': 'one', 'open.txt': 'two', 'edited.txt': 'three', 'fine.txt': 'four' });
