@@ -793,6 +793,10 @@ var Names = ({ names, more }) => (
     (more || names.length > MOST_NAMES) && /* @__PURE__ */ a("li", { children: more ? t.restore.andOthers : t.andMore(number(names.length - MOST_NAMES)) })
   ] })
 );
+var Warning = ({ text: text2, entries }) => /* @__PURE__ */ a("div", { children: [
+  /* @__PURE__ */ a("p", { children: text2 }),
+  /* @__PURE__ */ a(Names, { names: [...new Set(entries.map((entry) => entry.path || "."))] })
+] });
 var Aim = ({ what, name }) => /* @__PURE__ */ a("p", { children: [
   what.time === null ? t.restore.undoAim(name) : t.restore.aim(name, local(what.time)),
   " ",
@@ -851,9 +855,9 @@ var Remarks = ({ of }) => /* @__PURE__ */ a($, { children: [
   of.were_open.length > 0 && /* @__PURE__ */ a("p", { children: t.restore.wereOpen(of.were_open.length) }),
   of.moment.is_earlier && /* @__PURE__ */ a("p", { children: t.restore.earlier }),
   isMixed(of) && /* @__PURE__ */ a("p", { children: t.restore.mixed }),
-  of.inexact && /* @__PURE__ */ a("p", { children: t.restore.inexact(of.inexact.length) }),
-  of.journals && /* @__PURE__ */ a("p", { children: t.restore.journals }),
-  of.other_access && /* @__PURE__ */ a("p", { children: t.restore.otherAccess(of.other_access.length) }),
+  of.inexact && /* @__PURE__ */ a(Warning, { text: t.restore.inexact(of.inexact.length), entries: of.inexact }),
+  of.journals && /* @__PURE__ */ a(Warning, { text: t.restore.journals, entries: of.journals }),
+  of.other_access && /* @__PURE__ */ a(Warning, { text: t.restore.otherAccess(of.other_access.length), entries: of.other_access }),
   of.moment.may_hide_files && /* @__PURE__ */ a("p", { children: t.past.mayHide }),
   of.not_undone > 0 && /* @__PURE__ */ a("p", { children: t.restore.notUndone(of.not_undone) })
 ] });

@@ -304,7 +304,7 @@ var restore = {
   giveUp: "Give up these contents for good",
   wereOpen: (count) => `${files(count)} ${one(count, "was", "were")} being written then, and ${one(count, "gets", "get")} an earlier or unfinished content.`,
   earlier: "Files were being written at that time, so the snapshot before it is used.",
-  mixed: "There is no snapshot of this moment, so files that were open may not fit together.",
+  mixed: "There is no snapshot of this moment, so files that were open may be inconsistent.",
   inexact: (count) => `Check the owner and the permissions of ${entries(count)}. They cannot be restored exactly.`,
   journals: "A database is restored without its journal, and can be corrupt. Restore its whole folder, and remove newer files.",
   otherAccess: (count) => `Later changes of owners or permissions are undone for ${entries(count)}.`,

@@ -200,6 +200,7 @@ test('a restore warns of a newer journal and of undone permissions', async (t) =
   await press(page, 'Bring it back');
   await says(dialog, 'The files are back');
   await says(dialog, 'restored without its journal');
+  await says(dialog, 'shop.db-wal');
 });
 
 test('what cannot come back is explained, and no bytes are given up unasked', async (t) => {

@@ -27,6 +27,13 @@ const Names = ({ names, more }: { names: string[]; more?: boolean }): JSX.Elemen
   </ul>
 );
 
+const Warning = ({ text, entries }: { text: string; entries: { path: string }[] }): JSX.Element => (
+  <div>
+    <p>{text}</p>
+    <Names names={[...new Set(entries.map((entry) => entry.path || '.'))]} />
+  </div>
+);
+
 /** What comes back, and for one file what it replaces. */
 export const Aim = ({ what, name }: { what: Wanted; name: string }): JSX.Element => (
   <p>
@@ -114,9 +121,9 @@ export const Remarks = ({ of }: { of: Restored }): JSX.Element => (
     {of.were_open.length > 0 && <p>{t.restore.wereOpen(of.were_open.length)}</p>}
     {of.moment.is_earlier && <p>{t.restore.earlier}</p>}
     {isMixed(of) && <p>{t.restore.mixed}</p>}
-    {of.inexact && <p>{t.restore.inexact(of.inexact.length)}</p>}
-    {of.journals && <p>{t.restore.journals}</p>}
-    {of.other_access && <p>{t.restore.otherAccess(of.other_access.length)}</p>}
+    {of.inexact && <Warning text={t.restore.inexact(of.inexact.length)} entries={of.inexact} />}
+    {of.journals && <Warning text={t.restore.journals} entries={of.journals} />}
+    {of.other_access && <Warning text={t.restore.otherAccess(of.other_access.length)} entries={of.other_access} />}
     {of.moment.may_hide_files && <p>{t.past.mayHide}</p>}
     {of.not_undone > 0 && <p>{t.restore.notUndone(of.not_undone)}</p>}
   </>

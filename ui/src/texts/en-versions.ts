@@ -84,7 +84,7 @@ export const restore = {
   wereOpen: (count: number) =>
     `${files(count)} ${one(count, 'was', 'were')} being written then, and ${one(count, 'gets', 'get')} an earlier or unfinished content.`,
   earlier: 'Files were being written at that time, so the snapshot before it is used.',
-  mixed: 'There is no snapshot of this moment, so files that were open may not fit together.',
+  mixed: 'There is no snapshot of this moment, so files that were open may be inconsistent.',
   inexact: (count: number) =>
     `Check the owner and the permissions of ${entries(count)}. They cannot be restored exactly.`,
   journals:
