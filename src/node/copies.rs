@@ -241,7 +241,7 @@ impl<'a> Copies<'a> {
             self.begin_comparison(bucket)?;
         }
         let size = self.node.ledger.size();
-        let has_snapshots = self.fetch_snapshots(bucket)?;
+        self.prefetch_snapshot(bucket)?;
         let is_done = !is_leaving && self.copied(&bucket.id)? >= Some(size) || {
             if bucket_id(&self.node.conf(name)?)? != bucket.id {
                 return Err(Error::new(Kind::BucketExists, format!("another bucket of this node is called {name}")));
@@ -256,6 +256,10 @@ impl<'a> Copies<'a> {
         if is_done {
             self.state.metadata.complete(&bucket.id);
         }
+
+        // A new home needs the snapshots most when files are missing.
+        let is_home = bucket.record.owner == *self.node.wallet.public();
+        let has_snapshots = (is_done || is_home) && self.fetch_snapshots(bucket, size)?;
         Ok(is_done && has_snapshots)
     }
 

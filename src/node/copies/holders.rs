@@ -163,7 +163,7 @@ impl Copies<'_> {
             let own = Cluster::of(self.node).own_number().unwrap_or_default();
             buckets.iter().try_for_each(|bucket| Readers::of(self.node).expect_reader(&bucket.id, own))?;
         }
-        let positions = buckets.iter().map(|bucket| self.end_of(&bucket.id)).collect::<Result<Vec<_>>>()?;
+        let positions = buckets.iter().map(|bucket| self.end_with_snapshot(&bucket.id)).collect::<Result<Vec<_>>>()?;
         buckets.iter().zip(positions).try_for_each(|(bucket, position)| self.expect_copies_of(bucket, copies, position))
     }
 

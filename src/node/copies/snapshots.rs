@@ -42,18 +42,48 @@ impl Copies<'_> {
         Snapshots::of(self.node, id).from(self.fetched_until(id)?)
     }
 
+    /// As [`Copies::end_of`], but after the last snapshot too.
+    pub(super) fn end_with_snapshot(&self, id: &BucketId) -> Result<u64> {
+        let end = self.end_of(id)?;
+        match Snapshots::of(self.node, id).latest()? {
+            Some(latest) => Ok(end.max(latest.index + 1)),
+            None => Ok(end),
+        }
+    }
+
     pub(super) fn past_of(&self, id: &BucketId) -> Result<Past> {
         let mut go_on = |_| if self.node.is_stopping() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
         let past = self.node.ledger.past(id, &mut go_on).map_err(errors::ledger)?;
         past.ok_or_else(|| Error::new(Kind::Stopping, "the node is stopping"))
     }
 
-    /// Fetch the new snapshots. Returns false if that must wait for the home.
-    pub(super) fn fetch_snapshots(&self, bucket: &Bucket) -> Result<bool> {
+    /// Fetch the newest snapshot before a pass over the files, which may take long and needs its manifest.
+    pub(super) fn prefetch_snapshot(&self, bucket: &Bucket) -> Result<()> {
+        if self.unfetched_snapshot(&bucket.id)?.is_some()
+            && let Some(latest) = Snapshots::of(self.node, &bucket.id).latest()?
+            && let Err(error) = self.fetch_snapshot(bucket, &latest, true)
+        {
+            // It is retried after the pass.
+            tracing::debug!(bucket = %bucket.record.name, %error, "a snapshot is not fetched yet");
+        }
+        Ok(())
+    }
+
+    fn fetch_snapshot(&self, bucket: &Bucket, snapshot: &Snapshot, with_contents: bool) -> Result<()> {
+        if let Some(head) = snapshot.record.head() {
+            self.fetch_manifest(bucket, head)?;
+        }
+        if with_contents { self.fetch_replaced_since(bucket, snapshot) } else { Ok(()) }
+    }
+
+    /// Complete the new snapshots before the index `end`. Returns false if that must wait for the home.
+    ///
+    /// This must follow a pass that began at `end`, because a pass skips the contents that are replaced while it runs.
+    pub(super) fn fetch_snapshots(&self, bucket: &Bucket, end: u64) -> Result<bool> {
         let Some(first) = self.unfetched_snapshot(&bucket.id)? else { return Ok(true) };
         let snapshots = Snapshots::of(self.node, &bucket.id);
         let mut new: Vec<Snapshot> = Vec::new();
-        while let Some(snapshot) = snapshots.before(new.last().map_or(u64::MAX, |later| later.index))? {
+        while let Some(snapshot) = snapshots.before(new.last().map_or(end, |later| later.index))? {
             if snapshot.index < first.index || new.len() == MAX_MANIFESTS {
                 break;
             }
@@ -61,10 +91,7 @@ impl Copies<'_> {
         }
         let Some(latest) = new.first() else { return Ok(true) };
 
-        let fetch = |snapshot: &Snapshot| -> Result<()> {
-            snapshot.record.head().map_or(Ok(()), |head| self.fetch_manifest(bucket, head))?;
-            if snapshot.index == latest.index { self.fetch_replaced_since(bucket, snapshot) } else { Ok(()) }
-        };
+        let fetch = |snapshot: &Snapshot| self.fetch_snapshot(bucket, snapshot, snapshot.index == latest.index);
         for snapshot in &new {
             if fetch(snapshot).is_ok() {
                 continue;
@@ -151,7 +178,7 @@ impl Copies<'_> {
     }
 
     /// A database removes its journal a moment after the snapshot, so the copy never has that as a file.
-    pub(super) fn fetch_replaced_since(&self, bucket: &Bucket, snapshot: &Snapshot) -> Result<()> {
+    fn fetch_replaced_since(&self, bucket: &Bucket, snapshot: &Snapshot) -> Result<()> {
         let mut replaced = Vec::new();
         let scanned = self.past_of(&bucket.id)?.replaced(&self.node.ledger, snapshot.index, &mut |row| {
             replaced.push(row.clone());
