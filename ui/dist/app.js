@@ -795,7 +795,7 @@ var Names = ({ names, more }) => (
 );
 var Warning = ({ text: text2, entries }) => /* @__PURE__ */ a("div", { children: [
   /* @__PURE__ */ a("p", { children: text2 }),
-  /* @__PURE__ */ a(Names, { names: [...new Set(entries.map((entry) => entry.path || "."))] })
+  /* @__PURE__ */ a(Names, { names: [...new Set(entries.map((entry) => decode(pathOf(entry)) || "."))] })
 ] });
 var Aim = ({ what, name }) => /* @__PURE__ */ a("p", { children: [
   what.time === null ? t.restore.undoAim(name) : t.restore.aim(name, local(what.time)),

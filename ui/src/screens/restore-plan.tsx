@@ -1,14 +1,14 @@
 // What bringing something back would do, and what stands in its way.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { DiffLine, Entries, Restored, Skipped as SkippedPath } from '../api-types.ts';
+import type { DiffLine, Entries, Restored, Skipped as SkippedPath, WirePath } from '../api-types.ts';
 import { ask, lines } from '../api.ts';
 import { Tick } from '../form.tsx';
 import { local, number, safe, size } from '../format.ts';
 import { useData } from '../live.ts';
 import { Mark } from '../parts.tsx';
 import { type Wanted, routeOf } from '../past.ts';
-import { decode } from '../path.ts';
+import { decode, pathOf } from '../path.ts';
 import { t } from '../texts.ts';
 
 /** The most names in one list, and the most differences that are read to fill the lists. */
@@ -27,10 +27,10 @@ const Names = ({ names, more }: { names: string[]; more?: boolean }): JSX.Elemen
   </ul>
 );
 
-const Warning = ({ text, entries }: { text: string; entries: { path: string }[] }): JSX.Element => (
+const Warning = ({ text, entries }: { text: string; entries: WirePath[] }): JSX.Element => (
   <div>
     <p>{text}</p>
-    <Names names={[...new Set(entries.map((entry) => entry.path || '.'))]} />
+    <Names names={[...new Set(entries.map((entry) => decode(pathOf(entry)) || '.'))]} />
   </div>
 );
 
