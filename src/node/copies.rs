@@ -14,6 +14,7 @@ mod holders;
 mod lacking;
 mod list;
 mod mirror;
+mod moving;
 mod refill;
 mod repair;
 mod rollback;
@@ -69,6 +70,8 @@ pub(super) struct State {
     rounds: AtomicU64,
     /// Why paths of each copy failed when they were last tried.
     problems: Mutex<BTreeMap<BucketId, Problems>>,
+    /// Between two passes: the position up to which a copy has all contents, although some paths are still marked.
+    kept_until: Mutex<BTreeMap<BucketId, u64>>,
     /// Why the last work on a bucket failed as a whole.
     failures: Mutex<BTreeMap<BucketId, String>>,
     /// Number of requests for contents that this node has answered.
@@ -183,6 +186,7 @@ impl<'a> Copies<'a> {
 
     /// Update the files of a bucket, if this node needs them from the others. Returns whether it has all that it needs.
     fn follow_bucket(&self, nodes: &Nodes, id: &BucketId) -> Result<bool> {
+        self.state.kept_until.lock().remove(id);
         // Its home may have changed while other buckets were copied.
         let (name, bucket) = self.bucket_by_id(id)?;
         let is_here = self.node.registry.lock().contains(&name);
@@ -259,7 +263,12 @@ impl<'a> Copies<'a> {
 
         // A new home needs the snapshots most when files are missing.
         let is_home = bucket.record.owner == *self.node.wallet.public();
-        let has_snapshots = (is_done || is_home) && self.fetch_snapshots(bucket, size)?;
+        let is_kept = !is_done && !is_home && self.keep_moving_files(bucket)?;
+        let has_snapshots = (is_done || is_kept || is_home) && self.fetch_snapshots(bucket, size)?;
+        if is_kept && has_snapshots {
+            Versions::of(self.node).persist(&bucket.id);
+            self.state.kept_until.lock().insert(bucket.id, size);
+        }
         Ok(is_done && has_snapshots)
     }
 

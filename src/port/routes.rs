@@ -168,7 +168,7 @@ async fn mine(State(node): Shared, Extension(caller): Extension<Caller>, Query(a
 }
 
 async fn copied(State(node): Shared, Path(bucket): Path<String>) -> Response {
-    blocking(move || Copies::of(&node).copied(&hash_in(&bucket)?)).await.map(Json).into_response()
+    blocking(move || Copies::of(&node).copied_or_kept(&hash_in(&bucket)?)).await.map(Json).into_response()
 }
 
 async fn lacking(State(node): Shared, Path((bucket, contents_only)): Path<(String, bool)>) -> Response {

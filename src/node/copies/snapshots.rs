@@ -186,15 +186,25 @@ impl Copies<'_> {
         });
         scanned.map_err(errors::ledger)?;
 
-        let versions = Versions::of(self.node);
         for row in replaced {
             let is_in_snapshot = self.node.logged(&row.put)?.is_some_and(|put| put.index < Some(snapshot.index));
             let is_needed = is_in_snapshot && !super::rollback::is_key_file(bucket, &row.path);
-            if is_needed && !versions.is_kept(&bucket.id, row.size, &row.blake3)? {
-                let wanted = Wanted { size: row.size, blake3: row.blake3 };
-                versions.store(&bucket.id, &mut self.fetch_replaced(bucket, &row.path, wanted)?)?;
+            if is_needed {
+                self.keep_content(bucket, &row.path, Wanted { size: row.size, blake3: row.blake3 })?;
             }
         }
         Ok(())
+    }
+
+    /// Fetch a content into the packs, unless they have it.
+    pub(super) fn keep_content(&self, bucket: &Bucket, path: &TreePath, wanted: Wanted) -> Result<()> {
+        let versions = Versions::of(self.node);
+        let is_kept = || versions.is_kept(&bucket.id, wanted.size, &wanted.blake3);
+        if wanted.size == 0 || is_kept()? {
+            return Ok(());
+        }
+
+        versions.store(&bucket.id, &mut self.fetch_replaced(bucket, path, wanted)?)?;
+        if is_kept()? { Ok(()) } else { Err(Error::new(Kind::Damaged, "a content has arrived damaged")) }
     }
 }
