@@ -433,6 +433,9 @@ pub(super) fn local_extra(file: &std::fs::File, place: u64) -> std::io::Result<(
         return Err(std::io::Error::new(std::io::ErrorKind::InvalidData, "a member has no local header"));
     }
     let (name, extra) = (usize::from(u16_at(&fixed, 26)), usize::from(u16_at(&fixed, 28)));
+    if place + (LOCAL_BYTES + name + extra) as u64 > file.metadata()?.len() {
+        return Err(std::io::Error::new(std::io::ErrorKind::InvalidData, "a local header is longer than the archive"));
+    }
     let mut bytes = vec![0; extra];
     file.read_exact_at(&mut bytes, place + (LOCAL_BYTES + name) as u64)?;
     Ok((bytes, LOCAL_BYTES + name + extra))

@@ -369,7 +369,12 @@ pub(super) fn head_of(
     let record = super::format::Central::read(&bytes);
     let mut record = record.ok_or_else(|| ZipError::Archive("the directory was changed".into()))?;
     (record.packed, record.size) = (entry.packed, entry.size);
-    let extra = if local == Local::Stays { Vec::new() } else { local_extra(file, entry.place)?.0 };
+    let extra = match (local != Local::Stays).then(|| local_extra(file, entry.place)) {
+        None => Vec::new(),
+        // A damaged header must not keep the other members from being written. The checksum shows whether the content is found.
+        Some(Err(error)) if error.kind() == std::io::ErrorKind::InvalidData => Vec::new(),
+        Some(read) => read?.0,
+    };
     let mut ours = Ours::read(record.extra).of(record.crc, record.packed);
     ours.id = Some(entry.id);
     if local == Local::Renamed {
