@@ -35,6 +35,8 @@ step "the program" cargo test --release --locked --test it -- --nocapture \
     versions_kills versions_space stake_kills shards::kills offsite::space
 WIZEFS_TEST_SNAPSHOTS="${WIZEFS_TEST_SNAPSHOTS:-100}" step "snapshots of busy programs" \
     cargo test --release --locked --test it -- snapshots::busy
+WIZEFS_TEST_DAMAGE="${WIZEFS_TEST_DAMAGE:-50}" step "damage and outside edits" \
+    cargo test --release --locked --test it -- damage::model
 WIZEFS_TEST_ALL_PLACES=1 step "the journey in every combination" rust_tests --package wizefs --tests -- journey::
 step "the libraries" cargo test --release --locked --workspace --exclude wizefs --no-fail-fast -- --show-output
 report

@@ -34,6 +34,7 @@ pub use files::Recorded;
 pub use files::conditions::Conditions;
 pub(crate) use files::foreign::Foreign;
 pub(crate) use files::from_copy::FromCopy;
+pub(crate) use files::guard::Fate;
 pub use files::listing::ListQuery;
 pub(crate) use files::order::Order;
 pub(crate) use files::replaced::Replaced;

@@ -92,6 +92,7 @@ impl Code {
     pub(crate) const NODE_EXCLUDED: Code = error("node-excluded", "ledger");
     pub(crate) const MACHINE_DOWN: Code = acceptable(warning("machine-down", "cluster"));
     pub(crate) const SNAPSHOT_INCOMPLETE: Code = acceptable(warning("snapshot-incomplete", "versions"));
+    pub(crate) const BYTES_LOST: Code = acceptable(warning("bytes-lost", "buckets"));
     pub(crate) const RECOVERY_DIFFERS: Code = acceptable(warning("recovery-differs", "buckets"));
     pub(crate) const FILES_SET_ASIDE: Code = acceptable(warning("files-set-aside", "cluster"));
     pub(crate) const COPY_INCOMPLETE: Code = acceptable(warning("copy-incomplete", "cluster"));

@@ -5,6 +5,7 @@
 
 mod ahead;
 mod changes;
+mod found;
 mod kept;
 mod pass;
 mod recorded;
@@ -20,6 +21,7 @@ pub(crate) use repair::repair_all;
 use crate::api::{self, VerifyLine, VerifyPath, VerifyProgress, VerifySummary};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::chain::marks::is_foreign;
 use crate::node::copies::Copies;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::{Node, OpenBucket, errors};
@@ -100,6 +102,8 @@ struct Check<'a> {
     reads_disk: bool,
     /// Why a copy does not get the first path that it cannot update.
     stuck: Option<Error>,
+    /// As in [`Pass`].
+    keeps: bool,
 }
 
 /// The names of a folder that are still to be compared.
@@ -305,7 +309,16 @@ impl Check<'_> {
                 let found = self.fs.inspect(path).map_err(errors::fs)?;
                 let verdict = self.verdict(path, entry.as_ref(), found.as_ref(), None)?;
                 let is_changing = !matches!(verdict, Verdict::Ok) && self.has_changed(path, entry.as_ref())?;
-                (if is_changing { Verdict::Pending } else { self.in_copy(path, verdict)? }, entry)
+                if is_changing {
+                    (Verdict::Pending, entry)
+                } else if self.keep_found(path, entry.as_ref(), &verdict)? {
+                    let Some(entry) = self.entry(path)? else { return Ok(ControlFlow::Continue(false)) };
+                    self.summary.bytes = read_before;
+                    return self.path(path, Some(entry), self.fs.inspect(path).map_err(errors::fs)?, None);
+                } else {
+                    let verdict = self.in_copy(path, verdict)?;
+                    self.with_mark(path, verdict, entry)?
+                }
             }
         };
         Ok(match self.report(path, entry.as_ref(), verdict, is_dir)? {
@@ -319,6 +332,8 @@ impl Check<'_> {
         self.fs.drain().map_err(errors::fs)?;
         match (entry, self.entry(path)?) {
             (None, None) => Ok(self.fs.inspect(path).map_err(errors::fs)?.is_none()),
+            // Another check has just kept the same difference.
+            (_, Some(now)) if is_foreign(&now) => Ok(false),
             (before, now) => Ok(before.map(|entry| entry.txid) != now.map(|entry| entry.txid)),
         }
     }
@@ -364,6 +379,7 @@ impl Check<'_> {
         match (&entry.node, found.kind) {
             (EntryNode::Directory { mode, .. }, FoundKind::Directory) => Ok(match mode {
                 Some(mode) if !has_mode => mode_differs(*mode, found.mode),
+                None if self.marks().is_new(entry, &tree_path(path)?)? => Verdict::Foreign,
                 _ => Verdict::Ok,
             }),
             (EntryNode::Leaf(leaf), FoundKind::Symlink) => {
@@ -401,7 +417,7 @@ impl Check<'_> {
         if self.fs.is_pending_foreign(path) {
             return Some(Verdict::Foreign);
         }
-        self.fs.is_pending(path).then_some(Verdict::Pending)
+        self.fs.is_pending(path).then(|| if self.fs.is_damaged(path) { Verdict::Foreign } else { Verdict::Pending })
     }
 
     /// A file at rest that the ledger knows by its size alone. It can differ, but it never counts as matching.

@@ -7,6 +7,7 @@ use crate::import::{ImportProgress, Unread, Watch};
 use crate::listing::Part;
 use crate::lz::{Committed, LzBucket, Problem};
 use crate::path::BucketPath;
+use crate::recorder::Purpose;
 use crate::sealed::SealedBucket;
 use crate::verified::Verified;
 use crate::vfs::{CachePolicy, Kernel, Vfs};
@@ -444,6 +445,40 @@ impl AnyBucket {
             Self::Lz(bucket) => bucket.check_content(path, expected),
             Self::Sealed(bucket) => bucket.check_content(path, expected),
         }
+    }
+
+    /// Compare the file at a stored path with its record if it was touched, and keep its unrecorded bytes as a foreign version.
+    ///
+    /// # Errors
+    /// `ENOENT`; the file cannot be read, or changes meanwhile.
+    pub fn examine(&self, stored: &BucketPath, purpose: Purpose) -> FsResult<()> {
+        self.inner().map_or(Ok(()), |bucket| bucket.examine(stored, purpose))
+    }
+
+    /// Record that what the ledger has at a stored path was removed outside wizefs. Nothing happens if something is there.
+    ///
+    /// # Errors
+    /// The ledger accepts nothing.
+    pub fn record_missing(&self, stored: &BucketPath) -> FsResult<()> {
+        self.inner().map_or(Ok(()), |bucket| bucket.record_missing(stored))
+    }
+
+    /// Whether an [examined](AnyBucket::examine) file has bytes that are not recorded, and that no program in the mount has written.
+    ///
+    /// # Errors
+    /// `ENOENT`; the error of the sink.
+    pub fn has_unrecorded(&self, stored: &BucketPath) -> FsResult<bool> {
+        self.inner().map_or(Ok(false), |bucket| bucket.has_unrecorded(stored))
+    }
+
+    /// Whether the file at a stored path is known to be damaged. One that cannot be found is not.
+    pub fn is_damaged(&self, stored: &BucketPath) -> bool {
+        self.inner().is_some_and(|bucket| bucket.is_damaged(stored).unwrap_or(false))
+    }
+
+    /// Whether a file that differs from its record looks edited. In doubt, it is damaged.
+    pub fn is_edit(&self, stored: &BucketPath) -> bool {
+        self.inner().is_some_and(|bucket| bucket.is_edit(stored).unwrap_or(false))
     }
 
     /// As [`LoopbackBucket::is_pending`].

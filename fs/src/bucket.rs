@@ -6,6 +6,7 @@ mod disk_errors;
 mod files;
 mod folders;
 mod growing;
+mod marks;
 mod metadata;
 mod put;
 mod reuse;
@@ -281,6 +282,7 @@ impl LoopbackBucket {
             self.recorder.take_snapshot(Occasion::Request)?;
         }
         self.recorder.snapshots.wait_for_present();
+        self.recorder.keep_orphans();
         self.recorder.stream.drain()?;
         self.recorder.end_sealed()?;
         report.through = self.recorder.stream.delivered();
@@ -403,6 +405,7 @@ impl LoopbackBucket {
     /// # Errors
     /// Changes cannot reach the ledger. Their intents stay for the next session.
     pub fn close(&self) -> FsResult<()> {
+        self.recorder.is_closing.store(true, Ordering::Release);
         self.recorder.snapshots.schedule.stop();
         let synced = self.sync();
         let suspended = self.recorder.suspend_snapshots();
@@ -488,6 +491,7 @@ fn beat(recorder: &Recorder, session: &recover::Session) {
             session.beat();
         }
         recorder.inodes.give_back();
+        recorder.keep_orphans();
         if let Err(error) = recorder.end_sealed() {
             tracing::warn!(%error, "cannot find out which changes are sealed");
         }

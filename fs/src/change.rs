@@ -37,6 +37,39 @@ pub enum Cause {
     Foreign,
 }
 
+/// Where a content came from, if not simply from a program or a command. A later one is trusted less.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Mark {
+    /// It has no mark.
+    #[default]
+    None,
+    /// It came from outside, and its owner has signed it.
+    Accepted,
+    /// It was found after a crash.
+    Recovered,
+    /// It has bytes from outside wizefs.
+    Foreign,
+    /// It is foreign, and does not look edited.
+    Damaged,
+}
+
+/// What a sink has accepted for a file.
+#[derive(Debug, Clone, Copy, Default)]
+#[non_exhaustive]
+pub struct LedgerEntry {
+    /// Size in bytes.
+    pub size: u64,
+    /// BLAKE3 of the content.
+    pub blake3: [u8; 32],
+    /// Permission bits.
+    pub mode: u32,
+    /// Modification time in nanoseconds since 1970.
+    pub mtime_ns: i64,
+    /// The mark of the content.
+    pub mark: Mark,
+}
+
 /// How the content of a file was established.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Evidence {
@@ -251,6 +284,27 @@ pub trait ChangeSink: Send + Sync {
     /// [`SinkError::Broken`] if the store cannot be read.
     fn has_link(&self, _path: &BucketPath, _target: &[u8]) -> Result<bool, SinkError> {
         Ok(true)
+    }
+
+    /// The file at `path`, if it has hashes and the sink keeps a tree.
+    ///
+    /// # Errors
+    /// [`SinkError::Broken`] if the store cannot be read.
+    fn entry(&self, _path: &BucketPath) -> Result<Option<LedgerEntry>, SinkError> {
+        Ok(None)
+    }
+
+    /// As [`ChangeSink::entry`], for the last content of that file which is not foreign.
+    ///
+    /// # Errors
+    /// As there.
+    fn last_vouched(&self, _path: &BucketPath) -> Result<Option<LedgerEntry>, SinkError> {
+        Ok(None)
+    }
+
+    /// Whether a file from outside wizefs can be kept without taking the room of recorded contents.
+    fn has_room_for_found(&self, _file: &std::fs::File) -> bool {
+        false
     }
 
     /// Whether other machines may keep copies of the bucket.

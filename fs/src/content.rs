@@ -18,7 +18,7 @@ use std::fs::File;
 use std::io::{self, Seek, SeekFrom, Write};
 use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 /// Groups of 2^4 chunks of 1 KiB.
@@ -52,7 +52,7 @@ pub fn hash<W: Write>(
 }
 
 /// As [`hash`], by a pass that has begun.
-fn hash_by<W: Write>(
+pub(crate) fn hash_by<W: Write>(
     mut hashing: Hashing<W>,
     file: &File,
     size: u64,
@@ -180,7 +180,7 @@ impl Outboards {
         self.dir.join(format!("{ino:016x}"))
     }
 
-    /// Start a pass whose inner hashes stay in a temporary file until [`Outboards::keep`]. Each thread can have one at a time.
+    /// Start a pass whose inner hashes stay in a temporary file until [`Outboards::keep`].
     pub fn hashing(&self) -> Hashing<Aside> {
         self.recording(self.aside())
     }
@@ -197,9 +197,9 @@ impl Outboards {
     }
 
     fn aside(&self) -> Aside {
-        // Two threads may hash one inode at the same time.
+        static PASSES: AtomicU64 = AtomicU64::new(0);
         Aside {
-            path: self.dir.join(NEW).join(format!("{:?}", std::thread::current().id())),
+            path: self.dir.join(NEW).join(PASSES.fetch_add(1, Ordering::Relaxed).to_string()),
             is_wanted: true,
             file: None,
             writer: None,
@@ -230,24 +230,13 @@ impl Outboards {
         size: u64,
         keep_going: &mut dyn FnMut() -> bool,
     ) -> FsResult<Option<Hashes>> {
-        Ok(self.hash_to_report(ino, file, size, keep_going)?.map(|(hashes, _)| hashes))
-    }
-
-    /// As [`Outboards::hash`], and return what the caller holds until the change is reported.
-    pub(crate) fn hash_to_report(
-        &self,
-        ino: u64,
-        file: &File,
-        size: u64,
-        keep_going: &mut dyn FnMut() -> bool,
-    ) -> FsResult<Option<(Hashes, Unreported)>> {
         let Some(hashed) = self.hash_aside(file, size, keep_going)? else { return Ok(None) };
         if !hashed.is_opened {
             return Err(FsError::Damaged("it was not stored by this bucket, or is damaged".into()));
         }
-        let result = (hashed.hashes, hashed.inner.unreported());
+        let hashes = hashed.hashes;
         self.keep(ino, hashed);
-        Ok(Some(result))
+        Ok(Some(hashes))
     }
 
     /// Hash as [`hash`] does. The inner hashes stay in a temporary file until [`Outboards::keep`].
@@ -262,13 +251,28 @@ impl Outboards {
 
     /// As [`Outboards::hashing`], for `size` bytes of `file`.
     pub(crate) fn hashing_of(&self, file: &File, size: u64) -> FsResult<Hashing<Aside>> {
+        Ok(self.recording(self.aside_of(file, size)?))
+    }
+
+    /// As [`Outboards::hashing_of`], for a content that is only compared.
+    pub(crate) fn hashing_unkept(&self, file: &File, size: u64) -> FsResult<Hashing<Aside>> {
+        Ok(self.hashing_to(self.aside_of(file, size)?))
+    }
+
+    fn aside_of(&self, file: &File, size: u64) -> FsResult<Aside> {
         let mut inner = self.aside();
         if has_inner_hashes(size) {
             // For a file that is almost all holes, they would need more space than the file.
             let on_disk = file.metadata()?.blocks().saturating_mul(512);
             inner.is_wanted = size / GROUP_BYTES * PAIR_BYTES <= on_disk || !has_hole(file, size);
         }
-        Ok(self.recording(inner))
+        Ok(inner)
+    }
+
+    /// The stored inner hashes of inode `ino`, if they belong to this content.
+    pub(crate) fn kept(&self, ino: u64, size: u64, blake3: &[u8; 32]) -> Option<InnerHashes> {
+        let path = self.path(ino);
+        Some(InnerHashes { file: kept_for(&path, size, blake3)?, start: HEADER_BYTES, path: Some(path) })
     }
 
     /// A private folder outside the backing.
@@ -296,10 +300,10 @@ impl Outboards {
         expected: &[u8; 32],
         hash: impl FnOnce(Aside) -> FsResult<Option<Hashed<Aside>>>,
     ) -> FsResult<InnerHashes> {
-        let path = self.path(ino);
-        if let Some(kept) = kept_for(&path, size, expected) {
-            return Ok(InnerHashes { file: kept, start: HEADER_BYTES, path: Some(path) });
+        if let Some(kept) = self.kept(ino, size, expected) {
+            return Ok(kept);
         }
+        let path = self.path(ino);
         let damaged = || FsError::Damaged("the content differs from the recorded content".into());
         let hashed = hash(self.aside())?;
         let hashed = hashed.filter(|hashed| hashed.hashes.blake3 == *expected).ok_or_else(damaged)?;

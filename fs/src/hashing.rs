@@ -34,6 +34,7 @@ pub struct Hashing<W> {
     subtrees: Vec<ChainingValue>,
     inner: W,
     writer: Option<Arc<dyn ContentWriter>>,
+    comparison: Option<Arc<dyn ContentWriter>>,
 }
 
 /// The result of a pass.
@@ -71,12 +72,26 @@ impl<W: Write> Hashing<W> {
     }
 
     fn of(content: Content, inner: W) -> Self {
-        Self { content, size: 0, group: Hasher::new(), groups: 0, subtrees: Vec::new(), inner, writer: None }
+        Self {
+            content,
+            size: 0,
+            group: Hasher::new(),
+            groups: 0,
+            subtrees: Vec::new(),
+            inner,
+            writer: None,
+            comparison: None,
+        }
     }
 
     /// Also pass the bytes to `writer`. The caller holds it until the change is reported.
     pub(crate) fn writing_to(self, writer: Option<Arc<dyn ContentWriter>>) -> Self {
         Self { writer, ..self }
+    }
+
+    /// Also pass the bytes to `comparison`.
+    pub(crate) fn comparing(self, comparison: Arc<dyn ContentWriter>) -> Self {
+        Self { comparison: Some(comparison), ..self }
     }
 
     /// Add the next bytes.
@@ -89,7 +104,7 @@ impl<W: Write> Hashing<W> {
             Content::Sealed(opening) => opening.update(bytes),
             Content::Skipped => {}
         }
-        if let Some(writer) = &self.writer {
+        for writer in self.writer.iter().chain(&self.comparison) {
             writer.write(bytes);
         }
         self.size += bytes.len() as u64;
@@ -149,7 +164,7 @@ impl<W: Write> Hashing<W> {
             Content::Sealed(opening) => opening.finish(&blake3),
             Content::Skipped => None,
         };
-        if let Some(writer) = &self.writer {
+        for writer in self.writer.iter().chain(&self.comparison) {
             writer.finish(&blake3);
         }
         let hashes = Hashes { blake3, sha256: content.unwrap_or_default() };

@@ -7,7 +7,7 @@ mod resting;
 mod table;
 mod view;
 
-pub(crate) use edits::{EditState, Edits, Frozen, LARGE_BYTES, Occasion, Routes};
+pub(crate) use edits::{EditState, Edits, Frozen, LARGE_BYTES, Occasion, Routes, Tracking};
 pub use table::InodeTable;
 pub(crate) use view::View;
 
@@ -69,6 +69,8 @@ pub struct Inode {
     /// Set when the file is first written.
     pub(crate) edits: OnceLock<Box<Edits>>,
     pub(crate) routes: Mutex<Routes>,
+    /// It has lost its last name through the bucket.
+    is_unlinked: AtomicBool,
 }
 
 impl Drop for Inode {
@@ -224,7 +226,16 @@ impl Inode {
             refused_since: Mutex::default(),
             edits: OnceLock::new(),
             routes: Mutex::default(),
+            is_unlinked: AtomicBool::new(false),
         }
+    }
+
+    pub(crate) fn note_unlinked(&self) {
+        self.is_unlinked.store(true, Ordering::Release);
+    }
+
+    pub(crate) fn is_unlinked(&self) -> bool {
+        self.is_unlinked.load(Ordering::Acquire)
     }
 
     pub(crate) fn edits(&self) -> &Edits {
@@ -379,6 +390,10 @@ impl Inode {
     /// The known names.
     pub fn names(&self) -> Vec<Name> {
         self.names.lock().clone()
+    }
+
+    pub(crate) fn name_count(&self) -> usize {
+        self.names.lock().len()
     }
 
     /// Remember a name.

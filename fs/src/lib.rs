@@ -10,6 +10,7 @@
 
 pub mod actor;
 pub mod any_bucket;
+mod baseline;
 pub mod bucket;
 mod case_sensitivity;
 pub mod change;
@@ -31,6 +32,7 @@ pub mod listing;
 pub mod loopback;
 pub mod lz;
 pub mod manifest;
+mod mark;
 pub mod memory;
 mod metadata;
 pub mod meter;
@@ -40,6 +42,7 @@ mod owner_access;
 pub mod packs;
 mod privilege;
 mod procfs;
+mod ranges;
 pub mod read_only;
 mod read_twice;
 pub mod recorder;
@@ -72,7 +75,8 @@ pub use bucket::{
 };
 pub use case_sensitivity::expect_case_sensitive;
 pub use change::{
-    Cause, Change, ChangeSink, Content, ContentWriter, Evidence, Hashes, Op, Put, Row, RowVisitor, SinkError,
+    Cause, Change, ChangeSink, Content, ContentWriter, Evidence, Hashes, LedgerEntry, Mark, Op, Put, Row, RowVisitor,
+    SinkError,
 };
 pub use error::FsError;
 pub use fuse::{
@@ -82,8 +86,10 @@ pub use fuse::{
 pub use import::{ImportProgress, Unread};
 pub use interrupt::interruptible;
 pub use lz::{LzBucket, LzFs};
+pub use mark::{Notice, Provenance};
 pub use memory::MemorySink;
 pub use owner_access::{ignoring_write_protection, remove_tree};
+pub use recorder::Purpose;
 pub use recover::Recovery;
 pub use restoring::{Observed, Replacing, Restoring, Source};
 pub use upload::uploading;

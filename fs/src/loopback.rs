@@ -11,7 +11,7 @@ mod twice;
 pub(crate) use attributes::Access;
 
 use crate::actor::Actors;
-use crate::change::Cause;
+use crate::change::{Cause, Mark};
 use crate::descriptors::fill_reserve;
 use crate::error::{FsError, FsResult};
 use crate::handle::changes;
@@ -20,8 +20,9 @@ use crate::inode::Inode;
 use crate::lease::{reopen, through_procfs};
 use crate::listing;
 use crate::metadata::grow;
+use crate::owner_access::granted;
 use crate::privilege::set_id_lost;
-use crate::recorder::Recorder;
+use crate::recorder::{Alteration, Purpose, Recorder};
 use crate::stat::{Kind, Stat};
 use crate::vfs::{
     Attr, AttrCaching, Backing, Caller, CopyRange, Dirent, Durability, Fh, Ino, Opened, ReadFs, SetAttr, StatFs,
@@ -109,6 +110,9 @@ impl LoopbackFs {
 
     fn open_file(&self, inode: &Arc<Inode>, flags: i32, who: Caller) -> FsResult<Opened> {
         self.leave_some(who)?;
+        if changes(flags) || self.recorder.is_adopted() {
+            self.recorder.expect_named(inode, changes(flags))?;
+        }
         if changes(flags) {
             self.recorder.refresh_snapshots();
         }
@@ -129,8 +133,9 @@ impl LoopbackFs {
             if stat.is_some_and(|stat| !stat.fixed.allows(flags)) {
                 return Err(Errno::PERM.into());
             }
-            if !truncates {
-                self.recorder.recognize_copy(inode);
+            self.recorder.examine(inode, if truncates { Purpose::Removal } else { Purpose::Use });
+            if let Some(stat) = stat.filter(|_| !truncates && self.recorder.writes_unseen(flags)) {
+                self.recorder.prepare_unseen(inode, flags, stat.size);
             }
             let is_author = truncates || (through && !self.recorder.snapshots.are_on());
             self.recorder.begin_writer(inode, truncates, is_author.then_some(who))?;
@@ -138,14 +143,7 @@ impl LoopbackFs {
             self.moves_unseen(inode, loses_bits || flags & libc::O_ACCMODE == libc::O_RDWR);
         }
 
-        let opened = if truncates {
-            let edit = self.recorder.begin_edit(inode);
-            edit.preserve(0..u64::MAX);
-            self.recorder.add_actors(inode, &self.recorder.acting(Cause::Mount));
-            self.open_or_offer(inode, flags, who).inspect(|_| self.recorder.emptied(inode))
-        } else {
-            self.open_or_offer(inode, flags, who)
-        };
+        let opened = self.open_or_offer(inode, flags, who);
         if writes && (!writable || opened.is_err()) {
             self.recorder.end_write(inode, false);
         }
@@ -158,7 +156,14 @@ impl LoopbackFs {
         if through && !truncates {
             return self.opened(inode, None, flags, who);
         }
-        let file = self.recorder.open_granted(inode, || open_backing(inode, flags))?;
+        let file = if truncates {
+            let fd = inode.fd()?;
+            let edit = self.recorder.begin_edit(inode);
+            self.recorder.add_actors(inode, &self.recorder.acting(Cause::Mount));
+            edit.apply(&fd, Alteration::Resize(0), || granted(&fd, || open_backing(inode, flags)))?
+        } else {
+            self.recorder.open_granted(inode, || open_backing(inode, flags))?
+        };
         // A program that truncates a file must not keep its set-id bits.
         if truncates && who.uid != 0 {
             drop_set_id(&file, who)?;
@@ -179,6 +184,7 @@ impl LoopbackFs {
         let writes_unseen = through && self.recorder.writes_unseen(flags);
         if writes_unseen {
             inode.edits().state.lock().expect_unseen(inode, self.recorder.snapshots.are_on());
+            self.recorder.track_unseen(inode, flags);
         }
         if writes_unseen || flags & libc::O_ACCMODE == libc::O_RDWR {
             self.recorder.add_possible_actors(inode, &by);
@@ -240,7 +246,15 @@ fn written(inode: &Inode, stat: &Stat, through: bool) -> Written {
 
 impl ReadFs for LoopbackFs {
     fn lookup(&self, parent: Ino, name: &OsStr) -> FsResult<Attr> {
-        self.entry(&self.inode(parent)?, name)
+        let attr = self.entry(&self.inode(parent)?, name)?;
+        let inode = self.inode(attr.ino)?;
+        if inode.kind == Kind::Directory && !self.recorder.outboards.are_sealed() {
+            self.recorder.examine(&inode, Purpose::Use);
+        } else if inode.name_count() > attr.stat.nlink as usize {
+            // It was moved here behind the mount. This drops its former name now, because the kernel retries an `open` only once.
+            drop(self.recorder.expect_named(&inode, false));
+        }
+        Ok(attr)
     }
 
     fn known(&self, ino: Ino, parent: bool) -> FsResult<Attr> {
@@ -430,7 +444,7 @@ impl crate::vfs::Vfs for LoopbackFs {
     }
 
     fn symlink(&self, parent: Ino, name: &OsStr, target: &[u8], who: Caller) -> FsResult<Attr> {
-        self.make_symlink(parent, name, target, who)
+        self.make_symlink(parent, name, target, who, Mark::None)
     }
 
     fn link(&self, ino: Ino, parent: Ino, name: &OsStr, who: Caller) -> FsResult<Attr> {
@@ -455,13 +469,14 @@ impl crate::vfs::Vfs for LoopbackFs {
 
     fn write(&self, fh: Fh, offset: u64, data: &[u8], drop_set_id: bool) -> FsResult<usize> {
         self.write_with(fh, data, drop_set_id, |file, edit| {
-            edit.preserve(offset..offset.saturating_add(data.len() as u64));
-            Ok(file.write_all_at(data, offset)?)
+            Ok(edit.apply(file, Alteration::Write(offset, data), || file.write_all_at(data, offset))?)
         })
     }
 
     fn append(&self, fh: Fh, _expected: u64, data: &[u8], drop_set_id: bool) -> FsResult<usize> {
-        self.write_with(fh, data, drop_set_id, |file, _| data::append_all(file, data))
+        self.write_with(fh, data, drop_set_id, |file, edit| {
+            edit.apply(file, Alteration::Append(data), || data::append_all(file, data))
+        })
     }
 
     fn fsync(&self, fh: Fh, data_only: bool) -> FsResult<()> {

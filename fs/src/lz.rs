@@ -15,6 +15,7 @@ mod last_seen;
 mod limits;
 mod numbered;
 mod numbers;
+mod outside;
 mod partial_fill;
 mod pending_edits;
 mod plan;

@@ -6,24 +6,31 @@
 mod actors;
 mod edits;
 mod ends;
+mod examine;
 mod foreign;
 mod former_names;
+mod found;
 mod freezing;
+mod lost_names;
 mod observed;
 mod open_files;
+mod puts;
 mod queue;
 mod recorded;
 mod routes;
 mod saves;
 mod snapshots;
+mod tracking;
 
 pub(crate) use crate::inode::Occasion;
-pub(crate) use edits::Edit;
+pub(crate) use edits::{Alteration, Edit};
+pub use examine::Purpose;
 pub(crate) use observed::{Expected, Observation, changed_meanwhile};
+pub(crate) use puts::Puts;
 pub use queue::Queue;
 
 use crate::actor::Actors;
-use crate::change::{Cause, Op, Row};
+use crate::change::{Cause, Mark, Op, Row};
 use crate::content::Outboards;
 use crate::error::{FsError, FsResult};
 use crate::inode::{Dirty, Inode, InodeTable, Name, Writing};
@@ -92,6 +99,11 @@ pub struct Recorder {
     /// The ends of recent contents of encrypted files that grow.
     pub(crate) ends: Ends,
     open_files: OpenFiles,
+    orphans: Mutex<Vec<lost_names::Orphan>>,
+    /// Held while those are recorded.
+    keeping_orphans: Mutex<()>,
+    /// Set before the last sync. A later write would look like one that a crash has left.
+    pub(crate) is_closing: AtomicBool,
     pub(crate) snapshots: Snapshots,
     pub(crate) saves: Saves,
     /// For the puts in the stream that wait for their hashes.
@@ -118,6 +130,12 @@ pub(crate) struct OnDemand {
     pub(crate) is_unfilled: AnswerOf<Inode, bool>,
     /// Fill a file with its content, if that has not been done yet.
     pub(crate) complete: AnswerOf<Arc<Inode>, FsResult<()>>,
+    /// A nameless copy of the content of a file that has not been filled in yet.
+    pub(crate) unpack: AnswerOf<Inode, FsResult<Option<std::fs::File>>>,
+    /// Whether any member may have been replaced by another program.
+    pub(crate) has_changed: Answer<(), bool>,
+    /// Whether other programs may change the archive.
+    pub(crate) is_adopted: bool,
     /// These changes were reported. Called under the namespace lock.
     pub(crate) reported: AnswerOf<[Op], ()>,
     /// Something was moved from or to this path, or a directory was removed there. Called under the namespace lock, even if
@@ -177,6 +195,9 @@ impl Recorder {
             kernel: RwLock::new(None),
             ends: Ends::default(),
             open_files: OpenFiles::default(),
+            orphans: Mutex::default(),
+            keeping_orphans: Mutex::default(),
+            is_closing: AtomicBool::new(false),
             snapshots: Snapshots::default(),
             saves: Saves::default(),
             this: OnceLock::new(),
@@ -194,6 +215,16 @@ impl Recorder {
     /// Whether the names of the directory have not been filled in yet, so that missing ones were not removed.
     pub(crate) fn is_unread(&self, dir: Id) -> bool {
         self.behind.get().is_some_and(|behind| (behind.is_unread)(dir))
+    }
+
+    /// Whether the content of a file is still only in its archive.
+    pub(crate) fn is_unfilled(&self, inode: &Inode) -> bool {
+        self.behind.get().is_some_and(|behind| (behind.is_unfilled)(inode))
+    }
+
+    /// Whether people may edit the files without wizefs.
+    pub(crate) fn is_adopted(&self) -> bool {
+        self.behind.get().map_or_else(|| self.snapshots.is_adopted.load(Ordering::Acquire), |behind| behind.is_adopted)
     }
 
     /// Notify the kernel that the attributes of `inode` have changed without a request.
@@ -336,17 +367,17 @@ impl Recorder {
     /// # Errors
     /// The error of the sink.
     pub fn rows_of(&self, id: Id, parent: &Inode, name: &OsStr, stat: &Stat, content: Settled) -> FsResult<Vec<Row>> {
-        self.marked_rows_of(id, (parent, name), stat, content, false)
+        self.marked_rows_of(id, (parent, name), stat, content, Mark::None)
     }
 
-    /// As [`Recorder::rows_of`], marked as foreign if `is_foreign`.
+    /// As [`Recorder::rows_of`], with a mark.
     pub(crate) fn marked_rows_of(
         &self,
         id: Id,
         (parent, name): (&Inode, &OsStr),
         stat: &Stat,
         content: Settled,
-        is_foreign: bool,
+        mark: Mark,
     ) -> FsResult<Vec<Row>> {
         let at = (parent.id.0, name.as_bytes().to_vec());
         let others = if content == Settled::Symlink { self.inode_row(id)? } else { None };
@@ -361,7 +392,7 @@ impl Recorder {
             links,
             intent: self.intents.next() - 1,
         };
-        let row = row.marked(is_foreign);
+        let row = row.marked(mark);
         let name_row = NameRow { id: id.0, kind: stat.kind };
         Ok(vec![table::set(table::inode_key(id), &row)?, table::set(table::name_key(parent.id, name), &name_row)?])
     }
@@ -403,13 +434,20 @@ impl Recorder {
         } else {
             let stat = inode.stat()?;
             let row = self.inode_row(inode.id)?;
-            let foreign = !row.as_ref().is_some_and(|row| row.vouches_for(&stat));
-            let id = self.note_write(inode, row.as_ref().map(InodeRow::left), foreign, who)?;
+            let mark = Recorder::present_mark(row.as_ref(), &stat);
+            let id = self.note_write(inode, row.as_ref().map(InodeRow::left), mark.is_foreign(), who)?;
             // The new data of an overwrite could reach the disk before the new change time.
             if row.is_some() && !truncates {
                 self.intents.sync()?;
             }
-            let cause = if foreign { Cause::Foreign } else { Cause::Mount };
+            self.begin_tracking(inode, row.as_ref(), mark)?;
+            if !truncates {
+                self.note_overwrite(inode, &mut inode.edits().tracking.lock(), 0..0);
+            }
+
+            // The ledger keeps the good content of a damaged file, until a program writes it.
+            let is_foreign = mark.is_foreign() && !row.is_some_and(|row| row.differs() && !row.is_foreign());
+            let cause = if is_foreign { Cause::Foreign } else { Cause::Mount };
             writing.dirty = Some(Box::new(Dirty::new(vec![id], cause, &stat)));
             self.add_actors(inode, &Actors::default());
             add_author();
@@ -437,6 +475,7 @@ impl Recorder {
         let last = writing.writers == 0;
         if last {
             self.note_close(inode, &writing);
+            inode.edits().tracking.lock().close();
         }
         drop(writing);
         if last {
@@ -465,6 +504,7 @@ impl Recorder {
             return;
         }
         if let Some(dirty) = writing.dirty.take() {
+            self.note_orphan(inode, &dirty, &inode.edits().state.lock());
             self.note(Vec::new(), dirty.intents);
             // The removal is reported next.
             self.mark_logged(inode, &mut inode.edits().state.lock(), self.stream.last() + 1);
@@ -480,6 +520,11 @@ impl Recorder {
         self.dirty.lock().remove(&inode.id);
         self.open_files.forget(inode.id);
         self.end_edits(inode);
+        self.end_tracking(inode);
+    }
+
+    fn dirty_inode(&self, id: Id) -> Option<Arc<Inode>> {
+        self.dirty.lock().get(&id).map(|(inode, _)| Arc::clone(inode))
     }
 
     /// Every inode with unreported content.

@@ -1,7 +1,7 @@
 //! A sink that can be replaced while its bucket is open.
 
 use crate::actor::Actors;
-use crate::change::{Change, ChangeSink, ContentWriter, Row, RowVisitor, SinkError, Snapshot};
+use crate::change::{Change, ChangeSink, ContentWriter, LedgerEntry, Row, RowVisitor, SinkError, Snapshot};
 use crate::path::BucketPath;
 use parking_lot::RwLock;
 use std::sync::Arc;
@@ -59,6 +59,18 @@ impl ChangeSink for ReplaceableSink {
 
     fn has_link(&self, path: &BucketPath, target: &[u8]) -> Result<bool, SinkError> {
         self.current().has_link(path, target)
+    }
+
+    fn entry(&self, path: &BucketPath) -> Result<Option<LedgerEntry>, SinkError> {
+        self.current().entry(path)
+    }
+
+    fn last_vouched(&self, path: &BucketPath) -> Result<Option<LedgerEntry>, SinkError> {
+        self.current().last_vouched(path)
+    }
+
+    fn has_room_for_found(&self, file: &std::fs::File) -> bool {
+        self.current().has_room_for_found(file)
     }
 
     fn has_copies(&self) -> bool {

@@ -11,7 +11,7 @@ pub use write::{Replacing, Source};
 
 use crate::any_bucket::AnyBucket;
 use crate::bucket::{Closing, Found, FoundKind, LoopbackBucket, Metadata};
-use crate::change::Cause;
+use crate::change::{Cause, Mark};
 use crate::error::{FsError, FsResult};
 use crate::inode::Inode;
 use crate::owner_access::ignoring_write_protection;
@@ -58,6 +58,7 @@ pub struct Restoring {
     stored: AnyBucket,
     inner: Arc<LoopbackBucket>,
     closing: Closing,
+    mark: Mark,
 }
 
 /// Set attributes as the kernel would, because an archive has its own inode numbers and dates.
@@ -87,12 +88,22 @@ impl Restoring {
     pub fn of(bucket: &AnyBucket) -> FsResult<Self> {
         let inner = bucket.inner().ok_or_else(|| FsError::os("a zip bucket is read-only", Errno::OPNOTSUPP))?;
         inner.admit_change(true)?;
-        Ok(Self { stored: bucket.stored(), inner: Arc::clone(inner), closing: Closing::IfNeeded })
+        Ok(Self { stored: bucket.stored(), inner: Arc::clone(inner), closing: Closing::IfNeeded, mark: Mark::None })
     }
 
     /// Begin to change a copy. It keeps the recorded modes in any case, because it is compared with the ledger.
     pub fn of_copy(copy: &Arc<LoopbackBucket>) -> Self {
-        Self { stored: AnyBucket::Loopback(Arc::clone(copy)), inner: Arc::clone(copy), closing: Closing::Never }
+        Self {
+            stored: AnyBucket::Loopback(Arc::clone(copy)),
+            inner: Arc::clone(copy),
+            closing: Closing::Never,
+            mark: Mark::None,
+        }
+    }
+
+    /// The same, for writing a content that has this mark.
+    pub fn marked(&self, mark: Mark) -> Self {
+        Self { stored: self.stored.clone(), inner: Arc::clone(&self.inner), closing: self.closing, mark }
     }
 
     /// The metadata of what is at a path, as far as the node may read it.

@@ -6,18 +6,20 @@
 
 pub use crate::recorder::Queue;
 
-use crate::change::{Cause, Content, Evidence, Hashes, Op};
-use crate::content::{self, Unreported};
+use crate::baseline::Verdict;
+use crate::change::{Cause, Evidence, Hashes, Mark, Row};
+use crate::content::{self, Aside};
 use crate::error::{FsError, FsResult};
+use crate::hashing::Hashed;
 use crate::inode::{Dirty, Inode, Name, Received, Writing};
 use crate::lease::{LeaseAnswer, ReadLease};
 use crate::meter;
 use crate::path::BucketPath;
 use crate::read_twice::END_BYTES;
-use crate::recorder::{Namespace, Recorder, at_of};
-use crate::stat::{Id, Kind, Stat};
+use crate::recorder::{Namespace, Purpose, Puts, Recorder, at_of};
+use crate::stat::{Id, Stat};
 use crate::stream::Pending;
-use crate::table::{self, InodeRow, NameRow, Settled};
+use crate::table::{self, InodeRow, Settled};
 use crate::vfs::NODE;
 use rustix::fs::OFlags;
 use rustix::io::Errno;
@@ -47,10 +49,14 @@ pub enum Outcome {
     Changed,
 }
 
+/// The hashes of a file, their verdict, and the pass, unless the file was hashed while it was received.
+type Pass = (Hashes, Verdict, Option<Hashed<Aside>>);
+
 /// The result of hashing a file.
 struct Established {
     stat: Stat,
     hashes: Hashes,
+    verdict: Verdict,
     evidence: Evidence,
     began: Instant,
     /// Intent for writes that may follow unseen.
@@ -130,7 +136,8 @@ impl Recorder {
             }
             writing.hashing = Some(flag.clone());
         }
-        let outcome = self.settle_claimed(inode, &flag, in_close);
+        let mut is_suspect = false;
+        let outcome = self.settle_claimed(inode, &flag, in_close, &mut is_suspect);
         let mut writing = inode.writing.lock();
         writing.hashing = None;
         writing.refused = matches!(outcome, Ok(Outcome::Refused) | Err(_));
@@ -142,6 +149,13 @@ impl Recorder {
             self.attributes_changed(inode);
         }
         inode.hashed.notify_all();
+
+        if is_suspect {
+            self.examine(inode, Purpose::Check);
+        }
+        if matches!(outcome, Ok(Outcome::Done(None))) {
+            self.keep_orphans();
+        }
         outcome
     }
 
@@ -154,13 +168,25 @@ impl Recorder {
         inode.stat_named()
     }
 
-    fn settle_claimed(&self, inode: &Arc<Inode>, flag: &AtomicBool, in_close: bool) -> FsResult<Outcome> {
+    /// Sets `is_suspect` if the file differs from its record, and no program has changed it.
+    fn settle_claimed(
+        &self,
+        inode: &Arc<Inode>,
+        flag: &AtomicBool,
+        in_close: bool,
+        is_suspect: &mut bool,
+    ) -> FsResult<Outcome> {
         let Some(mut before) = self.stat_unless_gone(inode)? else {
             self.drop_content(inode, &mut inode.writing.lock());
             return Ok(Outcome::Done(None));
         };
         if let Some(behind) = self.behind.get() {
-            (behind.complete)(inode)?;
+            match (behind.complete)(inode) {
+                Err(error) if error.errno() == Errno::IO && self.is_unfilled(inode) => {
+                    return self.settle_unreadable(inode, error);
+                }
+                completed => completed?,
+            }
             before = inode.stat()?;
         }
         if self.is_too_hollow(inode, &before) {
@@ -190,16 +216,14 @@ impl Recorder {
             // At the end of a session, stop hashing. The next session continues.
             is_undisturbed(lease.as_ref()) && !self.queue.is_stopping() && (!is_let_in || is_as_before())
         };
-        let hashed = match self.hash(inode, &file, &stat, &mut keep_going) {
-            // If an encrypted file cannot be decrypted, only its size is known, and no program has written it so.
-            Err(FsError::Damaged(why)) if is_undisturbed(lease.as_ref()) && Stat::of_fd(&file)?.same_times(&stat) => {
-                tracing::warn!(ino = inode.ino.0, %why, "recorded as foreign, by its size");
-                return self.report_damaged(inode).map(Outcome::Done);
-            }
-            Err(FsError::Damaged(_)) => None,
-            hashed => hashed?,
+        let Some((hashes, verdict, hashed)) = self.hash(inode, &file, &stat, &mut keep_going)? else {
+            return Ok(self.disturbed(flag));
         };
-        let Some((hashes, _unreported)) = hashed else { return Ok(self.disturbed(flag)) };
+        if verdict == Verdict::ChangedUnwritten && self.leave_unwritten(inode, flag, in_close, is_suspect)? {
+            return Ok(Outcome::Done(None));
+        }
+        let _unreported = hashed.as_ref().map(|hashed| hashed.inner.unreported());
+        hashed.into_iter().for_each(|hashed| self.outboards.keep(inode.id.0, hashed));
         self.keep_end(inode, &file, &stat, &hashes)?;
         let asked_again = if is_let_in { ask()? } else { LeaseAnswer::Unsupported };
         let lease = match asked_again {
@@ -218,7 +242,7 @@ impl Recorder {
         } else {
             None
         };
-        let mut found = Established { stat, hashes, evidence, began, next };
+        let mut found = Established { stat, hashes, verdict, evidence, began, next };
         let outcome = self.report(inode, &mut found, &undisturbed, flag);
         // It is still there if nothing was reported.
         self.intents.end_now(found.next.as_slice());
@@ -249,11 +273,44 @@ impl Recorder {
         self.report_size(inode).map(Outcome::Done)
     }
 
-    fn report_damaged(&self, inode: &Arc<Inode>) -> FsResult<Option<u64>> {
-        if let Some(dirty) = &mut inode.writing.lock().dirty {
-            (dirty.cause, dirty.accepted) = (Cause::Foreign, false);
+    /// A file differs from its record, but no program has written it. Unless it needs a put for a new name or mode, it gets none.
+    fn leave_unwritten(
+        &self,
+        inode: &Inode,
+        flag: &AtomicBool,
+        in_close: bool,
+        is_suspect: &mut bool,
+    ) -> FsResult<bool> {
+        let mut writing = inode.writing.lock();
+        let (Some(dirty), Some(row)) = (&writing.dirty, self.inode_row(inode.id)?) else { return Ok(false) };
+        let stat = inode.stat()?;
+        let has_new_name = inode.names().iter().any(|name| !row.links.contains(&at_of(name)));
+        if dirty.accepted || has_new_name || row.mode != stat.mode || flag.load(Ordering::Acquire) {
+            return Ok(false);
         }
-        self.report_size(inode)
+
+        // A duplicate of the closed descriptor may still write without a request.
+        if !(in_close && self.passes_through(inode)) {
+            *is_suspect = !row.differs() || row.ctime_ns != stat.ctime_ns;
+            self.end_without_put(inode, &mut writing, Vec::new());
+        }
+        Ok(true)
+    }
+
+    /// A member cannot be unpacked, so no program has written it. It stays in the archive as it is.
+    fn settle_unreadable(&self, inode: &Arc<Inode>, error: FsError) -> FsResult<Outcome> {
+        let _names = self.lock_names();
+        let mut writing = inode.writing.lock();
+        let rows = self.damage_rows(inode, &inode.stat()?)?;
+        let is_accepted = writing.dirty.as_ref().is_some_and(|dirty| dirty.accepted);
+        self.end_without_put(inode, &mut writing, rows);
+        if is_accepted { Err(error) } else { Ok(Outcome::Done(None)) }
+    }
+
+    fn end_without_put(&self, inode: &Inode, writing: &mut Writing, rows: Vec<Row>) {
+        self.note(rows, writing.dirty.take().map_or_else(Vec::new, |dirty| dirty.intents));
+        writing.reports += 1;
+        self.mark_clean(inode);
     }
 
     /// Request a lease, if leases are reliable there.
@@ -273,12 +330,21 @@ impl Recorder {
         file: &File,
         before: &Stat,
         keep_going: &mut dyn FnMut() -> bool,
-    ) -> FsResult<Option<(Hashes, Unreported)>> {
+    ) -> FsResult<Option<Pass>> {
         let received = inode.writing.lock().dirty.as_ref().and_then(|dirty| dirty.received);
         if let Some(received) = received.filter(|it| (it.size, it.ctime_ns) == (before.size, before.ctime_ns)) {
-            return Ok(Some((received.hashes, None)));
+            return Ok(Some((received.hashes, Verdict::Expected, None)));
         }
-        self.outboards.hash_to_report(inode.id.0, file, before.size, keep_going)
+
+        let comparison = self.comparison(inode, inode.edits().tracking.lock().baseline.clone());
+        let hashing = self.outboards.hashing_of(file, before.size)?.comparing(comparison.clone());
+        let Some(hashed) = content::hash_by(hashing, file, before.size, keep_going)? else { return Ok(None) };
+        if !hashed.is_opened
+            && let Some(dirty) = &mut inode.writing.lock().dirty
+        {
+            dirty.accepted = false;
+        }
+        Ok(Some((hashed.hashes, comparison.verdict(&hashed, before), Some(hashed))))
     }
 
     /// Report the result under every name of the inode, if it is still valid.
@@ -317,7 +383,8 @@ impl Recorder {
             return Ok(None);
         }
         let evidence = evidence(lease.as_ref());
-        let mut found = Established { stat, hashes: received.hashes, evidence, began, next: None };
+        let mut found =
+            Established { stat, hashes: received.hashes, verdict: Verdict::Expected, evidence, began, next: None };
         let undisturbed = || lease.as_ref().is_none_or(ReadLease::is_held);
         match self.report_locked(names, inode, writing, &mut found, (&undisturbed, &AtomicBool::new(false)))? {
             Outcome::Done(number) => Ok(number),
@@ -346,11 +413,15 @@ impl Recorder {
         if !stat.same_times(&found.stat) {
             return Ok(Outcome::Changed);
         }
+        self.apply_verdict(inode, writing, found.verdict);
         let Some(dirty) = &writing.dirty else {
             return Ok(Outcome::Done(None));
         };
         let content = Settled::Hashed { hashes: found.hashes, lease: found.evidence == Evidence::Lease };
         let number = self.report_content(names, inode, dirty, &stat, content, found.evidence)?;
+        if number.is_none() {
+            self.note_orphan(inode, dirty, &inode.edits().state.lock());
+        }
         // A program that shares the descriptor may already be writing again. It adds to the content that was just reported.
         let cause = if dirty.cause == Cause::Foreign { Cause::Foreign } else { Cause::Mount };
         writing.dirty = found.next.take().map(|id| Box::new(Dirty::new(vec![id], cause, &stat)));
@@ -395,39 +466,29 @@ impl Recorder {
             self.note(Vec::new(), intents);
             return Ok(None);
         }
-        let new = InodeRow {
-            ctime_ns: stat.ctime_ns,
-            size: stat.size,
-            mode: stat.mode,
-            content,
-            links: links.iter().map(|(name, _)| at_of(name)).collect(),
-            intent: intents.iter().copied().max().unwrap_or(0),
-        };
+        let mark = Recorder::next_mark(inode, dirty, row.as_ref(), &content);
+        let new = InodeRow::of_file(stat, content, &links, intents.iter().copied().max().unwrap_or(0));
         if let Some(old) = row.as_ref().filter(|old| !content::has_inner_hashes(new.size) && old.size != new.size) {
             self.outboards.forget(inode.id.0, old.size);
         }
-        let is_foreign = dirty.cause == Cause::Foreign;
-        let was_foreign = row.as_ref().is_some_and(InodeRow::is_foreign);
+        let old_mark = row.as_ref().map_or(Mark::None, InodeRow::mark);
         let needs_put = dirty.mtime_before_ns == i64::MIN;
         let written = needs_put || (!dirty.times_set && stat.mtime_ns != dirty.mtime_before_ns);
         let same = !written && row.as_ref().is_some_and(|old| old.says_the_same(&new));
-        // Only hashes can show that what was touched behind the mount is still the recorded content.
-        let keeps_its_mark = is_foreign == was_foreign || (is_foreign && new.content.hashes().is_some());
-        if same && keeps_its_mark && self.are_reported(inode, &links)? {
-            self.note(vec![table::set(table::inode_key(inode.id), &new.marked(was_foreign))?], intents);
+        if same && mark.is_foreign() == old_mark.is_foreign() && self.are_reported(inode, &links)? {
+            self.note(vec![table::set(table::inode_key(inode.id), &new.marked(old_mark))?], intents);
             return Ok(None);
         }
-        let new = new.marked(is_foreign);
-        let mut rows = vec![table::set(table::inode_key(inode.id), &new)?];
-        let mut ops = Vec::with_capacity(links.len());
-        for (name, path) in links {
-            self.imply_dirs(&name.parent, &mut rows)?;
-            let name_row = NameRow { id: inode.id.0, kind: Kind::File };
-            rows.push(table::set(table::name_key(name.parent.id, &name.name), &name_row)?);
-            let put = table::put(path, content_of(&new), stat, evidence);
-            ops.push(if dirty.accepted { Op::Accept(put) } else { Op::Put(put) });
-        }
-        let number = self.emit_pending(names, self.actors_of(inode, dirty.cause), dirty.cause, ops, rows, pending);
+
+        let mut tracking = inode.edits().tracking.lock();
+        tracking.logged_size = tracking.logged_size.map(|size| size.max(stat.size));
+        let has_writes = tracking.has_writes || self.has_foreign_writes(row.as_ref())?;
+        drop(tracking);
+
+        let cause = if dirty.cause == Cause::Foreign { Cause::Mount } else { dirty.cause };
+        let by = self.actors_of(inode, mark.cause(cause));
+        let puts = Puts { cause, by, evidence, has_writes, is_news: true, rows: Vec::new(), pending };
+        let number = self.emit_puts(names, (inode, stat), &links, &new.marked(mark), puts)?;
         self.intents.end_after(number, intents);
         Ok(Some(number))
     }
@@ -451,9 +512,9 @@ impl Recorder {
     pub fn current_links(&self, inode: &Arc<Inode>, row: Option<&InodeRow>) -> FsResult<Vec<(Name, BucketPath)>> {
         let mut links = Vec::new();
         for name in inode.names() {
-            if !name.holds(inode)? {
-                inode.drop_name(name.parent.ino, &name.name);
-            } else if let Some(path) = self.path_of(&name)? {
+            if name.holds(inode)?
+                && let Some(path) = self.path_of(&name)?
+            {
                 links.push((name, path));
             }
         }
@@ -571,8 +632,4 @@ fn wait_until_changes_show(stat: &Stat) {
 
 fn evidence(lease: Option<&ReadLease<'_>>) -> Evidence {
     if lease.is_some() { Evidence::Lease } else { Evidence::Stat }
-}
-
-fn content_of(row: &InodeRow) -> Content {
-    Content::File { size: row.size, hashes: row.content.hashes().copied() }
 }

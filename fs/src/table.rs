@@ -4,7 +4,7 @@
 //! name -> [`NameRow`], and `i` + inode -> [`InodeRow`]. Names refer to the identity of their directory, so renaming a directory
 //! moves one row. The table is local, and an import can rebuild it.
 
-use crate::change::{Cause, ChangeSink, Content, Evidence, Hashes, Put, Row, SinkError};
+use crate::change::{Cause, ChangeSink, Content, Evidence, Hashes, Mark, Put, Row, SinkError};
 use crate::path::BucketPath;
 use crate::stat::{Id, Kind, Stat};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -12,8 +12,16 @@ use std::ffi::OsStr;
 use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
 
-/// Set in [`InodeRow::intent`] while the reported content is foreign. No intent has so high a number.
-const FOREIGN: u64 = 1 << 63;
+/// The highest bits of [`InodeRow::intent`] have the mark of the reported content. No intent has so high a number.
+const MARKS: [(Mark, u64); 4] = [
+    (Mark::Foreign, 0b100 << 61),
+    (Mark::Damaged, 0b110 << 61),
+    (Mark::Accepted, 0b010 << 61),
+    (Mark::Recovered, 0b001 << 61),
+];
+
+/// Set there while the file is known to be damaged, so that it lacks the reported content whatever its times say.
+const DIFFERS: u64 = 1 << 60;
 
 /// The keys of all names begin with this.
 pub(crate) const NAMES: &[u8] = b"n";
@@ -60,7 +68,7 @@ pub struct InodeRow {
     pub content: Settled,
     /// Reported names: directory and name.
     pub links: Vec<(u64, Vec<u8>)>,
-    /// The last intent that this report covers. Older ones have no further effect. The highest bit marks foreign content.
+    /// The last intent that this report covers. Older ones have no further effect. The highest four bits are flags.
     pub intent: u64,
 }
 
@@ -100,27 +108,45 @@ impl InodeRow {
 
     /// Whether the content was reported as foreign, and has been neither accepted nor replaced since.
     pub(crate) fn is_foreign(&self) -> bool {
-        self.intent & FOREIGN != 0
+        self.mark().is_foreign()
     }
 
-    /// The same row, marked as foreign if `is_foreign`.
-    pub(crate) fn marked(self, is_foreign: bool) -> Self {
-        Self { intent: if is_foreign { self.intent | FOREIGN } else { self.last_intent() }, ..self }
+    /// The mark of the reported content.
+    pub(crate) fn mark(&self) -> Mark {
+        MARKS.iter().find(|(_, bits)| bits >> 61 == self.intent >> 61).map_or(Mark::None, |(mark, _)| *mark)
+    }
+
+    pub(crate) fn marked(self, mark: Mark) -> Self {
+        let bits = MARKS.iter().find(|(other, _)| *other == mark).map_or(0, |(_, bits)| *bits);
+        Self { intent: self.last_intent() | (self.intent & DIFFERS) | bits, ..self }
+    }
+
+    /// Whether the file was found damaged since the last report.
+    pub(crate) fn differs(&self) -> bool {
+        self.intent & DIFFERS != 0
+    }
+
+    pub(crate) fn is_damaged(&self) -> bool {
+        self.differs() || self.mark() == Mark::Damaged
+    }
+
+    pub(crate) fn differing(self, differs: bool) -> Self {
+        Self { intent: if differs { self.intent | DIFFERS } else { self.intent & !DIFFERS }, ..self }
     }
 
     /// The last intent that this report covers.
     pub(crate) fn last_intent(&self) -> u64 {
-        self.intent & !FOREIGN
+        self.intent & (DIFFERS - 1)
     }
 
-    /// Whether the inode is unchanged since the last report, and has no foreign content.
-    pub(crate) fn vouches_for(&self, stat: &Stat) -> bool {
-        self.matches(stat) && !self.is_foreign()
+    /// Whether the file has the reported content, as far as that is known without reading it.
+    pub(crate) fn describes(&self, stat: &Stat) -> bool {
+        self.matches(stat) && !self.differs()
     }
 
     /// The cause of a put that repeats the content because of an operation in the mount.
     pub(crate) fn cause_again(&self) -> Cause {
-        if self.is_foreign() { Cause::Foreign } else { Cause::Mount }
+        self.mark().cause(Cause::Mount)
     }
 
     /// Size and change time at the last report.

@@ -87,6 +87,9 @@ pub(crate) struct Restored {
     pub(crate) skipped: Vec<Skipped>,
     /// Files that were being written then. They get an earlier or an unfinished content.
     pub(crate) were_open: Vec<WirePath>,
+    /// The files that come back with a foreign or damaged content.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) foreign: Vec<WirePath>,
     /// Entries that have other owners, permissions or attributes than then. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) inexact: Vec<Inexact>,
@@ -103,7 +106,7 @@ pub(crate) struct Restored {
     pub(crate) undo: Option<u64>,
     /// The path to restore for that. It is a folder above the restored path, if that had to be made.
     pub(crate) undo_path: WirePath,
-    /// The number of paths that an undo cannot leave as they were before, because they were foreign, damaged or not kept.
+    /// The number of paths that an undo cannot leave as they were before, because they were not recorded, or not kept.
     pub(crate) not_undone: u64,
     /// Whether nothing was changed, because of `dry_run`.
     pub(crate) dry_run: bool,

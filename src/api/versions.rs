@@ -231,6 +231,9 @@ pub(crate) struct VersionLine {
     /// Whether a snapshot has taken it while its program was writing. Absent if not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) partial: bool,
+    /// Whether it is foreign because of damage. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) damaged: bool,
 }
 
 /// An entry of a folder as it was.

@@ -47,21 +47,25 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return foretell(context, &bucket, &path);
     }
     let uri = format!("/v1/buckets/{}/files/{}", segment(bucket.as_str().as_bytes()), segments(path.as_bytes()));
-    let removed: Changed = context.with_node(|client| {
+    let warned: crate::api::Warned<Changed> = context.with_node(|client| {
         args.message.attach(client).and_then(|()| client.call(Method::DELETE, &uri, None::<&()>))
     })?;
+    let removed = &warned.reply;
     if removed.txid.is_some() {
         super::alert_if_pending(&context.out, removed.block);
     }
     if context.out.json {
-        return context.out.document(&removed);
+        return context.out.document(&warned);
     }
-    let Some(txid) = removed.txid else {
+    if let Some(warning) = &warned.warning {
+        context.out.alert(warning);
+    }
+    let Some(txid) = &removed.txid else {
         context.out.done(&format!("{bucket}/{path} removed; pipes, sockets and devices are not recorded"));
         return Ok(());
     };
     context.out.done(&format!("{bucket}/{path} removed, {}", standing(removed.block)));
-    context.out.id(&txid)
+    context.out.id(txid)
 }
 
 /// What a remove would delete, or why it would be refused.

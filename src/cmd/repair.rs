@@ -59,7 +59,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return Ok(());
     }
     let error = Error::new(Kind::Damaged, format!("{} left", count(reply.foreign.len() as u64, "foreign path")));
-    Err(error.hint(format!("wizefs accept {bucket} --all --dry-run lists what did not come through wizefs")))
+    Err(error.hint(format!("wizefs accept {bucket} --all --dry-run lists what did not come through wizefs. If programs have written a damaged file, wizefs repair {bucket}/PATH returns to its last good version")))
 }
 
 fn print_result(context: &Context, bucket: &BucketName, reply: &RepairReply) {
@@ -82,6 +82,8 @@ fn print_result(context: &Context, bucket: &BucketName, reply: &RepairReply) {
         context.out.alert(&format!("the replaced bytes are saved in {folder}"));
     }
     for path in &reply.foreign {
-        context.out.alert(&format!("{bucket}/{} stays as it is: it did not come through wizefs", path.text()));
+        context
+            .out
+            .alert(&format!("{bucket}/{} stays as it is: it has bytes that did not come through wizefs", path.text()));
     }
 }

@@ -214,6 +214,9 @@ fn warn_of_limits(out: &Terminal, result: &Restored) {
     if lacks_metadata(result) {
         out.warn("times and extended attributes may differ, because the version store was full at that time");
     }
+    if !result.foreign.is_empty() {
+        out.alert(&format!("foreign or damaged, so nobody vouches for the content: {}", named(&result.foreign)));
+    }
     if !result.were_open.is_empty() {
         let paths = named(&result.were_open);
         out.alert(&format!(

@@ -42,7 +42,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     let mut last_replaced = None;
     let listed = context.with_node(|client| {
         client.lines(Method::GET, &uri, None::<&()>, |line: VersionLine, raw| {
-            if line.kept && !line.present && last_replaced.is_none() {
+            if line.kept && !line.present && !line.damaged && last_replaced.is_none() {
                 last_replaced = Some(line.put.txid.clone());
             }
             if out.json { out.raw(&[raw, b"\n"].concat()) } else { table.row(&out, cells(&out, &target, &line)) }
@@ -62,11 +62,17 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     Ok(())
 }
 
-fn cells(out: &Terminal, target: &Target, VersionLine { put, kept, present, partial }: &VersionLine) -> Vec<String> {
+fn cells(
+    out: &Terminal,
+    target: &Target,
+    VersionLine { put, kept, present, partial, damaged }: &VersionLine,
+) -> Vec<String> {
     let notes = [
         partial.then(|| "being written".to_owned()),
         present.then(|| "present".to_owned()),
         (put.cause.as_deref() == Some("foreign")).then(|| "foreign".to_owned()),
+        damaged.then(|| "damaged".to_owned()),
+        (put.cause.as_deref() == Some("recovered")).then(|| "recovered".to_owned()),
         (put.op == "accept").then(|| "accepted".to_owned()),
         (put.size.is_some() && put.blake3.is_none()).then(|| "still being written".to_owned()),
         put.target.as_ref().map(|target| format!("link to {target}")),

@@ -188,9 +188,15 @@ impl<'a> Health<'a> {
         // These are events, of which nothing remains.
         if problem.is(Code::MASS_CHANGE) {
             mass_changes::acknowledge(self.node, &BucketName::new(&problem.subject)?)?;
-        } else if [Code::VERSIONS_DAMAGED, Code::REPLICA_DAMAGED, Code::FILES_SET_ASIDE, Code::RECOVERY_DIFFERS]
-            .into_iter()
-            .any(|code| problem.is(code))
+        } else if [
+            Code::VERSIONS_DAMAGED,
+            Code::REPLICA_DAMAGED,
+            Code::FILES_SET_ASIDE,
+            Code::RECOVERY_DIFFERS,
+            Code::BYTES_LOST,
+        ]
+        .into_iter()
+        .any(|code| problem.is(code))
         {
             incidents::acknowledge(self.node, &problem)?;
         } else if problem.is(Code::UNCLEAN_STOP) {

@@ -206,6 +206,11 @@ impl<'a> Offsite<'a> {
     fn sync(&self, watch: Watch<'_>) -> Result<OffsiteStatus> {
         Settings::expect(self.node.root())?;
         self.watched(watch, |stop| {
+            for name in self.node.bucket_names() {
+                if !crate::node::health::is_hanging(self.node, &name) {
+                    self.node.keep_outside_edits(&name);
+                }
+            }
             snapshots::request(self.node, None);
             if let Err(error) = self.node.sync(None, false) {
                 tracing::debug!(%error, "only what is final already is sent");

@@ -8,6 +8,7 @@ pub(super) mod findings;
 pub(super) mod identity;
 mod idle;
 pub(super) mod imports;
+mod notices;
 pub(super) mod removal;
 pub(super) mod rescue;
 

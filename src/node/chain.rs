@@ -5,6 +5,7 @@ pub(super) mod events;
 pub(super) mod first_put;
 pub(crate) mod history;
 pub(super) mod keys;
+pub(crate) mod marks;
 pub(crate) mod notes;
 pub(crate) mod proofs;
 pub(super) mod sealer;

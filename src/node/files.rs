@@ -4,7 +4,7 @@ pub(super) mod conditions;
 mod folders;
 pub(super) mod foreign;
 pub(super) mod from_copy;
-mod last_copy;
+pub(super) mod guard;
 pub(crate) mod ledger_paths;
 pub(super) mod listing;
 pub(super) mod order;
@@ -12,11 +12,13 @@ pub(super) mod replaced;
 pub(super) mod search;
 pub(super) mod stored;
 
+use self::guard::Fate;
 use super::copies::Copies;
 use super::{Node, OpenBucket, errors};
 use crate::api::{self, TxStatus};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
+use crate::node::chain::marks::Marks;
 use crate::node::health::check_times::CheckTimes;
 use conditions::{Conditional, Conditions};
 use ledger_paths::sha256_of;
@@ -24,8 +26,15 @@ use rustix::io::Errno;
 use std::io::Read;
 use std::ops::ControlFlow;
 use std::sync::Arc;
-use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind, FsError, PIECE_BYTES, Verified};
+use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind, FsError, Mark, PIECE_BYTES, Verified};
 use wizefs_ledger::{Hash, History, Leaf, Logged, Order};
+
+/// Whether a reader gets an outside edit that is kept, but not accepted.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum OutsideEdit {
+    Allow,
+    Refuse,
+}
 
 /// The ledger's record of an existing file.
 #[derive(Debug)]
@@ -120,9 +129,21 @@ impl Node {
         conditions: &Conditions,
         name: &BucketName,
         path: &BucketPath,
-        PutOptions { mode, mtime_ns, stays_pending }: PutOptions,
+        options: PutOptions,
         content: &mut dyn Read,
     ) -> Result<api::Stored> {
+        self.replace(conditions, name, path, options, content).map(|(stored, _)| stored)
+    }
+
+    /// As [`Node::store`], and say what has become of the former content.
+    pub(crate) fn replace(
+        &self,
+        conditions: &Conditions,
+        name: &BucketName,
+        path: &BucketPath,
+        PutOptions { mode, mtime_ns, stays_pending }: PutOptions,
+        content: &mut dyn Read,
+    ) -> Result<(api::Stored, Fate)> {
         if path.is_root() {
             return Err(Error::new(Kind::BadPath, "choose a name for the file in the bucket"));
         }
@@ -138,8 +159,12 @@ impl Node {
             return Err(error.hint(format!("to store a file in the folder, end the path with a slash: {place}")));
         }
         let mut turn = None;
+        let mut fate = None;
         let mut wanted = || {
-            self.expect_replaceable(name, path)?;
+            // The end of a content may be read twice.
+            if fate.is_none() {
+                fate = Some(self.guard(&bucket, &fs, path)?);
+            }
             turn = (*conditions != Conditions::default()).then(|| self.conditional.lock());
             self.require(conditions, &bucket, &fs, path)
         };
@@ -153,7 +178,7 @@ impl Node {
             self.seal_or_keep()?;
             self.change(&bucket, path, stored.number)?
         };
-        Ok(api::Stored {
+        let stored = api::Stored {
             v: api::V,
             txid: change.as_ref().map(|logged| logged.txid.to_string()),
             status: status_of(change.as_ref()),
@@ -164,7 +189,8 @@ impl Node {
             blake3: api::hex(&stored.hashes.blake3),
             sha256: sha256_of(&bucket, &stored.hashes),
             verified: None,
-        })
+        };
+        Ok((stored, fate.unwrap_or(Fate::Kept)))
     }
 
     /// Return the ledger's record of the file at `path`.
@@ -172,6 +198,15 @@ impl Node {
     /// # Errors
     /// [`Kind::FileMissing`], [`Kind::NotAFile`], [`Kind::Busy`] while it is being written, [`Kind::Damaged`] if it is foreign.
     pub fn recorded(&self, name: &BucketName, path: &BucketPath) -> Result<Recorded> {
+        self.find_record(name, path, OutsideEdit::Refuse)
+    }
+
+    /// As [`Node::get`], but also for an outside edit, because the caller passes its mark on.
+    pub(crate) fn get_marked(&self, name: &BucketName, path: &BucketPath) -> Result<(Recorded, Verified)> {
+        self.open_recorded(name, path, self.find_record(name, path, OutsideEdit::Allow)?, true)
+    }
+
+    fn find_record(&self, name: &BucketName, path: &BucketPath, edit: OutsideEdit) -> Result<Recorded> {
         let bucket = self.bucket(name)?;
         let fs = bucket.fs()?;
         let (mut doubts, mut looks) = (0, 0);
@@ -183,7 +218,7 @@ impl Node {
             if !establish(&fs, path)? {
                 return Err(being_written(name, path));
             }
-            let error = match self.last_recorded(&bucket, path) {
+            let error = match self.last_recorded(&bucket, path, edit) {
                 Err(error) if error.kind == Kind::Damaged => error,
                 last_recorded => break last_recorded?,
             };
@@ -209,7 +244,7 @@ impl Node {
     }
 
     /// Return the ledger's record of the file at `path`, even if the record is not on the disk yet.
-    pub(super) fn last_recorded(&self, bucket: &OpenBucket, path: &BucketPath) -> Result<Recorded> {
+    fn last_recorded(&self, bucket: &OpenBucket, path: &BucketPath, edit: OutsideEdit) -> Result<Recorded> {
         let (name, revision) = (&bucket.name, self.ledger.revision());
         let foreign = |what: &str| {
             let error = Error::new(Kind::Damaged, format!("{name}/{path} {what}: it did not come through wizefs"));
@@ -219,6 +254,17 @@ impl Node {
         // The mount of an encrypted bucket does not open it either.
         if bucket.keys.is_some() && leaf.cause == wizefs_ledger::Cause::Foreign {
             return Err(foreign("is not accepted"));
+        }
+        let marks = Marks::of(&self.ledger, &bucket.id);
+        if leaf.cause == wizefs_ledger::Cause::Foreign
+            && ((edit == OutsideEdit::Refuse && marks.is_found(&entry)?) || marks.mark(&entry)? == Mark::Damaged)
+        {
+            let text = format!("{name}/{path} is not accepted: it has bytes that did not come through wizefs");
+            let hint = format!(
+                "wizefs get with --at now reads it anyway; if it is right, sign it: wizefs accept {}",
+                pasted(format!("{name}/{path}"))
+            );
+            return Err(Error::new(Kind::Damaged, text).hint(hint));
         }
         let Some((recorded_size, Some(blake3))) = leaf.content.file() else {
             return Err(being_written(name, path));
@@ -312,7 +358,7 @@ impl Node {
         let file = fs.open_settled(path, PIECE_BYTES).ok()??;
         let recorded = match known.revision == self.ledger.revision() {
             true => Arc::clone(known),
-            false => Arc::new(self.last_recorded(&bucket, path).ok()?),
+            false => Arc::new(self.last_recorded(&bucket, path, OutsideEdit::Refuse).ok()?),
         };
         if recorded.stored.status != TxStatus::Final {
             return None;
@@ -331,7 +377,16 @@ impl Node {
 
     /// Like [`Node::remove`], but only if the conditions hold; otherwise [`Kind::Precondition`].
     pub fn remove_if(&self, conditions: &Conditions, name: &BucketName, path: &BucketPath) -> Result<api::Changed> {
-        self.expect_replaceable(name, path)?;
+        self.remove_file(conditions, name, path).map(|(changed, _)| changed)
+    }
+
+    /// As [`Node::remove_if`], and say what has become of the content.
+    pub(crate) fn remove_file(
+        &self,
+        conditions: &Conditions,
+        name: &BucketName,
+        path: &BucketPath,
+    ) -> Result<(api::Changed, Fate)> {
         let bucket = self.bucket(name)?;
         let fs = bucket.fs()?;
         let turn = (*conditions != Conditions::default()).then(|| self.conditional.lock());
@@ -340,13 +395,17 @@ impl Node {
         if kind == FoundKind::Directory {
             return Err(Error::new(Kind::NotAFile, format!("{name}/{path} is a folder")));
         }
+        let fate = self.guard(&bucket, &fs, path)?;
         let number = fs.remove(path).map_err(|e| errors::cannot("remove", name, path, e))?;
         drop((turn, fs));
         if kind == FoundKind::Special {
             let (bucket, path) = (name.clone(), path.into());
-            return Ok(api::Changed { v: api::V, txid: None, status: TxStatus::Final, block: None, bucket, path });
+            return Ok((
+                api::Changed { v: api::V, txid: None, status: TxStatus::Final, block: None, bucket, path },
+                fate,
+            ));
         }
-        self.changed(&bucket, path, number)
+        Ok((self.changed(&bucket, path, number)?, fate))
     }
 
     /// Sign the current state of `path` as the user's own change: a file, a directory without its contents, a symbolic link, or
@@ -487,6 +546,9 @@ impl Node {
             }
             bucket => bucket?,
         };
+        if self.is_comparing(name) {
+            self.keep_outside_edits(name);
+        }
         // A bucket that was closed in between was synced by that.
         let Ok(fs) = bucket.fs() else { return Ok(()) };
         let report = fs.sync().map_err(errors::fs)?;
@@ -533,14 +595,19 @@ impl Node {
     /// # Errors
     /// [`Kind::FileMissing`]; [`Kind::FileExists`] if a folder is not empty; [`Kind::Precondition`] if the conditions do not hold.
     pub fn remove_pending(&self, conditions: &Conditions, name: &BucketName, path: &BucketPath) -> Result<()> {
-        self.expect_replaceable(name, path)?;
+        self.remove_entry(conditions, name, path).map(drop)
+    }
+
+    /// As [`Node::remove_pending`], and say what has become of the content.
+    pub(crate) fn remove_entry(&self, conditions: &Conditions, name: &BucketName, path: &BucketPath) -> Result<Fate> {
         let bucket = self.bucket(name)?;
         let fs = bucket.fs()?;
         let _turn = (*conditions != Conditions::default()).then(|| self.conditional.lock());
         self.require(conditions, &bucket, &fs, path)?;
         let is_folder = existing(&fs, name, path)?.kind == FoundKind::Directory;
+        let fate = self.guard(&bucket, &fs, path)?;
         let removed = if is_folder { fs.remove_dir(path) } else { fs.remove(path).map(drop) };
-        removed.map_err(|e| errors::cannot("remove", name, path, e))
+        removed.map(|()| fate).map_err(|e| errors::cannot("remove", name, path, e))
     }
 
     /// What is at a path of a bucket; `None` if there is nothing.

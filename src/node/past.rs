@@ -24,6 +24,7 @@ use super::{Node, PastMounts, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
+use crate::node::chain::marks::is_foreign;
 use crate::when::When;
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -31,7 +32,7 @@ use wizefs_fs::BucketPath;
 use wizefs_fs::cipher::{BucketKeys, opened_size};
 use wizefs_ledger::state::EntryVersion;
 use wizefs_ledger::{
-    BucketId, Cause, Content, Entry, EntryNode, FileOp, History, Logged, Order, Past, Put, Transaction, TreePath,
+    BucketId, Content, Entry, EntryNode, FileOp, History, Logged, Order, Past, Put, Transaction, TreePath,
 };
 
 /// The mode of a folder that is only implied by its files.
@@ -354,10 +355,6 @@ fn put_in<'a>(id: &BucketId, logged: &'a Logged) -> Option<&'a Put> {
 /// Whether it is a file of which only the size was recorded.
 fn is_unhashed(entry: &Entry) -> bool {
     entry.leaf().is_some_and(|leaf| matches!(leaf.content.file(), Some((_, None))))
-}
-
-fn is_foreign(entry: &Entry) -> bool {
-    entry.leaf().is_some_and(|leaf| leaf.cause == Cause::Foreign)
 }
 
 fn mode_of(entry: &Entry) -> u32 {

@@ -174,6 +174,22 @@ impl<'n> Versions<'n> {
         self.tend(id, Effort::All)
     }
 
+    /// Whether a present content is kept, before its file goes. If it is damaged in the packs, it is stored again from that file.
+    pub(crate) fn secure(&self, id: &BucketId, size: u64, blake3: &[u8; 32]) -> bool {
+        /// A larger content is left to the regular check, and so is one that may have to be downloaded.
+        const MAX_READ_BYTES: u64 = 256 << 20;
+
+        // Packs that cannot be read keep nothing.
+        if !self.is_kept(id, size, blake3).unwrap_or(false) {
+            return false;
+        }
+        if size > MAX_READ_BYTES || self.packs(id).is_some_and(|packs| packs.spread().remote > 0) {
+            return true;
+        }
+        let is_intact = || self.open(id, size, blake3).is_ok_and(|content| content.check().is_ok());
+        is_intact() || (self.keep_present(id).is_ok() && is_intact())
+    }
+
     /// Drop no content of a bucket for room while the result lives. This waits for a sweep that has begun.
     pub(crate) fn protect(&self, id: &BucketId) -> Protection {
         Protection(self.repository(id).ok().inspect(|repository| {

@@ -11,7 +11,7 @@ use crate::http::ranges::conditions;
 use crate::http::{answer, blocking, body, bucket_at, content, target};
 use crate::name::BucketName;
 use crate::node::versions::Versions;
-use crate::node::{FromCopy, ListQuery, Node, Order, PutOptions};
+use crate::node::{Fate, FromCopy, ListQuery, Node, Order, PutOptions};
 use crate::verify;
 use axum::body::Body;
 use axum::extract::State;
@@ -49,14 +49,17 @@ pub(super) fn routes() -> Routes {
                 .query::<StoreQuery>()
                 .upload(BYTES)
                 .reply::<api::Stored>()
-                .warning("Present if the content should be kept as a version, and is not."),
+                .warning("Present if the new or the former content should be kept as a version, and is not."),
         )
         .delete(
             "/v1/buckets/{bucket}/files/{*path}",
             Need::Write,
             Changes::Bucket,
             remove,
-            conditional("Remove a file").query::<RemoveQuery>().reply::<api::Changed>(),
+            conditional("Remove a file")
+                .query::<RemoveQuery>()
+                .reply::<api::Changed>()
+                .warning("Present if the content is not kept as a version."),
         )
         .post(
             "/v1/buckets/{bucket}/accept/{*path}",
@@ -180,11 +183,20 @@ async fn store(
     answer(move || {
         let mtime_ns = query.modified.map(|milliseconds| milliseconds.saturating_mul(1_000_000));
         let options = PutOptions { mode, mtime_ns, stays_pending: query.pending };
-        let put = || node.store(&conditions(&headers), &name, &path, options, &mut upload);
-        let stored =
-            noted(&node, (&name, &headers, query.pending), put, |stored| vec![(path.clone(), stored.txid.clone())]);
-        let warning = || Versions::of(&node).warning(&name, &path);
-        upload.settle(stored).map(|reply| api::Warned { reply, warning: (!query.pending).then(warning).flatten() })
+        let put = || node.replace(&conditions(&headers), &name, &path, options, &mut upload);
+        let stored = noted(&node, (&name, &headers, query.pending), put, |(stored, _)| {
+            vec![(path.clone(), stored.txid.clone())]
+        });
+        let (reply, fate) = upload.settle(stored)?;
+
+        let mut warnings: Vec<String> = Vec::new();
+        if !query.pending {
+            warnings.extend(Versions::of(&node).warning(&name, &path));
+        }
+        if fate != Fate::Unversioned {
+            warnings.extend(fate.warning(&name, &path));
+        }
+        Ok(api::Warned { reply, warning: (!warnings.is_empty()).then(|| warnings.join("; ")) })
     })
     .await
 }
@@ -245,13 +257,19 @@ async fn remove(
         let (name, path) = present_target(&uri)?;
         let remove = || {
             if !query.pending {
-                return node.remove_if(&conditions(&headers), &name, &path);
+                return node.remove_file(&conditions(&headers), &name, &path);
             }
-            node.remove_pending(&conditions(&headers), &name, &path)?;
+            let fate = node.remove_entry(&conditions(&headers), &name, &path)?;
             let (bucket, path) = (name.clone(), (&path).into());
-            Ok(api::Changed { v: api::V, txid: None, status: api::TxStatus::Pending, block: None, bucket, path })
+            Ok((
+                api::Changed { v: api::V, txid: None, status: api::TxStatus::Pending, block: None, bucket, path },
+                fate,
+            ))
         };
-        noted(&node, (&name, &headers, query.pending), remove, |removed| vec![(path.clone(), removed.txid.clone())])
+        let (reply, fate) = noted(&node, (&name, &headers, query.pending), remove, |(removed, _)| {
+            vec![(path.clone(), removed.txid.clone())]
+        })?;
+        Ok(api::Warned { reply, warning: fate.warning(&name, &path) })
     })
     .await
 }

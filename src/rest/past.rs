@@ -108,7 +108,9 @@ async fn versions(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Q
     lines::lines(move |lines| {
         let mut names = Names::default();
         let mut left = query.n.unwrap_or(usize::MAX);
-        versions_of(&node, &name, &path, &mut |Version { logged, is_kept, is_present, is_partial, .. }| {
+        versions_of(&node, &name, &path, &mut |Version {
+                                                   logged, is_kept, is_present, is_partial, is_damaged, ..
+                                               }| {
             let Some(fewer) = left.checked_sub(1) else { return Ok(ControlFlow::Break(())) };
             left = fewer;
             Ok(lines.line(&api::VersionLine {
@@ -116,6 +118,7 @@ async fn versions(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Q
                 kept: is_kept,
                 present: is_present,
                 partial: is_partial,
+                damaged: is_damaged,
             }))
         })
     })

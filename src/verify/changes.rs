@@ -1,6 +1,6 @@
 //! Finds what has changed in a folder while it was not recording.
 
-use super::{Check, Tell, kept, place_on_disk, run, scheduled};
+use super::{Check, Tell, kept, place_on_disk, scheduled};
 use crate::api::{self, ChangeKind, ReviewedPath, Unread, VerifyLine, VerifySummary};
 use crate::clock::SECOND;
 use crate::error::{Error, Kind, Result};
@@ -26,21 +26,23 @@ pub(crate) static MOUNTER: Worker<Node> = Worker {
     finish: None,
 };
 
-/// After an adopted folder that is wanted at each start was mounted, look in a thread of its own whether anything in it was touched.
-/// Only then is it checked, because that reads every byte.
+/// After an adopted folder was mounted, keep its outside edits, in a thread of its own. It is checked only if there are any, because that
+/// reads every byte.
 pub(crate) fn look_for_changes(node: &Node, name: &BucketName) {
-    let is_wanted =
-        WantedMounts::of(node).has(name) && Foreign::of(node, name).is_ok_and(|foreign| foreign.is_possible());
-    if !is_wanted {
+    let is_wanted = |foreign: Foreign<'_>| {
+        foreign.is_possible() && (foreign.is_worth_comparing() || WantedMounts::of(node).has(name))
+    };
+    if !Foreign::of(node, name).is_ok_and(is_wanted) {
         return;
     }
-    // Otherwise a check runs already.
-    let Ok(checking) = kept::Checking::begin(node, name) else { return };
 
+    // After an error, a check runs already.
+    let checking = kept::Checking::begin(node, name).ok();
+    node.note_comparing(name, true);
     let begun = scheduled::run_now(node, name, move |node, name| {
-        let _checking = checking;
-        // What cannot be looked at is named by the check.
-        if Foreign::of(node, name).and_then(|foreign| foreign.exist()).unwrap_or(true) {
+        let differs = scheduled::yielding(node, name, || Foreign::of(node, name)?.keep_edits());
+        node.note_comparing(name, false);
+        if differs? && checking.is_some() {
             scheduled::yielding(node, name, || kept::run_noted(node, name, &BucketPath::ROOT))?;
         }
         Ok(())
@@ -53,7 +55,7 @@ pub(crate) fn look_for_changes(node: &Node, name: &BucketName) {
 /// What differs from the ledger at or below a path: as a new check finds it, or as the last one has.
 ///
 /// # Errors
-/// As [`run`].
+/// As [`super::run`].
 pub(crate) fn review(node: &Node, name: &BucketName, path: &BucketPath, check: bool) -> Result<api::Review> {
     let foreign = Foreign::of(node, name)?;
     foreign.review(if check {
@@ -123,13 +125,14 @@ fn own_differences(node: &Node, name: &BucketName, path: &BucketPath) -> Result<
         position: None,
         reads_disk: false,
         stuck: None,
+        keeps: false,
     };
     let (entry, found) = (check.entry(&stored)?, check.fs.inspect(&stored).map_err(errors::fs)?);
     let _has_contents = check.path(&stored, entry, found, None)?;
     Ok(findings)
 }
 
-/// Compare a path with the ledger, and return all differences. `seen` gets each one before anything is done about it.
+/// Compare a path with the ledger, and return all differences. Edits stay unrecorded. `seen` gets each one before anything is done about it.
 pub(super) fn differences(
     node: &Node,
     name: &BucketName,
@@ -138,7 +141,7 @@ pub(super) fn differences(
 ) -> Result<Vec<api::Finding>> {
     let time = jiff::Timestamp::now().to_string();
     let (mut findings, mut result) = (Vec::new(), Ok(()));
-    run(node, Some((name, path)), Tell { verbose: false, progress: true }, &mut |line| {
+    let mut emit = |line: &VerifyLine| {
         if let Some(finding) = kept::finding(line, &time) {
             result = seen(&finding);
             findings.push(finding);
@@ -147,6 +150,11 @@ pub(super) fn differences(
             result = Err(Error::new(Kind::Stopping, "the node is stopping"));
         }
         if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-    })?;
+    };
+    let mut pass = super::Pass::new(node, Tell { verbose: false, progress: true }, &mut emit);
+    pass.keeps = false;
+    if pass.bucket(name, path)?.is_continue() {
+        pass.finish()?;
+    }
     result.map(|()| findings)
 }

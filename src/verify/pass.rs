@@ -23,6 +23,8 @@ pub(super) struct Pass<'a> {
     reported_at: Instant,
     pub(super) summary: VerifySummary,
     position: Option<&'a RefCell<Position>>,
+    /// Whether outside edits become foreign versions.
+    pub(super) keeps: bool,
     /// Why some parts were not compared.
     pub(super) left_out: Vec<Error>,
 }
@@ -36,7 +38,18 @@ impl<'a> Pass<'a> {
         let start = Instant::now();
         let time = jiff::Timestamp::now().to_string();
         let summary = VerifySummary { v: api::V, ..VerifySummary::default() };
-        Pass { node, detail, emit, start, time, reported_at: start, summary, position: None, left_out: Vec::new() }
+        Pass {
+            node,
+            detail,
+            emit,
+            start,
+            time,
+            reported_at: start,
+            summary,
+            position: None,
+            keeps: true,
+            left_out: Vec::new(),
+        }
     }
 
     /// Continue from a position, and keep it up to date.
@@ -80,11 +93,15 @@ impl<'a> Pass<'a> {
             position,
             reads_disk,
             stuck: None,
+            keeps: self.keeps,
         };
         if check.start(&stored)?.is_break() {
             return Ok(ControlFlow::Break(()));
         }
         self.left_out.extend(check.stuck);
+        for finding in findings.iter_mut().filter(|_| self.keeps) {
+            super::found::update_finding(node, &bucket, &fs, finding)?;
+        }
 
         let differing = findings.iter().map(|finding| {
             let path = BucketPath::new(finding.path.bytes()).map_err(|e| Error::new(Kind::BadPath, e.to_string()))?;
@@ -97,6 +114,12 @@ impl<'a> Pass<'a> {
         if path.is_root() {
             if reads_disk {
                 CheckTimes::of(node).note(&Target::Files(name.clone()));
+            }
+            if let AnyBucket::Lz(archive) = &fs
+                && self.keeps
+                && position.is_none()
+            {
+                archive.note_compared();
             }
             Copies::of(node).note_checked(&bucket.id)?;
         }

@@ -5,12 +5,15 @@ use super::{Check, Verdict};
 use crate::api::{self, Difference, Finding};
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::{BucketName, bucket_path};
+use crate::node::OpenBucket;
+use crate::node::chain::marks::Marks;
 use crate::node::copies::Copies;
 use crate::node::versions::{Versions, unwatched};
-use crate::node::{Node, Replaced};
-use wizefs_fs::BucketPath;
+use crate::node::{Node, Replaced, errors};
+use wizefs_fs::{BucketPath, Mark};
+use wizefs_ledger::Entry;
 
-/// Compare a path with the ledger, and replace damaged and missing files. Foreign files stay. What is replaced is saved
+/// Compare a path with the ledger, and replace damaged and missing files. New files stay, and so do foreign ones that programs have written. What is replaced is saved
 /// below `ROOT/replaced` first.
 ///
 /// # Errors
@@ -27,14 +30,26 @@ pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> R
     let replaced = Replaced::new(node, name)?;
     // The check itself has a copy replace all that differs.
     let stored = bucket.fs()?.stored();
+    if !is_copy && stored.unsettled() > 0 {
+        // The last writes to a damaged file must be a version before it is replaced.
+        crate::node::past::record(node, name)?;
+    }
     let found = differences(node, name, path, &mut |finding| match is_copy {
         true => replaced.save(&stored, &bucket.stored_path(&bucket_path(&finding.path.bytes())?)?),
         false => Ok(()),
     })?;
     let fetched = if is_copy { Copies::of(node).wait_for_copy(name, &bucket.id) } else { Ok(()) };
     let mut failures: Vec<Error> = fetched.err().into_iter().collect();
-    let (foreign, damaged): (Vec<Finding>, _) =
-        found.into_iter().partition(|one| one.difference == Difference::Foreign);
+    let mut foreign: Vec<Finding> = Vec::new();
+    let mut damaged: Vec<(BucketPath, Option<Entry>)> = Vec::new();
+    for finding in found {
+        let at = bucket_path(&finding.path.bytes())?;
+        match remedy(node, &bucket, &at, finding.difference, at == *path)? {
+            Remedy::Recorded => damaged.push((at, None)),
+            Remedy::LastGood(good) if !is_copy => damaged.push((at, Some(*good))),
+            Remedy::LastGood(_) | Remedy::None => foreign.push(finding),
+        }
+    }
     if !is_copy && !damaged.is_empty() {
         // The repair takes owners and ACLs from the last snapshot.
         crate::node::past::record(node, name)?;
@@ -42,12 +57,11 @@ pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> R
     let copies = Copies::of(node);
     let mut repairs = copies.repairs(&bucket, &replaced)?;
     let mut fetched = Vec::new();
-    for Finding { path, .. } in damaged {
-        let path = bucket_path(&path.bytes())?;
+    for (path, good) in damaged {
         if repairs.is_part_of_long_name(&path) {
             continue;
         }
-        match if is_copy { Ok(()) } else { repairs.repair(&path) } {
+        match if is_copy { Ok(()) } else { repairs.repair(&path, good) } {
             Ok(()) => fetched.push(path),
             Err(error) => failures.push(error),
         }
@@ -80,6 +94,45 @@ pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> R
         inexact: repairs.inexact,
     };
     incomplete(&reply, &failures).map_or(Ok(reply), Err)
+}
+
+/// What a repair puts at a path.
+enum Remedy {
+    Recorded,
+    /// The content from before it became foreign.
+    LastGood(Box<Entry>),
+    None,
+}
+
+/// Going back to the last good content undoes later writes of programs. That is done only to a damaged file that the user has named.
+fn remedy(
+    node: &Node,
+    bucket: &OpenBucket,
+    path: &BucketPath,
+    difference: Difference,
+    is_named: bool,
+) -> Result<Remedy> {
+    let marks = Marks::of(node.ledger(), &bucket.id);
+    let at = bucket.tree_path(path)?;
+    let mut is_marked = false;
+
+    if let Some(entry) = node.ledger().entry(&bucket.id, &at).map_err(errors::ledger)? {
+        is_marked = marks.mark(&entry)? == Mark::Damaged;
+        // If a kept edit is lost or damaged, that edit comes back.
+        let is_lost =
+            !is_marked && difference != Difference::Foreign && !bucket.fs()?.is_edit(&bucket.stored_path(path)?);
+        if ((marks.is_found(&entry)? && !is_lost) || (is_marked && is_named))
+            && let Some(good) = marks.last_good(&entry, &at)?
+        {
+            return Ok(Remedy::LastGood(Box::new(good)));
+        }
+    }
+
+    Ok(match difference {
+        Difference::Foreign => Remedy::None,
+        Difference::Damaged if is_marked => Remedy::None,
+        Difference::Damaged | Difference::Missing => Remedy::Recorded,
+    })
 }
 
 /// The error of a repair with failures. It has the kind of the first, and also says what was done.

@@ -103,6 +103,8 @@ fn a_file_that_is_too_large_for_a_copy_stops_nothing_else() {
 #[test]
 fn damage_that_the_home_records_as_foreign_does_not_destroy_the_good_copy() {
     let Some(roots) = mounted_on(&["office", "lab"]) else { return };
+    roots[0].run("sync docs --copies 2").expect(0);
+    roots[1].run("bucket versions docs off").expect(0);
     roots[0].shell(
         "cd root/mnt/docs; echo pay 100 > f; wizefs sync docs --copies 2; echo Xay 100 > ../../buckets/docs/data/f
         ln f backup; wizefs sync docs --copies 2; echo more >> f; wizefs sync docs --copies 2",

@@ -230,7 +230,7 @@ fn what_was_added_renamed_or_removed_is_found() {
 
 /// The layer compares a file when it is opened. From then on, each record is checked by itself.
 #[test]
-fn of_an_open_file_only_the_changed_record_is_refused_and_an_older_one_is_not_found() {
+fn of_an_open_file_only_the_changed_record_is_refused_and_an_older_one_is_not_signed() {
     let Some(safe) = Safe::new() else { return };
     let old = fs::read(safe.stored("a")).unwrap();
     safe.mount();
@@ -245,13 +245,13 @@ fn of_an_open_file_only_the_changed_record_is_refused_and_an_older_one_is_not_fo
     safe.write("a", 4096 * 4, &old[4096 * 4..4096 * 5]);
     drop(file);
     let file = fs::OpenOptions::new().read(true).write(true).open(safe.mounted("a")).unwrap();
-    // The record as it was before it was written: this is the limit that SECURITY.md states.
+    // The record as it was before it was written.
     safe.write("a", 0, &old[..4096]);
     file.write_all_at(b"x", 4040 * 5).unwrap();
     drop(file);
     safe.root.run("sync").expect(0);
-    assert_eq!(fs::read(safe.mounted("a")).unwrap()[..4040], content("a")[..4040]);
-    assert_eq!(safe.found(), []);
+    assert_eq!(fs::read(safe.mounted("a")).unwrap_err().raw_os_error(), Some(libc::EIO));
+    assert_eq!(safe.found().len(), 1);
     safe.unmount();
 }
 

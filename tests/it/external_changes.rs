@@ -133,6 +133,8 @@ fn a_folder_restored_from_a_copy_is_known_again_once_it_was_verified() {
     let mut told = told(&root, "work", before);
     told.sort();
     let expect = [
+        // As it was found, and with the write in the mount.
+        "foreign put changed",
         "foreign put changed",
         "mount put a",
         "mount put big",

@@ -25,6 +25,7 @@ mod copy_metadata;
 mod copy_model;
 mod crash;
 mod curl;
+mod damage;
 mod disk_full;
 mod doctor;
 mod downloads;

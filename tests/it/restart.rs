@@ -220,7 +220,7 @@ fn changes_of_the_meantime_are_found_and_accepted_together_but_damage_is_not() {
     let expected = "changed work/a\nchanged work/b\nnew     work/b/in\ndamaged work/c\nnew     work/link\nnew     work/new\n\
         new     work/new/deep\nnew     work/new/deep/d\nremoved work/old\nremoved work/old/deep\nremoved work/old/deep/d\n";
     assert_eq!(listed, expected);
-    assert_eq!(last_change(&root, "work/a"), "put import");
+    assert_eq!(last_change(&root, "work/a"), "put foreign");
     root.run("accept work/b --all").expect(0);
     let left = root.run("accept work --all --quiet").expect(26).stderr;
     assert!(left.contains("work/c is left") && left.contains("8 changes accepted, 1 left"), "{left}");

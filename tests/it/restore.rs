@@ -116,18 +116,30 @@ for f in glob.glob("m/*/*"): open(f, "w").write("locked " + f); os.rename(f, f +
 
 // docs: VERSIONS#what-restore-refuses
 #[test]
-fn bytes_that_did_not_come_through_wizefs_are_given_up_only_by_force() {
+fn bytes_that_did_not_come_through_wizefs_are_kept_before_they_are_replaced() {
     let Some(root) = mounted("--from tree") else { return };
     script(
         &root,
         r#"echo one > m/a; echo one > m/b; B=$(block); echo two > m/b; wizefs sync
-        echo edit > tree/a; refuses 11 restore docs --at $B; says docs/a; refuses 11 restore docs --at $B --dry-run
-        ends 0 restore docs --at $B --force --dry-run; says 'given up'; has tree/a edit
-        ends 0 restore docs --at $B --force; says '1 file are given up'; says_not 'to undo this'; has tree/a one; has m/b one
-        echo mine > tree/new; refuses 11 restore docs --at $B --delete; says docs/new
-        echo two > m/b; ends 0 restore docs --at $B; says_not 'is as it was'; says_not 'to undo this'; has tree/new mine
+        undo() { wizefs $(sed -n 's/.*to undo this: wizefs //p' said); }
+        echo edit > tree/a; ends 0 restore docs --at $B --dry-run; says_not 'given up'; has tree/a edit
+        ends 0 restore docs --at $B; has tree/a one; has m/b one; undo; has tree/a edit; has m/b two
+        echo mine > tree/new; ends 0 restore docs --at $B --delete; [ ! -e tree/new ]; undo; has tree/new mine
+        ends 0 restore docs --at $B; says_not 'is as it was'; has tree/new mine
         mv tree/a tree/a.locked; mkdir tree/dir; mkfifo tree/dir/pipe; echo two > m/gone; wizefs sync; rm tree/gone
         ends 0 restore docs --at $B --delete --force; [ "$(echo tree/*)" = 'tree/a tree/b' ]; wizefs verify docs"#,
+    );
+}
+
+#[test]
+fn bytes_that_cannot_be_kept_are_given_up_only_by_force() {
+    let Some(root) = mounted("--from tree --versions off") else { return };
+    script(
+        &root,
+        r#"echo one > m/a; B=$(block); echo mine > tree/new
+        refuses 11 restore docs --at $B --delete; says docs/new; refuses 11 restore docs --at $B --delete --dry-run
+        ends 0 restore docs --at $B --delete --force --dry-run; says 'given up'; has tree/new mine
+        ends 0 restore docs --at $B --delete --force; says '1 file are given up'; says_not 'to undo this'; [ ! -e tree/new ]"#,
     );
 }
 
@@ -138,7 +150,8 @@ fn damage_that_no_attribute_shows_is_not_called_as_it_was() {
         &root,
         r#"noise 300000 | tee good > m/a; B=$(block); D=root/buckets/docs/data
         touch -r $D/a time; printf rot | dd of=$D/a bs=1 seek=200000 conv=notrunc; touch -r time $D/a
-        refuses 11 restore docs --at $B; wizefs restore docs/a --force; cmp good m/a; wizefs verify docs"#,
+        ends 0 restore docs --at $B; says '1 file restored'; cmp good m/a; wizefs verify docs
+        ends 0 versions docs/a; says damaged"#,
     );
 }
 
@@ -329,13 +342,13 @@ fn what_is_newer_and_in_the_way_needs_delete() {
 }
 
 #[test]
-fn a_foreign_version_comes_back_only_into_another_folder() {
+fn a_foreign_version_comes_back_as_foreign() {
     let Some(root) = mounted("--from tree") else { return };
     script(
         &root,
         r#"echo one > m/a; A=$(block); printf 'behind ' > tree/a; chmod 600 m/a; B=$(block)
-        ends 0 restore docs --at $A; says_not 'to undo this'; has m/a one
-        refuses 1 restore docs --at $B; says --to
+        ends 0 restore docs --at $A; says 'to undo this'; has m/a one; wizefs verify docs
+        ends 0 restore docs --at $B; says foreign; has m/a 'behind '; ends 26 verify docs; says foreign
         ends 0 restore docs/a --at $B --to old; says foreign; has old/a 'behind '"#,
     );
 }

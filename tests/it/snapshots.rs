@@ -8,12 +8,12 @@ mod saves;
 use crate::root::TestRoot;
 
 /// The kinds of buckets, by the options of `create` and of `mount`.
-const PLAIN: (&str, &str) = ("", "");
-const ENCRYPTED: (&str, &str) = ("--encrypt --passfile pass", "--passfile pass");
-const LZ: (&str, &str) = ("--kind lz", "");
+pub(crate) const PLAIN: (&str, &str) = ("", "");
+pub(crate) const ENCRYPTED: (&str, &str) = ("--encrypt --passfile pass", "--passfile pass");
+pub(crate) const LZ: (&str, &str) = ("--kind lz", "");
 
 /// A script that begins with the bucket `s`, mounted at `m`.
-fn in_bucket((create, mount): (&str, &str), script: &str) -> String {
+pub(crate) fn in_bucket((create, mount): (&str, &str), script: &str) -> String {
     format!(
         r#"chmod 755 .; echo 'four words are enough' > pass
         field() {{ sed "s/.*\"$1\":\"\\([^\"]*\\)\".*/\\1/"; }}

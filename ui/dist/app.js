@@ -855,6 +855,7 @@ var Remarks = ({ of }) => /* @__PURE__ */ a($, { children: [
   of.were_open.length > 0 && /* @__PURE__ */ a("p", { children: t.restore.wereOpen(of.were_open.length) }),
   of.moment.is_earlier && /* @__PURE__ */ a("p", { children: t.restore.earlier }),
   isMixed(of) && /* @__PURE__ */ a("p", { children: t.restore.mixed }),
+  of.foreign && /* @__PURE__ */ a(Warning, { text: t.restore.foreign, entries: of.foreign }),
   of.inexact && /* @__PURE__ */ a(Warning, { text: t.restore.inexact(of.inexact.length), entries: of.inexact }),
   of.journals && /* @__PURE__ */ a(Warning, { text: t.restore.journals, entries: of.journals }),
   of.other_access && /* @__PURE__ */ a(Warning, { text: t.restore.otherAccess(of.other_access.length), entries: of.other_access }),
@@ -977,7 +978,7 @@ var Working = ({ run: { progress, plan } }) => {
   ] });
 };
 var Outcome = ({ result, name, isUndo }) => {
-  const isExact = result.newer + (result.special ?? 0) === 0 && result.were_open.length === 0 && !result.moment.may_hide_files && !result.inexact && !result.journals && !result.moment.snapshot?.lacks_metadata && !isMixed(result);
+  const isExact = result.newer + (result.special ?? 0) === 0 && result.were_open.length === 0 && !result.moment.may_hide_files && !result.inexact && !result.foreign && !result.journals && !result.moment.snapshot?.lacks_metadata && !isMixed(result);
   const success = !isExact ? t.restore.doneNearly : isUndo ? t.restore.undone : t.restore.done(name);
   return /* @__PURE__ */ a("div", { role: "status", children: [
     /* @__PURE__ */ a("p", { class: "big", children: result.skipped.length > 0 ? /* @__PURE__ */ a(Mark, { state: "bad", children: t.restore.notAll }) : /* @__PURE__ */ a(Mark, { state: "ok", children: success }) }),

@@ -1623,7 +1623,6 @@ var Damage = ({ bucket, path, entry }) => {
         "button",
         {
           type: "button",
-          class: isDamaged ? "" : "main",
           disabled: busy,
           onClick: () => input.current?.click(),
           children: t.haveRightCopy
@@ -1805,6 +1804,7 @@ var Note = ({ line: line2, version }) => {
   if (!version) return null;
   if (version.present) return /* @__PURE__ */ a(Mark, { state: "none", children: t.past.isPresent });
   if (!version.kept) return /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.isNotKept });
+  if (version.damaged) return /* @__PURE__ */ a(Mark, { state: "bad", children: t.isDamaged });
   return isForeign(line2) ? /* @__PURE__ */ a("small", { children: t.past.foreignText }) : null;
 };
 var isForeign = (line2) => line2.cause === "foreign" && line2.op !== "accept";
@@ -1818,7 +1818,7 @@ var VersionActions = ({ bucket, path, line: line2, version, readable, mayRestore
     /* @__PURE__ */ a("div", { class: "actions", children: [
       line2.blake3 && (version?.kept || version?.present) && action(t.past.open, () => setShows("content")),
       version && isReadable(version) && readable.length > 1 && action(words.compare.action, () => setShows("compare")),
-      mayRestore && version?.kept && !version.present && !isForeign(line2) && action(t.past.bringBack, () => bringBack({ bucket, path }, line2.txid, line2.time)),
+      mayRestore && version?.kept && !version.present && action(t.past.bringBack, () => bringBack({ bucket, path }, line2.txid, line2.time)),
       line2.blake3 && version && action(t.makeProof, () => setShows("proof")),
       /* @__PURE__ */ a(
         "a",
@@ -1890,11 +1890,30 @@ var OneFile = ({ bucket, path, begin }) => {
       may("owner") && entry.sha256 && /* @__PURE__ */ a(TokenLink, { sha256: entry.sha256 }),
       /* @__PURE__ */ a(Damage, { bucket, path, entry }),
       /* @__PURE__ */ a(Actions, { bucket, path, entry, begin }),
-      entry.state !== "damaged" && /* @__PURE__ */ a(Preview, { bucket, path, bytes: entry.size, blake3: entry.blake3 ?? null })
+      entry.state === "foreign" && /* @__PURE__ */ a(ForeignPreview, { bucket, path, entry }),
+      entry.state !== "damaged" && entry.state !== "foreign" && /* @__PURE__ */ a(Preview, { bucket, path, bytes: entry.size, blake3: entry.blake3 ?? null })
     ] }),
-    (isAbsent || entry?.state === "damaged") && /* @__PURE__ */ a(Editor, { bucket, path, label: t.edit, tag: null, done: reload }),
+    (isAbsent || entry?.state === "damaged" || entry?.state === "foreign") && /* @__PURE__ */ a(Editor, { bucket, path, label: t.edit, tag: null, done: reload }),
     failure?.kind !== "passphrase" && /* @__PURE__ */ a(History, { bucket, path })
   ] });
+};
+var foreignVersion = async (bucket, path) => {
+  const [line2] = await all(`${routeOf(bucket, "versions", path)}?n=1`);
+  return line2?.present && line2.cause === "foreign" ? line2.txid : null;
+};
+var ForeignPreview = ({
+  bucket,
+  path,
+  entry
+}) => {
+  const { data: at } = useData(() => foreignVersion(bucket, path), [bucket, path, entry.modified], false);
+  return at ? /* @__PURE__ */ a(Preview, { bucket, path, bytes: entry.size, blake3: entry.blake3 ?? null, at }) : null;
+};
+var downloadPresent = async (bucket, path, { state }) => {
+  if (state !== "foreign" && state !== "damaged") return download(bucket, path);
+  const at = await foreignVersion(bucket, path);
+  if (!at) await request(`/v1/buckets/${bucket}/files/${path}?check_first=true`, { headers: { Range: "bytes=0-0" } });
+  return download(bucket, path, at ?? void 0);
 };
 var Actions = ({ bucket, path, entry, begin }) => {
   const { busy, failure, run } = useWork();
@@ -1909,7 +1928,7 @@ var Actions = ({ bucket, path, entry, begin }) => {
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("div", { class: "row", children: [
       entry.blake3 && /* @__PURE__ */ a("button", { type: "button", class: entry.state === "damaged" ? "" : "main", disabled: busy, onClick: prove, children: t.makeProof }),
-      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => download(bucket, path)), children: t.download }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => downloadPresent(bucket, path, entry)), children: t.download }),
       may("owner") && entry.blake3 && button("give", t.mail.give),
       may("write") && /* @__PURE__ */ a(More, { label: t.moreOf(safe(decode(last(path)))), children: [
         may("owner") && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("mint"), children: t.tokens.mint }),
@@ -5750,7 +5769,7 @@ var PastFile = ({ bucket, path, moment, mayRestore }) => {
     /* @__PURE__ */ a("div", { class: "row", children: [
       entry.blake3 && /* @__PURE__ */ a("button", { type: "button", onClick: () => setProves(true), children: t.makeProof }),
       hasContent && /* @__PURE__ */ a(DownloadVersion, { bucket, path, at }),
-      mayRestore && entry.kept && entry.state !== "foreign" && /* @__PURE__ */ a("button", { type: "button", onClick: () => bringBack({ bucket, path }, at, moment.time), children: t.past.bringBack })
+      mayRestore && entry.kept && /* @__PURE__ */ a("button", { type: "button", onClick: () => bringBack({ bucket, path }, at, moment.time), children: t.past.bringBack })
     ] }),
     hasContent && /* @__PURE__ */ a(Preview, { bucket, path, bytes: entry.size, blake3: entry.blake3 ?? null, at }),
     proves && /* @__PURE__ */ a(MakeProof, { bucket, path, past, close: () => setProves(false) })

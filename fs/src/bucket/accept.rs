@@ -4,7 +4,7 @@
 
 use super::LoopbackBucket;
 use crate::actor::Actors;
-use crate::change::{Cause, Content, Evidence, Op};
+use crate::change::{Cause, Content, Evidence, Mark, Op};
 use crate::error::{FsError, FsResult};
 use crate::inode::Inode;
 use crate::path::BucketPath;
@@ -34,6 +34,10 @@ impl LoopbackBucket {
             Err(error) if matches!(error.errno(), Errno::NOENT | Errno::NOTDIR) => None,
             found => Some(found?),
         };
+        if found.as_ref().is_none_or(|(inode, _)| inode.kind != Kind::Directory) {
+            // If its folder is gone too, the kernel finds that out by itself.
+            drop(self.uncache(path));
+        }
         match found {
             Some((inode, stat)) if inode.kind == Kind::File => self.accept_content(&inode, &stat),
             _ => {
@@ -113,7 +117,13 @@ impl LoopbackBucket {
             rows.extend(self.recorder.dir_rows(&inode, &parent, name, &stat)?);
             Op::Mkdir { path: path.clone(), mode: stat.mode }
         } else {
-            rows.extend(self.recorder.rows_of(inode.id, &parent, name, &stat, Settled::Symlink)?);
+            rows.extend(self.recorder.marked_rows_of(
+                inode.id,
+                (&parent, name),
+                &stat,
+                Settled::Symlink,
+                Mark::Accepted,
+            )?);
             let target = rustix::fs::readlinkat(&*inode.fd()?, "", Vec::new())?.into_bytes();
             Op::Accept(table::put(path.clone(), Content::Symlink { target }, &stat, Evidence::Lease))
         };

@@ -36,7 +36,7 @@ impl LoopbackBucket {
     /// `ENOENT`; what the sink answers.
     pub fn known_content(&self, path: &BucketPath) -> FsResult<Option<Hashes>> {
         let (inode, stat) = self.find(path)?;
-        let row = self.recorder.inode_row(inode.id)?.filter(|row| row.matches(&stat));
+        let row = self.recorder.inode_row(inode.id)?.filter(|row| row.describes(&stat));
         Ok(row.and_then(|row| match row.content {
             Settled::Hashed { hashes, .. } => Some(hashes),
             _ => None,

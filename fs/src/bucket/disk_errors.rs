@@ -5,7 +5,7 @@
 //! only in memory. For the same reason, changes that are not reported yet are not hashed from memory.
 
 use super::LoopbackBucket;
-use crate::change::Cause;
+use crate::change::{Cause, Mark};
 use crate::error::FsResult;
 use crate::inode::Inode;
 use crate::stat::Kind;
@@ -60,6 +60,7 @@ impl LoopbackBucket {
             let row = self.recorder.inode_row(inode.id)?;
             let id = self.recorder.note_write(inode, row.as_ref().map(InodeRow::left), true, NODE)?;
             self.recorder.mark_dirty(inode, &mut writing, vec![id], Cause::Foreign, &inode.stat()?);
+            inode.edits().tracking.lock().mark = Mark::Damaged;
         }
         drop(writing);
         self.recorder.queue.push(inode, true);

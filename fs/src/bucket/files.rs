@@ -383,12 +383,13 @@ impl LoopbackBucket {
     /// now on is then not foreign.
     fn recognized(&self, path: &BucketPath, stat: &Stat, hashes: &Hashes) {
         let known = self.recorder.inode_row(self.recorder.inodes.id_of(stat));
-        let is_known = |row: InodeRow| row.matches(stat) && row.links.len() >= stat.nlink as usize;
+        let is_new = matches!(known, Ok(None));
+        let is_known = |row: InodeRow| row.describes(stat) && row.links.len() >= stat.nlink as usize;
         if self.is_read_only() || known.is_ok_and(|row| row.is_some_and(is_known)) {
             return;
         }
-        let names = self.recorder.lock_names();
-        if let Err(error) = self.recorder.recognize(&names, path, Some((stat, hashes))) {
+        let recognized = self.recorder.recognize(&self.recorder.lock_names(), path, Some((stat, hashes)));
+        if let Err(error) = recognized.and_then(|()| if is_new { self.uncache(path) } else { Ok(()) }) {
             tracing::debug!(%path, %error, "not recognized");
         }
     }

@@ -2,7 +2,7 @@
 
 use super::LoopbackBucket;
 use super::{Attributes, copied::set_modified};
-use crate::change::Hashes;
+use crate::change::{Hashes, Mark};
 use crate::cipher::RECORD_BYTES;
 use crate::content::Aside;
 use crate::error::{FsError, FsResult};
@@ -57,6 +57,7 @@ pub(crate) struct NewFile<'a> {
     pub(crate) recorded: Option<Finish<'a>>,
     /// Of a content that comes unchecked from the packs: the BLAKE3 hash that it must have.
     pub(crate) kept: Option<[u8; 32]>,
+    pub(crate) mark: Mark,
     /// What it may replace.
     pub(crate) expected: Expected<'a>,
 }
@@ -117,7 +118,8 @@ impl LoopbackBucket {
         let (dir, made) = self.make_dirs(&folder)?;
         let data = &mut data.chain(StillThere { bucket: self, folder: &folder, dir: &dir });
         let intents = made.iter().map(|made| made.intent).collect();
-        let new = NewFile { mode, mtime_ns, recorded: None, kept: None, expected: Expected::Anything };
+        let new =
+            NewFile { mode, mtime_ns, recorded: None, kept: None, mark: Mark::None, expected: Expected::Anything };
         let (inode, reported) = self.put_in(&dir, name, &new, data, intents).inspect_err(|_| self.unmake_dirs(made))?;
         self.notify_kernel(&dir, name);
         let Some(stored) = reported else { return self.settled(&inode) };
@@ -139,7 +141,9 @@ impl LoopbackBucket {
     ) -> FsResult<()> {
         let (dir, name) = self.place_for(path)?;
         let data = &mut packs.read_unchecked(size, blake3)?;
-        self.put_recorded((&dir, name), (data, Some(blake3)), Expected::Nothing, &|file| attributes.give_to(file))
+        self.put_recorded((&dir, name), (data, Some(blake3)), Mark::None, Expected::Nothing, &|file| {
+            attributes.give_to(file)
+        })
     }
 
     /// Store a file that is private until `finish` gives it its metadata. `kept` is as in [`NewFile`].
@@ -147,10 +151,11 @@ impl LoopbackBucket {
         &self,
         (dir, name): (&Arc<Inode>, &OsStr),
         (data, kept): (&mut dyn Read, Option<[u8; 32]>),
+        mark: Mark,
         expected: Expected<'_>,
         finish: Finish<'_>,
     ) -> FsResult<()> {
-        let new = NewFile { mode: Some(0o600), mtime_ns: None, recorded: Some(finish), kept, expected };
+        let new = NewFile { mode: Some(0o600), mtime_ns: None, recorded: Some(finish), kept, mark, expected };
         let (inode, reported) = self.put_in(dir, name, &new, data, Vec::new())?;
         self.notify_kernel(dir, name);
         if reported.is_none() { self.settled(&inode).map(drop) } else { Ok(()) }
@@ -179,7 +184,7 @@ impl LoopbackBucket {
         let (stage, hashed) = self.stage(dir, temporary, replaced, new, data)?;
         intents.push(stage);
         let (size, hashes) = (hashed.size, hashed.hashes);
-        let replaced = self.fs.replace_if(dir, temporary, name, intents, hashed, new.expected);
+        let replaced = self.fs.replace_if(dir, temporary, name, intents, (hashed, new.mark), new.expected);
         let (inode, number) = replaced.inspect_err(|_| self.unstage(dir, temporary, stage))?;
         Ok((inode, number.map(|number| Stored { number, size, hashes })))
     }

@@ -1,9 +1,12 @@
 //! What the recorder knows about the edits of one file, and its frozen contents.
 
 use super::{Inode, View};
-use crate::change::{Evidence, Hashes};
+use crate::baseline::Baseline;
+use crate::change::Mark;
 use crate::content::Unreported;
 use crate::error::FsResult;
+use crate::mark::Completion;
+use crate::ranges::Ranges;
 use parking_lot::Mutex;
 use std::fs::File;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,6 +20,10 @@ pub(crate) const LARGE_BYTES: u64 = 64 << 20;
 #[derive(Debug, Default)]
 pub(crate) struct Edits {
     pub(crate) state: Mutex<EditState>,
+    /// Locked after `state`, and during each change of the content.
+    pub(crate) tracking: Mutex<Tracking>,
+    /// Held while it is compared with its record.
+    pub(crate) examining: Mutex<()>,
     /// Held while its views are hashed.
     pub(crate) hashing: Mutex<()>,
     /// It was written since its last put, and the kernel has not said by whom.
@@ -49,6 +56,99 @@ pub(crate) struct EditState {
     pub(crate) intents: Vec<u64>,
     /// Whether the file has an intent for its content, and not only for its name.
     pub(crate) has_write_intent: bool,
+}
+
+/// What an unreported file must contain, and where that came from.
+#[derive(Debug, Default)]
+pub(crate) struct Tracking {
+    pub(crate) baseline: Baseline,
+    pub(crate) mark: Mark,
+    /// The mark already accounts for a difference from the baseline.
+    pub(crate) is_known_to_differ: bool,
+    /// As in [`crate::Provenance`].
+    pub(crate) has_writes: bool,
+    /// It was replaced behind the mount.
+    pub(crate) is_orphan: bool,
+    /// When the creation or the last change has ended, by the clock of file times.
+    pub(crate) written_ns: Option<i64>,
+    /// The size after the last change, if that was a write.
+    pub(crate) written_size: Option<u64>,
+    /// The number of changes so far,
+    pub(crate) changes: u64,
+    /// and that number after the last one that emptied the file.
+    pub(crate) emptied_at: u64,
+    /// The largest size in its puts, if that is known. A recovery needs no intent for the bytes behind it.
+    pub(crate) logged_size: Option<u64>,
+    /// The groups that `intents` name.
+    pub(crate) overwritten: Ranges,
+    pub(crate) intents: Vec<u64>,
+    /// The handle of a program may be write-only.
+    pub(crate) reader: Option<File>,
+}
+
+impl Inode {
+    /// The size of a written file, to schedule work. After a write through the node, this needs no system call.
+    pub(crate) fn likely_size(&self) -> u64 {
+        if let Some(tracking) = self.edits().tracking.try_lock()
+            && let Some(size) = tracking.written_size.filter(|_| tracking.baseline.sees_all_writes())
+        {
+            return size;
+        }
+        // The scheduled work reports the error.
+        self.stat().map_or(0, |stat| stat.size)
+    }
+}
+
+impl Tracking {
+    pub(crate) fn of_new_file() -> Tracking {
+        let written_ns = Some(crate::stat::change_clock_ns());
+        Tracking { baseline: Baseline::empty(), logged_size: Some(0), written_ns, ..Tracking::default() }
+    }
+
+    /// Whether the file was created a moment ago, and is not written yet. Its hash finds any bytes that it has all the same.
+    pub(crate) fn is_new(&self) -> bool {
+        const MOMENT_NS: i64 = 500_000_000;
+        let is_recent =
+            self.written_ns.is_some_and(|made| (made..made + MOMENT_NS).contains(&crate::stat::change_clock_ns()));
+        is_recent && self.changes == 0 && self.baseline.recorded.is_none() && !self.is_orphan
+    }
+
+    /// The present content has been hashed.
+    pub(crate) fn rebase(&mut self, baseline: Baseline) {
+        self.close();
+        self.baseline = baseline;
+        self.is_known_to_differ = false;
+    }
+
+    /// A file has been hashed with this content. If programs only append to it without requests, that beginning must stay.
+    pub(crate) fn extend_appended(&mut self, size: u64, blake3: [u8; 32]) {
+        if !self.baseline.sees_all_writes() && self.overwritten.all().is_empty() && !self.mark.is_foreign() {
+            self.rebase(Baseline::of(size, blake3));
+            self.baseline.expect_unseen(None);
+        }
+    }
+
+    /// A program has changed the content. Foreign bytes are gone only if it `empties` the file.
+    pub(crate) fn note_change(&mut self, empties: bool) {
+        self.changes += 1;
+        self.written_ns = Some(crate::stat::change_clock_ns());
+        self.has_writes = true;
+        if empties {
+            self.emptied_at = self.changes;
+            self.is_known_to_differ = false;
+        }
+        if empties || !self.mark.is_foreign() {
+            self.mark = Mark::None;
+        }
+    }
+
+    /// Give back the descriptors. The next write opens them again.
+    pub(crate) fn close(&mut self) {
+        self.reader = None;
+        if let Some(recorded) = &self.baseline.recorded {
+            recorded.close();
+        }
+    }
 }
 
 /// A file that cannot be examined has no stamp, and so counts as changed.
@@ -129,7 +229,11 @@ pub(crate) struct Frozen {
     /// It is opened when it is needed, because thousands of views may wait.
     pub(crate) file: Mutex<Option<Arc<File>>>,
     pub(crate) number: OnceLock<u64>,
-    pub(crate) result: OnceLock<(Hashes, Evidence, Unreported)>,
+    /// These three are from the file's [`Tracking`] at that instant.
+    pub(crate) baseline: Baseline,
+    pub(crate) changes: u64,
+    pub(crate) mark: Mark,
+    pub(crate) result: OnceLock<(Completion, Unreported)>,
 }
 
 impl Frozen {

@@ -6,6 +6,7 @@
 use crate::error::FsResult;
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 pub(super) const MAGIC: &[u8; 8] = b"wizint\0\x01";
 const RECORD_BYTES_MAX: usize = 64 * 1024;
@@ -60,6 +61,27 @@ pub enum Intent {
         /// The place.
         at: At,
     },
+}
+
+/// No file has this name.
+const NO_NAME: &[u8] = b"/";
+
+/// [`Intent`] is released, and cannot get a variant for an overwrite. Earlier programs take this form for a plain write.
+impl Intent {
+    /// These groups of a file may be overwritten.
+    pub(crate) fn overwrite(inode: u64, groups: &Range<u64>, is_damaged: bool) -> Intent {
+        let sealed = Some((groups.start, groups.end.cast_signed()));
+        Intent::Write { inode, at: (0, NO_NAME.to_vec()), sealed, foreign: is_damaged }
+    }
+
+    pub(crate) fn overwritten_groups(&self) -> Option<Range<u64>> {
+        match self {
+            Intent::Write { at, sealed: Some((start, end)), .. } if at.1 == NO_NAME => {
+                Some(*start..end.cast_unsigned())
+            }
+            _ => None,
+        }
+    }
 }
 
 /// A record of the file.

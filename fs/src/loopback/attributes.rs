@@ -12,7 +12,7 @@ use crate::lease::through_procfs;
 use crate::metadata::{ACCESS_LIST, Metadata, is_of_access};
 use crate::owner_access::outside_grants;
 use crate::privilege::set_id_lost;
-use crate::recorder::at_of;
+use crate::recorder::{Alteration, Purpose, at_of};
 use crate::stat::{Id, Kind, Stat};
 use crate::table::{self, InodeRow};
 use crate::vfs::{Attr, Caller, Fh, Ino, NODE, SetAttr, SetTime};
@@ -71,23 +71,24 @@ impl LoopbackFs {
         who: Caller,
     ) -> FsResult<()> {
         let handle = fh.and_then(|fh| self.files.get(fh).ok()).filter(|h| h.writable());
+        if handle.is_none() {
+            self.recorder.expect_named(inode, true)?;
+            self.recorder.examine(inode, Purpose::Use);
+        }
+        self.recorder.examine(inode, if size == 0 { Purpose::Removal } else { Purpose::Write });
         self.recorder.begin_write(inode, size == 0, who)?;
         let edit = self.recorder.begin_edit(inode);
-        edit.preserve(size..u64::MAX);
         self.recorder.add_actors(inode, &self.recorder.acting(Cause::Mount));
         let cut = |file: &std::fs::File| -> FsResult<()> {
             if drop_set_id {
                 super::drop_set_id(file, who)?;
             }
-            Ok(file.set_len(size)?)
+            Ok(edit.apply(file, Alteration::Resize(size), || file.set_len(size))?)
         };
         let done = match handle {
             Some(handle) => handle.file().and_then(cut),
             None => inode.open(OFlags::WRONLY | OFlags::NONBLOCK).and_then(|file| cut(&file)),
         };
-        if size == 0 && done.is_ok() {
-            self.recorder.emptied(inode);
-        }
         drop(edit);
         self.recorder.end_write(inode, false);
         done
@@ -108,7 +109,7 @@ impl LoopbackFs {
             writing.dirty.is_some() && (is_partial() || !self.recorder.is_as_logged(inode, writing))
         };
 
-        self.recorder.recognize_copy(inode);
+        self.recorder.examine(inode, Purpose::Use);
         self.recorder.freeze_finished_save(inode);
         let gate = self.recorder.snapshots.enter();
         if !inode.kind.is_recorded() {
@@ -136,8 +137,12 @@ impl LoopbackFs {
             sealed: row.as_ref().map(|row| (row.size, row.ctime_ns)),
             foreign: !row.as_ref().is_some_and(|row| row.matches(&before)),
         };
-        let id = self.recorder.intents.note(intent, who.uid, who.pid)?;
-        act().inspect_err(|_| self.recorder.intents.end_now(&[id]))?;
+        let mut ids = vec![self.recorder.intents.note(intent, who.uid, who.pid)?];
+        if inode.kind == Kind::File {
+            // Without this one, a recovery takes any content for the work of a program, and marks it as recovered.
+            ids.extend(self.recorder.intents.note(Intent::overwrite(inode.id.0, &(0..0), false), NODE.uid, NODE.pid));
+        }
+        act().inspect_err(|_| self.recorder.intents.end_now(&ids))?;
         let after = inode.stat()?;
         let has_new_access = access == Access::List || (after.uid, after.gid) != (before.uid, before.gid);
         if inode.id == Id::ROOT && (has_new_access || after.mode != before.mode) {
@@ -148,26 +153,29 @@ impl LoopbackFs {
         let Some(mut row) = known else {
             // The file had changed since its last report, so the put with the new permission bits is foreign.
             if inode.kind == Kind::File && after.mode != before.mode {
-                self.recorder.mark_dirty(inode, &mut writing, vec![id], Cause::Foreign, &before);
+                self.recorder.mark_dirty(inode, &mut writing, ids, Cause::Foreign, &before);
                 drop(writing);
                 self.recorder.queue.push(inode, false);
             } else {
-                self.recorder.intents.end_now(&[id]);
+                self.recorder.intents.end_now(&ids);
             }
             return Ok(());
         };
+        if inode.kind == Kind::File && after.mtime_ns != before.mtime_ns {
+            self.recorder.note_time(inode.id, after.mtime_ns);
+        }
         (row.ctime_ns, row.mode) = (after.ctime_ns, after.mode);
         let inode_row = table::set(table::inode_key(inode.id), &row)?;
         let is_reported = after.mode != before.mode || (has_new_access && self.records_access());
         let ops = if is_reported { self.mode_ops(inode, &row, &after)? } else { Vec::new() };
         if is_reported && ops.is_empty() && writing.dirty.is_some() {
             // The last put still waits for its hashes, so it cannot be repeated.
-            self.recorder.mark_dirty(inode, &mut writing, vec![id], Cause::Mount, &before);
+            self.recorder.mark_dirty(inode, &mut writing, ids, Cause::Mount, &before);
             self.recorder.note_close(inode, &writing);
         } else if ops.is_empty() {
-            self.recorder.note(vec![inode_row], vec![id]);
+            self.recorder.note(vec![inode_row], ids);
         } else {
-            self.recorder.emit_all(&names, row.cause_again(), ops, vec![inode_row], vec![id]);
+            self.recorder.emit_all(&names, row.cause_again(), ops, vec![inode_row], ids);
         }
         Ok(())
     }
@@ -234,9 +242,9 @@ impl LoopbackFs {
                 Kind::Directory => Some(Op::Mkdir { path, mode: after.mode }),
                 Kind::Symlink => {
                     let content = Content::Symlink { target: self.target(inode)? };
-                    Some(Op::Put(table::put(path, content, after, Evidence::Lease)))
+                    Some(row.mark().op(table::put(path, content, after, Evidence::Lease)))
                 }
-                _ => row.put_again(path, after).map(Op::Put),
+                _ => row.put_again(path, after).map(|put| row.mark().op(put)),
             };
             ops.extend(op);
         }

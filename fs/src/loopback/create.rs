@@ -2,18 +2,18 @@
 
 use super::LoopbackFs;
 use super::names::{Place, at, open_place};
-use crate::change::{Cause, Content, Evidence, Op};
+use crate::change::{Cause, Content, Evidence, Mark, Op};
 use crate::content::Aside;
 use crate::error::{FsError, FsResult};
 use crate::handle::passed;
 use crate::hashing::Hashed;
-use crate::inode::{Inode, Received};
+use crate::inode::{Inode, Received, Tracking};
 use crate::intent::Intent;
 use crate::lease::reopen;
 use crate::owner_access::changing;
 use crate::recorder::{Expected, changed_meanwhile};
 use crate::stat::Stat;
-use crate::table::{self, Settled};
+use crate::table::{self, InodeRow, Settled};
 use crate::upload;
 use crate::vfs::{Attr, Caller, Ino, NODE, Opened};
 use rustix::fs::{AtFlags, FileType, Mode, OFlags, RenameFlags};
@@ -42,6 +42,7 @@ impl LoopbackFs {
         self.recorder.refresh_snapshots();
         self.recorder.queue.wait_for_room();
         let place = self.place(parent, name)?;
+        self.recorder.expect_named(&place.dir, true)?;
         let writable = flags & libc::O_ACCMODE != libc::O_RDONLY;
         let made = self.make_file(&place, mode, flags, writable, who);
         let (inode, file, stat) = match made {
@@ -98,6 +99,10 @@ impl LoopbackFs {
         let before = Stat { mtime_ns: i64::MIN, ..stat };
         let mut writing = inode.writing.lock();
         self.recorder.mark_dirty(&inode, &mut writing, vec![id], Cause::Mount, &before);
+        // Another program may have opened it already.
+        if writing.writers == 0 && writing.reports == 0 && inode.edits().tracking.lock().changes == 0 {
+            *inode.edits().tracking.lock() = Tracking::of_new_file();
+        }
         writing.writers += u32::from(writable);
         writing.moves_unseen = can_be_mapped;
         drop((writing, making));
@@ -122,6 +127,7 @@ impl LoopbackFs {
         let inode = inodes.adopt_nameless(&stat, Some(inodes.relieved(|| reopen(&file, OFlags::PATH))?.into()));
         let mut writing = inode.writing.lock();
         self.recorder.mark_dirty(&inode, &mut writing, Vec::new(), Cause::Mount, &Stat { mtime_ns: i64::MIN, ..stat });
+        *inode.edits().tracking.lock() = Tracking::of_new_file();
         writing.writers += 1;
         writing.moves_unseen = true;
         drop(writing);
@@ -145,7 +151,7 @@ impl LoopbackFs {
         intents: Vec<u64>,
         hashed: Hashed<Aside>,
     ) -> FsResult<(Arc<Inode>, Option<u64>)> {
-        self.replace_if(dir, temporary, name, intents, hashed, Expected::Anything)
+        self.replace_if(dir, temporary, name, intents, (hashed, Mark::None), Expected::Anything)
     }
 
     /// As [`LoopbackFs::replace`], but busy unless `name` has what is expected.
@@ -155,7 +161,7 @@ impl LoopbackFs {
         temporary: &OsStr,
         name: &OsStr,
         mut intents: Vec<u64>,
-        hashed: Hashed<Aside>,
+        (hashed, mut mark): (Hashed<Aside>, Mark),
         expected: Expected<'_>,
     ) -> FsResult<(Arc<Inode>, Option<u64>)> {
         let fd = dir.fd()?;
@@ -169,15 +175,21 @@ impl LoopbackFs {
         self.recorder.check_name(expected, locked.as_ref().map(|(target, writing)| (*target, &**writing)))?;
         if let (Some((target, _)), Some((_, writing))) = (&target, &mut locked) {
             self.recorder.keep_saves(&names, target, writing);
+            let is_repeated = |row: &InodeRow| row.content.hashes() == Some(&hashed.hashes) && !row.is_foreign();
+            mark =
+                mark.max(self.recorder.inode_row(target.id)?.filter(is_repeated).map_or(Mark::None, |row| row.mark()));
+        }
+        if mark.is_foreign() {
+            intents.push(self.recorder.note_write(&inode, None, true, NODE)?);
         }
         let intent = Intent::Rename { from: from.at(), to: to.at(), inode: inode.id.0 };
         let (id, ()) = self.with_intent(intent, NODE, || changing(&to.fd, || give_name(&from, &to, expected)))?;
-        drop(locked);
         inode.drop_name(dir.ino, temporary);
         inode.add_name(dir, name);
-        if let Some((target, before)) = &target {
+        if let (Some((target, before)), Some((_, mut writing))) = (&target, locked) {
             target.drop_name(dir.ino, name);
-            let rows = self.unlinked(target, &mut target.writing.lock(), &to, before)?;
+            let rows = self.unlinked(target, &mut writing, &to, before)?;
+            drop(writing);
             self.recorder.stream.note(rows.into_iter().collect());
             // If it has other names, the kernel has cached a link count that is now too high.
             self.recorder.attributes_changed(target);
@@ -191,6 +203,7 @@ impl LoopbackFs {
         // A program may have opened it by its temporary name.
         let untouched = writing.is_untouched();
         self.recorder.mark_dirty(&inode, &mut writing, intents, Cause::Put, &before);
+        self.recorder.track_restored(&inode, mark, &hashes.blake3)?;
         // The rename has updated the change time.
         let Some(stat) = inode.stat().ok().filter(|_| untouched) else { return Ok((inode.clone(), None)) };
         let received = Received { size: stat.size, ctime_ns: stat.ctime_ns, hashes };
@@ -265,7 +278,14 @@ impl LoopbackFs {
         Ok(attr)
     }
 
-    pub(super) fn make_symlink(&self, parent: Ino, name: &OsStr, target: &[u8], who: Caller) -> FsResult<Attr> {
+    pub(crate) fn make_symlink(
+        &self,
+        parent: Ino,
+        name: &OsStr,
+        target: &[u8],
+        who: Caller,
+        mark: Mark,
+    ) -> FsResult<Attr> {
         self.recorder.stream.admit(false)?;
         let place = self.place(parent, name)?;
         let names = self.recorder.lock_names();
@@ -274,17 +294,12 @@ impl LoopbackFs {
             changing(&place.fd, || Ok(rustix::fs::symlinkat(OsStr::from_bytes(target), &*place.fd, name)?))?;
             self.made(&place, who, Mode::empty(), AtFlags::empty())
         })?;
-        let mut rows = self.recorder.rows_of(
-            self.recorder.inodes.id_of(&attr.stat),
-            &place.dir,
-            name,
-            &attr.stat,
-            Settled::Symlink,
-        )?;
+        let link = self.recorder.inodes.id_of(&attr.stat);
+        let mut rows = self.recorder.marked_rows_of(link, (&place.dir, name), &attr.stat, Settled::Symlink, mark)?;
         self.recorder.imply_dirs(&place.dir, &mut rows)?;
         let content = Content::Symlink { target: target.to_vec() };
         let put = table::put(path, content, &attr.stat, Evidence::Lease);
-        self.recorder.emit(&names, Cause::Mount, Op::Put(put), rows, vec![id]);
+        self.recorder.emit(&names, mark.cause(Cause::Mount), mark.op(put), rows, vec![id]);
         Ok(attr)
     }
 

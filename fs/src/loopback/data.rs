@@ -1,11 +1,11 @@
 //! Writes, flushes and syncs open files.
 
 use super::LoopbackFs;
-use crate::error::FsResult;
+use crate::error::{FsError, FsResult};
 use crate::handle::FileHandle;
 use crate::inode::Inode;
 use crate::privilege::without_fsetid;
-use crate::recorder::Edit;
+use crate::recorder::{Alteration, Edit, Purpose};
 use crate::settle::Outcome;
 use crate::vfs::{CopyRange, Durability, Fh, NODE};
 use parking_lot::RwLockReadGuard;
@@ -72,6 +72,13 @@ impl LoopbackFs {
 
     /// The content is about to change through `handle`. It is not recorded until the result is dropped.
     fn begin_change<'a>(&'a self, handle: &'a FileHandle) -> FsResult<(RwLockReadGuard<'a, ()>, Edit<'a>)> {
+        if self.recorder.is_closing.load(Ordering::Acquire) {
+            return Err(FsError::os("the bucket is closed", Errno::ROFS));
+        }
+        if !handle.inode.edits().state.lock().is_unlogged {
+            self.recorder.examine(&handle.inode, Purpose::Write);
+        }
+
         let writing = handle.writes.read();
         self.written_again(handle)?;
 
@@ -82,7 +89,7 @@ impl LoopbackFs {
 
     /// A flushed handle is written again, through a duplicate descriptor or a mapping that outlives the `close`.
     fn written_again(&self, handle: &FileHandle) -> FsResult<()> {
-        // If the bucket was closed or has moved, the change is found later. The pages of a mapping would be lost if this failed.
+        // If the bucket has moved, the change is found later. The pages of a mapping would be lost if this failed.
         if !handle.flushed.load(Ordering::Acquire) || !self.recorder.stream.records_programs() {
             return Ok(());
         }
@@ -90,6 +97,9 @@ impl LoopbackFs {
         // mark is removed only after that, so that other writes through the handle wait for the intent too.
         let _acting = handle.by.act();
         self.recorder.begin_write(&handle.inode, false, NODE)?;
+        if self.recorder.passes_through(&handle.inode) && self.recorder.writes_unseen(handle.flags) {
+            self.recorder.track_unseen(&handle.inode, handle.flags);
+        }
         self.recorder.end_write(&handle.inode, handle.flushed.swap(false, Ordering::AcqRel));
         Ok(())
     }
@@ -116,6 +126,9 @@ impl LoopbackFs {
     pub(super) fn sync_file(&self, fh: Fh, data_only: bool) -> FsResult<()> {
         let handle = self.files.get(fh)?;
         handle.sync(data_only)?;
+        if handle.writable() {
+            self.recorder.expect_unreplaced(&handle.inode)?;
+        }
         // This also applies to a read-only descriptor, because `fsync` concerns the file.
         self.recorder.intents.sync()?;
         self.recorder.note_fsync(&handle.inode);
@@ -150,12 +163,15 @@ impl LoopbackFs {
         let handle = self.files.get(fh)?;
         let (_writing, edit) = self.begin_change(&handle)?;
         let file = handle.file()?;
-        if mode.intersects(FallocateFlags::COLLAPSE_RANGE | FallocateFlags::INSERT_RANGE) {
-            edit.preserve(offset..u64::MAX);
+        let range = if mode.intersects(FallocateFlags::COLLAPSE_RANGE | FallocateFlags::INSERT_RANGE) {
+            offset..u64::MAX
         } else if mode.intersects(FallocateFlags::PUNCH_HOLE | FallocateFlags::ZERO_RANGE) {
-            edit.preserve(offset..offset.saturating_add(len));
-        }
-        Ok(without_fsetid(|| rustix::fs::fallocate(file, mode, offset, len))?)
+            offset..offset.saturating_add(len)
+        } else {
+            0..0
+        };
+        let allocate = || without_fsetid(|| rustix::fs::fallocate(file, mode, offset, len));
+        Ok(edit.apply(file, Alteration::Other(range), allocate)?)
     }
 
     pub(super) fn copy(&self, range: CopyRange) -> FsResult<usize> {
@@ -184,11 +200,11 @@ impl LoopbackFs {
         len: u64,
     ) -> FsResult<u64> {
         let (_writing, edit) = self.begin_change(to)?;
-        edit.preserve(to_at..to_at.saturating_add(len));
+        let alteration = Alteration::Other(to_at..to_at.saturating_add(len));
 
         let source = from.file()?;
         let target = to.file()?;
         let copy = || rustix::fs::copy_file_range(source, Some(&mut from_at), target, Some(&mut to_at), len as usize);
-        Ok(without_fsetid(copy)? as u64)
+        Ok(edit.apply(target, alteration, || without_fsetid(copy))? as u64)
     }
 }

@@ -11,7 +11,7 @@ use crate::intent::{At, Intent};
 use crate::lease::through_procfs;
 use crate::owner_access::changing;
 use crate::path::BucketPath;
-use crate::recorder::{Expected, Namespace};
+use crate::recorder::{Expected, Namespace, Purpose};
 use crate::stat::{Kind, Stat};
 use crate::table::{self, InodeRow, NameRow};
 use crate::vfs::{Attr, Caller, Ino, NODE};
@@ -99,6 +99,7 @@ impl LoopbackFs {
     pub(super) fn make_link(&self, ino: Ino, parent: Ino, name: &OsStr, who: Caller) -> FsResult<Attr> {
         self.recorder.stream.admit(false)?;
         let inode = self.inode(ino)?;
+        self.recorder.examine(&inode, Purpose::Use);
         let place = self.place(parent, name)?;
         let names = self.recorder.lock_names();
         let path = self.recorder.path(&place.dir, name)?;
@@ -148,7 +149,7 @@ impl LoopbackFs {
                 table::set(table::name_key(place.dir.id, place.name), &name_row)?,
             ];
             self.recorder.imply_dirs(&place.dir, &mut rows)?;
-            self.recorder.emit(names, cause, Op::Put(put), rows, vec![*id]);
+            self.recorder.emit(names, cause, row.mark().op(put), rows, vec![*id]);
         } else if inode.kind == Kind::File {
             self.recorder.mark_dirty(inode, writing, vec![*id], cause, after);
             // The content may be that of a writer, whose puts then make this name too.
@@ -193,18 +194,36 @@ impl LoopbackFs {
         self.remove_at(&self.place(parent, name)?, Cause::Mount, who, Expected::Anything).map(drop)
     }
 
+    /// Lock the names and open what is at a place. With a purpose, that is examined first if anything has touched it.
+    pub(super) fn lock_leaving(
+        &self,
+        place: &Place<'_>,
+        purpose: Option<Purpose>,
+    ) -> FsResult<(Namespace<'_>, (Arc<Inode>, Stat))> {
+        let names = self.recorder.lock_names();
+        let (inode, stat) = self.recorder.inodes.leaving(&place.dir, place.name)?;
+
+        match purpose {
+            Some(purpose) if !self.recorder.is_untouched(&inode, &stat)? => {
+                drop(names);
+                self.recorder.examine(&inode, purpose);
+                self.lock_leaving(place, None)
+            }
+            _ => Ok((names, (inode, stat))),
+        }
+    }
+
     fn remove_at(&self, place: &Place<'_>, cause: Cause, who: Caller, expected: Expected<'_>) -> FsResult<u64> {
         let name = place.name;
         self.recorder.stream.admit(true)?;
         self.recorder.limit_removed();
-        let names = self.recorder.lock_names();
+        // Open the file before it is removed, because its other names must be checked afterwards.
+        let (names, (inode, before)) = self.lock_leaving(place, (cause == Cause::Mount).then_some(Purpose::Removal))?;
         // If a path is too long to be recorded, the ledger does not have the file, and its removal is not reported.
         let path = self.recorder.recorded_path(&place.dir, name)?;
         if let Some(path) = &path {
             self.twice.expect_not_given(self.recorder.inodes.root(), path.as_bytes(), who.pid)?;
         }
-        // Open the file before it is removed, because its other names must be checked afterwards.
-        let (inode, before) = self.recorder.inodes.leaving(&place.dir, name)?;
         let mut writing = inode.writing.lock();
         self.recorder.check_name(expected, Some((&inode, &writing)))?;
         self.recorder.keep_saves(&names, &inode, &mut writing);
@@ -252,6 +271,8 @@ impl LoopbackFs {
             // If the last content was not recorded, its size at the last report is not known here.
             let recorded = if writing.dirty.is_some() { u64::MAX } else { before.size };
             self.recorder.outboards.forget(inode.id.0, recorded);
+            inode.note_unlinked();
+            self.recorder.stream.note(Vec::from_iter(self.recorder.forget_time(inode.id)?));
             self.recorder.drop_content(inode, writing);
             return Ok(Some(table::delete(table::inode_key(inode.id))));
         };
@@ -269,9 +290,8 @@ impl LoopbackFs {
     pub(super) fn remove_dir(&self, parent: Ino, name: &OsStr, who: Caller) -> FsResult<()> {
         self.recorder.stream.admit(true)?;
         let place = self.place(parent, name)?;
-        let names = self.recorder.lock_names();
+        let (names, (inode, before)) = self.lock_leaving(&place, Some(Purpose::Use))?;
         let path = self.recorder.recorded_path(&place.dir, name)?;
-        let (inode, before) = self.recorder.inodes.leaving(&place.dir, name)?;
         let known = self.recorder.name_row(place.dir.id, name)?;
         let intent = Intent::Remove { at: place.at(), inode: inode.id.0 };
         let (id, ()) = self.with_intent(intent, who, || place.unlink(AtFlags::REMOVEDIR))?;

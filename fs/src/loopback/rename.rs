@@ -2,13 +2,13 @@
 
 use super::LoopbackFs;
 use super::names::{Place, open_place};
-use crate::change::{Cause, Content, Evidence, Op, Row};
+use crate::change::{Cause, Content, Evidence, Mark, Op, Row};
 use crate::error::FsResult;
 use crate::inode::{Inode, Writing};
 use crate::intent::{At, Intent};
 use crate::owner_access::changing;
 use crate::path::{BucketPath, PathError};
-use crate::recorder::Namespace;
+use crate::recorder::{Namespace, Purpose};
 use crate::stat::{Kind, Stat};
 use crate::table::{self, InodeRow, NameRow, Settled};
 use crate::vfs::{Caller, Ino, NODE};
@@ -34,7 +34,38 @@ struct Renamed<'a> {
     id: u64,
 }
 
+/// What is at a place, and its attributes.
+type Opened = (Arc<Inode>, Stat);
+
 impl LoopbackFs {
+    /// Lock the names and open the source and the target of a rename. Both are examined first if anything has touched them.
+    fn lock_both(
+        &self,
+        from: &Place<'_>,
+        to: &Place<'_>,
+        flags: RenameFlags,
+    ) -> FsResult<(Namespace<'_>, Opened, Option<Opened>)> {
+        self.recorder.examine(&to.dir, Purpose::Use);
+        let (names, source) = self.lock_leaving(from, Some(Purpose::Use))?;
+        let Some((target, stat)) = open_place(&self.recorder.inodes, to)? else { return Ok((names, source, None)) };
+        let replaces = !flags.intersects(RenameFlags::EXCHANGE | RenameFlags::NOREPLACE);
+        if replaces && self.recorder.is_untouched(&target, &stat)? {
+            return Ok((names, source, Some((target, stat))));
+        }
+
+        drop(names);
+        if replaces {
+            self.recorder.examine(&target, Purpose::Removal);
+        } else {
+            // An exchange repeats the puts of both files, with their marks.
+            self.recorder.examine(&source.0, Purpose::Use);
+            self.recorder.examine(&target, Purpose::Use);
+        }
+
+        let (names, source) = self.lock_leaving(from, None)?;
+        Ok((names, source, open_place(&self.recorder.inodes, to)?))
+    }
+
     pub(super) fn rename_name(
         &self,
         from: (Ino, &OsStr),
@@ -45,16 +76,7 @@ impl LoopbackFs {
         self.recorder.stream.admit(false)?;
         let (from, to) = (self.place(from.0, from.1)?, self.place(to.0, to.1)?);
         self.recorder.limit_removed();
-        let mut names = self.recorder.lock_names();
-        let (mut inode, mut before) = self.recorder.inodes.leaving(&from.dir, from.name)?;
-        if inode.writing.lock().dirty.is_none() && self.recorder.inode_row(inode.id)?.is_none() {
-            drop(names);
-            self.recorder.recognize_copy(&inode);
-            self.recorder.recognize_copy(&to.dir);
-            names = self.recorder.lock_names();
-            (inode, before) = self.recorder.inodes.leaving(&from.dir, from.name)?;
-        }
-        let target = open_place(&self.recorder.inodes, &to)?;
+        let (names, (inode, before), target) = self.lock_both(&from, &to, flags)?;
         let paths =
             (self.recorder.recorded_path(&from.dir, from.name)?, self.recorder.recorded_path(&to.dir, to.name)?);
         let exchanges = flags.contains(RenameFlags::EXCHANGE);
@@ -198,7 +220,13 @@ impl LoopbackFs {
         let inode = moved.inode;
         if inode.kind == Kind::Symlink {
             let stat = to.stat()?;
-            rows.extend(self.recorder.marked_rows_of(inode.id, (&to.dir, to.name), &stat, Settled::Symlink, true)?);
+            rows.extend(self.recorder.marked_rows_of(
+                inode.id,
+                (&to.dir, to.name),
+                &stat,
+                Settled::Symlink,
+                Mark::Foreign,
+            )?);
             self.recorder.imply_dirs(&to.dir, rows)?;
             let content = Content::Symlink { target: self.target(inode)? };
             return Ok(Some(Op::Put(table::put(path, content, &stat, Evidence::Lease))));

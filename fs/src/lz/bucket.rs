@@ -3,6 +3,7 @@
 use super::fs::StageFs;
 use super::limits::Reach;
 use super::numbered::{LzFs, NumberedKernel};
+use super::outside::Outside;
 use super::plan::Puts;
 use super::stage::Stage;
 use crate::bucket::{BucketOptions, ContentCheck, Found, LoopbackBucket, Stored, SyncReport};
@@ -13,17 +14,16 @@ use crate::hashing::{self, Hashed, Hashing};
 use crate::inode::Inode;
 use crate::listing::Part;
 use crate::path::BucketPath;
-use crate::recorder::OnDemand;
+use crate::recorder::{OnDemand, Purpose};
 use crate::recover::Recovery;
 use crate::stat::Kind;
 use crate::verified::Verified;
 use crate::vfs::{CachePolicy, Kernel};
 use crate::zip::recorded_convention;
 use parking_lot::Mutex;
-use rustix::fs::{Mode, OFlags};
 use rustix::io::Errno;
 use std::fs::File;
-use std::io::{Read, Seek, SeekFrom, Write};
+use std::io::{Read, Write};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::thread::JoinHandle;
@@ -38,6 +38,7 @@ pub struct LzBucket {
     /// Number of references to the stage that the bucket itself has. A reader of a member has one more.
     own_references: usize,
     state: PathBuf,
+    outside: Arc<Outside>,
     follower: Mutex<Option<JoinHandle<()>>>,
 }
 
@@ -64,13 +65,24 @@ impl LzBucket {
         let convention = recorded_convention::of(&*sink)?;
         let stage = Arc::new(Stage::open(&options.backing, &options.state, convention)?);
         let state = options.state.clone();
+        let is_adopted = options.adopted;
+        let outside = Arc::new(Outside::of(&stage, &state)?);
         // The archive may belong to another user, but only we use its stage.
         let options = BucketOptions { backing: stage.tree(), adopted: false, exclusive: true, ..options };
         let (bucket, recovery) = LoopbackBucket::open_prepared(options, sink, boot_id, &mut |recorder| {
             let (unread, hollow) = (Arc::downgrade(&stage), Arc::downgrade(&stage));
             let (touched, moved) = (Arc::clone(&stage.touched), Arc::clone(&stage.touched));
             let unfilled = Arc::downgrade(&stage);
+            let packed = Arc::downgrade(&stage);
+            let folder = state.clone();
+            let changes = Arc::clone(&outside);
             let behind = OnDemand {
+                has_changed: Box::new(move |()| changes.has_changed()),
+                is_adopted,
+                unpack: Box::new(move |inode| {
+                    let Some(stage) = packed.upgrade() else { return Ok(None) };
+                    stage.hollow(inode).map(|hollow| stage.unpack(&hollow, &folder)).transpose()
+                }),
                 is_unfilled: Box::new(move |inode| {
                     unfilled.upgrade().is_some_and(|stage| stage.hollow(inode).is_some())
                 }),
@@ -91,7 +103,10 @@ impl LzBucket {
         let thread = std::thread::Builder::new().name("archive".into()).spawn(move || follower.follow())?;
         let fs = Arc::new(LzFs::new(StageFs::new(bucket.vfs(), Arc::clone(&stage)), Arc::clone(&stage)));
         let own_references = Arc::strong_count(&stage);
-        Ok((Arc::new(Self { fs, bucket, stage, own_references, state, follower: Mutex::new(Some(thread)) }), recovery))
+        Ok((
+            Arc::new(Self { fs, bucket, stage, own_references, state, outside, follower: Mutex::new(Some(thread)) }),
+            recovery,
+        ))
     }
 
     /// The file system, for the FUSE adapter.
@@ -352,16 +367,7 @@ impl LzBucket {
         if *is_full {
             return self.bucket.open_file(path);
         }
-        let mut random = [0; 8];
-        rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())?;
-        let name = self.state.join(format!("unpacked-{:016x}", u64::from_le_bytes(random)));
-        let flags = OFlags::RDWR | OFlags::CREATE | OFlags::EXCL | OFlags::CLOEXEC;
-        let opened = rustix::fs::open(&name, flags, Mode::RUSR | Mode::WUSR);
-        let mut file = File::from(opened.map_err(|e| FsError::os(name.display().to_string(), e))?);
-        std::fs::remove_file(&name)?;
-        self.stage.archive.read_whole(hollow.member, &mut |bytes| file.write_all(bytes))?;
-        file.seek(SeekFrom::Start(0))?;
-        Ok(file)
+        self.stage.unpack(&hollow, &self.state)
     }
 
     /// As [`LoopbackBucket::check_content`]. If a member of the archive differs, the range is the whole member.
@@ -377,6 +383,11 @@ impl LzBucket {
             return self.bucket.check_content(path, expected);
         }
         let (size, hashes) = self.hash(hollow.member, None)?;
+        drop(is_full);
+        if hashes.blake3 == *expected && self.bucket.is_damaged(path)? {
+            // The archive was put back.
+            self.bucket.examine(path, Purpose::Check)?;
+        }
         let differs = hashes.blake3 != *expected && size > 0;
         let ranges = if differs { vec![(0, size - 1)] } else { Vec::new() };
         Ok(ContentCheck { size, hashes, ranges })
@@ -448,6 +459,16 @@ impl LzBucket {
         self.stage.is_outdated()
     }
 
+    /// Whether another program has changed the archive while it was closed, and its members were not compared since.
+    pub fn needs_comparison(&self) -> bool {
+        self.outside.has_changed()
+    }
+
+    /// All members were compared with their records.
+    pub fn note_compared(&self) {
+        self.outside.note_compared();
+    }
+
     /// The reason why nothing can be changed, if there is one.
     pub fn trouble(&self) -> Option<String> {
         self.stage.trouble().or_else(|| self.is_outdated().then(|| self.stage.written_by_another()))
@@ -480,7 +501,8 @@ impl LzBucket {
                 if let Err(error) = self.stage.keep_numbers() {
                     tracing::warn!(%error, "cannot store the inode numbers, so files of the archive will get new ones");
                 }
-                self.stage.remove()
+                self.stage.remove()?;
+                self.outside.close(&self.stage)
             }
             done => done,
         }

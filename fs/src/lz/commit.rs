@@ -5,10 +5,11 @@ use super::pending_edits::Draft;
 use super::plan::{Plan, Puts};
 use super::stage::Stage;
 use crate::error::{FsError, FsResult};
+use crate::recorder::Purpose;
 use rustix::io::Errno;
 use std::sync::Arc;
 use wizefs_zip::ZipResult;
-use wizefs_zip::archive::{Archive, Committed};
+use wizefs_zip::archive::{Archive, Committed, Edit};
 
 /// How often a commit is tried. It fails if a file is written while it is packed, and the next attempt leaves out that file.
 const TRIES: usize = 5;
@@ -74,6 +75,9 @@ impl Stage {
                     }
                 }
                 Err(error) => {
+                    if tries > 0 && !error.is_full() {
+                        self.check_sources(&draft)?;
+                    }
                     draft.undo(&mut self.view.lock(), self);
                     if error.errno() == Errno::STALE {
                         // One of the partly replaced files may not match its member. Pack all of them as a whole the next time.
@@ -93,6 +97,20 @@ impl Stage {
                 }
             }
         }
+    }
+
+    /// Read the files of a failed commit. One that is damaged in the stage is left out from now on, so that it blocks no other.
+    fn check_sources(&self, draft: &Draft) -> FsResult<()> {
+        let recorder = self.recorder()?;
+        for edit in &draft.edits.0 {
+            // The next commit has the new path of a file that was moved.
+            if let Edit::Put(member) = edit
+                && let Ok(inode) = recorder.open_path(&member.path)
+            {
+                recorder.examine(&inode, Purpose::Check);
+            }
+        }
+        Ok(())
     }
 
     /// Finish the commit of `paths`. If the disk refuses that, compare the paths again later, so that it is retried.

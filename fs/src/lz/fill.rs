@@ -3,18 +3,20 @@
 //! The bucket's table knows a member by the inode of an earlier stage, so its rows move to the new inode. Nothing is reported,
 //! because nothing has changed.
 
+use super::access::Entered;
 use super::numbers;
 use super::partial_fill::Filling;
 use super::stage::{HollowFile, Stage};
 use super::view::Number;
-use super::xattrs::{Dated, Hollow, Listed};
+use super::xattrs::{Hollow, Listed};
+use crate::baseline::Verdict;
 use crate::change::Row;
 use crate::error::{FsError, FsResult};
 use crate::inode::Inode;
 use crate::intent::Intent;
 use crate::lease::through_procfs;
 use crate::listing;
-use crate::recorder::{Recorder, at_of};
+use crate::recorder::{Purpose, Recorder, at_of};
 use crate::stat::{Id, Kind, Stat};
 use crate::table::{self, InodeRow, NameRow, Settled};
 use crate::vfs::NODE;
@@ -22,9 +24,10 @@ use parking_lot::RwLockWriteGuard;
 use rustix::fs::{AtFlags, Gid, Mode, OFlags, Timespec, Timestamps, UTIME_OMIT, Uid};
 use rustix::io::Errno;
 use std::ffi::OsStr;
+use std::fs::File;
+use std::io::{Seek, SeekFrom, Write};
 use std::os::fd::OwnedFd;
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -60,23 +63,16 @@ impl Stage {
         }
         let _one_at_a_time = self.filling.lock();
         let Some((number, was)) = self.inodes.lock().unread.get(&dir.id).copied() else { return Ok(()) };
-        let fd: OwnedFd = dir.open(OFlags::RDONLY | OFlags::DIRECTORY)?.into();
-        let before = Stat::of_fd(&fd)?;
-        // Without root, a directory that its owner may not write must be made writable for this.
-        let is_closed = before.mode & 0o300 != 0o300;
-        if is_closed {
-            rustix::fs::fchmod(&fd, Mode::from_raw_mode(before.mode) | Mode::RWXU)?;
-        }
-        let filled = match self.fill_directory(&fd, dir.id, (number, was)) {
+        let before = dir.stat()?;
+        let fd = Entered::of(dir.open_granted(OFlags::RDONLY | OFlags::DIRECTORY)?.into())?;
+        match self.fill_directory(&fd, dir.id, (number, was)) {
             Err(error) if error.is_full() && self.reserve.give_up() => self.fill_directory(&fd, dir.id, (number, was)),
             done => done,
-        };
-        if is_closed {
-            rustix::fs::fchmod(&fd, Mode::from_raw_mode(before.mode))?;
-        }
-        filled?;
+        }?;
         set_mtime(&fd, before.mtime_ns)?;
-        self.numbers.follow(dir.id, before.ctime_ns, Stat::of_fd(&fd)?.ctime_ns);
+        drop(fd);
+
+        self.numbers.follow(dir.id, before.ctime_ns, dir.stat()?.ctime_ns);
         self.set_read(dir.id);
         Ok(())
     }
@@ -283,6 +279,8 @@ impl Stage {
     /// `ENOSPC`, or the error of reading the member. The file is then unchanged.
     pub(super) fn fill(&self, inode: &Arc<Inode>) -> FsResult<()> {
         let Some(hollow) = self.hollow(inode) else { return Ok(()) };
+        // Afterwards, an edit by another zip program would look like damage in the stage.
+        self.recorder()?.examine(inode, Purpose::Use);
         self.fill_locked(inode, &hollow, hollow.at_rest()?)
     }
 
@@ -324,12 +322,65 @@ impl Stage {
         let sealed = row.as_ref().map(|row| (row.size, row.ctime_ns));
         let intent = Intent::Write { inode: inode.id.0, at, sealed, foreign };
         let id = recorder.intents.note(intent, NODE.uid, NODE.pid)?;
-        let filled = self.copy_out(inode, hollow).and_then(|()| inode.stat());
-        let after = filled.inspect_err(|_| recorder.intents.end_now(&[id]))?;
+
+        self.copies_begun.fetch_add(1, Ordering::SeqCst);
+        let mut differs = false;
+        let filled = self.new_filling(inode, hollow, &before).and_then(|filling| {
+            filling.end(&self.archive, filling.copy(&self.archive), |hash| {
+                differs = row.as_ref().is_some_and(|row| is_other_member(row, hash));
+                self.arrived(inode, &mut is_full, hash);
+            })
+        });
+        self.copies_ended.fetch_add(1, Ordering::SeqCst);
+
+        let after = inode.stat().inspect_err(|_| recorder.intents.end_now(&[id]))?;
+        self.numbers.follow(inode.id, before.ctime_ns, after.ctime_ns);
+        follow(recorder, inode.id, row, (&before, &after), id)?;
+        if (differs && !foreign) || filled.as_ref().is_err_and(|error| error.errno() == Errno::IO) {
+            recorder.stream.note(recorder.damage_rows(inode, &after)?);
+        }
+        filled
+    }
+
+    fn new_filling(&self, inode: &Inode, hollow: &HollowFile, before: &Stat) -> FsResult<Filling> {
+        let file = inode.open_granted(OFlags::RDWR | OFlags::NONBLOCK)?;
+        let note = self.note_of(before.ino);
+        // After a full disk, an earlier attempt may have left the writes of programs.
+        match Filling::resume(
+            (hollow.member, self.archive.member(hollow.member).ok_or(Errno::NOENT)?.size),
+            &file,
+            &note,
+        )? {
+            Some(filling) => Ok(filling),
+            None => Filling::begin(hollow.member, before, file, note),
+        }
+    }
+
+    /// A file has got the content of its member, which has this hash, or is damaged.
+    fn arrived(&self, inode: &Inode, is_full: &mut bool, hash: Option<[u8; 32]>) {
+        let mut tracking = inode.edits().tracking.lock();
+        let is_other = tracking.baseline.recorded.as_ref().is_some_and(|recorded| Some(recorded.blake3) != hash);
+        if let Some(recorder) = self.recorder.get().filter(|_| is_other) {
+            recorder.mark_unexpected(inode, &mut tracking, Verdict::Altered);
+        }
+        drop(tracking);
+
         *is_full = true;
         self.inodes.lock().hollow.remove(&inode.id);
-        self.numbers.follow(inode.id, before.ctime_ns, after.ctime_ns);
-        follow(recorder, inode.id, row, (&before, &after), id)
+    }
+
+    /// The content of a hollow file, in a nameless file in `folder`.
+    pub(super) fn unpack(&self, hollow: &HollowFile, folder: &Path) -> FsResult<File> {
+        let mut random = [0; 8];
+        rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())?;
+        let name = folder.join(format!("unpacked-{:016x}", u64::from_le_bytes(random)));
+        let flags = OFlags::RDWR | OFlags::CREATE | OFlags::EXCL | OFlags::CLOEXEC;
+        let opened = rustix::fs::open(&name, flags, Mode::RUSR | Mode::WUSR);
+        let mut file = File::from(opened.map_err(|e| FsError::os(name.display().to_string(), e))?);
+        std::fs::remove_file(&name)?;
+        self.archive.read_whole(hollow.member, &mut |bytes| file.write_all(bytes))?;
+        file.seek(SeekFrom::Start(0))?;
+        Ok(file)
     }
 
     /// Call `open`, which opens a big file for writing, and let its content arrive in the background. The program must write
@@ -371,61 +422,35 @@ impl Stage {
         hollow: &Arc<HollowFile>,
         before: &Stat,
     ) -> FsResult<Arc<Filling>> {
-        let file = inode.open_granted(OFlags::RDWR | OFlags::NONBLOCK)?;
-        let filling = Arc::new(Filling::begin(hollow.member, before.size, file, self.note_of(before.ino))?);
+        let filling = Arc::new(self.new_filling(inode, hollow, before)?);
         let behind = (Arc::clone(self), Arc::clone(inode), Arc::clone(hollow), Arc::clone(&filling));
-        let mtime_ns = before.mtime_ns;
         std::thread::Builder::new().name("fill".into()).spawn(move || {
             let (stage, inode, hollow, filling) = behind;
-            stage.fill_now(&inode, &hollow, &filling, mtime_ns);
+            stage.fill_now(&inode, &hollow, &filling);
         })?;
         Ok(filling)
     }
 
     /// A program is about to set the modification time of `inode`. Content that is still arriving must not change it again.
-    pub(super) fn date(&self, inode: &Inode, mtime_ns: i64) {
-        if let Some(filling) = self.hollow(inode).and_then(|hollow| hollow.filling.lock().clone()) {
-            filling.date(mtime_ns);
-        }
+    pub(super) fn date(&self, inode: &Inode, mtime_ns: i64) -> FsResult<()> {
+        let filling = self.hollow(inode).and_then(|hollow| hollow.filling.lock().clone());
+        filling.map_or(Ok(()), |filling| filling.date(mtime_ns))
     }
 
-    fn fill_now(&self, inode: &Inode, hollow: &HollowFile, filling: &Arc<Filling>, mtime_ns: i64) {
+    fn fill_now(&self, inode: &Inode, hollow: &HollowFile, filling: &Arc<Filling>) {
         let copied = filling.copy(&self.archive);
         let mut is_full = hollow.is_full.write();
-        filling.end(copied, |file, written_ns| {
-            set_mtime(file, written_ns.unwrap_or(mtime_ns))?;
-            Hollow::clear_durably(file)?;
-            *is_full = true;
-            let mut inodes = self.inodes.lock();
-            inodes.hollow.remove(&inode.id);
-            inodes.patched.insert(inode.id, Arc::clone(filling));
-            Ok(())
+        let ended = filling.end(&self.archive, copied, |hash| {
+            if hash.is_some() {
+                self.inodes.lock().patched.insert(inode.id, Arc::clone(filling));
+            }
+            self.arrived(inode, &mut is_full, hash);
         });
-        *hollow.filling.lock() = None;
-    }
 
-    fn copy_out(&self, inode: &Inode, hollow: &HollowFile) -> FsResult<()> {
-        let file = inode.open_granted(OFlags::WRONLY | OFlags::NONBLOCK)?;
-        let stat = Stat::of_fd(&file)?;
-        let dated = Dated(stat.mtime_ns);
-        dated.set(&file)?;
-        let mut at = 0;
-        self.copies_begun.fetch_add(1, Ordering::SeqCst);
-        let copied = self.archive.read_whole(hollow.member, &mut |bytes| {
-            file.write_all_at(bytes, at)?;
-            at += bytes.len() as u64;
-            Ok(())
-        });
-        let restored = dated.restore(&file);
-        self.copies_ended.fetch_add(1, Ordering::SeqCst);
-        copied?;
-        restored?;
-        if at != stat.size {
-            return Err(FsError::os("the content does not have the size in the archive", Errno::IO));
+        if let Err(error) = ended {
+            tracing::warn!(%error, "cannot copy a member into the stage");
         }
-        // Sync the content before the attribute is removed, because the content counts after that.
-        file.sync_data()?;
-        Hollow::clear_durably(&file)
+        *hollow.filling.lock() = None;
     }
 
     /// Call `act`, which truncates `inode`, and note that the content in the archive no longer counts.
@@ -474,9 +499,15 @@ pub(super) fn clear(dir: &OwnedFd) -> FsResult<()> {
     Ok(())
 }
 
+/// Whether a member that has arrived with this hash, or damaged, is known to differ from its row.
+pub(super) fn is_other_member(row: &InodeRow, hash: Option<[u8; 32]>) -> bool {
+    hash.is_none() || row.content.hashes().is_some_and(|hashes| Some(hashes.blake3) != hash)
+}
+
 /// Whether a member is the recorded one, as far as this is known without unpacking it.
 pub(super) fn is_as_recorded(row: &InodeRow, info: Option<&MemberInfo>) -> bool {
     match (&row.content, info) {
+        _ if row.differs() => false,
         (Settled::Hashed { hashes, .. }, Some(info)) => {
             row.size == info.size && info.blake3.is_none_or(|blake3| blake3 == hashes.blake3)
         }

@@ -361,8 +361,8 @@ impl Vfs for StageFs {
             }
             None => {
                 match set.mtime {
-                    Some(SetTime::At(mtime_ns)) => self.stage.date(&inode, mtime_ns),
-                    Some(SetTime::Now) => self.stage.date(&inode, now_us() as i64 * 1000),
+                    Some(SetTime::At(mtime_ns)) => self.stage.date(&inode, mtime_ns)?,
+                    Some(SetTime::Now) => self.stage.date(&inode, now_us() as i64 * 1000)?,
                     None => {}
                 }
                 set_all()

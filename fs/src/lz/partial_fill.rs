@@ -1,13 +1,14 @@
-//! Writes to large members. Their content arrives in the stage in the background, and the writer does not wait for it.
+//! Copies a member into its file in the stage. That of a large member arrives in the background, and its writers do not wait for it.
 //!
 //! Each range is noted in a separate file before it is written, so that it is clear after a crash which bytes came from the
 //! program. A commit uses the same ranges to find the pieces of the member that must be compressed again.
 
+use super::xattrs::{Dated, Hollow};
 use crate::error::{FsError, FsResult};
+use crate::ranges::Ranges;
 use crate::stat::Stat;
 use parking_lot::{Condvar, Mutex, MutexGuard};
 use rustix::io::Errno;
-use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Write;
 use std::ops::Range;
@@ -26,54 +27,6 @@ fn boot() -> FsResult<Vec<u8>> {
     Ok(std::fs::read("/proc/sys/kernel/random/boot_id")?)
 }
 
-/// Ranges of bytes that neither overlap nor touch.
-#[derive(Debug, Clone, Default)]
-pub(super) struct Ranges(BTreeMap<u64, u64>);
-
-impl Ranges {
-    /// Add `range`.
-    pub(super) fn add(&mut self, range: Range<u64>) {
-        let (mut start, mut end) = (range.start, range.end);
-        if start >= end {
-            return;
-        }
-        let touching: Vec<u64> =
-            self.0.range(..=end).rev().take_while(|(_, until)| **until >= start).map(|(from, _)| *from).collect();
-        for from in touching {
-            let until = self.0.remove(&from).unwrap_or(from);
-            (start, end) = (start.min(from), end.max(until));
-        }
-        self.0.insert(start, end);
-    }
-
-    /// Split `range` into pieces, in order. Each piece says whether it is in these ranges.
-    pub(super) fn split(&self, range: Range<u64>) -> Vec<(Range<u64>, bool)> {
-        let mut pieces = Vec::new();
-        let mut at = range.start;
-        let first = self.0.range(..=at).next_back().map_or(at, |(from, _)| *from);
-        for (&from, &until) in self.0.range(first..range.end) {
-            let (from, until) = (from.max(at), until.min(range.end));
-            if from >= until {
-                continue;
-            }
-            if at < from {
-                pieces.push((at..from, false));
-            }
-            pieces.push((from..until, true));
-            at = until;
-        }
-        if at < range.end {
-            pieces.push((at..range.end, false));
-        }
-        pieces
-    }
-
-    /// All ranges, in ascending order.
-    pub(super) fn all(&self) -> Vec<Range<u64>> {
-        self.0.iter().map(|(&from, &until)| from..until).collect()
-    }
-}
-
 /// A file whose content is still arriving in the stage.
 #[derive(Debug)]
 pub(super) struct Filling {
@@ -90,13 +43,28 @@ struct State {
     /// Closed at the end, because the file cannot be settled while a descriptor is open for writing.
     file: Option<Arc<File>>,
     written: Ranges,
-    /// The file in which written ranges are noted.
-    noted: File,
+    /// The file in which written ranges are noted, from the first write on.
+    noted: Option<File>,
     /// Everything before this position has been copied.
     copied: u64,
-    /// Modification time after the last write, or the one that a program has set since.
-    mtime_ns: Option<i64>,
+    /// The modification time that the file would have without the copying.
+    mtime_ns: i64,
     end: Option<Result<(), Errno>>,
+}
+
+impl State {
+    /// Store the next bytes of the member, except where a program has written.
+    fn copy_next(&mut self, bytes: &[u8]) -> std::io::Result<()> {
+        let file = self.file.as_ref().ok_or(Errno::BADF)?;
+        let at = self.copied;
+        for (piece, is_written) in self.written.split(at..at + bytes.len() as u64) {
+            if !is_written {
+                file.write_all_at(&bytes[(piece.start - at) as usize..(piece.end - at) as usize], piece.start)?;
+            }
+        }
+        self.copied += bytes.len() as u64;
+        Ok(())
+    }
 }
 
 /// Prefix of the names of these notes.
@@ -108,20 +76,46 @@ pub(super) fn note_of(folder: &Path, inode: u64) -> PathBuf {
 }
 
 impl Filling {
-    /// Begin to fill `file`, which represents `member` with this size. Reserves space for all of it now.
+    /// Begin to fill `file`, which represents `member` and has these attributes. Reserves space for all of it now.
     ///
     /// # Errors
-    /// `ENOSPC`, or the note cannot be created.
-    pub(super) fn begin(member: MemberId, size: u64, file: File, note: PathBuf) -> FsResult<Self> {
-        match rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::KEEP_SIZE, 0, size) {
+    /// `ENOSPC`. The file is then unchanged.
+    pub(super) fn begin(member: MemberId, stat: &Stat, file: File, note: PathBuf) -> FsResult<Self> {
+        let dated = Dated(stat.mtime_ns);
+        dated.set(&file)?;
+        match rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::KEEP_SIZE, 0, stat.size) {
             Ok(()) | Err(Errno::OPNOTSUPP) => {}
-            Err(errno) => return Err(FsError::os("space for a file of the archive", errno)),
+            Err(Errno::INVAL) if stat.size == 0 => {}
+            Err(errno) => return dated.restore(&file).and(Err(FsError::os("space for a file of the archive", errno))),
         }
-        let mut noted = File::create(&note).map_err(|e| FsError::os(note.display().to_string(), e))?;
-        noted.write_all(&boot()?)?;
-        let file = Some(Arc::new(file));
-        let state = State { file, written: Ranges::default(), noted, copied: 0, mtime_ns: None, end: None };
-        Ok(Self { member, size, note, state: Mutex::new(state), ended: Condvar::new() })
+        Ok(Self::new((member, stat.size), file, note, Ranges::default(), stat.mtime_ns))
+    }
+
+    /// Continue what a killed node has begun. `None` unless programs have written the file in this boot.
+    ///
+    /// # Errors
+    /// The note cannot be read.
+    pub(super) fn resume(member: (MemberId, u64), file: &File, note: &Path) -> FsResult<Option<Self>> {
+        let bytes = match std::fs::read(note) {
+            Ok(bytes) => bytes,
+            Err(e) if e.kind() == std::io::ErrorKind::NotFound => return Ok(None),
+            Err(e) => return Err(FsError::os(note.display().to_string(), e)),
+        };
+
+        let mut written = Ranges::default();
+        for record in bytes.strip_prefix(&boot()?[..]).unwrap_or_default().chunks_exact(RECORD_BYTES) {
+            let number = |at: usize| record[at..at + 8].iter().rev().fold(0, |n, &b| n << 8 | u64::from(b));
+            written.add(number(0)..number(0).saturating_add(number(8)));
+        }
+        if written.all().is_empty() {
+            return Ok(None);
+        }
+        Ok(Some(Self::new(member, file.try_clone()?, note.to_owned(), written, Stat::of_fd(file)?.mtime_ns)))
+    }
+
+    fn new((member, size): (MemberId, u64), file: File, note: PathBuf, written: Ranges, mtime_ns: i64) -> Self {
+        let state = State { file: Some(Arc::new(file)), written, noted: None, copied: 0, mtime_ns, end: None };
+        Self { member, size, note, state: Mutex::new(state), ended: Condvar::new() }
     }
 
     /// The member from which the content comes.
@@ -146,19 +140,29 @@ impl Filling {
         let range = offset..offset.saturating_add(len as u64);
         if state.end.is_none() {
             let record = [range.start.to_le_bytes(), (len as u64).to_le_bytes()].concat();
-            state.noted.write_all(&record)?;
+            match &mut state.noted {
+                Some(noted) => noted.write_all(&record)?,
+                None => {
+                    let mut noted =
+                        File::create(&self.note).map_err(|e| FsError::os(self.note.display().to_string(), e))?;
+                    noted.write_all(&[boot()?, record].concat())?;
+                    state.noted = Some(noted);
+                }
+            }
         }
         state.written.add(range);
         let done = write()?;
         if let Some(file) = &state.file {
-            state.mtime_ns = Some(Stat::of_fd(&**file)?.mtime_ns);
+            state.mtime_ns = Stat::of_fd(&**file)?.mtime_ns;
         }
         Ok(done)
     }
 
     /// Set the modification time that the file will have at the end, unless it is written after this.
-    pub(super) fn date(&self, mtime_ns: i64) {
-        self.state.lock().mtime_ns = Some(mtime_ns);
+    pub(super) fn date(&self, mtime_ns: i64) -> FsResult<()> {
+        let mut state = self.state.lock();
+        state.mtime_ns = mtime_ns;
+        state.file.as_ref().map_or(Ok(()), |file| Dated(mtime_ns).set(file))
     }
 
     /// Read content from `offset` on, from the file or from the member. `None` if the file has all of it.
@@ -193,49 +197,81 @@ impl Filling {
         Ok(Some(done))
     }
 
-    /// Copy everything that no program has written. It is on the disk when this returns.
+    /// Copy everything that no program has written, and return the BLAKE3 of the member.
     ///
     /// # Errors
     /// The member cannot be read, or the file cannot be written.
-    pub(super) fn copy(&self, archive: &Archive) -> FsResult<()> {
-        let file = self.state.lock().file.clone().ok_or(Errno::BADF)?;
-        let mut at = 0;
+    pub(super) fn copy(&self, archive: &Archive) -> FsResult<[u8; 32]> {
+        let mut hasher = blake3::Hasher::new();
         archive.read_whole(self.member, &mut |bytes| {
-            let mut state = self.state.lock();
-            let range = at..at + bytes.len() as u64;
-            for (piece, is_written) in state.written.split(range.clone()) {
-                if !is_written {
-                    file.write_all_at(&bytes[(piece.start - at) as usize..(piece.end - at) as usize], piece.start)?;
-                }
-            }
-            at = range.end;
-            state.copied = at;
-            Ok(())
+            hasher.update(bytes);
+            self.state.lock().copy_next(bytes)
         })?;
-        if at != self.size {
+        if hasher.count() != self.size {
             return Err(FsError::os("the content does not have the size in the archive", Errno::IO));
         }
-        Ok(file.sync_data()?)
+
+        let file = self.state.lock().file.clone().ok_or(Errno::BADF)?;
+        file.sync_data()?;
+        Ok(hasher.finalize().into())
     }
 
-    /// Call `finish` with the file and its last modification time, unless copying has failed. Then notify the waiting threads of
-    /// the result.
-    pub(super) fn end(&self, copied: FsResult<()>, finish: impl FnOnce(&File, Option<i64>) -> FsResult<()>) {
+    /// End with the result of [`Filling::copy`]. If the file has its content then, `filled` gets the hash of the member, or `None` for a
+    /// damaged one. Otherwise the file stays hollow.
+    ///
+    /// # Errors
+    /// Why it stays hollow. The waiting threads get that too.
+    pub(super) fn end(
+        &self,
+        archive: &Archive,
+        copied: FsResult<[u8; 32]>,
+        filled: impl FnOnce(Option<[u8; 32]>),
+    ) -> FsResult<()> {
         let mut state = self.state.lock();
-        let ended = copied.and_then(|()| {
-            let file = state.file.as_ref().ok_or(Errno::BADF)?;
-            finish(file, state.mtime_ns)
-        });
+        let ended = self.conclude(&mut state, archive, copied).map(filled);
         state.file = None;
+        state.noted = None;
         state.end = Some(ended.as_ref().map(|_| ()).map_err(FsError::errno));
-        if let Err(error) = &ended {
-            tracing::warn!(%error, "cannot copy a member into the stage");
-        }
-        // After an error, the note stays, but the file is treated as hollow and unwritten.
-        if ended.is_ok() {
+        self.ended.notify_all();
+        ended
+    }
+
+    fn conclude(&self, state: &mut State, archive: &Archive, copied: FsResult<[u8; 32]>) -> FsResult<Option<[u8; 32]>> {
+        let file = state.file.clone().ok_or(Errno::BADF)?;
+        let is_written = !state.written.all().is_empty();
+        let arrived = match copied {
+            // The writes of programs are kept, so the file gets what is left of the member.
+            Err(error) if is_written && error.errno() == Errno::IO => self.salvage(state, archive).map(|()| None),
+            copied => copied.map(Some),
+        };
+        Dated(state.mtime_ns).restore(&*file)?;
+        let hash = arrived?;
+
+        // The content is on the disk before the attribute is removed, because it counts after that.
+        Hollow::clear_durably(&file)?;
+        if is_written {
             remove(&self.note);
         }
-        self.ended.notify_all();
+        Ok(hash)
+    }
+
+    /// Copy the readable parts behind the damage. The others stay zeros.
+    fn salvage(&self, state: &mut State, archive: &Archive) -> FsResult<()> {
+        const STEP_BYTES: u64 = 128 << 10;
+        const MAX_FAILURES: u32 = 64;
+        let mut buffer = vec![0; STEP_BYTES as usize];
+        let mut failures = 0;
+
+        while state.copied < self.size && failures < MAX_FAILURES {
+            match archive.read(self.member, state.copied, &mut buffer) {
+                Ok(count @ 1..) => state.copy_next(&buffer[..count])?,
+                _ => {
+                    failures += 1;
+                    state.copied += STEP_BYTES;
+                }
+            }
+        }
+        Ok(state.file.as_ref().ok_or(Errno::BADF)?.sync_data()?)
     }
 
     /// Wait for the end.
@@ -261,68 +297,5 @@ fn wait(ended: &Condvar, state: &mut MutexGuard<'_, State>) {
 pub(super) fn remove(note: &Path) {
     if let Err(error) = std::fs::remove_file(note) {
         tracing::debug!(%error, "cannot remove a note of written ranges");
-    }
-}
-
-/// Finish what a killed node had begun. `file` contains the ranges in `note`, and gets the rest from `member`. Returns `false` if
-/// nothing was begun in this boot.
-///
-/// # Errors
-/// The error of reading or writing.
-pub(super) fn finish(archive: &Archive, member: MemberId, file: &File, note: &Path) -> FsResult<bool> {
-    let bytes = match std::fs::read(note) {
-        Ok(bytes) => bytes,
-        Err(e) if e.kind() == std::io::ErrorKind::NotFound => return Ok(false),
-        Err(e) => return Err(FsError::os(note.display().to_string(), e)),
-    };
-    let Some(bytes) = bytes.strip_prefix(&boot()?[..]) else {
-        remove(note);
-        return Ok(false);
-    };
-    let mut written = Ranges::default();
-    for record in bytes.chunks_exact(RECORD_BYTES) {
-        let number = |at: usize| record[at..at + 8].iter().rev().fold(0, |n, &b| n << 8 | u64::from(b));
-        written.add(number(0)..number(0).saturating_add(number(8)));
-    }
-    let mut at = 0;
-    archive.read_whole(member, &mut |bytes| {
-        let end = at + bytes.len() as u64;
-        for (piece, is_written) in written.split(at..end) {
-            if !is_written {
-                file.write_all_at(&bytes[(piece.start - at) as usize..(piece.end - at) as usize], piece.start)?;
-            }
-        }
-        at = end;
-        Ok(())
-    })?;
-    file.sync_data()?;
-    Ok(true)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use proptest::prelude::*;
-
-    proptest! {
-        #[test]
-        fn ranges_know_their_bytes(added in prop::collection::vec((0..60_u64, 0..20_u64), 0..12), from in 0..60_u64, len in 0..60_u64) {
-            let mut ranges = Ranges::default();
-            let mut bytes = [false; 200];
-            for (from, len) in added {
-                ranges.add(from..from + len);
-                bytes[from as usize..(from + len) as usize].fill(true);
-            }
-            let all = ranges.all();
-            prop_assert!(all.windows(2).all(|pair| pair[0].end < pair[1].start));
-            let mut at = from;
-            for (piece, is_in) in ranges.split(from..from + len) {
-                prop_assert_eq!(piece.start, at);
-                prop_assert!(piece.start < piece.end);
-                prop_assert!(bytes[piece.start as usize..piece.end as usize].iter().all(|&byte| byte == is_in));
-                at = piece.end;
-            }
-            prop_assert_eq!(at, from + len);
-        }
     }
 }

@@ -1,9 +1,10 @@
 //! Finds out what the files of an existing stage represent, from their attributes, when the bucket is opened.
 
 use super::access::{self, Entered, open_dir};
-use super::fill::{clear, is_as_recorded, set_mtime};
+use super::fill::{clear, is_as_recorded, is_other_member, set_mtime};
 use super::numbers;
 use super::partial_fill;
+use super::partial_fill::Filling;
 use super::stage::Stage;
 use super::view::{Number, TOP};
 use super::xattrs::{Apart, Dated, Hollow, Listed};
@@ -215,16 +216,15 @@ impl Repair<'_> {
         };
         let note = self.stage.note_of(stat.ino);
         let is_same = info.crc == hollow.crc;
-        // The content was still arriving, and programs had already written to the file.
-        if is_same && note.exists() && self.finish(dir, name, info.id, &note)? {
-            return Ok(());
-        }
-        // The node was killed while it copied the content.
-        if let Some(dated) = dated {
+        if dated.is_some() || note.exists() {
             let (file, is_opened_up) = access::to_change((dir, name, stat.mode))?;
-            dated.restore(&file)?;
+            let file = File::from(file);
+            let is_filled = self.finish(&file, is_same.then_some(&info), &note, dated);
             if is_opened_up {
                 rustix::fs::fchmod(&file, Mode::from_raw_mode(stat.mode))?;
+            }
+            if is_filled? {
+                return Ok(());
             }
         }
         let mut stat = Stat::of_name(dir, name)?;
@@ -232,7 +232,6 @@ impl Repair<'_> {
         // another boot and never synced, if it was truncated and the attribute was not updated, or if btrfs stored the name but
         // not yet the size.
         if info.id.0 != hollow.member || !is_same || stat.size != info.size {
-            partial_fill::remove(&note);
             let (file, _) = access::to_change((dir, name, stat.mode))?;
             stat = self.stage.stand_for(&file, &info, hollow.was)?;
         }
@@ -260,20 +259,25 @@ impl Repair<'_> {
         Ok(notes)
     }
 
-    /// Complete the content of a file that was still arriving while programs wrote to it. Returns whether that was the case.
-    fn finish(&self, dir: &OwnedFd, name: &OsStr, member: MemberId, note: &Path) -> FsResult<bool> {
-        let mode = Stat::of_name(dir, name)?.mode;
-        let (file, is_opened_up) = access::to_change((dir, name, mode))?;
-        let file = File::from(file);
-        let is_finished = partial_fill::finish(&self.stage.archive, member, &file, note)?;
-        if is_finished {
-            Hollow::clear_durably(&file)?;
+    /// The node was killed while a member arrived in `file`. If programs had written it, it gets the rest, and otherwise only its time.
+    /// Returns whether it has its content.
+    fn finish(&self, file: &File, member: Option<&MemberInfo>, note: &Path, dated: Option<Dated>) -> FsResult<bool> {
+        let filling = member.map(|info| Filling::resume((info.id, info.size), file, note)).transpose()?.flatten();
+        let Some(filling) = filling else {
             partial_fill::remove(note);
+            dated.map_or(Ok(()), |dated| dated.restore(file))?;
+            return Ok(false);
+        };
+
+        let archive = &self.stage.archive;
+        let mut arrived: Option<[u8; 32]> = None;
+        filling.end(archive, filling.copy(archive), |hash| arrived = hash)?;
+
+        let id = self.recorder.inodes.id_of(&Stat::of_fd(file)?);
+        if let Some(row) = self.recorder.inode_row(id)?.filter(|row| is_other_member(row, arrived)) {
+            self.recorder.stream.note(vec![table::set(table::inode_key(id), &row.differing(true))?]);
         }
-        if is_opened_up {
-            rustix::fs::fchmod(&file, Mode::from_raw_mode(mode))?;
-        }
-        Ok(is_finished)
+        Ok(true)
     }
 
     /// The member that the file at `path` represents, or else the member at the same path.

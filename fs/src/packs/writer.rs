@@ -117,6 +117,21 @@ impl Packs {
         writer.finish(hasher.finalize().into()).map(drop)
     }
 
+    /// Whether there is room for a file from outside wizefs. It must cause no sweep, and leave room for recorded contents. So beyond half
+    /// of the capacity, it gets only a quarter of what is left below 85 %.
+    ///
+    /// # Errors
+    /// The file or the folder of the packs cannot be read.
+    pub fn has_room_for_found(&self, mut file: &std::fs::File) -> FsResult<bool> {
+        let Some(limit) = self.state.lock().limit else { return Ok(false) };
+        let capacity = self.capacity(limit)?;
+        let bytes = self.spread().unsent;
+        let room = (capacity / 2).saturating_sub(bytes).max((capacity / 100 * 85).saturating_sub(bytes) / 4);
+
+        std::io::Seek::rewind(&mut file)?;
+        Ok(file.metadata()?.len() <= room || self.growth(&mut file, room)? <= room)
+    }
+
     /// About the bytes by which [`Packs::store`] would let the packs grow. Counting stops above `most`.
     ///
     /// # Errors

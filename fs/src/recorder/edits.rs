@@ -1,11 +1,14 @@
 //! Tracks each change of a file's content, so that the file can be frozen between two of them.
 
 use super::Recorder;
+use crate::baseline::{Edges, groups_of};
 use crate::change::Cause;
 use crate::handle::FileHandle;
-use crate::inode::{EditState, Frozen, Inode, Writing};
-use parking_lot::RwLockReadGuard;
+use crate::inode::{EditState, Frozen, Inode, Tracking, Writing};
+use parking_lot::{MutexGuard, RwLockReadGuard};
+use rustix::io::Errno;
 use std::ops::Range;
+use std::os::fd::AsFd;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -21,9 +24,87 @@ pub(crate) struct Edit<'a> {
     _gate: RwLockReadGuard<'a, ()>,
 }
 
+/// What a system call does to the content of a file.
+pub(crate) enum Alteration<'a> {
+    /// It writes these bytes at this offset.
+    Write(u64, &'a [u8]),
+    Append(&'a [u8]),
+    Resize(u64),
+    /// It changes this range, and perhaps the size. The new bytes do not pass through the node.
+    Other(Range<u64>),
+}
+
+impl Alteration<'_> {
+    /// The bytes that it changes in a file of this size.
+    fn range(&self, size: u64) -> Range<u64> {
+        match self {
+            Alteration::Write(offset, data) => *offset..offset.saturating_add(data.len() as u64),
+            Alteration::Append(data) => size..size.saturating_add(data.len() as u64),
+            Alteration::Resize(new) if *new < size || *new == 0 => *new..u64::MAX,
+            Alteration::Resize(_) => 0..0,
+            Alteration::Other(range) => range.clone(),
+        }
+    }
+}
+
 impl Edit<'_> {
+    /// Call `act`, which makes this alteration. Views keep their bytes, and the baseline follows. `file` is the backing file.
+    pub(crate) fn apply<T, E: From<Errno>>(
+        &self,
+        file: impl AsFd,
+        alteration: Alteration<'_>,
+        act: impl FnOnce() -> Result<T, E>,
+    ) -> Result<T, E> {
+        let Edit { recorder, inode, .. } = *self;
+        self.preserve(alteration.range(u64::MAX));
+
+        let mut tracking = inode.edits().tracking.lock();
+        let size = if tracking.is_new() { 0 } else { self.present_size(&file, &mut tracking)? };
+        let range = alteration.range(size);
+        let empties = matches!(alteration, Alteration::Resize(0));
+        let was_foreign = tracking.mark.is_foreign();
+        let edges = if empties { Edges::new() } else { recorder.check_edges(inode, &mut tracking, &range, size) };
+        if !range.is_empty() && range.start < tracking.logged_size.unwrap_or(size) {
+            recorder.note_overwrite(inode, &mut tracking, groups_of(&range));
+        }
+
+        let done = act();
+        let is_write = matches!(alteration, Alteration::Write(..) | Alteration::Append(_));
+        tracking.written_size = is_write.then_some(size.max(range.end));
+
+        let baseline = &mut tracking.baseline;
+        match alteration {
+            Alteration::Resize(_) if done.is_err() => return done,
+            Alteration::Resize(new) if !range.is_empty() => baseline.note_truncation(new, &edges),
+            Alteration::Write(_, data) | Alteration::Append(data) if done.is_ok() => {
+                baseline.note_write(range.start, data, edges);
+            }
+            // Without its size, the baseline allows any.
+            _ => baseline.note_other(&range, rustix::fs::fstat(&file).ok().map(|stat| stat.st_size.cast_unsigned())),
+        }
+
+        tracking.note_change(empties);
+        let has_other_cause = empties || tracking.mark.is_foreign() != was_foreign;
+        drop(tracking);
+        if has_other_cause {
+            recorder.follow_mark(inode);
+        }
+        done
+    }
+
+    /// Fails if the file was replaced behind the mount.
+    fn present_size(&self, file: impl AsFd, tracking: &mut MutexGuard<'_, Tracking>) -> Result<u64, Errno> {
+        let mut stat = rustix::fs::fstat(&file)?;
+        if (stat.st_nlink == 0 && !self.inode.is_unlinked()) || tracking.is_orphan {
+            MutexGuard::unlocked(tracking, || self.recorder.expect_unreplaced(self.inode))
+                .map_err(|error| error.errno())?;
+            stat = rustix::fs::fstat(&file)?;
+        }
+        Ok(stat.st_size.cast_unsigned())
+    }
+
     /// Call this before the bytes of `range` change.
-    pub(crate) fn preserve(&self, range: Range<u64>) {
+    fn preserve(&self, range: Range<u64>) {
         for frozen in &self.frozen {
             let unread = frozen.view.unread(&range);
             if unread.is_empty() {
@@ -84,8 +165,16 @@ impl Recorder {
     /// Call `act`, which may set the modification time of a file. That must not pass for an unseen write.
     pub(crate) fn restamping<T>(&self, inode: &Inode, act: impl FnOnce() -> T) -> T {
         let Some(edits) = inode.edits.get() else { return act() };
+        let is_unseen = edits.state.lock().has_unseen_writer;
+        // Without both attributes, the new time counts as a write.
+        let before = is_unseen.then(|| inode.stat());
         edits.state.lock().begin(inode);
         let done = act();
+        if let Some(Ok(before)) = before
+            && let Ok(after) = inode.stat()
+        {
+            edits.tracking.lock().baseline.restamp(&before, &after);
+        }
         edits.state.lock().end(inode);
         done
     }
@@ -131,11 +220,14 @@ impl Recorder {
     pub(crate) fn is_as_logged(&self, inode: &Inode, writing: &Writing) -> bool {
         let state = inode.edits().state.lock();
         let is_foreign = writing.dirty.as_ref().is_some_and(|dirty| dirty.cause == Cause::Foreign);
-        if state.is_unlogged || is_foreign {
+        if state.is_unlogged {
             return false;
         }
         match (inode.stat(), self.inode_row(inode.id)) {
-            (Ok(stat), Ok(Some(row))) => row.matches(&stat) && (row.content.hashes().is_some() || state.has_views()),
+            (Ok(stat), Ok(Some(row))) => {
+                let has_hashes = row.content.hashes().is_some() || state.has_views();
+                row.matches(&stat) && has_hashes && (row.is_foreign() || !is_foreign)
+            }
             // The next report returns the error.
             _ => false,
         }

@@ -3,14 +3,15 @@
 //! Foreign content stays foreign through every operation and crash, until its owner accepts it or a program replaces all of it.
 
 use super::Recorder;
-use crate::change::Cause;
-use crate::content::hash_data;
+use crate::change::{Cause, Mark, Row};
 use crate::error::FsResult;
-use crate::inode::{Inode, Name, Writing};
+use crate::inode::{Inode, Writing};
+use crate::path::BucketPath;
+use crate::recorder::Purpose;
 use crate::stat::{Id, Kind, Stat};
-use crate::table::{InodeRow, Settled};
+use crate::table;
+use crate::table::InodeRow;
 use crate::vfs::NODE;
-use rustix::fs::OFlags;
 use std::sync::Arc;
 
 /// An intent that says that a file had changed behind the mount. It ends with the changes reported before it is dropped.
@@ -52,92 +53,81 @@ impl Recorder {
         Ok(noted)
     }
 
-    /// A writer has cut `inode` to nothing, so no foreign byte is left in it.
-    pub(crate) fn emptied(&self, inode: &Inode) {
-        if let Some(dirty) = inode.writing.lock().dirty.as_mut().filter(|dirty| dirty.cause == Cause::Foreign) {
-            dirty.cause = Cause::Mount;
+    /// A write has changed the mark of a file, so its next put gets another cause.
+    pub(super) fn follow_mark(&self, inode: &Inode) {
+        if let Some(dirty) = &mut inode.writing.lock().dirty {
+            if inode.edits().tracking.lock().mark.is_foreign() {
+                dirty.cause = Cause::Foreign;
+            } else if dirty.cause == Cause::Foreign {
+                dirty.cause = Cause::Mount;
+            }
         }
     }
 
-    /// Whether wizefs vouches for the content of a file. One that was touched or restored is read, and is known from then on if it
-    /// has the recorded content.
+    /// Whether wizefs vouches for the content of a file. One that was touched or restored is read.
     ///
     /// # Errors
     /// The file or the table cannot be read.
     pub(crate) fn vouches_for(&self, inode: &Arc<Inode>) -> FsResult<bool> {
-        // A program writes it through the mount, or did so a moment ago.
-        let is_written = || inode.writing.lock().dirty.as_ref().is_some_and(|dirty| dirty.cause != Cause::Foreign);
-        if inode.kind != Kind::File || is_written() {
+        if inode.kind != Kind::File {
             return Ok(true);
         }
-        let is_as_reported = || -> FsResult<bool> {
-            let stat = inode.stat()?;
-            Ok(self.inode_row(inode.id)?.is_some_and(|row| row.vouches_for(&stat)))
-        };
-        // Look again after taking the lock, which a change of attributes holds until the table has the new change time.
-        Ok(is_as_reported()? || is_written() || is_as_reported()? || self.recognize_content(inode)?)
+        self.examine(inode, Purpose::Use);
+
+        // A removal holds this lock until it has noted itself, and a change of attributes until the table has the new change time.
+        let writing = inode.writing.lock();
+        Ok(match &writing.dirty {
+            _ if inode.is_unlinked() => true,
+            Some(dirty) => dirty.cause != Cause::Foreign && !inode.edits().tracking.lock().mark.is_foreign(),
+            None => !Recorder::present_mark(self.inode_row(inode.id)?.as_ref(), &inode.stat()?).is_foreign(),
+        })
     }
 
-    /// Call this before a change, without a lock. In a backing that was restored from a copy, the table has other inodes, and the
-    /// change would be missing from the log.
-    pub(crate) fn recognize_copy(&self, inode: &Arc<Inode>) {
-        let recognize = || -> FsResult<()> {
-            let is_known = self.behind.get().is_some() || inode.writing.lock().dirty.is_some();
-            if is_known || inode.kind == Kind::Symlink || self.inode_row(inode.id)?.is_some() {
-                return Ok(());
-            }
-            for name in inode.names() {
-                self.recognize(&self.lock_names(), &self.path(&name.parent, &name.name)?, None)?;
-            }
-            self.vouches_for(inode).map(drop)
-        };
-        if let Err(error) = recognize() {
-            // It counts as foreign, and `verify` reports it.
-            tracing::debug!(ino = inode.ino.0, %error, "not recognized");
+    pub(super) fn newest_path(&self, inode: &Inode) -> FsResult<Option<BucketPath>> {
+        inode.names().pop().map_or(Ok(None), |name| self.recorded_path(&name.parent, &name.name))
+    }
+
+    /// Give the row of a file the mark that the ledger has. A rescue, a former copy and earlier programs have made rows without it.
+    pub(super) fn learn_mark(&self, inode: &Inode) -> FsResult<()> {
+        let writing = inode.writing.lock();
+        if writing.dirty.is_none()
+            && let Some(row) = self.inode_row(inode.id)?
+            && let Some(mark) = self.other_mark(inode, inode.id, &row)?
+        {
+            self.stream.note(vec![table::set(table::inode_key(inode.id), &row.marked(mark))?]);
+        }
+        Ok(())
+    }
+
+    /// The mark of a file in the ledger, if the row with this id lacks it.
+    pub(super) fn other_mark(&self, inode: &Inode, id: Id, row: &InodeRow) -> FsResult<Option<Mark>> {
+        let is_newer = self.stream.is_unwritten(&[table::inode_key(id)]);
+        let Some(hashes) = row.content.hashes().filter(|_| !is_newer) else { return Ok(None) };
+        let Some(path) = self.newest_path(inode)? else { return Ok(None) };
+        let entry = self.stream.sink().entry(&path)?.filter(|entry| entry.blake3 == hashes.blake3);
+        Ok(entry.map(|entry| entry.mark).filter(|mark| *mark != row.mark()))
+    }
+
+    /// Whether a file had this modification time in its last put, or when wizefs last saw its recorded content.
+    pub(super) fn has_seen_time(&self, id: Id, path: &BucketPath, mtime_ns: i64) -> FsResult<bool> {
+        let is_recorded = self.stream.sink().entry(path)?.is_some_and(|entry| entry.mtime_ns == mtime_ns);
+        Ok(is_recorded || self.stream.row(&time_key(id))?.is_some_and(|row| row == mtime_ns.to_le_bytes()))
+    }
+
+    /// A file has got a modification time without a put. Later damage must not look like an edit because of that.
+    pub(crate) fn note_time(&self, id: Id, mtime_ns: i64) {
+        if self.is_adopted() && self.behind.get().is_none() {
+            self.stream.note(vec![Row { key: time_key(id), value: Some(mtime_ns.to_le_bytes().to_vec()) }]);
         }
     }
 
-    /// Compare a file with the content that is recorded for each of its names.
-    fn recognize_content(&self, inode: &Arc<Inode>) -> FsResult<bool> {
-        let recorded = self.recorded_contents(inode)?;
-        if recorded.is_empty() {
-            return Ok(false);
-        }
-        let file = self.open_granted(inode, || inode.open(OFlags::RDONLY | OFlags::NONBLOCK))?;
-        let stat = Stat::of_fd(&file)?;
-        for (name, id, content) in recorded {
-            let is_same = match (&content, self.outboards.data_hash(id.0)) {
-                // While an encrypted bucket was a locked copy, the second hash was another one.
-                (Settled::Hashed { hashes, .. }, _) => {
-                    self.outboards.hash_again(&file, stat.size)?.is_some_and(|it| it.hashes.blake3 == hashes.blake3)
-                }
-                (_, Some(kept)) => hash_data(&file, stat.size, &mut || true)? == Some(kept),
-                (_, None) => false,
-            };
-            if is_same {
-                let path = self.path(&name.parent, &name.name)?;
-                self.recognize_by(&self.lock_names(), &path, Some((&stat, content.hashes())))?;
-                return Ok(true);
-            }
-        }
-        Ok(false)
+    /// The row that undoes [`Recorder::note_time`], if one is needed.
+    pub(crate) fn forget_time(&self, id: Id) -> FsResult<Option<Row>> {
+        let is_noted = self.is_adopted() && self.stream.row(&time_key(id))?.is_some();
+        Ok(is_noted.then(|| table::delete(time_key(id))))
     }
+}
 
-    /// The names of a file for which content of its size is recorded and not foreign, with the recorded inode and that content.
-    fn recorded_contents(&self, inode: &Arc<Inode>) -> FsResult<Vec<(Name, Id, Settled)>> {
-        let size = inode.stat()?.size;
-        let mut recorded = Vec::new();
-        for name in inode.names() {
-            // A name that it had earlier may be another file's now.
-            if !name.holds(inode)? {
-                continue;
-            }
-            let named = self.name_row(name.parent.id, &name.name)?.filter(|row| row.kind == Kind::File);
-            let Some(id) = named.map(|row| Id(row.id)) else { continue };
-            if let Some(row) = self.inode_row(id)?.filter(|row| row.size == size && !row.is_foreign()) {
-                recorded.push((name, id, row.content));
-            }
-        }
-        Ok(recorded)
-    }
+fn time_key(id: Id) -> Vec<u8> {
+    [&b"Time"[..], &id.0.to_be_bytes()].concat()
 }

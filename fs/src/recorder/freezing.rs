@@ -4,12 +4,14 @@
 
 use super::open_files::protect_mapped_pages;
 use super::{Namespace, Recorder};
-use crate::change::{Cause, Evidence};
+use crate::baseline::{Baseline, Verdict};
+use crate::change::{Cause, Evidence, Mark};
 use crate::content::Aside;
 use crate::error::FsResult;
 use crate::hashing::Hashed;
 use crate::inode::{Dirty, EditState, Frozen, Inode, Occasion, View, Writing};
 use crate::lease::LeaseAnswer;
+use crate::mark::{Completion, Provenance};
 use crate::meter::HASHED_BYTES;
 use crate::path::BucketPath;
 use crate::read_twice::END_BYTES;
@@ -52,8 +54,7 @@ impl Recorder {
         let is_at_risk = occasion == Occasion::SparseRemoval && stat.holes() < stat.size;
         let max_holes = if writing.writers > 0 || is_at_risk { MAX_HOLES } else { MAX_HOLES_AT_REST };
 
-        let is_unfilled = self.behind.get().is_some_and(|behind| (behind.is_unfilled)(inode));
-        !is_unfilled && (stat.holes() <= max_holes || !self.is_hollow(inode))
+        !self.is_unfilled(inode) && (stat.holes() <= max_holes || !self.is_hollow(inode))
     }
 
     /// Give the present content of a file its place in the log. No change of it is in progress.
@@ -65,6 +66,9 @@ impl Recorder {
         occasion: Occasion,
     ) -> FsResult<()> {
         let (Some(dirty), Some(stat)) = (&writing.dirty, inode.stat_named()?) else {
+            if let Some(dirty) = &writing.dirty {
+                self.note_orphan(inode, dirty, state);
+            }
             self.mark_logged(inode, state, self.stream.last());
             return Ok(());
         };
@@ -85,18 +89,27 @@ impl Recorder {
         if !is_captured {
             view.abandon();
         }
+        let mark = Recorder::next_mark(inode, dirty, self.inode_row(inode.id)?.as_ref(), &Settled::Open);
+        let tracking = inode.edits().tracking.lock();
         let frozen = Arc::new(Frozen {
+            baseline: tracking.baseline.clone(),
+            changes: tracking.changes,
+            mark,
             view,
             occasion,
             file: Mutex::default(),
             number: OnceLock::new(),
             result: OnceLock::new(),
         });
+        drop(tracking);
 
         let always_new = Dirty { mtime_before_ns: i64::MIN, ..Dirty::new(Vec::new(), dirty.cause, &stat) };
         let content = (Settled::Open, Evidence::OpenWriters);
         let pending = self.pending(inode, &frozen);
         let reported = self.report_pending(names, inode, &always_new, &stat, content, Some(pending))?;
+        if reported.is_none() {
+            self.note_orphan(inode, dirty, state);
+        }
 
         let is_saved = state.is_saved();
         let save_at = state.save_at.filter(|_| !is_saved);
@@ -133,7 +146,7 @@ impl Recorder {
             if frozen.result.get().is_none() {
                 recorder.upgrade()?.hash_views(&inode);
             }
-            frozen.result.get().map(|(hashes, evidence, _)| (*hashes, *evidence))
+            frozen.result.get().map(|(completion, _)| *completion)
         };
         Pending::Hashes { is_slow, compute: Box::new(compute) }
     }
@@ -186,7 +199,7 @@ impl Recorder {
     }
 
     /// Returns `None` if the view is given up.
-    fn hash_view(&self, inode: &Inode, frozen: &Frozen) -> FsResult<Option<Hashed<Aside>>> {
+    fn hash_view(&self, inode: &Inode, frozen: &Frozen) -> FsResult<Option<(Hashed<Aside>, Verdict)>> {
         if frozen.view.is_abandoned() {
             return Ok(None);
         }
@@ -196,7 +209,8 @@ impl Recorder {
         };
 
         let may_give_up = matches!(frozen.occasion, Occasion::Timer | Occasion::SparseRemoval) && frozen.is_large();
-        let mut hashing = self.outboards.hashing_of(&file, frozen.view.size)?;
+        let comparison = self.comparison(inode, frozen.baseline.clone());
+        let mut hashing = self.outboards.hashing_of(&file, frozen.view.size)?.comparing(comparison.clone());
         let mut buffer = vec![0; frozen.view.size.min(CHUNK_BYTES) as usize];
         let mut end: Vec<u8> = Vec::new();
         while let count @ 1.. = frozen.view.read(&file, &mut buffer)? {
@@ -220,7 +234,8 @@ impl Recorder {
         if !end.is_empty() && frozen.occasion.is_snapshot() {
             self.ends.keep(hashed.hashes.blake3, &end);
         }
-        Ok(Some(hashed))
+        let verdict = comparison.verdict(&hashed, &Stat::of_fd(&*file)?);
+        Ok(Some((hashed, verdict)))
     }
 
     /// Complete the put of the oldest view. If the file has not changed since, complete its row too.
@@ -229,7 +244,7 @@ impl Recorder {
         inode: &Arc<Inode>,
         writing: &mut Writing,
         frozen: &Frozen,
-        hashed: Option<Hashed<Aside>>,
+        hashed: Option<(Hashed<Aside>, Verdict)>,
     ) -> FsResult<()> {
         let mut state = inode.edits().state.lock();
         state.check_stamp(inode);
@@ -240,7 +255,7 @@ impl Recorder {
             state.is_disturbed = false;
         }
 
-        let Some(hashed) = hashed.filter(|hashed| hashed.is_opened && !frozen.view.is_abandoned()) else {
+        let Some((hashed, verdict)) = hashed.filter(|_| !frozen.view.is_abandoned()) else {
             self.snapshots.note_uncaptured(inode, frozen.number.get().copied().unwrap_or_default());
             if is_newest && writing.dirty.is_some() {
                 self.mark_unlogged(inode, &mut state);
@@ -252,22 +267,34 @@ impl Recorder {
         let may_rest = is_present && writing.writers == 0 && !state.is_partial;
         let at_rest = if may_rest { self.evidence_of_rest(inode, frozen) } else { None };
         let hashes = hashed.hashes;
-        frozen.result.get_or_init(|| (hashes, at_rest.unwrap_or(Evidence::Stat), hashed.inner.unreported()));
+        let mark = self.mark_view(inode, writing, frozen, verdict)?;
+        let provenance = Provenance { is_damaged: mark == Mark::Damaged, has_writes: true };
+        let foreign = mark.is_foreign().then_some(provenance);
+        let completion = Completion { hashes, evidence: at_rest.unwrap_or(Evidence::Stat), foreign };
+        frozen.result.get_or_init(|| (completion, hashed.inner.unreported()));
 
         let Some(stat) = inode.stat_named()? else { return Ok(()) };
         self.outboards.keep(inode.id.0, hashed);
         let row = self.inode_row(inode.id)?.filter(|row| is_present && row.matches(&stat));
         let (Some(row), Some(dirty)) = (row, &mut writing.dirty) else { return Ok(()) };
 
-        let ended = if at_rest.is_some() {
-            std::mem::take(&mut dirty.intents)
-        } else {
+        let mut ended: Vec<u64> = Vec::new();
+        let mut covered = 0;
+        if at_rest.is_some() {
+            ended = std::mem::take(&mut dirty.intents);
+            covered = ended.iter().copied().max().unwrap_or(0);
+        } else if state.has_unseen_writer || writing.refused {
             self.note_write_intent(inode, dirty, &mut state)?;
-            Vec::new()
-        };
+        } else {
+            ended = self.renew_intents(inode, dirty)?;
+            state.has_write_intent = true;
+        }
         let content = Settled::Hashed { hashes, lease: at_rest == Some(Evidence::Lease) };
-        let is_foreign = row.is_foreign();
-        let row = InodeRow { content, intent: ended.iter().copied().max().unwrap_or(0), ..row }.marked(is_foreign);
+        let mark = mark.max(row.mark());
+        let row = InodeRow { content, intent: covered, ..row }.marked(mark);
+        if !state.has_unseen_writer {
+            inode.edits().tracking.lock().rebase(Baseline::of(row.size, hashes.blake3));
+        }
         self.note(vec![table::set(table::inode_key(inode.id), &row)?], ended);
 
         if at_rest.is_some() {
@@ -279,6 +306,23 @@ impl Recorder {
             self.mark_clean(inode);
         }
         Ok(())
+    }
+
+    /// The mark of a view with this verdict. The file and its row get it too, unless a program has emptied the file since.
+    fn mark_view(&self, inode: &Inode, writing: &mut Writing, frozen: &Frozen, verdict: Verdict) -> FsResult<Mark> {
+        let tracking = inode.edits().tracking.lock();
+        let mark = frozen.mark.max(self.mark_for(&tracking, verdict));
+        if verdict == Verdict::Expected || tracking.emptied_at > frozen.changes {
+            return Ok(mark);
+        }
+        let mark = mark.max(tracking.mark);
+        drop(tracking);
+
+        self.apply_verdict(inode, writing, verdict);
+        if let Some(row) = self.inode_row(inode.id)?.filter(|row| row.content == Settled::Open) {
+            self.stream.note(vec![table::set(table::inode_key(inode.id), &row.marked(mark))?]);
+        }
+        Ok(mark)
     }
 
     /// `None` if a closed file may have a writer that wizefs does not know of.
@@ -297,6 +341,7 @@ impl Recorder {
     pub(super) fn note_write_intent(&self, inode: &Inode, dirty: &mut Dirty, state: &mut EditState) -> FsResult<()> {
         if !state.has_write_intent {
             dirty.intents.push(self.note_write(inode, None, dirty.cause == Cause::Foreign, NODE)?);
+            self.note_overwrite(inode, &mut inode.edits().tracking.lock(), 0..0);
             state.has_write_intent = true;
         }
         Ok(())

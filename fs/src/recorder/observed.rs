@@ -55,7 +55,7 @@ impl Recorder {
         let is_written = writing.dirty.is_some() || writing.writers > 0;
         let is_written = is_written || (writing.writers == 0 && self.has_unknown_writer(inode));
         let stat = inode.stat()?;
-        let row = self.inode_row(inode.id)?.filter(|row| row.matches(&stat));
+        let row = self.inode_row(inode.id)?.filter(|row| row.describes(&stat));
         Ok(Observation { stat, hashes: row.and_then(|row| row.content.hashes().copied()), is_written })
     }
 

@@ -4,11 +4,13 @@
 //! reads it again.
 
 use super::{Occasion, Recorder};
+use crate::baseline::Verdict;
 use crate::change::Evidence;
 use crate::content::Aside;
 use crate::error::FsResult;
 use crate::inode::{Dirty, Inode};
 use crate::read_twice::{self, Reading};
+use crate::recorder::Purpose;
 use crate::stat::{Id, Stat};
 use crate::table::Settled;
 use parking_lot::Mutex;
@@ -86,6 +88,7 @@ impl Recorder {
         let began = Instant::now();
         self.postpone(inode, Duration::ZERO);
 
+        self.examine(inode, Purpose::Use);
         let is_unseen = self.has_unseen_writer(inode);
         if is_unseen {
             self.notice_unseen_write(inode);
@@ -185,10 +188,37 @@ impl Recorder {
         let shows_changes = before.shows_changes();
         protect_mapped_pages(&file);
         let mut keep_going = || !self.queue.is_stopping() && !is_overwritten(&file, &before);
-        let reading = read_twice::take(&file, self.outboards.hashing(), &mut keep_going)?;
+        let tracking = inode.edits().tracking.lock();
+        let changes = tracking.changes;
+        let comparison = self.comparison(inode, tracking.baseline.clone());
+        drop(tracking);
+
+        let reading = read_twice::take(&file, self.outboards.hashing().comparing(comparison.clone()), &mut keep_going)?;
         let Some(reading) = reading.filter(|reading| reading.hashed.is_opened) else { return Ok(false) };
         open.rested = (shows_changes && Stat::of_fd(&file)?.same_times(&before)).then_some(before);
+
+        let verdict = comparison.verdict(&reading.hashed, &Stat::of_fd(&file)?);
+        if verdict != Verdict::Expected && inode.edits().tracking.lock().changes != changes {
+            // The baseline is older than the reading.
+            return Ok(false);
+        }
+        if verdict == Verdict::ChangedUnwritten && self.note_open_damage(inode, &before)? {
+            return Ok(true);
+        }
+        self.apply_verdict(inode, &mut inode.writing.lock(), verdict);
         self.report_reading(inode, (round, &before), reading).map(|()| true)
+    }
+
+    /// If an open file differs from its record although nothing has touched it, note that, and leave the good content in the ledger.
+    fn note_open_damage(&self, inode: &Arc<Inode>, stat: &Stat) -> FsResult<bool> {
+        let _names = self.lock_names();
+        let _writing = inode.writing.lock();
+        if !self.is_as_hashed(inode, stat)? {
+            return Ok(false);
+        }
+        self.mark_unexpected(inode, &mut inode.edits().tracking.lock(), Verdict::Altered);
+        self.stream.note(self.damage_rows(inode, stat)?);
+        Ok(true)
     }
 
     /// Report a reading that began in this round of edits, with the attributes `before`, unless a later content is reported.
@@ -213,6 +243,7 @@ impl Recorder {
             self.ends.keep(hashed.hashes.blake3, &end);
         }
         let _unreported = hashed.inner.unreported();
+        inode.edits().tracking.lock().extend_appended(hashed.size, hashed.hashes.blake3);
         self.outboards.keep(inode.id.0, hashed);
         let without_intents = Dirty::new(Vec::new(), dirty.cause, &stat);
         state.is_partial |=

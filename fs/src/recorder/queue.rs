@@ -78,7 +78,7 @@ impl Queue {
         let now = Instant::now();
         let due = writing.due(now);
         // A file that is not hashed soon must not make programs wait.
-        let bytes = if due > now + REST { 0 } else { inode.stat().map_or(0, |stat| stat.size.min(FILE_BYTES_MAX)) };
+        let bytes = if due > now + REST { 0 } else { inode.likely_size().min(FILE_BYTES_MAX) };
         let mut state = self.state.lock();
         state.note_close(now, bytes);
         state.push_later(inode, due, bytes, &self.work);

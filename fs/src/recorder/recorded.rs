@@ -2,13 +2,15 @@
 //!
 //! Names in the table refer to the inodes that were reported, which may have changed since.
 
+use super::examine::Link;
 use super::{Namespace, Recorder};
 use crate::change::{Hashes, Row};
 use crate::error::FsResult;
-use crate::inode::Inode;
+use crate::inode::{Inode, Name, Writing};
 use crate::intent::At;
 use crate::owner_access::while_granted;
 use crate::path::BucketPath;
+use crate::recorder::at_of;
 use crate::stat::{Id, Kind, Stat};
 use crate::table::{self, InodeRow, NameRow, Settled};
 use rustix::io::Errno;
@@ -100,27 +102,61 @@ impl Recorder {
         path: &BucketPath,
         content: Option<(&Stat, &Hashes)>,
     ) -> FsResult<()> {
-        self.recognize_by(names, path, content.map(|(stat, hashes)| (stat, Some(hashes))))
-    }
-
-    /// As [`Recorder::recognize`], also for a file that is recorded without hashes.
-    pub(super) fn recognize_by(
-        &self,
-        _names: &Namespace<'_>,
-        path: &BucketPath,
-        content: Option<(&Stat, Option<&Hashes>)>,
-    ) -> FsResult<()> {
         let mut dir = self.inodes.root().clone();
         for name in path.components() {
             let (inode, stat) = self.inodes.open_name(&dir, name)?;
-            let Some(row) = self.name_row(dir.id, name)?.filter(|row| row.kind == inode.kind) else { return Ok(()) };
+            self.detach_if_moved((&dir, name), &inode)?;
+            let Some(row) = self.name_row(dir.id, name)?.filter(|row| row.kind == inode.kind) else {
+                dir = inode;
+                continue;
+            };
             match inode.kind {
-                Kind::File => return self.recognize_file((&dir, name), &row, (&inode, &stat), content),
+                Kind::File => {
+                    let Some(content) = content else { return Ok(()) };
+                    let link = self.link_at(Name { parent: dir, name: name.to_owned() }, path.clone())?;
+                    return self.recognize_file(names, &link, &inode, content);
+                }
                 _ if row.id == inode.id.0 => {}
                 _ => self.succeed((&dir, name), &row, (&inode, &stat))?,
             }
             dir = inode;
         }
+        Ok(())
+    }
+
+    /// A directory was moved behind the mount. The ledger still has it under its former name, so the rows for that get an id which no
+    /// inode has. The directory is then a new one. The caller holds the namespace lock.
+    fn detach_if_moved(&self, (dir, name): (&Inode, &OsStr), inode: &Inode) -> FsResult<()> {
+        if inode.kind != Kind::Directory || self.behind.get().is_some() {
+            return Ok(());
+        }
+        let Some(row) = self.inode_row(inode.id)? else { return Ok(()) };
+        let Some((parent, former)) = row.links.first() else { return Ok(()) };
+        let former = OsStr::from_bytes(former);
+        if (*parent, former) == (dir.id.0, name) {
+            return Ok(());
+        }
+
+        // A bind mount has it in both places.
+        let is_still_there = match self.dir_by_rows(Id(*parent))? {
+            Some(parent) => Name { parent, name: former.to_owned() }.holds(inode)?,
+            None => false,
+        };
+        let is_named = |row: Option<NameRow>| row.is_some_and(|row| row.id == inode.id.0);
+        if is_still_there || is_named(self.name_row(dir.id, name)?) {
+            return Ok(());
+        }
+
+        let stand_in = Id::of(inode.id.0, crate::stream::now_us().cast_signed());
+        let mut rows = vec![table::delete(table::inode_key(inode.id)), table::set(table::inode_key(stand_in), &row)?];
+        if is_named(self.name_row(Id(*parent), former)?) {
+            rows.push(table::set(table::name_key(Id(*parent), former), &NameRow { id: stand_in.0, kind: inode.kind })?);
+        }
+        for (child, row) in self.recorded_names(inode.id)? {
+            self.rehomed((inode.id, stand_in), &child, &row, &mut rows)?;
+        }
+        self.stream.note(rows);
+        inode.recorded.store(false, std::sync::atomic::Ordering::Release);
         Ok(())
     }
 
@@ -144,13 +180,13 @@ impl Recorder {
             }
             rows.extend(self.dir_rows(inode, dir, name, stat)?);
         } else {
-            self.left_behind(dir, name, recorded, &mut rows)?;
+            self.left_behind(dir, name, Id(recorded.id), &mut rows)?;
             rows.extend(self.rows_of(inode.id, dir, name, stat, Settled::Symlink)?);
         }
         // Keep the reported state, because differences from it are still to be reported.
         if let (Some(was), Some(mut now)) = (was, self.inode_of(inode.id, &rows)?) {
             now.mode = was.mode;
-            rows.push(table::set(table::inode_key(inode.id), &now)?);
+            rows.push(table::set(table::inode_key(inode.id), &now.marked(was.mark()))?);
         }
         self.stream.note(rows);
         Ok(())
@@ -170,7 +206,7 @@ impl Recorder {
         rows.push(table::delete(table::name_key(was, OsStr::from_bytes(name))));
         rows.push(table::set(table::name_key(now, OsStr::from_bytes(name)), row)?);
         if let Some(mut inode) = self.inode_row(Id(row.id))? {
-            for link in inode.links.iter_mut().filter(|(dir, link)| *dir == was.0 && link == name) {
+            for link in inode.links.iter_mut().filter(|(dir, _)| *dir == was.0) {
                 link.0 = now.0;
             }
             rows.push(table::set(table::inode_key(Id(row.id)), &inode)?);
@@ -179,59 +215,119 @@ impl Recorder {
     }
 
     /// Rows for the inode that had this name when it was reported, and no longer has it.
-    fn left_behind(
-        &self,
-        dir: &Inode,
-        name: &OsStr,
-        recorded: &NameRow,
-        rows: &mut Vec<Row>,
-    ) -> FsResult<Option<InodeRow>> {
-        let Some(was) = self.inode_row(Id(recorded.id))? else { return Ok(None) };
-        let mut left = was.clone();
+    pub(super) fn left_behind(&self, dir: &Inode, name: &OsStr, id: Id, rows: &mut Vec<Row>) -> FsResult<()> {
+        let Some(mut left) = self.inode_row(id)? else { return Ok(()) };
         left.links.retain(|(at, link)| (*at, link.as_slice()) != (dir.id.0, name.as_bytes()));
-        let key = table::inode_key(Id(recorded.id));
+        let key = table::inode_key(id);
         rows.push(if left.links.is_empty() { table::delete(key) } else { table::set(key, &left)? });
-        Ok(Some(was))
+        Ok(())
     }
 
     fn recognize_file(
         &self,
-        (dir, name): (&Arc<Inode>, &OsStr),
-        recorded: &NameRow,
-        (inode, stat): (&Arc<Inode>, &Stat),
-        content: Option<(&Stat, Option<&Hashes>)>,
+        names: &Namespace<'_>,
+        link: &Link,
+        inode: &Arc<Inode>,
+        (hashed, found): (&Stat, &Hashes),
     ) -> FsResult<()> {
-        let Some((hashed, found)) = content else { return Ok(()) };
-        let same = |a: &Stat, b: &Stat| (a.dev, a.ino, a.size, a.ctime_ns) == (b.dev, b.ino, b.size, b.ctime_ns);
         let writing = inode.writing.lock();
-        if writing.dirty.is_some() || !same(hashed, stat) {
-            return Ok(());
+        let stat = inode.stat()?;
+        let is_unchanged = writing.dirty.is_none() && stat.same_file(hashed) && stat.same_times(hashed);
+        if is_unchanged && link.recorded.as_ref().is_some_and(|(_, was)| was.content.hashes() == Some(found)) {
+            self.succeed_file(names, link, (inode, &writing), &stat, false)?;
         }
-        let mut rows = Vec::new();
-        let Some(was) = self.left_behind(dir, name, recorded, &mut rows)? else { return Ok(()) };
-        // The permission bits may differ, because many programs restore files with others.
-        if was.content.hashes() != found || was.size != stat.size {
-            return Ok(());
+        Ok(())
+    }
+
+    /// Give a file the row that the table has under one of its names. It has that content, unless it `differs` by damage.
+    pub(super) fn succeed_file(
+        &self,
+        names: &Namespace<'_>,
+        link: &Link,
+        (inode, writing): (&Arc<Inode>, &Writing),
+        stat: &Stat,
+        differs: bool,
+    ) -> FsResult<()> {
+        let Some((id, compared)) = &link.recorded else { return Ok(()) };
+        let mark = self.other_mark(inode, *id, compared)?;
+        let mut taken = vec![at_of(&link.name)];
+        if *id != inode.id && stat.nlink > 1 {
+            taken.extend(self.copied_links(names, compared, inode)?);
         }
-        let at = (dir.id.0, name.as_bytes().to_vec());
+        let Some(mut was) = self.inode_row(*id)?.filter(|was| was.content == compared.content) else { return Ok(()) };
+
+        let mut rows: Vec<Row> = Vec::new();
+        if *id != inode.id {
+            was.links.retain(|at| !taken.contains(at));
+            let key = table::inode_key(*id);
+            rows.push(if was.links.is_empty() { table::delete(key) } else { table::set(key, &was)? });
+            rows.extend(self.forget_time(*id)?);
+            self.outboards.moved(id.0, inode.id.0);
+        }
+
         // Its other names may have been recognised before.
         let mut links = match self.inode_row(inode.id)? {
-            Some(row) if row.matches(stat) || recorded.id == inode.id.0 => row.links,
+            Some(row) if row.matches(stat) || *id == inode.id => row.links,
             _ => Vec::new(),
         };
-        if !links.contains(&at) {
-            links.push(at);
+        for at in taken {
+            let name_row = NameRow { id: inode.id.0, kind: inode.kind };
+            rows.push(table::set(table::name_key(Id(at.0), OsStr::from_bytes(&at.1)), &name_row)?);
+            if !links.contains(&at) {
+                links.push(at);
+            }
         }
-        if recorded.id != inode.id.0 {
-            self.outboards.moved(recorded.id, inode.id.0);
-        }
-        let is_foreign = was.is_foreign();
-        let row = InodeRow { ctime_ns: stat.ctime_ns, mode: stat.mode, links, intent: self.intents.next() - 1, ..was };
-        let row = row.marked(is_foreign);
-        rows.push(table::set(table::inode_key(inode.id), &row)?);
-        let name_row = NameRow { id: inode.id.0, kind: inode.kind };
-        rows.push(table::set(table::name_key(dir.id, name), &name_row)?);
+
+        // The permission bits may differ, because many programs restore files with others.
+        let mark = mark.unwrap_or(was.mark());
+        let intent = if writing.dirty.is_some() { was.last_intent() } else { self.intents.next() - 1 };
+        let row = InodeRow { ctime_ns: stat.ctime_ns, mode: stat.mode, links, intent, ..was };
+        rows.push(table::set(table::inode_key(inode.id), &row.marked(mark).differing(differs))?);
         self.stream.note(rows);
+
+        if self.is_adopted() && !self.has_seen_time(inode.id, &link.path, stat.mtime_ns)? {
+            self.note_time(inode.id, stat.mtime_ns);
+        }
         Ok(())
+    }
+
+    /// The recorded names of a file that its copy `inode` has too.
+    fn copied_links(&self, names: &Namespace<'_>, recorded: &InodeRow, inode: &Inode) -> FsResult<Vec<At>> {
+        // Recognising a folder changes the ids that the other names refer to.
+        let mut places: Vec<(BucketPath, &OsStr)> = Vec::new();
+        for (dir, name) in &recorded.links {
+            places.extend(self.recorded_folder(Id(*dir))?.map(|folder| (folder, OsStr::from_bytes(name))));
+        }
+
+        let mut links: Vec<At> = Vec::new();
+        for (folder, name) in places {
+            // `verify` reports a folder that is missing.
+            let Ok(parent) = self.open_path(&folder) else { continue };
+            let name = Name { parent, name: name.to_owned() };
+            if name.holds(inode)? {
+                self.recognize(names, &folder, None)?;
+                links.push(at_of(&name));
+            }
+        }
+        Ok(links)
+    }
+
+    /// The inode at a path of the backing.
+    pub(crate) fn open_path(&self, path: &BucketPath) -> FsResult<Arc<Inode>> {
+        path.components().try_fold(self.inodes.root().clone(), |dir, name| Ok(self.inodes.open_name(&dir, name)?.0))
+    }
+
+    /// The path that a reported directory has in the ledger.
+    pub(crate) fn recorded_folder(&self, mut dir: Id) -> FsResult<Option<BucketPath>> {
+        let mut names: Vec<Vec<u8>> = Vec::new();
+        while dir != Id::ROOT {
+            let Some((parent, name)) = self.inode_row(dir)?.and_then(|row| row.links.into_iter().next()) else {
+                return Ok(None);
+            };
+            names.push(name);
+            dir = Id(parent);
+        }
+        names.reverse();
+        Ok(super::if_short(BucketPath::new(names.join(&b'/')))?)
     }
 }

@@ -68,8 +68,7 @@ impl Saves {
 }
 
 fn is_large(inode: &Inode) -> bool {
-    // Freezing reports the error.
-    inode.stat().is_ok_and(|stat| stat.size > LARGE_BYTES)
+    inode.likely_size() > LARGE_BYTES
 }
 
 fn has_finished_save(inode: &Inode) -> bool {

@@ -37,7 +37,7 @@ pub(crate) struct Snapshots {
     are_on: AtomicBool,
     /// Changes were not tracked for a while.
     were_off: AtomicBool,
-    is_adopted: AtomicBool,
+    pub(super) is_adopted: AtomicBool,
     gate: RwLock<()>,
     pub(crate) unlogged: Unlogged,
     uncaptured: Mutex<Vec<(Arc<Inode>, u64)>>,

@@ -1,14 +1,17 @@
 //! Decides which differences wizefs can account for.
 
 use super::session::Left;
+use crate::baseline::EVERYTHING;
 use crate::change::Cause;
 use crate::error::FsResult;
 use crate::intent::{At, Intent, UnfinishedIntent};
 use crate::path::BucketPath;
+use crate::ranges::Ranges;
 use crate::recorder::Recorder;
 use crate::stat::{Id, Stat};
 use std::collections::{HashMap, HashSet};
 use std::ffi::OsStr;
+use std::ops::Range;
 use std::os::unix::ffi::OsStrExt;
 
 /// The changes that wizefs can account for.
@@ -21,6 +24,12 @@ pub(super) struct Claims<'a> {
     written: HashMap<u64, u64>,
     /// Names at which something may have been created, with the last such intent.
     created: HashMap<&'a At, u64>,
+    /// The groups that may be overwritten, for the inodes whose overwrites were noted.
+    overwritten: HashMap<u64, Ranges>,
+    /// Inodes that were found damaged while they were written.
+    damaged: HashSet<u64>,
+    /// Names that may have got another inode.
+    changed_names: HashSet<&'a At>,
     /// All intents that name an inode.
     intents_of: HashMap<u64, Vec<u64>>,
     /// Paths of changes whose data a power cut may have destroyed.
@@ -31,8 +40,24 @@ pub(super) struct Claims<'a> {
 impl<'a> Claims<'a> {
     pub(super) fn new(recorder: &Recorder, found: &'a [UnfinishedIntent], left: &'a Left) -> FsResult<Self> {
         let (names, inodes, written, created, intents_of) = Default::default();
-        let mut claims = Self { names, inodes, written, created, intents_of, unsealed: HashSet::new(), left };
+        let mut claims = Self {
+            names,
+            inodes,
+            written,
+            created,
+            overwritten: HashMap::new(),
+            damaged: HashSet::new(),
+            changed_names: HashSet::new(),
+            intents_of,
+            unsealed: HashSet::new(),
+            left,
+        };
         for UnfinishedIntent { id, intent, .. } in found {
+            if let (Intent::Write { inode, foreign, .. }, Some(groups)) = (intent, intent.overwritten_groups()) {
+                claims.overwritten.entry(*inode).or_default().add(groups);
+                claims.damaged.extend(foreign.then_some(*inode));
+                continue;
+            }
             if let Intent::Write { inode, .. } | Intent::Link { inode, .. } | Intent::Rename { inode, .. } = intent {
                 claims.intents_of.entry(*inode).or_default().push(*id);
             }
@@ -46,6 +71,7 @@ impl<'a> Claims<'a> {
                 Intent::Create { at } | Intent::Stage { at } => {
                     claims.names.insert(at, *id);
                     claims.created.insert(at, *id);
+                    claims.changed_names.insert(at);
                 }
                 Intent::Remove { at, inode } | Intent::Link { at, inode } => {
                     claims.names.insert(at, *id);
@@ -56,6 +82,7 @@ impl<'a> Claims<'a> {
                     claims.names.extend([(from, *id), (to, *id)]);
                     claims.intents_of.entry(*inode).or_default().extend(claims.created.remove(from));
                     claims.created.remove(to);
+                    claims.changed_names.extend([from, to]);
                     claims.touched(*inode, *id);
                     // A rename removed a name of the replaced file, which changes the change time of its other names.
                     if let Some(row) = recorder.name_row(Id(to.0), OsStr::from_bytes(&to.1))? {
@@ -77,6 +104,26 @@ impl<'a> Claims<'a> {
     /// not. If the times of a disk are coarse, a change right after the last report is also not visible.
     pub(super) fn may_be_written(&self, inode: u64, settled: u64) -> bool {
         self.written.get(&inode).is_some_and(|id| *id > settled)
+    }
+
+    /// The groups of a file that may differ from its row without damage. A power cut may have lost their intents.
+    pub(super) fn overwritten(&self, inode: u64, at: Option<&At>) -> Vec<Range<u64>> {
+        let is_new = at.is_some_and(|at| self.created.contains_key(at));
+        match self.overwritten.get(&inode) {
+            Some(groups) if !self.left.machine_went_down() => groups.all(),
+            // It was only moved or linked.
+            None if !self.left.machine_went_down() && !self.written.contains_key(&inode) && !is_new => Vec::new(),
+            _ => vec![EVERYTHING],
+        }
+    }
+
+    /// Whether another file has taken a name whose file was only being written. No operation in the mount has put it there.
+    pub(super) fn is_intruder(&self, at: &At, inode: u64) -> bool {
+        !self.go_by_time() && !self.changed_names.contains(at) && !self.inodes.contains_key(&inode)
+    }
+
+    pub(super) fn is_damaged(&self, inode: u64) -> bool {
+        self.damaged.contains(&inode)
     }
 
     /// The last intent for a name.

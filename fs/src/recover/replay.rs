@@ -57,7 +57,8 @@ impl<'a> Replay<'a> {
                 }
                 path => path?,
             };
-            if self.claims.name(&new.at(), &path, new.stat.ctime_ns).is_none() {
+            let is_intruder = new.replaced.is_some() && self.claims.is_intruder(&new.at(), new.inode.id.0);
+            if is_intruder || self.claims.name(&new.at(), &path, new.stat.ctime_ns).is_none() {
                 self.recovery.foreign += 1;
                 continue;
             }

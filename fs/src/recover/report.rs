@@ -3,7 +3,8 @@
 use super::differences::{Appeared, Gone};
 use super::replay::Replay;
 use crate::actor::{Actor, Actors};
-use crate::change::{Cause, Content, Evidence, Op, Row};
+use crate::baseline::Verdict;
+use crate::change::{Cause, Content, Evidence, Mark, Op, Row};
 use crate::error::FsResult;
 use crate::inode::Inode;
 use crate::intent::{At, Intent};
@@ -146,8 +147,10 @@ impl Replay<'_> {
         let row = self.recorder.inode_row(inode.id)?;
         // The stage of an archive is repaired before this, which changes its files.
         let is_too_late = self.recorder.behind.get().is_none() && self.claims.is_too_late(stat);
-        let is_foreign =
-            is_too_late || self.claims.is_foreign(inode.id.0) || row.as_ref().is_some_and(InodeRow::is_foreign);
+        let is_foreign = is_too_late
+            || self.claims.is_foreign(inode.id.0)
+            || self.claims.is_damaged(inode.id.0)
+            || row.as_ref().is_some_and(InodeRow::is_foreign);
         let cause = if is_foreign { Cause::Foreign } else { cause };
         let id = self.recorder.note_write(inode, row.as_ref().map(InodeRow::left), cause == Cause::Foreign, NODE)?;
         let mut ids = vec![id];
@@ -155,14 +158,40 @@ impl Replay<'_> {
             let intent = Intent::Link { at: at_of(name), inode: inode.id.0 };
             ids.push(self.recorder.intents.note(intent, NODE.uid, NODE.pid)?);
         }
-        let settled = row.map_or(0, |row| row.last_intent());
+        let settled = row.as_ref().map_or(0, |row| row.last_intent());
         let at = inode.names().first().map(at_of);
         let by = self.users_of(self.claims.intents_of(inode.id.0, at.as_ref()).filter(|id| *id > settled));
         let mut writing = inode.writing.lock();
+        self.track(inode, row.as_ref(), cause, stat)?;
         self.recorder.mark_dirty(inode, &mut writing, ids, cause, stat);
         self.recorder.add_actors(inode, &by);
         drop(writing);
         self.recorder.queue.push(inode, true);
+        Ok(())
+    }
+
+    /// Give a file the baseline that its row and its intents describe.
+    fn track(&self, inode: &Inode, row: Option<&InodeRow>, cause: Cause, stat: &Stat) -> FsResult<()> {
+        let is_damaged = self.claims.is_damaged(inode.id.0) || row.is_some_and(InodeRow::differs);
+        let mark = if cause == Cause::Foreign { Mark::Foreign } else { Mark::None };
+        self.recorder.begin_tracking(inode, row, mark)?;
+
+        let overwritten = self.claims.overwritten(inode.id.0, inode.names().first().map(at_of).as_ref());
+        let mut tracking = inode.edits().tracking.lock();
+        if is_damaged {
+            tracking.is_known_to_differ = false;
+            self.recorder.mark_unexpected(inode, &mut tracking, Verdict::Altered);
+        }
+        if !overwritten.is_empty() || row.is_none_or(|row| row.size != stat.size) {
+            tracking.baseline.expect_unseen(None);
+            tracking.has_writes = true;
+        }
+
+        // The old intents end with this recovery.
+        for groups in overwritten.into_iter().chain(std::iter::once(0..0)) {
+            tracking.baseline.forget(groups.clone());
+            self.recorder.note_overwrite(inode, &mut tracking, groups);
+        }
         Ok(())
     }
 
@@ -183,7 +212,7 @@ impl Replay<'_> {
 
     /// The path of `new`, using the place of its directory in the ledger.
     fn place(&self, new: &Appeared) -> FsResult<BucketPath> {
-        match self.dir_by_rows(new.dir.id.0)? {
+        match self.recorder.recorded_folder(new.dir.id)? {
             Some(dir) => Ok(dir.join(&new.name)?),
             None => self.recorder.path(&new.dir, &new.name),
         }
@@ -191,7 +220,7 @@ impl Replay<'_> {
 
     /// Add rows for the directories that `new` implies, if its directory is not in the ledger.
     fn imply_dirs(&self, new: &Appeared, rows: &mut Vec<Row>) -> FsResult<()> {
-        match self.dir_by_rows(new.dir.id.0)? {
+        match self.recorder.recorded_folder(new.dir.id)? {
             Some(_) => Ok(()),
             None => self.recorder.imply_dirs(&new.dir, rows),
         }
@@ -203,21 +232,7 @@ impl Replay<'_> {
         if self.recorder.name_row(Id(at.0), name)?.is_none() {
             return Ok(None);
         }
-        let Some(dir) = self.dir_by_rows(at.0)? else { return Ok(None) };
+        let Some(dir) = self.recorder.recorded_folder(Id(at.0))? else { return Ok(None) };
         Ok(if_short(dir.join(name))?)
-    }
-
-    /// The path that a reported directory now has in the ledger.
-    fn dir_by_rows(&self, mut dir: u64) -> FsResult<Option<BucketPath>> {
-        let mut names = Vec::new();
-        while dir != Id::ROOT.0 {
-            let Some((parent, name)) = self.parent_of(dir)? else {
-                return Ok(None);
-            };
-            names.push(name);
-            dir = parent;
-        }
-        names.reverse();
-        Ok(if_short(BucketPath::new(names.join(&b'/')))?)
     }
 }

@@ -107,7 +107,7 @@ impl Restoring {
                 self.inner.find(path)?.0
             }
             Source::Symlink(target) => {
-                self.make(path, replacing, |dir, name| fs.symlink(dir.ino, name, target, owner))?
+                self.make(path, replacing, |dir, name| fs.make_symlink(dir.ino, name, target, owner, self.mark))?
             }
             // It is still empty when it gets its group and its ACL.
             Source::Folder => self.make(path, replacing, |dir, name| fs.mkdir(dir.ino, name, metadata.mode, owner))?,
@@ -127,7 +127,7 @@ impl Restoring {
     ) -> FsResult<Applied> {
         let applied = Cell::new(Applied::default());
         self.change(path, |dir, name| {
-            self.inner.put_recorded((dir, name), content, replacing.expected(), &|file| {
+            self.inner.put_recorded((dir, name), content, self.mark, replacing.expected(), &|file| {
                 applied.set(metadata.give(file.as_fd(), self.closing)?);
                 Ok(())
             })

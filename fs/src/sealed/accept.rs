@@ -50,7 +50,7 @@ impl SealedBucket {
 
     fn accept_with(&self, path: &BucketPath, cause: Cause, loss: Loss) -> FsResult<(u64, Option<String>)> {
         self.inner().admit_change(false)?;
-        self.fs.recognize_path(path, drop);
+        self.fs.recognize_path(path);
         let other = self.take_strays_in(path)?;
         let renamed = other.as_ref().map(|other| format!("a stray file had the same name, and is called {other} now"));
         let mut warnings = Vec::from_iter(renamed);

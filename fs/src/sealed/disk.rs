@@ -1,6 +1,6 @@
 //! Access to the stored form of an encrypted file. Tests replace it with a disk that loses power.
 
-use crate::recorder::Edit;
+use crate::recorder::{Alteration, Edit};
 use rustix::fs::FallocateFlags;
 use rustix::io::Errno;
 use std::fs::File;
@@ -87,7 +87,7 @@ impl Disk for File {
     }
 }
 
-/// A stored file whose frozen views keep their bytes.
+/// A stored file whose changes the recorder follows.
 pub(super) struct Preserving<'a> {
     pub(super) file: &'a File,
     pub(super) edit: &'a Edit<'a>,
@@ -103,18 +103,17 @@ impl Disk for Preserving<'_> {
     }
 
     fn write(&self, pages: &[u8], offset: u64) -> io::Result<()> {
-        self.edit.preserve(offset..offset.saturating_add(pages.len() as u64));
-        Disk::write(self.file, pages, offset)
+        self.edit.apply(self.file, Alteration::Write(offset, pages), || Disk::write(self.file, pages, offset))
     }
 
     fn set_len(&self, length: u64) -> io::Result<()> {
-        self.edit.preserve(length..u64::MAX);
-        self.file.set_len(length)
+        self.edit.apply(self.file, Alteration::Resize(length), || self.file.set_len(length))
     }
 
     fn punch(&self, offset: u64, length: u64) -> io::Result<()> {
-        self.edit.preserve(offset..offset.saturating_add(length));
-        self.file.punch(offset, length)
+        self.edit.apply(self.file, Alteration::Other(offset..offset.saturating_add(length)), || {
+            self.file.punch(offset, length)
+        })
     }
 
     fn reserve(&self, offset: u64, length: u64) -> io::Result<()> {

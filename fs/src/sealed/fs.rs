@@ -168,7 +168,6 @@ impl ReadFs for SealedFs {
                 self.expect_known_content(ino)?;
                 return self.inner.open(ino, stored_flags(flags), who);
             }
-            self.recognize(ino);
             let mut content = file.content.write();
             let opened = self.inner.open(ino, stored_flags(flags), who)?;
             *content = None;
@@ -276,7 +275,6 @@ impl Vfs for SealedFs {
     }
 
     fn link(&self, ino: Ino, parent: Ino, name: &OsStr, who: Caller) -> FsResult<Attr> {
-        self.recognize(ino);
         self.shown(self.make((parent, name), who, |place| self.inner.link(ino, place.dir, &place.name, who))?)
     }
 
@@ -294,10 +292,6 @@ impl Vfs for SealedFs {
     }
 
     fn rename(&self, from: (Ino, &OsStr), to: (Ino, &OsStr), flags: RenameFlags, who: Caller) -> FsResult<()> {
-        self.recognize_at(from.0, from.1);
-        if flags.contains(RenameFlags::EXCHANGE) {
-            self.recognize_at(to.0, to.1);
-        }
         let source = self.find(from.0, from.1)?;
         let moved = self.make(to, who, |target| self.inner.rename(source.at(), target.at(), flags, who));
         let moved = match moved {
@@ -319,7 +313,6 @@ impl Vfs for SealedFs {
         if others.is_empty() && !others.drop_set_id {
             return self.getattr(ino);
         }
-        self.recognize(ino);
         self.shown(self.inner.setattr(ino, fh, others, who)?)
     }
 
@@ -349,7 +342,6 @@ impl Vfs for SealedFs {
     }
 
     fn setxattr(&self, ino: Ino, name: &OsStr, value: &[u8], flags: XattrFlags) -> FsResult<()> {
-        self.recognize(ino);
         self.set_attribute(ino, name, value, flags)
     }
 

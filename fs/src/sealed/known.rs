@@ -57,38 +57,22 @@ impl SealedFs {
     /// # Errors
     /// `EIO`.
     pub(super) fn expect_known_content(&self, ino: Ino) -> FsResult<()> {
-        if self.recorder.vouches_for(&self.recorder.inodes.get(ino)?)? {
+        let inode = self.recorder.inodes.get(ino)?;
+        if self.recorder.vouches_for(&inode)? {
             return Ok(());
         }
+        self.recorder.expect_named(&inode, false)?;
         self.note_damage(ino);
         Err(foreign("the file"))
     }
 
-    /// Call this before a change of the file `ino`. Otherwise the change would make a restored file foreign.
-    pub(super) fn recognize(&self, ino: Ino) {
-        if let Err(error) = self.expect_known_content(ino) {
-            tracing::debug!(ino = ino.0, %error, "not recognized");
-        }
-    }
-
-    /// As [`SealedFs::recognize`], for what is at `name` in the directory `parent`, if anything.
-    pub(super) fn recognize_at(&self, parent: Ino, name: &OsStr) {
-        if let Ok(found) = self.lookup(parent, name) {
-            self.recognize(found.ino);
-            self.inner.forget(found.ino, 1);
-        }
-    }
-
-    /// Recognise the directories and the symbolic link on `path`. Calls `last` with the inode at its end, if there is one.
-    pub(super) fn recognize_path(&self, path: &BucketPath, last: impl FnOnce(Ino)) {
-        let mut held = Vec::new();
-        let found = path.components().try_fold(Ino::ROOT, |dir, name| {
-            let ino = self.lookup(dir, name).ok()?.ino;
-            held.push(ino);
-            Some(ino)
-        });
-        if let Some(ino) = found {
-            last(ino);
+    /// Recognise the directories and the symbolic link on `path`.
+    pub(super) fn recognize_path(&self, path: &BucketPath) {
+        let mut held: Vec<Ino> = Vec::new();
+        for name in path.components() {
+            // The caller's own operation reports the error.
+            let Ok(found) = self.lookup(held.last().copied().unwrap_or(Ino::ROOT), name) else { break };
+            held.push(found.ino);
         }
         held.into_iter().for_each(|ino| self.inner.forget(ino, 1));
     }

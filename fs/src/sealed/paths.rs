@@ -95,7 +95,7 @@ impl SealedBucket {
         {
             return self.remove_stray(&stray, path);
         }
-        self.fs.recognize_path(path, drop);
+        self.fs.recognize_path(path);
         let number = self.inner().remove(&stored)?;
         self.tidy(&stored);
         Ok(number)
@@ -125,7 +125,7 @@ impl SealedBucket {
     /// As there.
     pub fn remove_dir(&self, path: &BucketPath) -> FsResult<()> {
         let stored = self.stored_path(path)?;
-        self.fs.recognize_path(path, drop);
+        self.fs.recognize_path(path);
         match self.inner().remove_dir(&stored) {
             Err(error) if error.errno() == Errno::NOTEMPTY => {
                 let (dir, _) = self.inner().find(&stored)?;
@@ -143,8 +143,8 @@ impl SealedBucket {
     /// # Errors
     /// As there.
     pub fn rename(&self, from: &BucketPath, to: &BucketPath) -> FsResult<()> {
-        self.fs.recognize_path(from, |ino| self.fs.recognize(ino));
-        self.fs.recognize_path(to, drop);
+        self.fs.recognize_path(from);
+        self.fs.recognize_path(to);
         let (from, to) = (self.stored_path(from)?, self.stored_path(to)?);
         self.make_carrier(&to)?;
         self.inner().rename(&from, &to).inspect_err(|_| self.tidy(&to))?;

@@ -2,7 +2,8 @@
 
 use super::{Item, Stream};
 use crate::actor::Actors;
-use crate::change::{Change, ChangeSink, Content, Evidence, Hashes, Op, Row, SinkError, Snapshot};
+use crate::change::{Cause, Change, ChangeSink, Content, Op, Row, SinkError, Snapshot};
+use crate::mark::{Completion, Notice};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -11,7 +12,7 @@ const BATCH_TIME: Duration = Duration::from_millis(200);
 
 pub(crate) enum Pending {
     /// The hashes of the item's puts. Without them, the puts have only a size.
-    Hashes { is_slow: bool, compute: Box<dyn Fn() -> Option<(Hashes, Evidence)> + Send + Sync> },
+    Hashes { is_slow: bool, compute: Box<dyn Fn() -> Option<Completion> + Send + Sync> },
     /// The record of a snapshot, unless that is given up.
     Snapshot(Arc<OnceLock<Option<Snapshot>>>),
 }
@@ -48,8 +49,15 @@ impl Stream {
             };
 
             changes.extend(item.changes.iter().map(|change| completed(change, hashed)));
-            actors.extend(std::iter::repeat_n(item.by.clone(), item.changes.len()));
             rows.extend(item.rows.iter().cloned());
+            let mut by = item.by.clone();
+            if let Some(Completion { hashes, foreign: Some(provenance), .. }) = hashed {
+                let notice = if provenance.is_damaged { Notice::Damaged } else { Notice::Foreign };
+                rows.extend(item.changes.iter().flat_map(|change| change.op.paths()).map(|path| notice.row(path)));
+                rows.push(provenance.row(&hashes.blake3));
+                by = Actors::default();
+            }
+            actors.extend(std::iter::repeat_n(by, item.changes.len()));
             count += 1;
         }
 
@@ -58,13 +66,17 @@ impl Stream {
     }
 }
 
-fn completed(change: &Change, hashed: Option<(Hashes, Evidence)>) -> Change {
+fn completed(change: &Change, completion: Option<Completion>) -> Change {
     let mut change = change.clone();
-    if let (Some((found, evidence)), Op::Put(put)) = (hashed, &mut change.op)
+    if let (Some(completion), Op::Put(put) | Op::Accept(put)) = (completion, &mut change.op)
         && let Content::File { hashes, .. } = &mut put.content
     {
-        *hashes = Some(found);
-        put.evidence = evidence;
+        *hashes = Some(completion.hashes);
+        put.evidence = completion.evidence;
+        if completion.foreign.is_some() {
+            change.cause = Cause::Foreign;
+            change.op = Op::Put(put.clone());
+        }
     }
     change
 }

@@ -383,7 +383,7 @@ fn what_was_not_sealed_is_read_from_the_disk_again_after_a_power_cut() {
         driver.write_fh(fh, 0, b"reported");
         let file = std::fs::File::options().read(true).write(true).open(driver.backing("a")).unwrap();
         let mut page = Page::of(&file);
-        page.set(b'1');
+        page.make_dirty();
         driver.close(fh);
         assert_eq!(driver.reported(), ["put a"]);
         let before = times(&driver);
@@ -408,7 +408,7 @@ fn what_was_written_over_is_read_again_after_a_power_cut_that_lost_its_time() {
     driver.write_fh(fh, 0, b"sealed");
     let file = std::fs::File::options().read(true).write(true).open(driver.backing("a")).unwrap();
     let mut page = Page::of(&file);
-    page.set(b'1');
+    page.make_dirty();
     driver.close(fh);
     driver.seal();
     let fh = driver.open_file("a", libc::O_RDWR).unwrap();
@@ -433,6 +433,11 @@ impl Page {
                 .unwrap()
                 .cast(),
         )
+    }
+
+    fn make_dirty(&mut self) {
+        // SAFETY: as in `set`.
+        self.set(unsafe { self.0.read_volatile() });
     }
 
     fn set(&mut self, byte: u8) {

@@ -79,7 +79,7 @@ fn what_is_written_after_an_open_file_was_hashed_is_recovered() {
 }
 
 #[test]
-fn a_closed_bucket_takes_only_writes_to_files_that_are_open() {
+fn a_closed_bucket_takes_no_change() {
     let driver = Driver::new();
     let fh = driver.create("a").unwrap();
     driver.vfs_flush(fh);
@@ -88,7 +88,7 @@ fn a_closed_bucket_takes_only_writes_to_files_that_are_open() {
     assert_eq!(driver.mkdir("d"), Err(rustix::io::Errno::ROFS));
     assert_eq!(driver.create("b"), Err(rustix::io::Errno::ROFS));
     driver.vfs_flush(fh);
-    driver.write_fh(fh, 1, b"2");
+    assert_eq!(driver.vfs.write(fh, 1, b"2", false).unwrap_err().errno(), rustix::io::Errno::ROFS);
     assert_eq!(driver.bucket.written().unwrap().len(), 1);
     driver.close(fh);
     assert_eq!(driver.bucket.written().unwrap(), []);

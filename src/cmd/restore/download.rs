@@ -16,13 +16,11 @@ pub(super) fn into_folder(out: &Terminal, client: &Client, request: &Request<'_>
     if request.args.dry_run {
         return Ok(Restored { lost, ..fetch(client, &request.uri("tree", true), |_| Ok(()))? });
     }
-    let mut foreign = Vec::new();
     let mut result = fetch(client, &request.uri("tree", false), |part| {
         match part {
             Part::Line(TreeLine::Start { bytes, .. }) => progress.set_total(bytes),
             Part::Line(TreeLine::Entry(entry)) => {
                 destination.add(&entry)?;
-                foreign.extend(entry.is_foreign.then(|| entry.path.text().to_owned()));
             }
             Part::Line(TreeLine::Abandoned) => destination.abandon(),
             Part::Line(TreeLine::Data { .. } | TreeLine::Done(_)) => {}
@@ -36,9 +34,6 @@ pub(super) fn into_folder(out: &Terminal, client: &Client, request: &Request<'_>
     destination.finish()?;
     result.inexact.append(&mut destination.inexact);
     drop(progress);
-    if !foreign.is_empty() {
-        out.alert(&format!("foreign, so nobody vouches for the content: {}", listed(&foreign)));
-    }
     Ok(Restored { lost, ..result })
 }
 

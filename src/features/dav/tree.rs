@@ -63,6 +63,7 @@ impl<'a> Tree<'a> {
                 foreign.expect_none_missing(&item.path)?;
             } else {
                 self.node.get(self.name, &item.path)?;
+                foreign.expect_vouched(&item.path)?;
             }
         }
         Ok(())

@@ -6,6 +6,7 @@ use crate::error::{Error, Kind, Result};
 use crate::features::mail::format::content::FileNote;
 use crate::features::mail::format::letter::FILES;
 use crate::name::{BucketName, bucket_path};
+use crate::node::Node;
 use crate::node::errors;
 use crate::node::files::existing;
 use crate::proof_check::slice;
@@ -108,7 +109,9 @@ impl<'a> Mail<'a> {
         mut note: FileNote,
         with_slices: bool,
     ) -> Result<Attachment<'a>> {
-        let (recorded, content) = self.node.get(name, path)?;
+        // Only the proof of a whole file always says that it is foreign.
+        let get = if note.range.is_none() { Node::get_marked } else { Node::get };
+        let (recorded, content) = get(self.node, name, path)?;
         let (size, is_encrypted) = (recorded.stored.size, self.node.bucket(name)?.keys().is_some());
         if note.range.is_some_and(|[first, last]| first > last || last >= size) {
             let text = format!("{name}/{path} has {size} bytes, so this range does not exist");
@@ -141,7 +144,7 @@ impl<'a> Mail<'a> {
         }
         let (node, name, path, range) = (self.node, name.clone(), path.clone(), note.range);
         let open = move || -> Result<Box<dyn Read>> {
-            let (now, content) = node.get(&name, &path)?;
+            let (now, content) = get(node, &name, &path)?;
             let is_same = now.blake3 == recorded.blake3;
             if is_same { Ok(Box::new(pieces(&content, range).into_reader())) } else { Err(changed(&name, &path)) }
         };

@@ -6,6 +6,7 @@ use super::journal::{Batch, Journal, Position};
 use super::workers;
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::node::chain::marks::Marks;
 use crate::node::errors;
 use crate::node::versions::Remote;
 use crate::offsite::format::{self, Base, Changes, PackName, SmallFile, StoredPack};
@@ -30,7 +31,7 @@ const LEAST_BASE_BYTES: u64 = 1 << 20;
 /// How often a round begins again, if erasures overtake it.
 const TRIES: usize = 8;
 
-/// The name among the small files of the addresses of the other machines.
+/// The name among the small files of private rows: the addresses of the other machines, and the marks of damage.
 pub(super) const PEERS: &str = "peers";
 
 /// Why an attempt has committed no last step.
@@ -74,7 +75,10 @@ impl Round<'_, '_> {
         let mut files = small_files::read(self.journal.offsite.node.root())?;
         // A damaged key would count as a rotation, and replace the good one in the store.
         crate::node::health::expect_keys(self.journal.offsite.node)?;
-        let peers = crate::peer::address_rows(self.ledger)?;
+        let mut peers = crate::peer::address_rows(self.ledger)?;
+        for bucket in self.remote.all()?.keys() {
+            peers.extend(Marks::of(self.ledger, bucket).damage_rows()?);
+        }
         let peers = borsh::to_vec(&peers).ok().filter(|_| !peers.is_empty());
         files.extend(peers.map(|bytes| (PEERS.to_owned(), SmallFile { mode: 0o600, bytes })));
         let adopted = |conf: &BucketConf| conf.adopted.then(|| (conf.origin.clone(), conf.originpath.clone()));

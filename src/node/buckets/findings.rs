@@ -28,6 +28,8 @@ pub(in crate::node) struct Checks {
 struct Check {
     last: Option<Arc<Findings>>,
     running: Option<Progress>,
+    /// It was mounted, and its outside edits are not kept yet.
+    is_comparing: bool,
     /// Why the saved findings are unknown, until the next check of the whole bucket.
     unreadable: Option<Error>,
     /// From [`Saved::unnamed`], until the first check of the whole bucket.
@@ -154,6 +156,7 @@ impl Node {
 
     /// What the last check of a bucket has found, and how far one is that runs.
     pub fn findings(&self, name: &BucketName) -> Findings {
+        self.list_notices(name);
         let (last, running) = self.last_check(name);
         Findings { checking: running, ..Findings::clone(&last) }
     }
@@ -177,6 +180,45 @@ impl Node {
 
     /// The numbers of paths that checks have found damaged, missing and foreign.
     pub(in crate::node) fn count_findings(&self, name: &BucketName) -> Result<[u64; 3]> {
+        let waiting = self.take_notices(name)?;
+        Ok(at_least(self.count_listed(name)?, waiting))
+    }
+
+    fn list_notices(&self, name: &BucketName) {
+        if let Err(error) = self.take_notices(name) {
+            // They stay, and the next inspection reports the error.
+            tracing::debug!(bucket = %name, %error, "notices are not listed");
+        }
+    }
+
+    /// Add findings, unless their paths are listed in the same way, or as damaged.
+    pub(in crate::node) fn add_findings(&self, name: &BucketName, new: Vec<Finding>) {
+        let mut new: BTreeMap<Vec<u8>, Finding> = new.into_iter().map(|found| (found.path.bytes(), found)).collect();
+        let (last, _) = self.last_check(name);
+        for old in &last.findings {
+            let path = old.path.bytes();
+            if new.get(&path).is_some_and(|new| [new.difference, Difference::Damaged].contains(&old.difference)) {
+                new.remove(&path);
+            }
+        }
+
+        // A finding without a name may be the same one.
+        if !new.is_empty() && last.unnamed() == [0; 3] {
+            self.change_findings(name.clone(), |findings| {
+                findings.replace(|old| new.contains_key(&old.path.bytes()), new.values().cloned().collect());
+            });
+        }
+    }
+
+    pub(crate) fn note_comparing(&self, name: &BucketName, is_comparing: bool) {
+        self.checks.all.lock().entry(name.clone()).or_default().is_comparing = is_comparing;
+    }
+
+    pub(in crate::node) fn is_comparing(&self, name: &BucketName) -> bool {
+        self.checks.all.lock().get(name).is_some_and(|check| check.is_comparing)
+    }
+
+    fn count_listed(&self, name: &BucketName) -> Result<[u64; 3]> {
         let (last, _) = self.last_check(name);
         if let Some(all) = &last.checked {
             return Ok([all.damaged, all.missing, all.foreign]);
@@ -191,7 +233,9 @@ impl Node {
 
     /// Keep what a check has found.
     pub(crate) fn keep_findings(&self, finished: Finished<'_>) {
-        self.change_findings(finished.bucket.clone(), |findings| findings.update(finished));
+        let name = finished.bucket;
+        self.change_findings(name.clone(), |findings| findings.update(finished));
+        self.list_notices(name);
     }
 
     /// Forget what the last check found at these very paths, because they are right now.
@@ -201,6 +245,7 @@ impl Node {
         if self.last_check(name).0.findings.iter().any(is_over) {
             self.change_findings(name.clone(), |findings| findings.replace(is_over, Vec::new()));
         }
+        self.list_notices(name);
     }
 
     fn change_findings(&self, name: BucketName, change: impl FnOnce(&mut Findings)) {

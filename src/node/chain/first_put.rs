@@ -6,7 +6,10 @@
 use crate::error::Result;
 use crate::node::errors;
 use std::collections::HashSet;
-use wizefs_ledger::{Cause, Content, FileBody, FileOp, Ledger, Logged, Put, Transaction, TreePath, TxId};
+use wizefs_ledger::state::EntryVersion;
+use wizefs_ledger::{
+    Cause, Content, Entry, EntryNode, FileBody, FileOp, Leaf, Ledger, Logged, Put, Transaction, TreePath, TxId,
+};
 
 /// An entry: the transaction that set or moved it, and the path that it had later.
 type Place = (TxId, TreePath);
@@ -43,8 +46,8 @@ pub(super) fn first_put(
     Ok(first)
 }
 
-/// The newest put that is not foreign among those that lead to this entry. What was moved to a path comes before what it replaced.
-pub(in crate::node) fn last_vouched_put(ledger: &Ledger, entry: Place) -> Result<Option<Put>> {
+/// The entry of the newest put that is not foreign among those that lead to this entry. What was moved to a path comes before what it replaced.
+pub(in crate::node) fn last_vouched(ledger: &Ledger, entry: Place) -> Result<Option<Entry>> {
     let mut seen = HashSet::new();
     let mut entries = vec![entry];
     while let Some((txid, path)) = entries.pop() {
@@ -53,13 +56,29 @@ pub(in crate::node) fn last_vouched_put(ledger: &Ledger, entry: Place) -> Result
         let (moved, replaced) = match &change.op {
             FileOp::Put(put) | FileOp::Accept(put) if name(&put.path) == name(&path) => match change.cause {
                 Cause::Foreign => (None, at(change.prior, &put.path)),
-                _ => return Ok(Some(Put::clone(put))),
+                _ => return Ok(Some(entry_of(txid, change, put))),
             },
             _ => before_move(change, &path),
         };
         entries.extend(replaced.into_iter().chain(moved));
     }
     Ok(None)
+}
+
+fn entry_of(txid: TxId, change: &FileBody, put: &Put) -> Entry {
+    let Put { content, mode, uid, gid, mtime_ns, evidence, .. } = put.clone();
+    let leaf = Leaf {
+        put: None,
+        cause: change.cause,
+        content,
+        mode,
+        uid,
+        gid,
+        mtime_ns,
+        evidence,
+        is_sealed: change.is_sealed,
+    };
+    Entry { version: EntryVersion::V1, txid, node: EntryNode::Leaf(leaf) }
 }
 
 /// The entry that a change has moved to `path`, and the one that it has replaced there.

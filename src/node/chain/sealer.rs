@@ -4,8 +4,10 @@
 //! while there is work, or when it has 4,096 transactions. If sealing is slow, the pause grows up to 5 s.
 
 use crate::error::{Error, Kind, Result};
+use crate::node::chain::marks::Marks;
 use crate::node::cluster::Cluster;
 use crate::node::cluster::{self, rollback};
+use crate::node::files::ledger_paths::tree_path;
 use crate::node::health::mass_changes::DETECTOR;
 use crate::node::snapshots;
 use crate::node::versions::Versions;
@@ -18,7 +20,7 @@ use std::sync::{Arc, Weak};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 use wizefs_fs::packs::Packs;
-use wizefs_fs::{Change, ChangeSink, ContentWriter, Row, RowVisitor, SinkError};
+use wizefs_fs::{BucketPath, Change, ChangeSink, ContentWriter, LedgerEntry, Row, RowVisitor, SinkError};
 use wizefs_ledger::{BucketId, Standing};
 
 /// Pause between blocks while there is work.
@@ -305,6 +307,14 @@ struct WakingSink {
     shared: Arc<Shared>,
 }
 
+impl WakingSink {
+    fn ledger_entry(&self, path: &BucketPath, is_vouched: bool) -> Result<Option<LedgerEntry>, SinkError> {
+        let found =
+            tree_path(path).and_then(|path| Marks::of(&self.ledger, &self.bucket).ledger_entry(&path, is_vouched));
+        found.map_err(|error| SinkError::Failing(error.message))
+    }
+}
+
 impl ChangeSink for WakingSink {
     fn last_number(&self) -> Result<u64, SinkError> {
         self.notary.last_number()
@@ -347,6 +357,19 @@ impl ChangeSink for WakingSink {
 
     fn has_link(&self, path: &wizefs_fs::BucketPath, target: &[u8]) -> Result<bool, SinkError> {
         self.notary.has_link(path, target)
+    }
+
+    fn entry(&self, path: &BucketPath) -> Result<Option<LedgerEntry>, SinkError> {
+        self.ledger_entry(path, false)
+    }
+
+    fn last_vouched(&self, path: &BucketPath) -> Result<Option<LedgerEntry>, SinkError> {
+        self.ledger_entry(path, true)
+    }
+
+    fn has_room_for_found(&self, file: &std::fs::File) -> bool {
+        // After an error the file is not kept, which its caller reports.
+        self.packs.as_ref().is_some_and(|packs| packs.has_room_for_found(file).unwrap_or(false))
     }
 
     fn has_copies(&self) -> bool {

@@ -4,11 +4,14 @@ use super::Copies;
 use super::mirror::Pass;
 use super::sink;
 use crate::error::Result;
-use crate::name::BucketKind;
+use crate::name::{BucketKind, BucketName};
 use crate::node::buckets::conf::bucket_id;
 use crate::node::buckets::identity::Backing;
+use crate::node::chain::marks::is_foreign;
 use crate::node::errors;
+use crate::node::health::check_times::{CheckTimes, Target};
 use crate::registry::BucketConf;
+use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
 use wizefs_ledger::TreePath;
 
@@ -77,10 +80,28 @@ impl Copies<'_> {
             return Ok(());
         }
         self.note_warnings(&name, sink::following(|| self.give_final_rights(&name, &bucket, false))?)?;
+        self.note_warnings(&name, self.foreign_files(&name, &bucket)?)?;
         if !is_whole {
             self.note_unchecked(&bucket.id)?;
         }
         self.node.switch_role(&name, &|| self.end_copy(&name, &bucket.id))
+    }
+
+    /// A warning if files have come back that nobody vouches for. The next check lists them.
+    fn foreign_files(&self, name: &BucketName, bucket: &wizefs_ledger::Bucket) -> Result<Option<String>> {
+        let past = self.past_of(&bucket.id)?;
+        let mut paths: Vec<String> = Vec::new();
+        let walked = past.walk(&self.node.ledger, past.end(), &TreePath::root(), &mut |path, entry| {
+            paths.extend(is_foreign(entry).then(|| format!("{name}/{path}")));
+            ControlFlow::Continue(())
+        });
+        walked.map_err(errors::ledger)?;
+        if paths.is_empty() {
+            return Ok(None);
+        }
+
+        CheckTimes::of(self.node).request(&Target::Files(name.clone()));
+        Ok(Some(format!("foreign or damaged, as they were before: {}", super::rollback::named(bucket, &paths))))
     }
 
     /// The number of paths that were brought up to date since the node started.

@@ -6,6 +6,7 @@ use super::mirror::bucket_path;
 use crate::api::Inexact;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
+use crate::node::chain::marks;
 use crate::node::cluster::Cluster;
 use crate::node::copies::sink::{self, Marks, ToDo};
 use crate::node::files::conditions::Conditional;
@@ -18,7 +19,7 @@ use std::io::Read;
 use std::time::Duration;
 use wizefs_fs::error::FsResult;
 use wizefs_fs::{AnyBucket, Applied, BucketPath, FoundKind, Replacing, Restoring, Source};
-use wizefs_ledger::{BucketId, Content, Entry, Hashes, TreePath};
+use wizefs_ledger::{BucketId, Content, Entry, Hashes, Leaf, TreePath};
 
 /// How long a repair of a copy waits without progress.
 const STUCK: Duration = Duration::from_secs(30);
@@ -111,11 +112,11 @@ pub(crate) struct Repairs<'a> {
 }
 
 impl Repairs<'_> {
-    /// Make a path what the ledger says.
+    /// Make a path what the ledger says, or what it said in the earlier entry `good`.
     ///
     /// # Errors
     /// [`Kind::Unsupported`] if a node that is alone does not keep the content; [`Kind::Unreachable`]; as [`Replaced::save`].
-    pub(crate) fn repair(&mut self, path: &BucketPath) -> Result<()> {
+    pub(crate) fn repair(&mut self, path: &BucketPath, good: Option<Entry>) -> Result<()> {
         let name = &self.bucket.name;
         let stored = self.bucket.stored_path(path)?;
         let used = self.bucket.fs()?;
@@ -123,7 +124,13 @@ impl Repairs<'_> {
         let failed = |error| errors::cannot("repair", name, path, error);
         let files = Restoring::of(&fs).map_err(failed)?;
 
-        let (entry, rights, is_alike) = self.prepare(&fs, &files, path)?;
+        let (entry, mut rights, is_alike) = self.prepare(&fs, &files, path)?;
+        if let Some(leaf) = good.as_ref().and_then(Entry::leaf) {
+            let Leaf { mode, uid, gid, mtime_ns, .. } = *leaf;
+            rights.metadata = rights.metadata.with(wizefs_fs::Attributes { mode, uid, gid, mtime_ns });
+        }
+        let entry = good.unwrap_or(entry);
+        let files = files.marked(marks::Marks::of(&self.copies.node.ledger, &self.bucket.id).mark(&entry)?);
         let write = |source: Source<'_>| files.write(&stored, source, &rights.metadata, Replacing::Anything);
         let save = || self.replaced.save(&fs, &stored);
 
@@ -201,6 +208,13 @@ impl Repairs<'_> {
         };
 
         let failed = |error| errors::cannot("repair", name, path, error);
+        if fs.written().map_err(failed)?.contains(&stored)
+            && fs.record().map_err(failed)?.open_writers.contains(&stored)
+        {
+            // Its later saves would go into the replaced file.
+            let error = Error::new(Kind::Busy, format!("{name}/{path} is open for writing"));
+            return Err(error.hint("stop the program that uses it, and repeat the repair"));
+        }
         if let Some((folder, _)) = stored.split_last()
             && fs.inspect(&folder).map_err(failed)?.is_none()
         {

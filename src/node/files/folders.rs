@@ -60,8 +60,8 @@ impl Node {
     /// # Errors
     /// [`Kind::FileMissing`]; [`Kind::FileExists`], [`Kind::NotAFile`] for a target that cannot be replaced.
     pub fn rename(&self, name: &BucketName, from: &BucketPath, to: &BucketPath) -> Result<()> {
-        self.expect_replaceable(name, to)?;
         let bucket = self.bucket(name)?;
+        self.guard(&bucket, &*bucket.fs()?, to)?;
         let moved = bucket.fs()?.rename(from, to);
         moved.map_err(|e| errors::cannot("move", name, from, e))?;
         self.seal_or_keep()

@@ -4,13 +4,15 @@ use super::ledger_paths::opened_content;
 use crate::api::{self, ChangeKind, Difference, EntryState, Finding, ForeignChange, Unread, WirePath};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
+use crate::node::chain::marks::Marks;
+use crate::node::chain::marks::is_foreign;
 use crate::node::copies::Copies;
 use crate::node::{Node, OpenBucket, errors};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::sync::Arc;
-use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind};
+use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind, FsError, Purpose};
 use wizefs_ledger::{Content, Entry, EntryNode, Leaf};
 
 /// Archives keep times to two seconds.
@@ -51,7 +53,8 @@ pub(super) fn compare(node: &Node, bucket: &OpenBucket, fs: &AnyBucket, found: &
 /// A program can set the time of modification back. The table of a folder has the time of the last change, which no program can set.
 fn compare_times(bucket: &OpenBucket, fs: &AnyBucket, found: &Found, leaf: &Leaf) -> Metadata {
     let AnyBucket::Loopback(stored) = fs.stored() else {
-        let is_same = found.mtime_ns.abs_diff(leaf.mtime_ns) <= ARCHIVE_TIME_NS;
+        let has_changed = matches!(fs, AnyBucket::Lz(archive) if archive.needs_comparison());
+        let is_same = !has_changed && found.mtime_ns.abs_diff(leaf.mtime_ns) <= ARCHIVE_TIME_NS;
         return if is_same { Metadata::Unchanged } else { Metadata::Touched };
     };
     let known = bucket.stored_path(&found.path).ok().and_then(|path| stored.known_content(&path).ok()?);
@@ -80,33 +83,167 @@ impl<'n> Foreign<'n> {
         self.bucket.adopted
     }
 
-    /// Whether anything was added, removed or touched outside wizefs. No content is read.
+    /// An archive would have to be listed in its stage, so that is done only if another program has changed it.
+    pub(crate) fn is_worth_comparing(&self) -> bool {
+        match self.bucket.fs().as_deref() {
+            Ok(AnyBucket::Loopback(_)) => true,
+            Ok(AnyBucket::Lz(archive)) => archive.needs_comparison(),
+            _ => false,
+        }
+    }
+
+    /// Read the files that were touched outside wizefs, and keep their edits as foreign versions. Returns whether anything differed.
     ///
     /// # Errors
-    /// A folder or the ledger cannot be read.
-    pub(crate) fn exist(&self) -> Result<bool> {
-        self.find_touched(&BucketPath::ROOT, &|_| true).map(|path| path.is_some())
+    /// The top folder or the ledger cannot be read; the work was interrupted.
+    pub(crate) fn keep_edits(&self) -> Result<bool> {
+        let is_copy = Copies::of(self.node).is_copy(&self.bucket.id)?;
+        let mut touched: Vec<BucketPath> = Vec::new();
+        let mut has_failed = false;
+
+        let unreadable = self.find_touched(&BucketPath::ROOT, &mut |path| {
+            match if is_copy { Ok(()) } else { self.keep_touched(path)? } {
+                Err(error @ FsError::Interrupted) => return Err(errors::fs(error)),
+                kept => has_failed |= kept.is_err(),
+            }
+            touched.push(path.clone());
+            Ok(false)
+        })?;
+
+        let fs = self.bucket.fs()?;
+        fs.drain().map_err(errors::fs)?;
+        if let AnyBucket::Lz(archive) = &*fs
+            && !self.node.is_stopping()
+        {
+            archive.note_compared();
+        }
+        drop(fs);
+
+        let time = jiff::Timestamp::now().to_string();
+        let mut findings: Vec<Finding> = Vec::new();
+        for path in touched {
+            if let Some(difference) = self.lasting_difference(&path)?.filter(|_| !is_copy) {
+                let path = (&path).into();
+                let fields = Vec::from_iter((difference == Difference::Damaged).then(|| "content".to_owned()));
+                findings.push(Finding {
+                    difference,
+                    path,
+                    time: time.clone(),
+                    block: None,
+                    fields,
+                    ranges: Vec::new(),
+                });
+            }
+        }
+        let differs = has_failed || unreadable.is_some() || !findings.is_empty();
+        self.node.add_findings(&self.bucket.name, findings);
+        Ok(differs)
+    }
+
+    /// The inner error is one of this path only.
+    fn keep_touched(&self, path: &BucketPath) -> Result<Result<(), FsError>> {
+        let fs = self.bucket.fs()?;
+        match fs.examine(&self.bucket.stored_path(path)?, Purpose::Use) {
+            Err(error) if error.errno() == rustix::io::Errno::NOENT => {}
+            examined => return Ok(examined),
+        }
+
+        let marks = Marks::of(&self.node.ledger, &self.bucket.id);
+        match self.entry(path)? {
+            Some(entry) if !fs.is_undelivered(path) && marks.is_new(&entry, &self.bucket.tree_path(path)?)? => {
+                let removed = fs.record_missing(path);
+                self.node.forget_findings(&self.bucket.name, &[path.into()]);
+                Ok(removed)
+            }
+            _ => Ok(Ok(())),
+        }
+    }
+
+    /// As [`Foreign::difference`], but twice the same, because programs may be working.
+    fn lasting_difference(&self, path: &BucketPath) -> Result<Option<Difference>> {
+        let Some(difference) = self.difference(path) else { return Ok(None) };
+        self.bucket.fs()?.drain().map_err(errors::fs)?;
+        Ok(self.difference(path).filter(|again| *again == difference))
+    }
+
+    /// As [`Foreign::keep_edits`] for one file. Returns false if it has an edit that could not be kept.
+    pub(crate) fn keep_edit(&self, path: &BucketPath) -> Result<bool> {
+        let fs = self.bucket.fs()?;
+        if !self.is_possible() || fs.inspect(path).map_err(errors::fs)?.is_none() {
+            return Ok(true);
+        }
+        let stored = self.bucket.stored_path(path)?;
+        fs.examine(&stored, Purpose::Use).map_err(errors::fs)?;
+        Ok(!(fs.has_unrecorded(&stored).map_err(errors::fs)? && fs.is_edit(&stored)))
+    }
+
+    /// What a backup of the recorded tree lacks of these findings. It rightly has the good content of a damaged file.
+    pub(crate) fn shortfall(&self, findings: &[Finding]) -> Result<Option<String>> {
+        let fs = self.bucket.fs()?;
+        let mut unkept = 0;
+        let mut removed = 0;
+        let mut has_kept = false;
+
+        for finding in findings {
+            let path = bucket_path(&finding.path.bytes())?;
+            let entry = self.entry(&path)?;
+            // The finding itself says that a path cannot be read.
+            let Ok(found) = fs.inspect(&path) else { continue };
+            let Some(found) = found else {
+                removed += u64::from(entry.is_some() && !fs.is_undelivered(&path));
+                continue;
+            };
+
+            has_kept |= entry.as_ref().is_some_and(is_foreign);
+            let is_resized =
+                self.is_possible() && entry.and_then(|entry| entry.hashed()).is_none_or(|(size, _)| size != found.size);
+            unkept += u64::from(matches!(fs.has_unrecorded(&path), Ok(true)) && (is_resized || fs.is_edit(&path)));
+        }
+
+        let name = &self.bucket.name;
+        Ok(match (unkept, removed) {
+            (1.., _) => Some(format!(
+                "changes from outside wizefs have no version ({unkept}), and wizefs verify {name} names them"
+            )),
+            (_, 1..) if has_kept && self.is_possible() => Some(format!(
+                "removals from outside wizefs are not recorded ({removed}), so a rescue would mix old and new files until you run wizefs accept {name} --all"
+            )),
+            _ => None,
+        })
     }
 
     /// A path at or below `top` that has a [`Foreign::difference`]. What a program is changing through wizefs has none.
     ///
     /// # Errors
-    /// As [`Foreign::exist`].
+    /// As [`Foreign::keep_edits`].
     pub(crate) fn first_difference(&self, top: &BucketPath) -> Result<Option<BucketPath>> {
         let differs = |path: &BucketPath| self.difference(path).is_some();
         match self.node.kind_at(&self.bucket.name, top)? {
-            Some(FoundKind::Directory) => self.find_touched(top, &differs),
+            Some(FoundKind::Directory) => self.find_touched(top, &mut |path| Ok(differs(path))),
             _ => Ok(differs(top).then(|| top.clone())),
         }
     }
 
-    /// The first wanted path below `top` that was added, removed or touched.
-    fn find_touched(&self, top: &BucketPath, is_wanted: &dyn Fn(&BucketPath) -> bool) -> Result<Option<BucketPath>> {
+    /// The first wanted path below `top` that was added, removed or touched, or else a folder that cannot be read.
+    fn find_touched(
+        &self,
+        top: &BucketPath,
+        is_wanted: &mut dyn FnMut(&BucketPath) -> Result<bool>,
+    ) -> Result<Option<BucketPath>> {
         let mut folders = vec![top.clone()];
+        let mut unreadable: Option<BucketPath> = None;
         while let Some(folder) = folders.pop().filter(|_| !self.node.is_stopping()) {
             let (fs, mut touched) = (self.bucket.fs()?, Vec::new());
             let mut recorded: BTreeMap<_, _> = self.node.recorded_in(&self.bucket, &folder)?.into_iter().collect();
-            for one in fs.list(&folder).map_err(errors::fs)?.into_iter().filter(|one| one.kind != FoundKind::Special) {
+            let listed = match fs.list(&folder) {
+                // It must not hide the other folders.
+                Err(error) if !folder.is_root() && error.is_of_one() => {
+                    unreadable = Some(folder).filter(|_| error.errno() != rustix::io::Errno::NOENT).or(unreadable);
+                    continue;
+                }
+                listed => listed.map_err(errors::fs)?,
+            };
+            for one in listed.into_iter().filter(|one| one.kind != FoundKind::Special) {
                 let entry = one.path.components().last().and_then(|name| recorded.remove(name.as_bytes()));
                 folders.extend((one.kind == FoundKind::Directory).then(|| one.path.clone()));
                 if entry.is_none_or(|entry| compare(self.node, &self.bucket, &fs, &one, &entry) != Metadata::Unchanged)
@@ -116,11 +253,13 @@ impl<'n> Foreign<'n> {
             }
             drop(fs);
             touched.extend(recorded.keys().filter_map(|name| folder.join(OsStr::from_bytes(name)).ok()));
-            if let Some(path) = touched.into_iter().find(is_wanted) {
-                return Ok(Some(path));
+            for path in touched {
+                if is_wanted(&path)? {
+                    return Ok(Some(path));
+                }
             }
         }
-        Ok(None)
+        Ok(unreadable)
     }
 
     /// How a path differs from the ledger, as far as its size, its times and the last check say. No content is read.
@@ -144,6 +283,14 @@ impl<'n> Foreign<'n> {
             }
             (Some(_), _) => Some(Difference::Foreign).filter(|_| !is_behind),
         }
+    }
+
+    /// Refuse a foreign file, because a copy of it would have no mark.
+    pub(crate) fn expect_vouched(&self, path: &BucketPath) -> Result<()> {
+        if !self.entry(path)?.as_ref().is_some_and(is_foreign) {
+            return Ok(());
+        }
+        Err(Error::new(Kind::Damaged, format!("{}/{path} is foreign: accept it first", self.bucket.name)))
     }
 
     /// Refuse a folder that lacks an entry which the ledger has.
@@ -179,23 +326,28 @@ impl<'n> Foreign<'n> {
         Ok(api::Review { v: api::V, bucket: self.bucket.name.clone(), changes })
     }
 
-    /// An edit changes the time of a file, and a failing disk does not. Only in an adopted folder do people edit without wizefs.
     fn kind_of(&self, finding: &Finding) -> Result<ChangeKind> {
         let path = bucket_path(&finding.path.bytes())?;
         if path.is_root() {
             return Ok(ChangeKind::Damaged);
         }
         let entry = self.entry(&path)?;
-        let is_edited = || {
-            let found = self.bucket.fs().ok().and_then(|fs| fs.inspect(&path).ok()?);
-            let Some(found) = found.filter(|found| found.kind != FoundKind::Unreadable) else { return false };
-            let has_new_time = entry.as_ref().and_then(Entry::leaf).is_some_and(|leaf| leaf.mtime_ns != found.mtime_ns);
-            let is_of_content = finding.fields.iter().any(|field| field == "content" || field == "size");
-            !is_of_content || (self.bucket.adopted && has_new_time)
+        let stored = self.bucket.stored_path(&path)?;
+        let fs = self.bucket.fs()?;
+        let is_readable = fs.inspect(&path).is_ok_and(|found| found.is_some_and(|it| it.kind != FoundKind::Unreadable));
+        let is_of_content = finding.fields.iter().any(|field| field == "content" || field == "size");
+        let is_new = match &entry {
+            Some(entry) => {
+                Marks::of(&self.node.ledger, &self.bucket.id).is_new(entry, &self.bucket.tree_path(&path)?)?
+            }
+            None => true,
         };
+        let is_edited = || is_readable && (!is_of_content || fs.is_edit(&stored));
+
         Ok(match finding.difference {
             Difference::Missing => ChangeKind::Removed,
-            Difference::Foreign if entry.is_none() => ChangeKind::New,
+            _ if fs.is_damaged(&stored) => ChangeKind::Damaged,
+            Difference::Foreign if is_new => ChangeKind::New,
             Difference::Foreign => ChangeKind::Changed,
             Difference::Damaged if is_edited() => ChangeKind::Changed,
             Difference::Damaged => ChangeKind::Damaged,
@@ -240,6 +392,26 @@ impl<'n> Foreign<'n> {
             // The removal of a folder takes everything in it along.
             Err(error) if error.kind == Kind::FileMissing && was_recorded => Ok(()),
             accepted => accepted.map(drop),
+        }
+    }
+}
+
+impl Node {
+    /// Keep the outside edits of an adopted folder now.
+    pub(crate) fn keep_outside_edits(&self, name: &BucketName) {
+        let keep = || -> Result<()> {
+            if self.conf(name).is_ok_and(|conf| conf.adopted && !conf.importing) {
+                let foreign = Foreign::of(self, name)?;
+                if foreign.is_worth_comparing() {
+                    foreign.keep_edits()?;
+                }
+                self.note_comparing(name, false);
+            }
+            Ok(())
+        };
+        if let Err(error) = keep() {
+            // A folder that cannot be read is a problem of its own.
+            tracing::debug!(bucket = %name, %error, "cannot look for outside edits");
         }
     }
 }

@@ -5,7 +5,7 @@ use super::replaced::Replaced;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
-use crate::node::chain::first_put::last_vouched_put;
+use crate::node::chain::first_put::last_vouched;
 use crate::node::copies::Copies;
 use crate::node::{Node, OpenBucket, errors};
 use sha2::{Digest, Sha256};
@@ -15,7 +15,7 @@ use std::sync::Arc;
 use wizefs_fs::cipher::{BucketKeys, RECORD_BYTES};
 use wizefs_fs::sealed::is_record_of;
 use wizefs_fs::{BucketPath, ignoring_write_protection};
-use wizefs_ledger::{Cause, Content, Hashes};
+use wizefs_ledger::{Cause, Content, Entry, Hashes};
 
 /// Repairs files of one bucket from copies that the user has.
 pub(crate) struct FromCopy<'n> {
@@ -158,8 +158,10 @@ impl<'n> FromCopy<'n> {
         let name = &self.bucket.name;
         let recorded = match self.node.leaf(&self.bucket, path)? {
             Some((entry, leaf)) if leaf.cause == Cause::Foreign => {
-                let put = last_vouched_put(&self.node.ledger, (entry.txid, self.bucket.tree_path(path)?))?;
-                put.and_then(|put| Recorded::of(&put.content, put.mode, put.mtime_ns))
+                let good = last_vouched(&self.node.ledger, (entry.txid, self.bucket.tree_path(path)?))?;
+                good.as_ref()
+                    .and_then(Entry::leaf)
+                    .and_then(|leaf| Recorded::of(&leaf.content, leaf.mode, leaf.mtime_ns))
             }
             found => found.and_then(|(_, leaf)| Recorded::of(&leaf.content, leaf.mode, leaf.mtime_ns)),
         };

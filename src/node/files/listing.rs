@@ -148,7 +148,12 @@ fn present_state(
     // A copy follows the ledger a moment later.
     let is_behind = is_copy && metadata == Metadata::Changed;
     let is_on_its_way = || is_behind || fs.is_pending(&found.path) || fs.is_undelivered(&found.path);
+    let is_suspect = metadata != Metadata::Unchanged || leaf.is_some_and(|leaf| leaf.cause == Cause::Foreign);
+    let stored = || bucket.stored_path(&found.path).ok();
+    let is_edit = || stored().is_some_and(|stored| fs.is_edit(&stored));
     match metadata {
+        _ if is_suspect && stored().is_some_and(|stored| fs.is_damaged(&stored)) => EntryState::Damaged,
+        Metadata::Changed if checked == EntryState::Damaged && is_edit() => EntryState::Foreign,
         _ if checked == EntryState::Damaged => checked,
         _ if is_open => EntryState::Pending,
         Metadata::Changed | Metadata::Touched if is_on_its_way() => EntryState::Pending,

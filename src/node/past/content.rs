@@ -120,7 +120,10 @@ impl PastTree {
             _ => packs_error,
         };
         let message = format!("cannot read {} as it was {}: {error}", self.shown(found), self.moment);
-        let hint = format!("wizefs verify {} --versions", self.name);
+        let hint = match self.keys.is_some() && found.is_foreign() {
+            true => "this version was kept with its damage: restore it in the bucket, and wizefs accept then recovers what it can".to_owned(),
+            false => format!("wizefs verify {} --versions", self.name),
+        };
         Err(Error { message, hint: if error.kind == Kind::Damaged { Some(hint) } else { error.hint }, ..error })
     }
 

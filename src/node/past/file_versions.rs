@@ -3,12 +3,14 @@
 use super::{keys_of, moment, put_in, stored_path};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
+use crate::node::Foreign;
+use crate::node::chain::marks::Marks;
 use crate::node::snapshots::Snapshots;
 use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use std::ops::ControlFlow;
 use wizefs_fs::BucketPath;
-use wizefs_ledger::{BucketId, Content, Entry, Logged, Put, TxId};
+use wizefs_ledger::{BucketId, Cause, Content, Entry, Logged, Put, TxId};
 
 /// One put of a file or link.
 pub(crate) struct Version {
@@ -21,6 +23,7 @@ pub(crate) struct Version {
     pub(crate) is_present: bool,
     /// Whether a snapshot has taken it in the middle of a save.
     pub(crate) is_partial: bool,
+    pub(crate) is_damaged: bool,
 }
 
 /// Pass the versions of the file at `path` to `visit`, newest first, until it breaks. A put with only a size is a version only
@@ -35,6 +38,9 @@ pub(crate) fn versions_of(
     path: &BucketPath,
     visit: &mut dyn FnMut(Version) -> Result<ControlFlow<()>>,
 ) -> Result<()> {
+    // The past needs neither the backing nor the file.
+    let has_unkept_edit =
+        Foreign::of(node, name).and_then(|foreign| foreign.keep_edit(path)).is_ok_and(|is_kept| !is_kept);
     moment::record(node, name)?;
     let id = moment::lifetimes(node, name)?.pop().expect("invariant: a name has at least one bucket").id;
     let stored = stored_path(keys_of(node, name, &id)?.as_deref(), path)?;
@@ -45,7 +51,7 @@ pub(crate) fn versions_of(
         return Err(error.hint(format!("wizefs diff {} 1d shows what has changed in the last day", pasted(&folder))));
     }
     let is_deleted = node.ledger.bucket(&id).map_err(errors::ledger)?.is_none_or(|bucket| bucket.record.closed);
-    let present = present.filter(|_| !is_deleted).map(|entry| entry.content_txid());
+    let present = present.filter(|_| !is_deleted && !has_unkept_edit).map(|entry| entry.content_txid());
     let from = if node.may_show_pending()? { None } else { node.ledger.size().checked_sub(1) };
     let text = format!("no version of {name}/{path} is recorded");
     let mut outcome = Err(Error::new(Kind::FileMissing, text).hint(format!("wizefs list {name} --deleted")));
@@ -69,5 +75,16 @@ fn version_in(node: &Node, id: &BucketId, logged: Logged, present: Option<TxId>)
         Content::File { .. } => return Ok(None),
         Content::Symlink { .. } => true,
     };
-    Ok(Some(Version { is_partial: Snapshots::of(node, id).is_partial(&logged)?, logged, put, is_kept, is_present }))
+    let is_foreign =
+        logged.transaction.as_ref().and_then(|it| it.file()).is_some_and(|file| file.cause == Cause::Foreign);
+    let is_damaged =
+        is_foreign && Marks::of(&node.ledger, id).provenance(put.content.file().and_then(|file| file.1))?.is_damaged;
+    Ok(Some(Version {
+        is_damaged,
+        is_partial: Snapshots::of(node, id).is_partial(&logged)?,
+        logged,
+        put,
+        is_kept,
+        is_present,
+    }))
 }

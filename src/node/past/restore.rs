@@ -20,6 +20,7 @@ use super::{PastFound, PastTree, is_unhashed, versions_of};
 use crate::api::{self, RestoreLine};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
+use crate::node::OpenBucket;
 use crate::node::copies::Copies;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::files::replaced::Replaced;
@@ -34,7 +35,7 @@ use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
 use wizefs_fs::cipher::is_carrier;
 use wizefs_fs::sealed::KEY_FILE;
-use wizefs_fs::{AnyBucket, BucketPath, FoundKind, Restoring};
+use wizefs_fs::{AnyBucket, BucketPath, FoundKind, Purpose, Restoring};
 use wizefs_ledger::{BucketId, Content, Entry};
 use workers::Meter;
 
@@ -61,6 +62,8 @@ struct Job<'a> {
     rights: RightsAt,
     /// With `by`, it takes the place of `then`.
     footprint: Option<Footprint>,
+    /// Whether unrecorded bytes can still become versions before the first step.
+    may_keep: bool,
 }
 
 impl Restore<'_> {
@@ -80,25 +83,15 @@ impl Restore<'_> {
         let mut progress = |progress| report(RestoreLine::Progress { progress, plan: None });
         let then = self.tree(&mut progress)?;
         expect_same_bucket(&then, &bucket.id)?;
-        // An undo needs the present owners and ACLs.
-        snapshots::request(node, Some(name));
-        let now = PastTree::at(node, name, "now", &mut progress)?;
-        seal_before(node)?;
-        let footprint = self.query.by.as_ref().map(|account| Footprint::of(node, account, &then, &now)).transpose()?;
-        let fs = bucket.fs()?;
-        let files = Restoring::of(&fs).map_err(|error| errors::cannot("restore", name, self.path, error))?;
-        let job = Job {
-            node,
-            query: self.query,
-            rights: then.rights(node)?,
-            then,
-            now,
-            stored: fs.stored(),
-            files,
-            footprint,
-        };
-        let (plan, top) = Meter::watch(node, &mut progress, |meter| job.plan_for(self.path, meter))?;
 
+        let (mut job, mut fs) = self.job(&bucket, then, true, &mut progress)?;
+        let (mut plan, mut top) = Meter::watch(node, &mut progress, |meter| job.plan_for(self.path, meter))?;
+        if !plan.to_keep.is_empty() && !self.query.dry_run {
+            job.keep_unrecorded(&plan.to_keep);
+            drop(fs);
+            (job, fs) = self.job(&bucket, job.then, false, &mut progress)?;
+            (plan, top) = Meter::watch(node, &mut progress, |meter| job.plan_for(self.path, meter))?;
+        }
         let mut result = job.result_before(&plan, &top);
         self.describe_top(&job.then, Some(&job.now), &mut result)?;
         let mut planned = result.clone();
@@ -140,6 +133,36 @@ impl Restore<'_> {
         }
         node.forget_findings(name, &job.put_right(&plan, &result));
         Ok(result)
+    }
+
+    /// Record the present state, to which an undo goes back. The bucket stays open while the second result lives.
+    fn job<'j>(
+        &'j self,
+        bucket: &'j OpenBucket,
+        then: PastTree,
+        may_keep: bool,
+        progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
+    ) -> Result<(Job<'j>, impl Sized + use<'j>)> {
+        let Restore { node, name, .. } = *self;
+        // An undo needs the present owners and ACLs.
+        snapshots::request(node, Some(name));
+        let now = PastTree::at(node, name, "now", progress)?;
+        seal_before(node)?;
+        let footprint = self.query.by.as_ref().map(|account| Footprint::of(node, account, &then, &now)).transpose()?;
+        let fs = bucket.fs()?;
+        let files = Restoring::of(&fs).map_err(|error| errors::cannot("restore", name, self.path, error))?;
+        let job = Job {
+            node,
+            query: self.query,
+            rights: then.rights(node)?,
+            then,
+            now,
+            stored: fs.stored(),
+            files,
+            footprint,
+            may_keep,
+        };
+        Ok((job, fs))
     }
 
     /// Make the changes final, and add those of other programs to `result`.
@@ -189,7 +212,7 @@ impl Restore<'_> {
                 // Editors create an empty file under another name first.
                 let is_empty = matches!(version.put.content.file(), Some((0, _)));
                 let is_temporary = is_empty && (version.is_partial || version.put.path != stored_path()?);
-                if is_temporary || (version.is_partial && (has_bytes || !version.is_kept)) {
+                if is_temporary || version.is_damaged || (version.is_partial && (has_bytes || !version.is_kept)) {
                     // It counts only if the file has no save. A removed or emptied log comes back with its last lines.
                     other.get_or_insert(version.logged.txid.to_string());
                     return Ok(ControlFlow::Continue(()));
@@ -230,6 +253,18 @@ impl Restore<'_> {
 }
 
 impl Job<'_> {
+    /// Make foreign versions of these files.
+    fn keep_unrecorded(&self, paths: &[BucketPath]) {
+        for path in paths {
+            if let Err(error) =
+                self.stored.examine(path, Purpose::Check).and_then(|()| self.stored.examine(path, Purpose::Keep))
+            {
+                // The next plan refuses to give up its bytes.
+                tracing::debug!(%path, %error, "a file cannot become a version");
+            }
+        }
+    }
+
     /// What a path should have. `None` if the restore leaves it alone.
     fn wanted_at(&self, path: &BucketPath) -> Result<Option<Option<PastFound>>> {
         match &self.footprint {
@@ -341,6 +376,7 @@ impl Job<'_> {
             not_undone: plan.unrecorded.len() as u64,
             skipped: plan.skipped.iter().map(|(path, error)| self.skipped(path, error)).collect(),
             were_open: plan.were_open.iter().map(|path| (&self.opened(path)).into()).collect(),
+            foreign: plan.were_foreign.iter().map(|path| (&self.opened(path)).into()).collect(),
             inexact: plan.doubts.iter().map(|(path, doubt)| self.inexact(path, doubt)).collect(),
             journals: plan.journals.iter().map(Into::into).collect(),
             other_access: plan.other_access.iter().map(|path| (&self.opened(path)).into()).collect(),
@@ -351,7 +387,11 @@ impl Job<'_> {
 
     /// The paths that differed from the ledger, and do not any more.
     fn put_right(&self, plan: &Plan, result: &api::Restored) -> Vec<api::WirePath> {
-        let changed = plan.steps.all().map(steps::Step::path).filter(|path| plan.unrecorded.contains(path));
+        let changed = plan
+            .steps
+            .all()
+            .map(steps::Step::path)
+            .filter(|path| plan.unrecorded.contains(path) || plan.foreign.contains(path));
         let skipped: std::collections::HashSet<_> = result.skipped.iter().map(|it| it.path.bytes()).collect();
         let opened = changed.map(|path| self.opened(path));
         opened.filter(|path| !skipped.contains(path.as_bytes())).map(|path| (&path).into()).collect()
@@ -392,6 +432,7 @@ fn empty_result(then: &PastTree, query: &api::RestoreQuery) -> api::Restored {
         lost_paths: Vec::new(),
         skipped: Vec::new(),
         were_open: Vec::new(),
+        foreign: Vec::new(),
         inexact: Vec::new(),
         journals: Vec::new(),
         other_access: Vec::new(),

@@ -53,11 +53,15 @@ impl Job<'_> {
 
     /// Whether the user has erased the content of this version. It may still be kept for another one.
     pub(super) fn is_forgotten(&self, replaced: &Replaced) -> Result<bool> {
-        Ok(self.ledger.local(&self.forgotten_key(replaced)).map_err(errors::ledger)?.is_some())
+        self.is_put_forgotten(&replaced.put)
     }
 
-    fn forgotten_key(&self, replaced: &Replaced) -> Vec<u8> {
-        rows::key(&self.bucket.id, rows::FORGOTTEN, &replaced.put.0)
+    pub(super) fn is_put_forgotten(&self, put: &TxId) -> Result<bool> {
+        Ok(self.ledger.local(&self.forgotten_key(put)).map_err(errors::ledger)?.is_some())
+    }
+
+    fn forgotten_key(&self, put: &TxId) -> Vec<u8> {
+        rows::key(&self.bucket.id, rows::FORGOTTEN, &put.0)
     }
 
     /// Note the versions that `goes` chooses. The notes stay, so that a content goes with the last version that has it.
@@ -66,7 +70,7 @@ impl Job<'_> {
         let mut page = Vec::new();
         self.each_replaced(past, 0..past.end(), &mut |row| {
             if goes(&row) {
-                page.push((self.forgotten_key(&row), Some(Vec::new())));
+                page.push((self.forgotten_key(&row.put), Some(Vec::new())));
                 page.extend(self.xattrs_erasure(self.snapshots().before(row.index)?, &row.path)?);
                 page.extend(self.xattrs_erasure_of_put(&row.put)?);
             }

@@ -13,7 +13,7 @@ use parking_lot::MutexGuard;
 use std::cell::{Cell, OnceCell};
 use std::ops::{ControlFlow, Range};
 use wizefs_fs::sealed::KEY_FILE;
-use wizefs_ledger::{Bucket, BucketKind, Ledger, LedgerError, Past, Replaced, TreePath, TxId};
+use wizefs_ledger::{Bucket, BucketKind, Entry, Ledger, LedgerError, Past, Replaced, TreePath};
 
 /// The number of rows that are read or written at once.
 pub(super) const PAGE: usize = 1024;
@@ -33,7 +33,7 @@ pub(super) enum Effort {
 /// A content in the tree.
 pub(super) struct Present<'a> {
     pub(super) path: &'a TreePath,
-    pub(super) put: TxId,
+    pub(super) entry: &'a Entry,
     pub(super) size: u64,
     pub(super) blake3: [u8; 32],
 }
@@ -193,7 +193,7 @@ impl<'a> Job<'a> {
                 let Some((size, blake3)) = entry.hashed() else {
                     return ControlFlow::Continue(());
                 };
-                step(self.advance(0, 0).and_then(|()| visit(Present { path, put: entry.content_txid(), size, blake3 })))
+                step(self.advance(0, 0).and_then(|()| visit(Present { path, entry, size, blake3 })))
             })
         })
     }

@@ -10,7 +10,7 @@ use crate::api::VersionsMode;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::copies::Copies;
-use crate::node::errors;
+use crate::node::{Foreign, errors};
 use crate::offsite::format::{PackName, StoredPack};
 use crate::offsite::rebuild::Contents;
 use crate::offsite::{self, Stop, Store};
@@ -310,6 +310,16 @@ impl Remote<'_> {
         }
         if Copies::of(versions.node).is_unchecked(&repository.id)? {
             return one("some of its files have not come back, and wizefs verify names them");
+        }
+        if versions.node.is_comparing(name) {
+            return one("its folder is still being compared with the ledger");
+        }
+        let findings = versions.node.findings(name).findings;
+        if !findings.is_empty()
+            && !versions.node.is_encrypted(&repository.id)?
+            && let Some(why) = Foreign::of(versions.node, name)?.shortfall(&findings)?
+        {
+            return one(&why);
         }
         // The keeper would have to begin a large file again.
         let Some(job) = Job::begin_if_free(versions, repository, &unwatched)? else {

@@ -8,6 +8,7 @@ use super::settings::Source;
 use super::tally::{Update, content_put};
 use crate::api::VersionsMode;
 use crate::error::Result;
+use crate::node::chain::marks::Marks;
 use crate::node::errors;
 use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
@@ -98,7 +99,16 @@ impl Job<'_> {
             }
         }
         let past = self.past()?;
-        self.each_present(&past, past.end(), &mut |present| mark(present.size, &present.blake3, present.path))?;
+        self.each_present(&past, past.end(), &mut |present| {
+            // The last good content of a foreign file counts as present, unless the user has erased it.
+            if let Some(good) = Marks::of(self.ledger, &self.bucket.id).last_good(present.entry, present.path)?
+                && let Some((size, blake3)) = good.hashed()
+                && !self.is_put_forgotten(&good.txid)?
+            {
+                mark(size, &blake3, present.path)?;
+            }
+            mark(present.size, &present.blake3, present.path)
+        })?;
         Ok((sweep, past))
     }
 

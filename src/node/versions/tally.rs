@@ -197,7 +197,7 @@ impl Job<'_> {
             if is_kept && update.tally.unkept == 0 {
                 return Ok(());
             }
-            match self.index_of(&present.put)? {
+            match self.index_of(&present.entry.content_txid())? {
                 Some(index) if is_kept => update.remove(index).map(drop),
                 Some(index) => update.add(index, (present.size, present.blake3), present.path),
                 None => Ok(()),

@@ -331,6 +331,13 @@ rows! {
         cause: "wizefs bucket versions docs --space 1M; noise 3M > big; wizefs put big docs",
         repair: "sed -i s/SIZE/1G/ remedy; follow 'wizefs bucket versions docs --space 1G'",
     }
+    outside_file_without_room_for_a_version {
+        code: "bytes-lost",
+        subject: "docs",
+        prepare: needs_fuse,
+        cause: "wizefs bucket versions docs --space 1M; noise 3M > root/buckets/docs/data/big; wizefs mount docs; rm root/mnt/docs/big",
+        repair: "advises 'check these files'; acknowledge",
+    }
     rotten_old_version {
         code: "versions-damaged",
         subject: "docs",

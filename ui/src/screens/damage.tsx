@@ -101,7 +101,7 @@ export const Damage = ({ bucket, path, entry }: { bucket: string; path: string; 
           {entry.blake3 && (
             <button
               type="button"
-              class={isDamaged ? '' : 'main'}
+
               disabled={busy}
               onClick={() => input.current?.click()}
             >

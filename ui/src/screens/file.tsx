@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Entries, Entry, Findings, LogEntry, Match, VersionLine } from '../api-types.ts';
-import { all, ask, post } from '../api.ts';
+import { all, ask, post, request } from '../api.ts';
 import { safe, size } from '../format.ts';
 import { digest } from '../hash.ts';
 import { useData } from '../live.ts';
@@ -84,18 +84,47 @@ export const OneFile = ({ bucket, path, begin }: FileProps): JSX.Element => {
           <Damage bucket={bucket} path={path} entry={entry} />
           <Actions bucket={bucket} path={path} entry={entry} begin={begin} />
           {/* The node sends no damaged bytes. */}
-          {entry.state !== 'damaged' && (
+          {entry.state === 'foreign' && <ForeignPreview bucket={bucket} path={path} entry={entry} />}
+          {entry.state !== 'damaged' && entry.state !== 'foreign' && (
             <Preview bucket={bucket} path={path} bytes={entry.size} blake3={entry.blake3 ?? null} />
           )}
         </>
       )}
       {/* What was typed can still be copied. */}
-      {(isAbsent || entry?.state === 'damaged') && (
+      {(isAbsent || entry?.state === 'damaged' || entry?.state === 'foreign') && (
         <Editor bucket={bucket} path={path} label={t.edit} tag={null} done={reload} />
       )}
       {failure?.kind !== 'passphrase' && <History bucket={bucket} path={path} />}
     </Panel>
   );
+};
+
+/** The node sends bytes from outside only as a version. Returns its id, or null if they are not recorded. */
+const foreignVersion = async (bucket: string, path: string): Promise<string | null> => {
+  const [line] = await all<VersionLine>(`${routeOf(bucket, 'versions', path)}?n=1`);
+  return line?.present && line.cause === 'foreign' ? line.txid : null;
+};
+
+const ForeignPreview = ({
+  bucket,
+  path,
+  entry,
+}: {
+  bucket: string;
+  path: string;
+  entry: Entry;
+}): JSX.Element | null => {
+  const { data: at } = useData(() => foreignVersion(bucket, path), [bucket, path, entry.modified], false);
+  return at ? <Preview bucket={bucket} path={path} bytes={entry.size} blake3={entry.blake3 ?? null} at={at} /> : null;
+};
+
+/** A download that breaks off would show no error, so one that cannot work is not begun. */
+const downloadPresent = async (bucket: string, path: string, { state }: Entry): Promise<void> => {
+  if (state !== 'foreign' && state !== 'damaged') return download(bucket, path);
+
+  const at = await foreignVersion(bucket, path);
+  if (!at) await request(`/v1/buckets/${bucket}/files/${path}?check_first=true`, { headers: { Range: 'bytes=0-0' } });
+  return download(bucket, path, at ?? undefined);
 };
 
 const Actions = ({ bucket, path, entry, begin }: FileProps & { entry: Entry }): JSX.Element => {
@@ -122,7 +151,7 @@ const Actions = ({ bucket, path, entry, begin }: FileProps & { entry: Entry }): 
             {t.makeProof}
           </button>
         )}
-        <button type="button" disabled={busy} onClick={() => run(() => download(bucket, path))}>
+        <button type="button" disabled={busy} onClick={() => run(() => downloadPresent(bucket, path, entry))}>
           {t.download}
         </button>
         {may('owner') && entry.blake3 && button('give', t.mail.give)}

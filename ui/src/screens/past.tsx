@@ -118,7 +118,7 @@ const PastFile = ({ bucket, path, moment, mayRestore }: FileProps): JSX.Element 
           </button>
         )}
         {hasContent && <DownloadVersion bucket={bucket} path={path} at={at} />}
-        {mayRestore && entry.kept && entry.state !== 'foreign' && (
+        {mayRestore && entry.kept && (
           <button type="button" onClick={() => bringBack({ bucket, path }, at, moment.time)}>
             {t.past.bringBack}
           </button>

@@ -121,6 +121,7 @@ export const Remarks = ({ of }: { of: Restored }): JSX.Element => (
     {of.were_open.length > 0 && <p>{t.restore.wereOpen(of.were_open.length)}</p>}
     {of.moment.is_earlier && <p>{t.restore.earlier}</p>}
     {isMixed(of) && <p>{t.restore.mixed}</p>}
+    {of.foreign && <Warning text={t.restore.foreign} entries={of.foreign} />}
     {of.inexact && <Warning text={t.restore.inexact(of.inexact.length)} entries={of.inexact} />}
     {of.journals && <Warning text={t.restore.journals} entries={of.journals} />}
     {of.other_access && <Warning text={t.restore.otherAccess(of.other_access.length)} entries={of.other_access} />}

@@ -122,6 +122,7 @@ const Outcome = ({ result, name, isUndo }: { result: Restored; name: string; isU
     result.were_open.length === 0 &&
     !result.moment.may_hide_files &&
     !result.inexact &&
+    !result.foreign &&
     !result.journals &&
     !result.moment.snapshot?.lacks_metadata &&
     !isMixed(result);

@@ -37,6 +37,7 @@ const Note = ({ line, version }: { line: LogLine; version: VersionLine | undefin
   if (!version) return null;
   if (version.present) return <Mark state="none">{t.past.isPresent}</Mark>;
   if (!version.kept) return <Mark state="warn">{t.past.isNotKept}</Mark>;
+  if (version.damaged) return <Mark state="bad">{t.isDamaged}</Mark>;
   return isForeign(line) ? <small>{t.past.foreignText}</small> : null;
 };
 
@@ -73,7 +74,6 @@ export const VersionActions = ({ bucket, path, line, version, readable, mayResto
         {mayRestore &&
           version?.kept &&
           !version.present &&
-          !isForeign(line) &&
           action(t.past.bringBack, () => bringBack({ bucket, path }, line.txid, line.time))}
         {line.blake3 && version && action(t.makeProof, () => setShows('proof'))}
         <a

@@ -28,6 +28,7 @@ export const health: typeof en.health = {
     'not-recording': 'Der Ordner wird nicht aufgezeichnet',
     'mount-differs': 'Ein Ordner ist anders eingehängt als eingestellt',
     'snapshot-incomplete': 'Ein Snapshot ist unvollständig',
+    'bytes-lost': 'Änderungen wurden ohne Fassung überschrieben',
     'recovery-differs': 'Ein Ordner weicht nach der Wiederherstellung ab',
     'files-set-aside': 'Dateien wurden in einen eigenen Ordner verschoben',
     'stray-files': 'Dateien wurden außerhalb des eingehängten Ordners gespeichert',

@@ -18,8 +18,7 @@ export const past: typeof en.past = {
   notKeptText:
     'Dieser Inhalt ist auf diesem Computer nicht aufbewahrt. Mit einer Kopie können Sie ihn trotzdem nachweisen.',
   sizeOnly: 'Nur die Größe wurde aufgezeichnet, weil die Datei gerade geschrieben wurde.',
-  foreignText:
-    'Für diese Fassung steht niemand ein, darum lässt sie sich nicht zurückholen. Sie können sie herunterladen und selbst hinzufügen.',
+  foreignText: 'Für diese Fassung steht niemand ein. Sie bleibt markiert, wenn Sie sie zurückholen.',
   wasOpen: 'wurde gerade geschrieben',
   wasOpenText: 'Die Datei wurde damals gerade geschrieben. Dies ist der Inhalt, den sie davor hatte.',
   linkTo: (target) => `Eine Verknüpfung zu ${target}`,
@@ -81,12 +80,13 @@ export const restore: typeof en.restore = {
   },
   lost: (count) => `Der jetzige Inhalt von ${files(count)} ist nicht aufbewahrt und wäre für immer weg`,
   lostText:
-    'Laden Sie diese Dateien vorher herunter. Wurden sie von außen geändert, können Sie stattdessen den Ordner prüfen und die Änderungen behalten. Bewahrt der Ordner keine Fassungen auf oder fehlt der Platz, ändern Sie das unter Fassungen.',
+    'Kopieren Sie diese Dateien vorher aus dem Ordner heraus. Bewahrt der Ordner keine Fassungen auf oder fehlt der Platz, ändern Sie das unter Fassungen.',
   giveUp: 'Diese Inhalte für immer aufgeben',
   wereOpen: (count) =>
     `${files(count)} ${one(count, 'wurde', 'wurden')} damals gerade geschrieben und ${one(count, 'bekommt', 'bekommen')} einen früheren oder unfertigen Inhalt.`,
   earlier: 'Zu dieser Zeit wurden Dateien geschrieben, deshalb gilt der Snapshot davor.',
   mixed: 'Von diesem Zeitpunkt gibt es keinen Snapshot. Dateien, die geöffnet waren, passen vielleicht nicht zusammen.',
+  foreign: 'Diese Dateien wurden außerhalb von wizefs geändert oder beschädigt. Sie bleiben so markiert.',
   inexact: (count) => `Für ${entries(count)} lassen sich Eigentümer und Rechte nicht genau wiederherstellen.`,
   journals:
     'Eine Datenbank kommt ohne ihr Journal zurück und kann beschädigt sein. Sicher ist nur der ganze Ordner ohne neuere Dateien.',

@@ -27,6 +27,7 @@ export const health = {
     'not-recording': 'The folder is not recording',
     'mount-differs': 'A folder is not mounted as configured',
     'snapshot-incomplete': 'A snapshot is incomplete',
+    'bytes-lost': 'Changes were overwritten without a version',
     'recovery-differs': 'A folder differs after its recovery',
     'files-set-aside': 'Files were moved to a separate folder',
     'stray-files': 'Files were saved outside the mounted folder',

@@ -17,8 +17,7 @@ export const past = {
   isKept: 'kept',
   notKeptText: 'This content is not kept on this computer. You can still prove it, if you have a copy.',
   sizeOnly: 'Only the size was recorded, because the file was being written.',
-  foreignText:
-    'Nobody vouches for this version, so it cannot be brought back. You can download it, and add it yourself.',
+  foreignText: 'Nobody vouches for this version. It stays marked if you bring it back.',
   wasOpen: 'being written then',
   wasOpenText: 'The file was being written then. This is the content that it had before.',
   linkTo: (target: string) => `A link to ${target}`,
@@ -79,12 +78,13 @@ export const restore = {
   },
   lost: (count: number) => `The present content of ${files(count)} is not kept, and would be gone for good`,
   lostText:
-    'Download these files first. If they were changed from outside, you can instead check the folder and keep the changes. If the folder keeps no versions or has no room for them, change that under Versions.',
+    'Copy these files out of the folder first. If the folder keeps no versions or has no room for them, change that under Versions.',
   giveUp: 'Give up these contents for good',
   wereOpen: (count: number) =>
     `${files(count)} ${one(count, 'was', 'were')} being written then, and ${one(count, 'gets', 'get')} an earlier or unfinished content.`,
   earlier: 'Files were being written at that time, so the snapshot before it is used.',
   mixed: 'There is no snapshot of this moment, so files that were open may be inconsistent.',
+  foreign: 'These files were changed outside wizefs or damaged. They keep that mark.',
   inexact: (count: number) =>
     `Check the owner and the permissions of ${entries(count)}. They cannot be restored exactly.`,
   journals:

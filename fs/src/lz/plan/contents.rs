@@ -146,7 +146,7 @@ impl Plan<'_> {
         let in_use = self.recorder.inodes.find(self.recorder.inodes.ino_of(stat));
         let is_dirty = in_use.is_some_and(|inode| inode.id == id && inode.writing.lock().dirty.is_some());
         match row.content {
-            Settled::Hashed { hashes, .. } if row.matches(stat) && !is_dirty => Ok(Some((hashes.blake3, row.size))),
+            Settled::Hashed { hashes, .. } if row.describes(stat) && !is_dirty => Ok(Some((hashes.blake3, row.size))),
             _ => Ok(None),
         }
     }

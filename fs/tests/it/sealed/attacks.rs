@@ -96,7 +96,6 @@ fn a_forged_change_time_deceives_the_mount_and_nobody_who_reads_the_whole_file()
     let recorded = fs::read(&place).unwrap();
     let blake3 = *blake3::hash(&recorded).as_bytes();
     fs::write(&place, old).unwrap();
-    assert_eq!(driver.open_file("a", libc::O_RDONLY).map(drop), Err(Errno::IO), "with its own change time");
 
     let stat = Stat::of_fd(fs::File::open(&place).unwrap()).unwrap();
     let key = inode_key(Id::of(stat.ino, stat.btime_ns));

@@ -136,7 +136,7 @@ fn no_altered_byte_is_read() {
 
 /// A file of which a program has written a part while another one was damaged.
 #[test]
-fn a_file_that_does_not_open_is_recorded_by_its_size() {
+fn a_file_that_does_not_open_is_recorded_as_foreign_without_a_commitment() {
     let driver = Driver::new();
     driver.write("a", &[7; 10_000]).unwrap();
     driver.sync();
@@ -150,7 +150,10 @@ fn a_file_that_does_not_open_is_recorded_by_its_size() {
     driver.sync();
     let changes = driver.sink.changes();
     let Some(Op::Put(put)) = changes.last().map(|change| &change.op) else { panic!("{changes:#?}") };
-    assert_eq!(put.content, Content::File { size: bytes.len() as u64, hashes: None });
+    let hashes =
+        wizefs_fs::Hashes { blake3: blake3::hash(&fs::read(driver.backing("a")).unwrap()).into(), sha256: [0; 32] };
+    assert_eq!(put.content, Content::File { size: bytes.len() as u64, hashes: Some(hashes) });
+    assert_eq!(changes.last().unwrap().cause, wizefs_fs::Cause::Foreign);
 }
 
 #[test]

@@ -5,11 +5,12 @@ use super::moves::NewMoves;
 use super::{Mirror, Problems, bucket_path};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
-use crate::node::chain::first_put::last_vouched_put;
+use crate::node::chain::first_put::last_vouched;
 use crate::node::copies::distrust::without_set_id;
 use crate::node::copies::download::Room;
 use crate::node::copies::sink::{self, Marks, ToDo};
 use crate::node::past::FOLDER_MODE;
+use crate::node::versions::Versions;
 use crate::node::{Replaced, errors};
 use crate::peer::Wanted;
 use std::collections::BTreeMap;
@@ -167,13 +168,16 @@ impl Mirror<'_> {
     }
 
     /// Save the file at a path if a foreign content is about to replace it, and it has the last content that was not foreign. The
-    /// foreign one may be damage on the home.
+    /// foreign one may be damage on the home. A kept version needs no such copy.
     fn save_vouched(&self, item: &Item) -> Result<()> {
         let is_foreign = matches!(&item.recorded, Recorded::Leaf(leaf) if leaf.cause == Cause::Foreign);
         let (true, Some(wanted), Some(_)) = (is_foreign, item.wanted(), item.old_mode) else { return Ok(()) };
         let Some(entry) = self.entry(&item.path)? else { return Ok(()) };
-        let vouched = last_vouched_put(self.ledger, (entry.txid, item.path.clone()))?;
-        let Some((size, Some(blake3))) = vouched.and_then(|put| put.content.file()) else { return Ok(()) };
+        let vouched = last_vouched(self.ledger, (entry.txid, item.path.clone()))?;
+        let Some((size, blake3)) = vouched.and_then(|entry| entry.hashed()) else { return Ok(()) };
+        if Versions::of(self.copies.node).is_kept(&self.bucket.id, size, &blake3)? {
+            return Ok(());
+        }
         let Some(inode) = self.copy.inode_at(&item.at).ok().map(|(inode, _)| inode) else { return Ok(()) };
         if blake3 == wanted.blake3 || !self.has_content(&item.at, Wanted { size, blake3 }, None)? {
             return Ok(());

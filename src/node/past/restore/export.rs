@@ -78,6 +78,7 @@ impl<'a> Export<'a> {
                 Ok(()) => {
                     first_names.extend(file.map(|file| (file, name)));
                     result.restored += 1;
+                    result.foreign.extend(found.is_foreign().then(|| path.into()));
                     result.were_open.extend(found.was_open.then(|| path.into()));
                 }
                 Err(problem) => result.skipped.push(api::Skipped::new(path, &problem)),

@@ -33,9 +33,14 @@ pub(super) struct Plan {
     pub(super) skipped: Vec<(BucketPath, Error)>,
     /// The paths whose bytes would be gone for good, and why.
     pub(super) lost: Vec<(BucketPath, Error)>,
-    /// The paths that are not on the disk as they are recorded, or are foreign. No undo puts them back.
+    /// The paths that are not on the disk as they are recorded. No undo puts them back.
     pub(super) unrecorded: BTreeSet<BucketPath>,
+    /// The paths whose foreign contents are replaced or removed.
+    pub(super) foreign: BTreeSet<BucketPath>,
+    /// The files whose unrecorded bytes must become versions first.
+    pub(super) to_keep: Vec<BucketPath>,
     pub(super) were_open: Vec<BucketPath>,
+    pub(super) were_foreign: Vec<BucketPath>,
     /// The entries whose rights are not all known.
     pub(super) doubts: Vec<(BucketPath, &'static str)>,
     /// The entries that get another owner, group or ACL, or more permissions for others.
@@ -273,6 +278,7 @@ impl Planner<'_> {
             Sharing::Split | Sharing::LinkTo(..) => false,
         };
 
+        let was_foreign = is_foreign(&wanted.entry);
         if is_right || (was_open && self.is_still_unhashed(&it)?) {
             self.plan.unrecorded.remove(&path);
         } else if let Some(Difference { present: Some(file), path: from, recorded, .. }) = self.moves.remove(&path) {
@@ -281,6 +287,7 @@ impl Planner<'_> {
         } else {
             self.add_content(it, wanted, sharing)?;
         }
+        self.plan.were_foreign.extend(was_foreign.then(|| path.clone()));
         self.plan.were_open.extend(was_open.then_some(path));
         Ok(())
     }
@@ -306,11 +313,6 @@ impl Planner<'_> {
         }
         if let Some(problem) = unavailable(self.job.node, &self.job.then, &wanted)? {
             return Err(problem);
-        }
-        if is_foreign(&wanted.entry) {
-            let error =
-                Error::new(Kind::Refused, "this version did not come through wizefs, and a put would vouch for it");
-            return Err(error.hint("--to DIR writes it into another folder, and --force skips it"));
         }
         if !matches!(sharing, Sharing::LinkTo(..)) {
             self.links.lead(&it);
@@ -360,7 +362,7 @@ impl Planner<'_> {
         };
         self.expect_unchanged(&it.path, it.recorded.as_ref(), present)?;
         if it.recorded.as_ref().is_some_and(is_foreign) {
-            self.plan.unrecorded.insert(it.path.clone());
+            self.plan.foreign.insert(it.path.clone());
         }
         let why = match &it.recorded {
             _ if it.has_wanted => return Ok(()),
@@ -375,11 +377,30 @@ impl Planner<'_> {
             _ if present.found().kind == FoundKind::Special && self.job.rights.exact().is_some() => return Ok(()),
             _ if present.found().kind == FoundKind::Special => "it is a special file, which is not kept",
             Some(recorded) if is_unhashed(recorded) => "only its size is recorded, so its present bytes are not kept",
+            _ if self.can_keep(it) => {
+                self.plan.unrecorded.remove(&it.path);
+                self.plan.to_keep.push(it.path.clone());
+                return Ok(());
+            }
             Some(_) => "it is damaged or was changed outside wizefs, so its present bytes are not kept",
             None => "it did not come through wizefs, so its bytes are not kept",
         };
         self.plan.lost.push((it.path.clone(), not_kept(why)));
         Ok(())
+    }
+
+    /// Whether the unrecorded bytes at a path can become a foreign version.
+    fn can_keep(&self, it: &Difference) -> bool {
+        let Job { node, now, stored, may_keep, .. } = self.job;
+        let is_stray = now.keys.is_some() && it.recorded.is_none();
+        if !may_keep || is_stray || Versions::of(node).mode(&now.id) != api::VersionsMode::On {
+            return false;
+        }
+
+        let Some(packs) = Versions::of(node).packs(&now.id) else { return false };
+        // What cannot be read cannot be kept.
+        it.kind() == Some(FoundKind::Symlink)
+            || stored.open_file(&it.path).and_then(|file| packs.has_room_for_found(&file)).unwrap_or(false)
     }
 
     /// Read the replaced contents from the packs, because their index may point to damage.

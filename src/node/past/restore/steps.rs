@@ -4,6 +4,7 @@ use super::workers::Meter;
 use super::{Job, content_of, is_long_name_folder};
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::node::chain::marks::Marks;
 use crate::node::errors;
 use crate::node::past::PastFound;
 use crate::node::snapshots::Rights;
@@ -11,7 +12,7 @@ use crate::parallel::in_parallel;
 use std::collections::HashMap;
 use std::io::{self, Read};
 use wizefs_fs::manifest::Special;
-use wizefs_fs::{Applied, BucketPath, FoundKind, FsError, Observed, Replacing, Source, Verified};
+use wizefs_fs::{Applied, BucketPath, FoundKind, FsError, Mark, Observed, Replacing, Source, Verified};
 use wizefs_ledger::Content;
 
 /// One change, at stored paths.
@@ -220,8 +221,13 @@ impl Job<'_> {
             let parent = self.files.metadata(&folder).map_err(errors::fs)?;
             (metadata.uid, metadata.gid) = (parent.uid, parent.gid);
         }
+        let mark = match what {
+            What::Leaf(wanted) => Marks::of(&self.node.ledger, &self.then.id).mark(&wanted.entry)?,
+            _ => Mark::None,
+        };
+        let files = self.files.marked(mark);
         let write =
-            |source: Source<'_>| self.files.write(path, source, &metadata, present.as_ref().into()).map_err(errors::fs);
+            |source: Source<'_>| files.write(path, source, &metadata, present.as_ref().into()).map_err(errors::fs);
 
         let wanted = match what {
             What::Link(other, blake3) => return write(Source::Link(other, *blake3)),

@@ -1,0 +1,288 @@
+//! Handles a content that wizefs has found, and has not recorded.
+//!
+//! An edit becomes a foreign version at once. Damage is only noted, so the ledger, copies and backups keep the good content as the
+//! present one. It becomes a version when its bytes are about to be changed or removed.
+
+use super::Recorder;
+use super::examine::{Link, Purpose, Suspect};
+use super::puts::Puts;
+use crate::actor::Actors;
+use crate::change::{Cause, Content, Evidence, Mark, Op, Row};
+use crate::content::Aside;
+use crate::error::FsResult;
+use crate::hashing::Hashed;
+use crate::inode::Inode;
+use crate::mark::Notice;
+use crate::path::BucketPath;
+use crate::stat::{Id, Kind, Stat};
+use crate::table::{self, InodeRow, Settled};
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt;
+use std::sync::Arc;
+
+impl Recorder {
+    /// The file has a content that is recorded under none of its names.
+    pub(super) fn found(&self, mut suspect: Suspect<'_>, links: &[Link]) -> FsResult<()> {
+        let Some(link) = links.first() else { return Ok(()) };
+        if self.may_be_stray(link) {
+            return Ok(());
+        }
+        if link.recorded.is_some() && self.put_if_vouched(&mut suspect, link)? {
+            return Ok(());
+        }
+
+        let inode = suspect.inode;
+        let (mark, is_wanted) = self.classify(&mut suspect, link)?;
+        if (is_wanted || suspect.purpose.destroys()) && self.can_keep(&suspect, link)? {
+            let hashed = self.hash_suspect(&suspect, true)?;
+            if self.stream.sink().keeps(hashed.size, &hashed.hashes.blake3) {
+                let is_copy_of_damage = self.provenance(&hashed.hashes.blake3)?.is_damaged && hashed.size > 0;
+                return self.put_found(&suspect, link, hashed, if is_copy_of_damage { Mark::Damaged } else { mark });
+            }
+        }
+
+        self.if_unchanged(&suspect, |names, writing| {
+            // A file that was moved here keeps the row of its former name.
+            let is_successor = |(id, row): &(Id, InodeRow)| {
+                row.content != Settled::Symlink && (*id == inode.id || suspect.idle.row.is_none())
+            };
+            if mark == Mark::Damaged && link.recorded.as_ref().is_some_and(is_successor) {
+                self.succeed_file(names, link, (inode, writing), &suspect.idle.stat, true)?;
+            } else if mark == Mark::Damaged && link.recorded.is_none() {
+                self.stream.note(self.damage_rows(inode, &suspect.idle.stat)?);
+            }
+            if writing.dirty.is_some() {
+                let mut tracking = inode.edits().tracking.lock();
+                tracking.mark = tracking.mark.max(mark);
+                tracking.is_known_to_differ = true;
+            }
+
+            let notice = match suspect.purpose {
+                Purpose::Removal if self.snapshots.are_on() => Notice::Lost,
+                Purpose::Removal | Purpose::Keep => return Ok(()),
+                _ if link.recorded.is_none() => Notice::Foreign,
+                _ => Notice::of(mark),
+            };
+            self.stream.note(vec![notice.row(&link.path)]);
+            Ok(())
+        })
+    }
+
+    /// A stray among encrypted files is not encrypted, so neither its name nor its bytes may be recorded.
+    fn may_be_stray(&self, link: &Link) -> bool {
+        self.outboards.are_sealed() && link.recorded.is_none()
+    }
+
+    /// The rows which say that a file with these attributes lacks its recorded content. Its `writing` is locked.
+    pub(crate) fn damage_rows(&self, inode: &Arc<Inode>, stat: &Stat) -> FsResult<Vec<Row>> {
+        let row = self.inode_row(inode.id)?;
+        let links = self.current_links(inode, row.as_ref())?;
+        let mut rows: Vec<Row> = links.iter().map(|(_, path)| Notice::Damaged.row(path)).collect();
+
+        if let Some(row) = row {
+            let row = InodeRow { ctime_ns: stat.ctime_ns, ..row };
+            rows.push(table::set(table::inode_key(inode.id), &row.differing(true))?);
+        }
+        Ok(rows)
+    }
+
+    /// The mark of a found content, and whether it becomes a version although nothing is about to destroy it.
+    fn classify(&self, suspect: &mut Suspect<'_>, link: &Link) -> FsResult<(Mark, bool)> {
+        if self.is_moved_damage(suspect, link)? {
+            // Under a new name it takes the place of no good content, and only a put keeps its mark there.
+            return Ok((Mark::Damaged, link.recorded.is_none()));
+        }
+
+        let stat = &suspect.idle.stat;
+        let may_keep = suspect.purpose != Purpose::Compare;
+        let Some((id, row)) = &link.recorded else { return Ok((Mark::Foreign, may_keep)) };
+        // Nobody should edit the bucket's own folder, so a check calls each change there damage.
+        let may_be_edited = self.is_adopted() || !(suspect.purpose.is_check() || self.outboards.are_sealed());
+        if !may_be_edited || !self.looks_edited(suspect.inode, stat, (*id, row), &link.path)? {
+            return Ok((Mark::Damaged, false));
+        }
+
+        if *id == suspect.inode.id && row.is_damaged() {
+            // The damage may still be in it, but a new size is somebody's work.
+            return Ok((Mark::Damaged, may_keep && self.is_adopted() && row.size != stat.size));
+        }
+        Ok((Mark::Foreign, may_keep))
+    }
+
+    /// Whether a file was moved behind the mount, and is damaged by what the table says under its former name.
+    fn is_moved_damage(&self, suspect: &mut Suspect<'_>, link: &Link) -> FsResult<bool> {
+        let inode = suspect.inode;
+        let is_moved = link.recorded.as_ref().is_none_or(|(id, _)| *id != inode.id);
+        let Some(row) = suspect.idle.row.clone().filter(|_| is_moved) else { return Ok(false) };
+        let (Some(hashes), Some((dir, name))) = (row.content.hashes(), row.links.first()) else { return Ok(false) };
+        if self.has_content(suspect, row.size, &hashes.blake3)? {
+            return Ok(row.mark() == Mark::Damaged);
+        }
+
+        let former = self.recorded_folder(Id(*dir))?.unwrap_or_default().join(OsStr::from_bytes(name))?;
+        Ok(row.is_damaged() || !self.looks_edited(inode, &suspect.idle.stat, (inode.id, &row), &former)?)
+    }
+
+    /// Whether a check would take a file that differs from its record for edited. It is not read.
+    pub(crate) fn is_edit(&self, inode: &Arc<Inode>) -> FsResult<bool> {
+        let Some(link) = self.links_to_examine(inode)?.into_iter().next() else { return Ok(false) };
+        let Some((id, row)) = &link.recorded else { return Ok(!self.outboards.are_sealed()) };
+        let is_damaged = *id == inode.id && row.is_damaged();
+        Ok(self.is_adopted() && !is_damaged && self.looks_edited(inode, &inode.stat()?, (*id, row), &link.path)?)
+    }
+
+    /// An edit gives a file a modification time that wizefs has not seen, and a failing disk does not. In an archive, it gives the
+    /// member a checksum that fits.
+    fn looks_edited(
+        &self,
+        inode: &Inode,
+        stat: &Stat,
+        (id, row): (Id, &InodeRow),
+        path: &BucketPath,
+    ) -> FsResult<bool> {
+        if let Some(behind) = self.behind.get().filter(|_| self.is_unfilled(inode)) {
+            return Ok((behind.unpack)(inode).is_ok());
+        }
+        let is_untouched = id == inode.id && row.ctime_ns == stat.ctime_ns;
+        Ok(!is_untouched && !self.has_seen_time(id, path, stat.mtime_ns)?)
+    }
+
+    /// Whether a put at this path is possible. A recorded file above it, or a folder there, gives way only to bytes that would be lost.
+    fn make_way(&self, path: &BucketPath, purpose: Purpose) -> FsResult<bool> {
+        if !self.can_take_snapshot() || self.stream.admit(false).is_err() {
+            return Ok(false);
+        }
+
+        let names = self.lock_names();
+        let mut above = BucketPath::ROOT;
+        let mut folder = Id::ROOT;
+        for name in path.components() {
+            let Some(row) = self.name_row(folder, name)? else { break };
+            above = above.join(name)?;
+            if (row.kind == Kind::Directory) != (above == *path) {
+                folder = Id(row.id);
+                continue;
+            }
+
+            if purpose.destroys() {
+                let mut rows: Vec<Row> = Vec::new();
+                self.unrecord(&names, (folder.0, name.as_bytes().to_vec()), &row, &mut rows)?;
+                self.emit(&names, Cause::Foreign, Op::gone(row.kind == Kind::Directory, above), rows, Vec::new());
+            }
+            return Ok(purpose.destroys());
+        }
+        Ok(true)
+    }
+
+    fn can_keep(&self, suspect: &Suspect<'_>, link: &Link) -> FsResult<bool> {
+        Ok(!self.is_too_sparse(suspect.inode, &suspect.idle.stat)
+            && self.stream.sink().has_room_for_found(&suspect.file)
+            && self.make_way(&link.path, suspect.purpose)?)
+    }
+
+    /// If the file has the last content at its path that was not foreign, record that again.
+    pub(super) fn put_if_vouched(&self, suspect: &mut Suspect<'_>, link: &Link) -> FsResult<bool> {
+        self.stream.drain_for_client()?;
+        let Some(vouched) = self.stream.sink().last_vouched(&link.path)? else { return Ok(false) };
+
+        let is_back =
+            vouched.mode == suspect.idle.stat.mode && self.has_content(suspect, vouched.size, &vouched.blake3)?;
+        if !is_back || self.stream.admit(false).is_err() {
+            return Ok(false);
+        }
+        let hashed = self.hash_suspect(suspect, true)?;
+        if hashed.hashes.blake3 != vouched.blake3 {
+            return Err(super::changed_meanwhile());
+        }
+        self.put_found(suspect, link, hashed, vouched.mark).map(|()| true)
+    }
+
+    fn put_found(&self, suspect: &Suspect<'_>, link: &Link, hashed: Hashed<Aside>, mark: Mark) -> FsResult<()> {
+        let inode = suspect.inode;
+        let stat = &suspect.idle.stat;
+        let content = Settled::Hashed { hashes: hashed.hashes, lease: false };
+        let _unreported = hashed.inner.unreported();
+        let had_writes = self.has_foreign_writes(link.recorded.as_ref().map(|(_, row)| row))?;
+
+        let number = self.if_unchanged(suspect, |names, writing| {
+            let links = self.current_links(inode, suspect.idle.row.as_ref())?;
+            let row = InodeRow::of_file(stat, content, &links, 0).marked(mark);
+            let has_writes = had_writes
+                || writing.dirty.as_ref().is_some_and(|dirty| dirty.cause == Cause::Foreign)
+                    && inode.edits().tracking.lock().has_writes;
+            self.outboards.keep(inode.id.0, hashed);
+
+            let puts = Puts {
+                cause: Cause::Put,
+                by: Actors::default(),
+                evidence: Evidence::Stat,
+                has_writes,
+                is_news: !matches!(suspect.purpose, Purpose::Removal | Purpose::Keep),
+                rows: self.displaced(link, inode)?,
+                pending: None,
+            };
+            let number = self.emit_puts(names, (inode, stat), &links, &row, puts)?;
+
+            if let Some(dirty) = &mut writing.dirty {
+                dirty.cause = if mark.is_foreign() { Cause::Foreign } else { Cause::Mount };
+                dirty.mtime_before_ns = stat.mtime_ns;
+                inode.edits().tracking.lock().close();
+                self.begin_tracking(inode, Some(&row), mark)?;
+            }
+            Ok(number)
+        })?;
+        self.finish_found(number, suspect.purpose)
+    }
+
+    /// The rows of the inode that had a name before `inode`.
+    fn displaced(&self, link: &Link, inode: &Inode) -> FsResult<Vec<Row>> {
+        let mut rows: Vec<Row> = Vec::new();
+        if let Some((id, row)) = link.recorded.as_ref().filter(|(id, _)| *id != inode.id) {
+            self.left_behind(&link.name.parent, &link.name.name, *id, &mut rows)?;
+            if rows.iter().any(|row| row.value.is_none()) {
+                self.outboards.forget(id.0, row.size);
+                rows.extend(self.forget_time(*id)?);
+            }
+        }
+        Ok(rows)
+    }
+
+    fn finish_found(&self, number: u64, purpose: Purpose) -> FsResult<()> {
+        // A rescue returns to the last snapshot.
+        self.snapshots.note_change(true);
+        // A kill must not take the version after its bytes are gone.
+        if purpose.destroys() { self.stream.wait(number) } else { Ok(()) }
+    }
+
+    /// Handle a symbolic link that the table does not have under its name.
+    pub(super) fn keep_symlink(&self, inode: &Arc<Inode>, purpose: Purpose) -> FsResult<()> {
+        let Some(link) = self.links_to_examine(inode)?.into_iter().next() else { return Ok(()) };
+        let target = rustix::fs::readlinkat(&*inode.fd()?, "", Vec::new())?.into_bytes();
+        if self.may_be_stray(&link) || purpose == Purpose::Compare || !self.make_way(&link.path, purpose)? {
+            return Ok(());
+        }
+        self.stream.drain_for_client()?;
+
+        let names = self.lock_names();
+        if self.is_in_place(inode)? || !link.name.holds(inode)? {
+            return Ok(());
+        }
+        if self.stream.sink().has_link(&link.path, &target)? {
+            return self.recognize(&names, &link.path, None);
+        }
+        if link.recorded.is_some() && !purpose.destroys() {
+            return Ok(());
+        }
+
+        let stat = inode.stat()?;
+        let place = (&*link.name.parent, &*link.name.name);
+        let mut rows = self.displaced(&link, inode)?;
+        rows.extend(self.marked_rows_of(inode.id, place, &stat, Settled::Symlink, Mark::Foreign)?);
+        self.imply_dirs(&link.name.parent, &mut rows)?;
+
+        let put = table::put(link.path, Content::Symlink { target }, &stat, Evidence::Lease);
+        let number = self.emit(&names, Cause::Foreign, Op::Put(put), rows, Vec::new());
+        drop(names);
+        self.finish_found(number, purpose)
+    }
+}

@@ -1,0 +1,98 @@
+//! Turns what a bucket's recorder has noticed into findings and problems, so that nobody has to wait for the next check.
+
+use crate::api::{Difference, Finding};
+use crate::error::{Result, listed};
+use crate::name::BucketName;
+use crate::node::buckets::bucket_id;
+use crate::node::chain::marks::is_foreign;
+use crate::node::copies::Copies;
+use crate::node::files::ledger_paths::tree_path;
+use crate::node::health::check_times::{CheckTimes, Target};
+use crate::node::health::incidents;
+use crate::node::{Node, OpenBucket, errors};
+use crate::notary::bucket_key;
+use crate::problem::{Code, Problem};
+use std::ops::ControlFlow;
+use wizefs_fs::{AnyBucket, BucketPath, Notice};
+use wizefs_ledger::BucketId;
+
+impl Node {
+    /// List the notices of a bucket. Returns the numbers of damaged, missing and foreign paths that wait until it is open.
+    pub(in crate::node) fn take_notices(&self, name: &BucketName) -> Result<[u64; 3]> {
+        let Ok(id) = self.conf(name).and_then(|conf| bucket_id(&conf)) else {
+            // That is a problem of its own.
+            return Ok([0; 3]);
+        };
+        let prefix = bucket_key(&id, b'r', Notice::PREFIX);
+        let mut notices: Vec<(Vec<u8>, (Notice, BucketPath))> = Vec::new();
+        let scanned = self.ledger.local_scan(&prefix, &mut |key, _| {
+            notices.extend(Notice::decode(&key[prefix.len()..]).map(|notice| (key.to_vec(), notice)));
+            ControlFlow::Continue(())
+        });
+        scanned.map_err(errors::ledger)?;
+        if notices.is_empty() {
+            return Ok([0; 3]);
+        }
+
+        let bucket = self.open_bucket(&id);
+        let fs = bucket.as_ref().and_then(|bucket| bucket.fs_at_once());
+        let is_copy = Copies::of(self).is_copy(&id)?;
+        let mut waiting = [0; 3];
+        let mut findings: Vec<Finding> = Vec::new();
+        let mut lost: Vec<String> = Vec::new();
+        let mut done: Vec<wizefs_ledger::Row> = Vec::new();
+
+        for (key, (notice, stored)) in notices {
+            match (notice, bucket.as_ref().zip(fs.as_ref())) {
+                // A copy fetches what differs.
+                _ if is_copy => {}
+                (Notice::Lost, _) => lost.push(format!("{name}/{stored}")),
+                (_, Some((bucket, fs))) => findings.extend(self.present_finding(bucket, &fs.stored(), &stored)?),
+                (_, None) => {
+                    waiting[if notice == Notice::Damaged { 0 } else { 2 }] += 1;
+                    continue;
+                }
+            }
+            done.push((key, None));
+        }
+
+        self.add_findings(name, findings);
+        self.note_lost(name, &id, &lost)?;
+        self.ledger.write_local(&done).map_err(errors::ledger)?;
+        Ok(waiting)
+    }
+
+    /// What is known about a stored path without reading it. It may have been repaired since its notice.
+    fn present_finding(&self, bucket: &OpenBucket, fs: &AnyBucket, stored: &BucketPath) -> Result<Option<Finding>> {
+        let entry = self.ledger.entry(&bucket.id, &tree_path(stored)?).map_err(errors::ledger)?;
+        let Ok(is_unrecorded) = fs.inspect(stored).and_then(|_| fs.has_unrecorded(stored)) else {
+            // It may have been moved.
+            CheckTimes::of(self).request(&Target::Files(bucket.name.clone()));
+            return Ok(None);
+        };
+
+        let (difference, fields) = match &entry {
+            Some(_) if fs.is_damaged(stored) => (Difference::Damaged, vec!["content".to_owned()]),
+            Some(entry) if is_foreign(entry) => (Difference::Foreign, Vec::new()),
+            _ if is_unrecorded => (Difference::Foreign, Vec::new()),
+            _ => return Ok(None),
+        };
+        let path = (&bucket.opened_path(stored)).into();
+        let time = jiff::Timestamp::now().to_string();
+        Ok(Some(Finding { difference, path, time, block: None, fields, ranges: Vec::new() }))
+    }
+
+    fn note_lost(&self, name: &BucketName, id: &BucketId, paths: &[String]) -> Result<()> {
+        if paths.is_empty() {
+            return Ok(());
+        }
+
+        let named =
+            if self.is_encrypted(id)? { format!("encrypted files of {name} ({})", paths.len()) } else { listed(paths) };
+        let message = format!("unrecorded bytes that were replaced or removed, and have no version: {named}");
+        let remedy = format!(
+            "check these files. Change them only in the mount, and check the space with wizefs bucket versions {name}"
+        );
+        incidents::note(self, &Problem::new(Code::BYTES_LOST, name, message, remedy), self.runner.now_us())
+    }
+}

@@ -1,0 +1,149 @@
+//! The guard before each command and route that replaces or removes a file: its bytes are kept, or the client is told.
+
+use super::replaced::Replaced;
+use crate::api::VersionsMode;
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::chain::marks::Marks;
+use crate::node::versions::{Holds, Versions};
+use crate::node::{Node, OpenBucket, errors};
+use wizefs_fs::{AnyBucket, BucketPath, FoundKind, Purpose, Verified};
+
+/// What becomes of the bytes of a file that is replaced or removed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Fate {
+    /// They are a version, or there are none.
+    Kept,
+    /// They were not recorded, and could not become a version. This folder has them.
+    Saved(String),
+    /// They are gone, as the owner has chosen.
+    Unversioned,
+    /// They are gone, although the bucket should keep them.
+    Gone,
+}
+
+impl Fate {
+    pub(crate) fn warning(&self, name: &BucketName, path: &BucketPath) -> Option<String> {
+        let rest = match self {
+            Fate::Kept => return None,
+            Fate::Saved(folder) => format!("came from outside wizefs and has no version, so it is saved in {folder}"),
+            Fate::Unversioned => format!("is gone for good, because {name} keeps no old versions"),
+            Fate::Gone => "is gone for good, because it had no kept version".to_owned(),
+        };
+        Some(format!("the former content of {name}/{path} {rest}"))
+    }
+}
+
+impl Node {
+    /// Call this before what is at a path is replaced or removed.
+    ///
+    /// # Errors
+    /// As [`Node::expect_replaceable`]; unrecorded bytes cannot be saved.
+    pub(super) fn guard(&self, bucket: &OpenBucket, fs: &AnyBucket, path: &BucketPath) -> Result<Fate> {
+        self.expect_replaceable(&bucket.name, path)?;
+        // The change itself reports why a path cannot be reached, or the bucket cannot be written.
+        let Ok(Some(found)) = fs.inspect(path) else { return Ok(Fate::Kept) };
+        if !matches!(found.kind, FoundKind::File | FoundKind::Symlink) || wizefs_fs::Restoring::of(fs).is_err() {
+            return Ok(Fate::Kept);
+        }
+
+        let stored = bucket.stored_path(path)?;
+        let versions = Versions::of(self);
+        let has_versions = versions.mode(&bucket.id) == VersionsMode::On;
+        let examined = fs.examine(&stored, if has_versions { Purpose::Keep } else { Purpose::Use });
+        let is_unrecorded = match fs.has_unrecorded(&stored) {
+            // A stray in an encrypted bucket is not saved, because it is not encrypted.
+            Err(error) if error.errno() == rustix::io::Errno::NOENT => {
+                return Ok(if matches!(fs.inspect(path), Ok(Some(_))) { Fate::Gone } else { Fate::Kept });
+            }
+            is_unrecorded => is_unrecorded.map_err(errors::fs)?,
+        };
+        if let Err(error) = examined {
+            tracing::debug!(%error, "a file cannot become a version");
+        }
+        if found.kind == FoundKind::Symlink || found.size == 0 {
+            return Ok(Fate::Kept);
+        }
+
+        if !has_versions && fs.is_undelivered(path) {
+            fs.drain().map_err(errors::fs)?;
+        }
+        let entry = self.leaf(bucket, path)?.map(|(entry, _)| entry);
+        let is_kept = match entry.as_ref().and_then(|entry| entry.hashed()) {
+            _ if !has_versions || is_unrecorded => false,
+            // The recorder keeps a save that is on its way, and `status` says if that fails.
+            _ if fs.is_pending(path) || fs.is_undelivered(path) => true,
+            Some((size, blake3)) => versions.secure(&bucket.id, size, &blake3),
+            None => false,
+        };
+        let is_found =
+            entry.map(|entry| Marks::of(&self.ledger, &bucket.id).is_found(&entry)).transpose()? == Some(true);
+
+        match (is_kept, is_unrecorded || is_found) {
+            (true, _) => Ok(Fate::Kept),
+            (false, true) => self.save_unrecorded(&bucket.name, fs, &stored),
+            (false, false) => Ok(if has_versions { Fate::Gone } else { Fate::Unversioned }),
+        }
+    }
+
+    fn save_unrecorded(&self, name: &BucketName, fs: &AnyBucket, stored: &BucketPath) -> Result<Fate> {
+        let replaced = Replaced::new(self, name)?;
+        replaced.save(&fs.stored(), stored).map_err(|error| {
+            let message = format!("nothing was changed, because bytes from outside wizefs would be lost: {error}");
+            Error { message, ..error }.hint("to give them up, accept the file first, or remove it in the mount")
+        })?;
+
+        let Some(folder) = replaced.folder() else { return Ok(Fate::Kept) };
+        tracing::warn!(bucket = %name, folder, "unrecorded bytes are saved before they are replaced");
+        Ok(Fate::Saved(folder))
+    }
+
+    /// Refuse to let a client with the role `write` replace or remove a file that should have a version, and has none.
+    pub(crate) fn expect_replaceable(&self, name: &BucketName, path: &BucketPath) -> Result<()> {
+        if !crate::who::has_role_write() {
+            return Ok(());
+        }
+        let bucket = self.bucket(name)?;
+        let found = bucket.fs()?.inspect(path).map_err(errors::fs)?;
+        if found.is_none_or(|found| found.kind != FoundKind::File || found.size == 0) {
+            return Ok(());
+        }
+
+        let versions = Versions::of(self);
+        if versions.mode(&bucket.id) != VersionsMode::On {
+            // The owner has chosen to keep no old contents.
+            return Holds::of(self).refuse(&bucket.id);
+        }
+
+        if self.has_version(&bucket, path)? {
+            return Ok(());
+        }
+        let text = format!("{name}/{path} has no kept version, so the role write cannot replace or remove it");
+        Err(Error::new(Kind::Unauthorised, text)
+            .hint(format!("its owner sees why with wizefs bucket versions {name}, or wizefs verify {name}")))
+    }
+
+    /// This reads the file and its version, because either may differ from the record unnoticed.
+    fn has_version(&self, bucket: &OpenBucket, path: &BucketPath) -> Result<bool> {
+        let fs = bucket.fs()?;
+        if !super::establish(&fs, path)? {
+            return Err(super::being_written(&bucket.name, path));
+        }
+        let Some((size, blake3)) = self.leaf(bucket, path)?.and_then(|(entry, _)| entry.hashed()) else {
+            // Another client may have just removed it.
+            return Ok(fs.inspect(path).map_err(errors::fs)?.is_none());
+        };
+
+        let is_intact = |content: Verified| std::io::copy(&mut content.reader(), &mut std::io::sink()).is_ok();
+        let is_present = fs.open_verified(path, size, &blake3).is_ok_and(is_intact);
+        drop(fs);
+        // Another client may have replaced it meanwhile, and `get` tells that from damage.
+        if !is_present && self.get(&bucket.name, path).is_err_and(|error| error.kind != Kind::FileMissing) {
+            return Ok(false);
+        }
+
+        let versions = Versions::of(self);
+        Ok(versions.warning(&bucket.name, path).is_none()
+            && versions.open(&bucket.id, size, &blake3).is_ok_and(is_intact))
+    }
+}

@@ -1,0 +1,90 @@
+//! What a check does about a difference: it keeps outside edits as foreign versions, and marks damage.
+
+use super::recorded::expectation;
+use super::{Check, Verdict};
+use crate::api::{Difference, Finding};
+use crate::error::Result;
+use crate::name::bucket_path;
+use crate::node::chain::marks::{Marks, is_foreign};
+use crate::node::copies::Copies;
+use crate::node::files::ledger_paths::tree_path;
+use crate::node::{Node, OpenBucket, errors};
+use wizefs_fs::{AnyBucket, BucketPath, FsError, Purpose};
+use wizefs_ledger::Entry;
+
+impl Check<'_> {
+    pub(super) fn marks(&self) -> Marks<'_> {
+        Marks::of(self.node.ledger(), &self.bucket.id)
+    }
+
+    /// Let the bucket keep or mark what differs at a path. Returns whether that has ended the difference.
+    pub(super) fn keep_found(&self, path: &BucketPath, entry: Option<&Entry>, verdict: &Verdict) -> Result<bool> {
+        if Copies::of(self.node).is_copy(&self.bucket.id)? {
+            return Ok(false);
+        }
+
+        let at = tree_path(path)?;
+        let check = if self.keeps { Purpose::Check } else { Purpose::Compare };
+        let done = match (verdict, entry) {
+            (Verdict::Damaged { fields, .. }, _) if fields.contains(&"content") => self.fs.examine(path, check),
+            (Verdict::Foreign, Some(_)) => self.fs.examine(path, Purpose::Use),
+            (Verdict::Foreign, None) => self.fs.examine(path, check),
+            // It has come and gone outside wizefs. Its version stays.
+            (Verdict::Missing, Some(entry)) if self.keeps && self.marks().is_new(entry, &at)? => {
+                self.fs.record_missing(path)
+            }
+            _ => return Ok(false),
+        };
+
+        match done.and_then(|()| self.fs.drain()) {
+            Err(error @ FsError::Interrupted) => return Err(errors::fs(error)),
+            // The difference is reported in any case.
+            Err(error) => tracing::debug!(%path, %error, "a difference is not kept"),
+            Ok(()) => {}
+        }
+        let now = self.entry(path)?;
+        Ok(entry.is_some() && now.as_ref() != entry && !now.as_ref().is_some_and(is_foreign))
+    }
+
+    /// A foreign file with the mark of damage differs from its last good entry, which this returns too.
+    pub(super) fn with_mark(
+        &self,
+        path: &BucketPath,
+        verdict: Verdict,
+        entry: Option<Entry>,
+    ) -> Result<(Verdict, Option<Entry>)> {
+        let (Verdict::Foreign, Some(present)) = (&verdict, &entry) else { return Ok((verdict, entry)) };
+        if !self.fs.is_damaged(path) {
+            return Ok((verdict, entry));
+        }
+
+        let good =
+            if is_foreign(present) { self.marks().last_good(present, &tree_path(path)?)? } else { entry.clone() };
+        let expected = good.as_ref().and_then(Entry::leaf).and_then(expectation);
+        let verdict = Verdict::Damaged {
+            fields: vec!["content"],
+            expected: expected.unwrap_or_else(|| "what programs have written".to_owned()),
+            found: "bytes that no program has written through wizefs".to_owned(),
+            ranges: Vec::new(),
+        };
+        Ok((verdict, good))
+    }
+}
+
+/// A file that differed from the ledger is foreign once its edit is recorded.
+pub(super) fn update_finding(node: &Node, bucket: &OpenBucket, fs: &AnyBucket, finding: &mut Finding) -> Result<()> {
+    if finding.difference != Difference::Damaged || !finding.fields.iter().any(|field| field == "content") {
+        return Ok(());
+    }
+
+    let stored = bucket.stored_path(&bucket_path(&finding.path.bytes())?)?;
+    let entry = node.ledger().entry(&bucket.id, &tree_path(&stored)?).map_err(errors::ledger)?;
+    let logged = entry.filter(is_foreign).map(|entry| node.logged(&entry.content_txid())).transpose()?.flatten();
+    let is_recorded = !fs.is_damaged(&stored) && matches!(fs.has_unrecorded(&stored), Ok(false));
+    if is_recorded && logged.is_some_and(|logged| logged.block.is_none() || logged.block > finding.block) {
+        finding.difference = Difference::Foreign;
+        finding.fields.clear();
+        finding.ranges.clear();
+    }
+    Ok(())
+}
