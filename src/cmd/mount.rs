@@ -131,7 +131,7 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
         _ if args.at_start => mount_at_start(context, args, &first)?,
         _ if args.fg => return foreground::run(context, args, first),
         (None, Some(by)) => system::run(context, args, by, first)?,
-        (None, None) => print_result(context, &mount(context, args, &first)?, args.notifypid)?,
+        (None, None) => print_result(context, &retry_if_node_ends(|| mount(context, args, &first))?, args.notifypid)?,
     }
     Ok(0)
 }
@@ -192,6 +192,14 @@ fn passphrase(context: &Context, args: &Args, bucket: &BucketName) -> Result<Opt
         }
     }
     Ok(Some(Passphrase(given.read(&format!("the bucket {bucket}"))?.for_new())))
+}
+
+/// A node ends with its last mount, so one that answers right after `umount` may be gone before the next request.
+fn retry_if_node_ends(attempt: impl Fn() -> Result<MountReply>) -> Result<MountReply> {
+    match attempt() {
+        Err(error) if error.kind == Kind::Unreachable => attempt(),
+        result => result,
+    }
 }
 
 /// Mount through the running node. If there is none, start it.

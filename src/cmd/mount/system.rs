@@ -1,6 +1,6 @@
 //! `wizefs mount` for a line of fstab or a unit, which put their mount on the node's list of wanted mounts.
 
-use super::{Args, Context, ask, become_node, is_there, print_result};
+use super::{Args, Context, ask, become_node, is_there, print_result, retry_if_node_ends};
 use crate::api::{MountReply, WantedBy};
 use crate::error::Result;
 use crate::server::FirstMount;
@@ -10,7 +10,7 @@ pub(super) fn run(context: &Context, args: &Args, by: WantedBy, mut first: First
     // The node needs the passfile to mount the bucket again after a crash.
     first.request.passfile = args.passfile.as_deref().map(crate::cmd::absolute).transpose()?;
 
-    match request(context, args, by, &first) {
+    match retry_if_node_ends(|| request(context, args, by, &first)) {
         Ok(reply) => print_result(context, &reply, args.notifypid),
         // `mount -a` must accept it, even if its node has other addresses.
         Err(_) if by == WantedBy::Fstab && is_there(context, args) => Ok(()),
