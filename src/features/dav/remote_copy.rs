@@ -6,7 +6,7 @@ use crate::api::url::segments;
 use crate::error::{Error, Kind, Result};
 use crate::http::forward::Home;
 use crate::http::{blocking, content_stream, failure};
-use crate::node::Node;
+use crate::node::{Foreign, Node};
 use axum::body::Body;
 use axum::http::{HeaderMap, Request, StatusCode, header};
 use axum::response::Response;
@@ -23,7 +23,12 @@ pub(super) async fn copy(node: Arc<Node>, home: Home, transfer: Transfer, header
         put = put.header(header::IF_NONE_MATCH, "*");
     }
     let (bucket, path) = transfer.from;
-    let (_, content) = match blocking(move || node.get(&bucket, &path)).await {
+    let open = move || {
+        let (_, content) = node.get(&bucket, &path)?;
+        Foreign::of(&node, &bucket)?.expect_vouched(&path)?;
+        Ok(content)
+    };
+    let content = match blocking(open).await {
         Err(error) if error.kind == Kind::NotAFile => {
             return Ok(refusal("only files can be copied to a bucket with another home"));
         }

@@ -131,6 +131,7 @@ impl<'a> Tree<'a> {
         } else {
             let recorded = self.node.recorded(self.name, &item.path)?;
             let (recorded, content) = self.node.open_recorded(self.name, &item.path, recorded, false)?;
+            Foreign::of(self.node, self.name)?.expect_vouched(&item.path)?;
             self.node.put(target.name, &path, Some(recorded.mode & 0o777), &mut content.reader())?;
         }
         Ok(Item { path, is_folder: item.is_folder, is_protected: false })

@@ -108,3 +108,13 @@ fn a_damaged_version_is_stored_again_before_its_file_is_removed() {
         wizefs remove a s; wizefs get a s - --at $at | cmp - good"#,
     );
 }
+
+#[test]
+fn a_webdav_copy_does_not_sign_foreign_bytes() {
+    run(
+        ADOPTED,
+        r#"echo one | tee m/a > m/b; take; echo outside >> $back/a; echo more >> m/a; take
+        copy() { curl -sf --unix-socket root/node.sock -X COPY -H "Destination: /dav/s/$1.copy" http://localhost/dav/s/$1; }
+        copy b; cmp m/b m/b.copy; never 22 copy a; [ ! -e m/a.copy ]"#,
+    );
+}
