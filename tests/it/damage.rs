@@ -208,7 +208,7 @@ fn damage_stays_damage_through_outside_moves_and_copies_and_a_rescue() {
         mv $back/d $back/e; mv $back/b $back/moved; cp $back/c $back/copy; never 26 wizefs verify s
         never 26 wizefs accept s --all; take --offsite; wizefs stop || [ $? = 60 ]; rm -r $back; export WIZEFS_ROOT=$PWD/second
         wizefs offsite rescue key 2>&1 | says 'foreign or damaged'; never 26 wizefs accept s --all
-        for name in e/a moved c copy; do finds damaged $name; done"#,
+        for name in e/a moved c copy; do finds damaged $name; done; wizefs stop"#,
     );
 }
 

@@ -1923,7 +1923,8 @@ var Actions = ({ bucket, path, entry, begin }) => {
   const prove = () => run(async () => {
     const { findings } = await post(`/v1/buckets/${bucket}/verify/${path}`);
     const found = findings.find((one) => pathOf(one) === pathOf(entry) && one.difference !== "foreign");
-    setAsks(found && found.fields.join() !== "mode" ? "differs" : "proof");
+    if (findings.length > 0 && await foreignVersion(bucket, path)) setAsks("foreign");
+    else setAsks(found && found.fields.join() !== "mode" ? "differs" : "proof");
   });
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("div", { class: "row", children: [
@@ -1939,9 +1940,9 @@ var Actions = ({ bucket, path, entry, begin }) => {
     ] }),
     /* @__PURE__ */ a(Trouble, { failure }),
     asks === "mint" && /* @__PURE__ */ a(Mint, { bucket, path, close }),
-    asks === "differs" && /* @__PURE__ */ a(Dialog, { title: t.makeProof, close, children: [
-      /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.allDiffers }) }),
-      /* @__PURE__ */ a("p", { children: t.proofOfEarlier }),
+    (asks === "differs" || asks === "foreign") && /* @__PURE__ */ a(Dialog, { title: t.makeProof, close, children: [
+      /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: asks === "foreign" ? t.isForeign : t.allDiffers }) }),
+      /* @__PURE__ */ a("p", { children: asks === "foreign" ? t.proofOfForeign : t.proofOfEarlier }),
       /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("proof"), children: t.proveEarlier })
     ] }),
     asks === "proof" && /* @__PURE__ */ a(MakeProof, { bucket, path, close })

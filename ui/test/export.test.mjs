@@ -116,13 +116,15 @@ test('the package of an encrypted folder is encrypted unless that is unticked', 
   assert.equal(await page.getByText('Export as evidence').count(), 0);
 });
 
-test('the owner hears that the folder has a change which the package lacks', async (t) => {
+test('the owner hears that the folder has a change from outside, and the package marks it', async (t) => {
   const node = withCase(t);
   node.file('own/letters/late.txt', 'written past the mount');
+  assert.equal(node.code('verify', 'case'), 26);
   const page = await open(browser, node.link());
   await ask(page, 'case');
   const bag = unpack(node, await saved(page, node, 'Export'));
   await page.getByText('for example at letters/late.txt').waitFor();
   assert.deepEqual(await look(page, 'export-differs'), []);
-  assert.ok(!existsSync(join(bag, 'data/letters/late.txt')));
+  assert.equal(content(bag, 'letters/late.txt'), 'written past the mount');
+  assert.match(readFileSync(join(bag, 'report.html'), 'utf8'), /came from outside wizefs/);
 });

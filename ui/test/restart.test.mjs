@@ -57,7 +57,7 @@ test('a folder is connected again, and its changes of the meantime are accepted 
     .getByRole('link')
     .click();
   await press(page, 'Make a proof');
-  await page.getByText('would fail with this file').waitFor();
+  await page.getByText('A proof would say that nobody vouches').waitFor();
   assert.deepEqual(await look(page, 'proof-of-changed'), []);
 
   node.run('unmount', 'Records', '--not-at-start');

@@ -9,6 +9,8 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  statSync,
+  truncateSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
@@ -220,12 +222,13 @@ test('what cannot come back is explained, and no bytes are given up unasked', as
     await press(page, 'Bring all of this back');
     await says(dialog, 'The content of that time is not kept');
     await says(dialog, 'A program is writing to it');
-    // This edit comes after the person has seen the plan.
+    // This edit comes after the person has seen the plan, and is too large to become a version.
     const edited = join(node.root, 'buckets/case/data/edited.txt');
     writeFileSync(edited, 'only here');
+    truncateSync(edited, 2 ** 40);
     await press(page, 'Bring back the rest');
     await says(dialog, 'Something has changed since');
-    assert.deepEqual([readFileSync(edited, 'utf8'), read(node, 'fine.txt')], ['only here', 'four more']);
+    assert.deepEqual([statSync(edited).size, read(node, 'fine.txt')], [2 ** 40, 'four more']);
 
     await press(page, 'Try again');
     await says(dialog, 'would be gone for good');
@@ -241,7 +244,7 @@ test('what cannot come back is explained, and no bytes are given up unasked', as
   }
 });
 
-test('a version that came from outside can be opened, and is not brought back', async (t) => {
+test('a version that came from outside can be opened and brought back', async (t) => {
   const node = withCase(t);
   writeFileSync(join(node.root, 'buckets/case/data/a.txt'), 'outside');
   chmodSync(place(node, 'a.txt'), 0o600);
@@ -249,7 +252,15 @@ test('a version that came from outside can be opened, and is not brought back', 
   node.run('put', node.file('a.txt', 'mine'), 'case');
   const page = await visit(node, 'file/case/a.txt');
   await says(rowOf(page, 7), 'Nobody vouches for this version');
-  assert.deepEqual(await rowOf(page, 7).getByRole('button').allTextContents(), ['Open', 'Compare', 'Make a proof']);
+  assert.deepEqual(await rowOf(page, 7).getByRole('button').allTextContents(), [
+    'Open',
+    'Compare',
+    'Bring back',
+    'Make a proof',
+  ]);
+  await button(rowOf(page, 7), /^Bring back/).click();
+  await says(page.getByRole('dialog'), 'They keep that mark');
+  assert.deepEqual(await look(page, 'foreign-restore'), []);
 });
 
 test('deleted files and folders are found and brought back', async (t) => {

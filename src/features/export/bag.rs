@@ -277,7 +277,7 @@ impl Bag<'_> {
         self.sink.finish().map_err(unwritten)?;
         let name = &self.export.then.name;
         let differs = self.export.differs().map(|path| {
-            format!("the package has what is recorded, but {name} differs from that, for example at {path}: see wizefs verify {name}")
+            format!("the package has what is recorded, but {name} has damage or changes from outside, for example at {path}: see wizefs verify {name}")
         });
         let home = self.export.unasked_home().map(|home| {
             format!("{name} is changed on {home}, and the package lacks what is not recorded there yet: export it there to be sure")

@@ -129,7 +129,7 @@ const downloadPresent = async (bucket: string, path: string, { state }: Entry): 
 
 const Actions = ({ bucket, path, entry, begin }: FileProps & { entry: Entry }): JSX.Element => {
   const { busy, failure, run } = useWork();
-  const [asks, setAsks] = useState<'proof' | 'differs' | 'mint' | null>(null);
+  const [asks, setAsks] = useState<'proof' | 'differs' | 'foreign' | 'mint' | null>(null);
   const close = (): void => setAsks(null);
   const button = (what: Task['what'], label: string): JSX.Element => (
     <button type="button" onClick={() => begin({ what, paths: [path], isFile: true })}>
@@ -141,7 +141,8 @@ const Actions = ({ bucket, path, entry, begin }: FileProps & { entry: Entry }): 
     run(async () => {
       const { findings } = await post<Findings>(`/v1/buckets/${bucket}/verify/${path}`);
       const found = findings.find((one) => pathOf(one) === pathOf(entry) && one.difference !== 'foreign');
-      setAsks(found && found.fields.join() !== 'mode' ? 'differs' : 'proof');
+      if (findings.length > 0 && (await foreignVersion(bucket, path))) setAsks('foreign');
+      else setAsks(found && found.fields.join() !== 'mode' ? 'differs' : 'proof');
     });
   return (
     <>
@@ -170,12 +171,12 @@ const Actions = ({ bucket, path, entry, begin }: FileProps & { entry: Entry }): 
       </div>
       <Trouble failure={failure} />
       {asks === 'mint' && <Mint bucket={bucket} path={path} close={close} />}
-      {asks === 'differs' && (
+      {(asks === 'differs' || asks === 'foreign') && (
         <Dialog title={t.makeProof} close={close}>
           <p>
-            <Mark state="bad">{t.allDiffers}</Mark>
+            <Mark state="bad">{asks === 'foreign' ? t.isForeign : t.allDiffers}</Mark>
           </p>
-          <p>{t.proofOfEarlier}</p>
+          <p>{asks === 'foreign' ? t.proofOfForeign : t.proofOfEarlier}</p>
           <button type="button" onClick={() => setAsks('proof')}>
             {t.proveEarlier}
           </button>

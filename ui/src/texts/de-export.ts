@@ -23,7 +23,7 @@ export const evidence: typeof en.evidence = {
   begun: 'Ihr Browser speichert das Paket',
   begunPartial: 'Ihr Browser speichert das Paket, ohne einige Dateien',
   differs: (path: string) =>
-    `Das Paket enthält den aufgezeichneten Stand, aber der Ordner weicht davon ab, zum Beispiel bei ${path}. Wählen Sie Jetzt prüfen auf der Karte des Ordners.`,
+    `Das Paket enthält den aufgezeichneten Stand, aber der Ordner hat Schäden oder Änderungen von außen, zum Beispiel bei ${path}. Wählen Sie Jetzt prüfen auf der Karte des Ordners.`,
   home: (name: string) =>
     `Dieser Ordner wird auf ${name} geändert. Was dort noch nicht aufgezeichnet ist, fehlt im Paket. Exportieren Sie ihn sicherheitshalber dort.`,
   breaksOff:

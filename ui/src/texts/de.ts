@@ -275,6 +275,7 @@ export const de: Texts = {
   replacedSaved: 'Die Datei ist wiederhergestellt. Was vorher darin stand, liegt in',
   proofOfEarlier:
     'Ein Nachweis gälte für die aufgezeichnete Fassung und würde mit dieser Datei scheitern. Um die jetzige Datei nachzuweisen, behalten Sie sie zuerst.',
+  proofOfForeign: 'Ein Nachweis würde zeigen, dass niemand für diesen Inhalt einsteht. Behalten Sie ihn zuerst.',
   proveEarlier: 'Die aufgezeichnete Fassung nachweisen',
   lockedNotSearched: 'Gesperrte Ordner wurden nicht durchsucht',
   signGone: 'Sie soll weg sein',

@@ -22,7 +22,7 @@ export const evidence = {
   begun: 'Your browser is saving the package',
   begunPartial: 'Your browser is saving the package, without some files',
   differs: (path: string) =>
-    `The package has what is recorded, but the folder differs from that, for example at ${path}. Choose Check now on the card of the folder.`,
+    `The package has what is recorded, but the folder has damage or changes from outside, for example at ${path}. Choose Check now on the card of the folder.`,
   home: (name: string) =>
     `This folder is changed on ${name}, and the package lacks what is not recorded there yet. Export it there to be sure.`,
   breaksOff: 'If that breaks off, a file may be damaged. Then choose Check now on the card of the folder.',

@@ -272,6 +272,7 @@ export const en = {
   replacedSaved: 'The file is restored. The bytes that were there before are saved in',
   proofOfEarlier:
     'A proof would be about the recorded version, and would fail with this file. To prove the file as it is now, keep it first.',
+  proofOfForeign: 'A proof would say that nobody vouches for this content. To vouch for it, keep it first.',
   proveEarlier: 'Prove the recorded version',
   lockedNotSearched: 'Locked folders were not searched',
   signGone: 'It is meant to be gone',
