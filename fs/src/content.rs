@@ -9,6 +9,7 @@ use crate::error::{FsError, FsResult};
 use crate::hashing::{Hashed, Hashing};
 use crate::interrupt;
 use crate::meter::HASHED_BYTES;
+use crate::stat::Stat;
 use crate::verified::{GROUP_BYTES, InnerHashes};
 use bao_tree::io::outboard::PostOrderOutboard;
 use bao_tree::io::sync::valid_ranges;
@@ -483,6 +484,15 @@ impl positioned_io::ReadAt for Positioned<'_> {
 /// or is compressed there, also takes little space. Changes the read position of `file`.
 pub(crate) fn has_hole(file: &File, size: u64) -> bool {
     rustix::fs::seek(file, rustix::fs::SeekFrom::Hole(0)).is_ok_and(|hole| hole < size)
+}
+
+/// With more holes, reading a hollow file makes a program wait long for the hash of zeros.
+pub(crate) const MAX_HOLES: u64 = 1 << 30;
+
+/// Whether a file is mostly holes, and has more of them than [`MAX_HOLES`].
+pub(crate) fn has_too_many_holes(file: &File) -> FsResult<bool> {
+    let stat = Stat::of_fd(file)?;
+    Ok(stat.holes() > MAX_HOLES.max(stat.size / 2) && has_hole(file, stat.size))
 }
 
 /// Where data begins in `file` at or behind `offset`; `None` if only a hole follows. Changes the read position of `file`.

@@ -3,6 +3,7 @@
 use super::record::{Entry, HEADER_BYTES, Id, Kind, MAX_PIECE_BYTES, Record};
 use super::{Packs, State, no_room};
 use crate::change::ContentWriter;
+use crate::content::has_too_many_holes;
 use crate::error::FsResult;
 use fastcdc::v2020::FastCDC;
 use parking_lot::Mutex;
@@ -124,6 +125,10 @@ impl Packs {
     /// The file or the folder of the packs cannot be read.
     pub fn has_room_for_found(&self, mut file: &std::fs::File) -> FsResult<bool> {
         let Some(limit) = self.state.lock().limit else { return Ok(false) };
+        if has_too_many_holes(file)? {
+            return Ok(false);
+        }
+
         let capacity = self.capacity(limit)?;
         let bytes = self.spread().unsent;
         let room = (capacity / 2).saturating_sub(bytes).max((capacity / 100 * 85).saturating_sub(bytes) / 4);

@@ -4,7 +4,7 @@
 
 use super::{Namespace, Recorder, at_of};
 use crate::baseline::are_sound;
-use crate::content::{Aside, has_inner_hashes, hash_data};
+use crate::content::{Aside, MAX_HOLES, has_inner_hashes, hash_data};
 use crate::error::{FsError, FsResult};
 use crate::hashing::Hashed;
 use crate::inode::{Inode, Name, Writing};
@@ -190,7 +190,6 @@ impl Recorder {
 
     /// Whether reading a file would make a program wait long for the hash of zeros.
     pub(super) fn is_too_sparse(&self, inode: &Inode, stat: &Stat) -> bool {
-        const MAX_HOLES: u64 = 1 << 30;
         stat.holes() > MAX_HOLES && self.is_hollow(inode)
     }
 

@@ -118,3 +118,8 @@ fn a_webdav_copy_does_not_sign_foreign_bytes() {
         copy b; cmp m/b m/b.copy; never 22 copy a; [ ! -e m/a.copy ]"#,
     );
 }
+
+#[test]
+fn a_restore_refuses_a_huge_sparse_edit_without_reading_it() {
+    run(PLAIN, "echo one > m/a; at=$(take); truncate -s 8T $back/a; never 11 wizefs restore s --at $at");
+}
