@@ -251,18 +251,27 @@ pub(crate) fn finish(child: Child) -> Ran {
 #[track_caller]
 pub(crate) fn finish_within(patience: Duration, mut child: Child) -> Ran {
     let pid = Pid::from_child(&child);
-    let (done, watch) = std::sync::mpsc::channel::<()>();
-    let guard = std::thread::spawn(move || {
-        if watch.recv_timeout(patience).is_err_and(|e| e == std::sync::mpsc::RecvTimeoutError::Timeout) {
-            eprintln!("a command is killed, because it has not ended after {patience:?}");
-            kill(pid);
-        }
-    });
     drop(child.stdin.take());
-    let output = child.wait_with_output().unwrap();
-    drop(done);
-    guard.join().unwrap();
-    Ran::from(output)
+    let (done, ended) = std::sync::mpsc::channel();
+    std::thread::spawn(move || done.send(child.wait_with_output().unwrap()));
+
+    let output = ended.recv_timeout(patience).or_else(|_| {
+        eprintln!("a command is killed, because it has not ended after {patience:?}");
+        kill_with_descendants(pid);
+        ended.recv_timeout(PATIENCE)
+    });
+    Ran::from(output.expect("a process of the killed command keeps its output open"))
+}
+
+/// The background jobs of a script would keep its output open.
+fn kill_with_descendants(pid: Pid) {
+    let threads = fs::read_dir(format!("/proc/{}/task", pid.as_raw_nonzero())).into_iter().flatten().flatten();
+    let lists: Vec<String> = threads.flat_map(|thread| fs::read_to_string(thread.path().join("children"))).collect();
+    kill(pid);
+
+    for child in lists.iter().flat_map(|list| list.split_whitespace()) {
+        kill_with_descendants(Pid::from_raw(child.parse().unwrap()).unwrap());
+    }
 }
 
 /// It does not matter if the process has already ended.
