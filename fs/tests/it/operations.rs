@@ -3,6 +3,7 @@
 use super::driver::{Driver, tamper};
 use rustix::fs::RenameFlags;
 use rustix::io::Errno;
+use std::time::{Duration, Instant};
 use wizefs_fs::{BucketPath, Content, Op};
 
 /// Run `script`, then compare the reported changes with `expect` and with the actual state.
@@ -29,14 +30,18 @@ fn a_put_comes_after_the_last_close() {
 // docs: SEMANTICS#when-a-change-is-recorded
 #[test]
 fn many_writes_of_a_file_at_rest_are_one_put() {
-    check(
-        |d| {
-            for i in 0..100 {
-                d.write("a", &[i]).unwrap();
-            }
-        },
-        &["put a"],
-    );
+    let driver = Driver::new();
+    let mut times = vec![Instant::now()];
+    for i in 0..100 {
+        driver.write("a", &[i]).unwrap();
+        times.push(Instant::now());
+    }
+
+    // A busy machine may pause this thread until the file has rested.
+    let pauses = times.windows(3).filter(|times| times[2] - times[0] >= Duration::from_millis(100)).count();
+    let reported = driver.reported();
+    assert!((1..=1 + pauses).contains(&reported.len()) && reported.iter().all(|op| op == "put a"), "{reported:?}");
+    driver.assert_recorded_is_there();
 }
 
 // docs: SEMANTICS#rename

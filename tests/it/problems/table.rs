@@ -129,7 +129,8 @@ rows! {
     damaged_ledger {
         code: "ledger-damaged",
         prepare: |office| {
-            office.shell("for name in b c d; do wizefs put a docs/$name; done; wizefs stop");
+            // Otherwise the next node may take the first snapshot, which it cannot seal, and then `stop` fails.
+            office.shell("for name in b c d; do wizefs put a docs/$name; done; wizefs sync docs; wizefs stop");
             damage_state(&office.root);
             Some(())
         },
