@@ -155,8 +155,8 @@ pub(crate) struct Links {
     received: AtomicU64,
     /// See [`Version`].
     instance: u64,
-    /// Whether this root was replaced by an old copy. Then this node neither votes nor confirms blocks.
-    pub(super) is_set_back: AtomicBool,
+    /// Set if this root was replaced by an old copy: its height when that was noticed. Then this node neither votes nor confirms blocks.
+    pub(super) set_back_at: Mutex<Option<u64>>,
     /// Whether this node does not use its vote under stake, because it was set back.
     pub(crate) abstains: AtomicBool,
     /// Whether the consensus of this node cannot write, as when its disk hangs.
@@ -177,7 +177,7 @@ impl Links {
             listen: Mutex::default(),
             received: AtomicU64::new(0),
             instance: now_us(),
-            is_set_back: AtomicBool::new(false),
+            set_back_at: Mutex::default(),
             abstains: AtomicBool::new(false),
             has_trouble: AtomicBool::new(false),
             longest_log: Mutex::default(),

@@ -94,11 +94,20 @@ impl Links {
 
     /// Whether this root was replaced by an old copy.
     pub(crate) fn is_set_back(&self) -> bool {
-        self.is_set_back.load(Ordering::Acquire)
+        self.set_back_at().is_some()
+    }
+
+    /// The height of the last block when that was noticed. Later ones may be fetched before the node acts on it.
+    pub(crate) fn set_back_at(&self) -> Option<u64> {
+        *self.set_back_at.lock()
     }
 
     pub(crate) fn set_back(&self, is_set_back: bool) {
-        self.is_set_back.store(is_set_back, Ordering::Release);
+        let height = self.ledger.tip().header.height;
+        let mut noticed_at = self.set_back_at.lock();
+        *noticed_at = is_set_back.then(|| noticed_at.unwrap_or(height));
+        drop(noticed_at);
+
         self.links.lock().values().for_each(|link| link.has_warned.store(false, Ordering::Release));
     }
 

@@ -147,7 +147,7 @@ impl Cluster<'_> {
             if !self.links().is_set_back() && !root_marker::is_copied(&self.node.root, &self.node.ledger)? {
                 return Ok(false);
             }
-            let height = self.node.ledger.tip().header.height;
+            let height = self.links().set_back_at().unwrap_or(self.node.ledger.tip().header.height);
             tracing::error!(height, "{TROUBLE}");
             let row = [self.own_number().unwrap_or_default().to_be_bytes(), height.to_be_bytes()].concat();
             let written = self.node.ledger.write_local(&[(ROW.to_vec(), Some(row))]);
