@@ -37,6 +37,7 @@ pub mod nodes;
 pub mod note;
 pub(crate) mod offsite;
 pub mod open;
+mod overwrite;
 pub(crate) mod problems;
 pub mod proof;
 pub mod publish;

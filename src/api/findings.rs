@@ -101,3 +101,19 @@ pub struct Checked {
     /// The problems, one sentence each.
     pub problems: Vec<String>,
 }
+
+/// Files on the node's machine that a command is about to replace.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct KeepRequest {
+    /// Absolute paths, without symbolic links in their folders.
+    pub(crate) paths: Vec<WirePath>,
+}
+
+/// The reply to a [`KeepRequest`].
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct KeepReply {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// One for each content that has no version.
+    pub(crate) warnings: Vec<String>,
+}

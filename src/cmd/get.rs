@@ -1,6 +1,6 @@
 //! `wizefs get`.
 
-use super::{Context, complete, moment, standing};
+use super::{Context, complete, moment, overwrite, standing};
 use crate::api::{PastFile, Stored};
 use crate::atomic_file::Replacement;
 use crate::client::{Client, segment, segments};
@@ -93,6 +93,9 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let fetched = context.with_node(|client| {
         let mut part = Part::new(&dest)?;
         let fetched = download(client, &mut |chunk| part.write(chunk))?;
+        if args.force {
+            overwrite::keep_first(&context.out, client, std::slice::from_ref(&dest))?;
+        }
         part.keep(&dest, fetched.mode, args.force).map(|()| fetched)
     })?;
     print_result(context, &fetched, &dest.display().to_string(), false)

@@ -132,7 +132,9 @@ impl Node {
         options: PutOptions,
         content: &mut dyn Read,
     ) -> Result<api::Stored> {
-        self.replace(conditions, name, path, options, content).map(|(stored, _)| stored)
+        let (stored, fate) = self.replace(conditions, name, path, options, content)?;
+        self.report_fate(name, path, &fate);
+        Ok(stored)
     }
 
     /// As [`Node::store`], and say what has become of the former content.
@@ -377,7 +379,9 @@ impl Node {
 
     /// Like [`Node::remove`], but only if the conditions hold; otherwise [`Kind::Precondition`].
     pub fn remove_if(&self, conditions: &Conditions, name: &BucketName, path: &BucketPath) -> Result<api::Changed> {
-        self.remove_file(conditions, name, path).map(|(changed, _)| changed)
+        let (changed, fate) = self.remove_file(conditions, name, path)?;
+        self.report_fate(name, path, &fate);
+        Ok(changed)
     }
 
     /// As [`Node::remove_if`], and say what has become of the content.
@@ -595,7 +599,7 @@ impl Node {
     /// # Errors
     /// [`Kind::FileMissing`]; [`Kind::FileExists`] if a folder is not empty; [`Kind::Precondition`] if the conditions do not hold.
     pub fn remove_pending(&self, conditions: &Conditions, name: &BucketName, path: &BucketPath) -> Result<()> {
-        self.remove_entry(conditions, name, path).map(drop)
+        self.remove_entry(conditions, name, path).map(|fate| self.report_fate(name, path, &fate))
     }
 
     /// As [`Node::remove_pending`], and say what has become of the content.

@@ -18,6 +18,9 @@ use axum::extract::State;
 use axum::http::{HeaderMap, Uri};
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
+use std::ffi::OsString;
+use std::os::unix::ffi::OsStringExt;
+use std::path::PathBuf;
 use std::sync::Arc;
 use utoipa::IntoParams;
 use wizefs_fs::BucketPath;
@@ -87,6 +90,15 @@ pub(super) fn routes() -> Routes {
             about("Replace a file with a copy, only if that has the recorded content")
                 .upload(BYTES)
                 .reply::<api::RepairReply>(),
+        )
+        .post(
+            "/v1/keep",
+            Need::Path,
+            Changes::NoBucket,
+            keep,
+            about("Keep the contents of files in adopted folders, before they are replaced outside wizefs")
+                .body::<api::KeepRequest>()
+                .reply::<api::KeepReply>(),
         )
         .post("/v1/buckets/{bucket}/repair", Need::Owner, Changes::LocalBucket, repair, about_repair())
         .post("/v1/buckets/{bucket}/repair/{*path}", Need::Owner, Changes::LocalBucket, repair, about_repair())
@@ -284,6 +296,15 @@ async fn repair(State(node): State<Arc<Node>>, uri: Uri) -> Response {
         Ok((name, path)) => answer(move || verify::repair_all(&node, &name, &path)).await,
         Err(error) => error.into_response(),
     }
+}
+
+async fn keep(State(node): State<Arc<Node>>, sent: Sent) -> Response {
+    answer(move || {
+        let api::KeepRequest { paths } = sent.json()?;
+        let files: Vec<PathBuf> = paths.iter().map(|path| OsString::from_vec(path.bytes()).into()).collect();
+        Ok(api::KeepReply { v: api::V, warnings: node.guard_local_files(&files)? })
+    })
+    .await
 }
 
 async fn accept(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap) -> Response {

@@ -4,18 +4,22 @@ use super::Request;
 use super::unpack::{Destination, Obstacle};
 use crate::api::{Restored, TreeLine};
 use crate::client::{Client, Part, ended_early};
+use crate::cmd::overwrite;
 use crate::error::{Error, Kind, Result, listed};
 use crate::terminal::{Measure, Progress, Terminal};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Write what `request` names into `folder`.
 pub(super) fn into_folder(out: &Terminal, client: &Client, request: &Request<'_>, folder: &Path) -> Result<Restored> {
     let mut destination = Destination::new(folder, request.args.force)?;
     let progress = Progress::start(out, format!("restoring {}", request.shown()), Measure::Bytes, None);
-    let lost = if destination.is_used() { look_ahead(client, request, &destination)? } else { 0 };
+    let replaced = if destination.is_used() { look_ahead(client, request, &destination)? } else { Vec::new() };
+    let lost = replaced.len() as u64;
     if request.args.dry_run {
         return Ok(Restored { lost, ..fetch(client, &request.uri("tree", true), |_| Ok(()))? });
     }
+
+    overwrite::keep_first(out, client, &replaced)?;
     let mut result = fetch(client, &request.uri("tree", false), |part| {
         match part {
             Part::Line(TreeLine::Start { bytes, .. }) => progress.set_total(bytes),
@@ -37,16 +41,16 @@ pub(super) fn into_folder(out: &Terminal, client: &Client, request: &Request<'_>
     Ok(Restored { lost, ..result })
 }
 
-/// Fetch the entries without their bytes, and refuse the tree if something is in its way. Returns how many files would be replaced.
-fn look_ahead(client: &Client, request: &Request<'_>, destination: &Destination<'_>) -> Result<u64> {
+/// Fetch the entries without their bytes, and refuse the tree if something is in its way. Returns the files that would be replaced.
+fn look_ahead(client: &Client, request: &Request<'_>, destination: &Destination<'_>) -> Result<Vec<PathBuf>> {
     let mut obstacles = Vec::new();
-    let mut replaced = 0;
+    let mut replaced: Vec<PathBuf> = Vec::new();
     // Otherwise a content that is not kept would hide the obstacles, and its hint would lead to `--force`.
     fetch(client, &request.uri_with("tree", true, true), |part| {
         if let Part::Line(TreeLine::Entry(entry)) = part {
             match destination.obstacle(&entry)? {
                 Some(Obstacle::Stays(why)) => obstacles.push(why),
-                Some(Obstacle::IsReplaced) => replaced += 1,
+                Some(Obstacle::IsReplaced(file)) => replaced.push(file),
                 None => {}
             }
         }

@@ -50,7 +50,7 @@ struct Arriving {
 pub(super) enum Obstacle {
     /// It must not be replaced, for this reason.
     Stays(String),
-    IsReplaced,
+    IsReplaced(PathBuf),
 }
 
 fn malformed() -> Error {
@@ -108,7 +108,7 @@ impl<'a> Destination<'a> {
             _ if above.any(Path::is_symlink) => return Ok(None),
             (Some(true), false) => "is a folder",
             (Some(false), _) if path.is_root() => "is not a folder",
-            (Some(false), _) if self.force => return Ok(Some(Obstacle::IsReplaced)),
+            (Some(false), _) if self.force => return Ok(Some(Obstacle::IsReplaced(place))),
             (Some(false), _) => "already exists",
         };
         Ok(Some(Obstacle::Stays(format!("{} {why}", place.display()))))

@@ -145,6 +145,10 @@ impl<'a> Tree<'a> {
             (_, None) | (Some(FoundKind::File), Some(FoundKind::File)) => return fill(),
             _ => {}
         }
+        // Outside edits must become versions under their own names.
+        let foreign = Foreign::of(node, name)?;
+        self.items()?.iter().try_for_each(|item| foreign.keep_edit(&item.path).map(drop))?;
+
         let aside = self.unused_neighbour()?;
         node.rename(name, top, &aside)?;
         if let Err(error) = fill() {

@@ -14,7 +14,6 @@ use crate::notary::bucket_key;
 use crate::problem::{Code, Problem};
 use std::ops::ControlFlow;
 use wizefs_fs::{AnyBucket, BucketPath, Notice};
-use wizefs_ledger::BucketId;
 
 impl Node {
     /// List the notices of a bucket. Returns the numbers of damaged, missing and foreign paths that wait until it is open.
@@ -57,7 +56,7 @@ impl Node {
         }
 
         self.add_findings(name, findings);
-        self.note_lost(name, &id, &lost)?;
+        self.note_lost(name, &lost)?;
         self.ledger.write_local(&done).map_err(errors::ledger)?;
         Ok(waiting)
     }
@@ -82,14 +81,19 @@ impl Node {
         Ok(Some(Finding { difference, path, time, block: None, fields, ranges: Vec::new() }))
     }
 
-    fn note_lost(&self, name: &BucketName, id: &BucketId, paths: &[String]) -> Result<()> {
+    /// Raise the problem for bytes that are gone without a version.
+    pub(in crate::node) fn note_lost(&self, name: &BucketName, paths: &[String]) -> Result<()> {
         if paths.is_empty() {
             return Ok(());
         }
 
-        let named =
-            if self.is_encrypted(id)? { format!("encrypted files of {name} ({})", paths.len()) } else { listed(paths) };
-        let message = format!("unrecorded bytes that were replaced or removed, and have no version: {named}");
+        let id = bucket_id(&self.conf(name)?)?;
+        let named = if self.is_encrypted(&id)? {
+            format!("encrypted files of {name} ({})", paths.len())
+        } else {
+            listed(paths)
+        };
+        let message = format!("bytes that were replaced or removed, and have no version: {named}");
         let remedy = format!(
             "check these files. Change them only in the mount, and check the space with wizefs bucket versions {name}"
         );

@@ -61,9 +61,10 @@ impl Node {
     /// [`Kind::FileMissing`]; [`Kind::FileExists`], [`Kind::NotAFile`] for a target that cannot be replaced.
     pub fn rename(&self, name: &BucketName, from: &BucketPath, to: &BucketPath) -> Result<()> {
         let bucket = self.bucket(name)?;
-        self.guard(&bucket, &*bucket.fs()?, to)?;
+        let fate = self.guard(&bucket, &*bucket.fs()?, to)?;
         let moved = bucket.fs()?.rename(from, to);
         moved.map_err(|e| errors::cannot("move", name, from, e))?;
+        self.report_fate(name, to, &fate);
         self.seal_or_keep()
     }
 }

@@ -3,10 +3,12 @@
 use super::replaced::Replaced;
 use crate::api::VersionsMode;
 use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
+use crate::name::{BucketName, bucket_path};
 use crate::node::chain::marks::Marks;
 use crate::node::versions::{Holds, Versions};
 use crate::node::{Node, OpenBucket, errors};
+use std::os::unix::ffi::OsStrExt;
+use std::path::PathBuf;
 use wizefs_fs::{AnyBucket, BucketPath, FoundKind, Purpose, Verified};
 
 /// What becomes of the bytes of a file that is replaced or removed.
@@ -84,6 +86,38 @@ impl Node {
             (false, true) => self.save_unrecorded(&bucket.name, fs, &stored),
             (false, false) => Ok(if has_versions { Fate::Gone } else { Fate::Unversioned }),
         }
+    }
+
+    /// For a client that cannot get a warning, such as one of WebDAV or gRPC, a loss becomes a problem.
+    pub(super) fn report_fate(&self, name: &BucketName, path: &BucketPath, fate: &Fate) {
+        if *fate == Fate::Gone
+            && let Err(error) = self.note_lost(name, &[format!("{name}/{path}")])
+        {
+            // The change is done, so it must not fail.
+            tracing::error!(bucket = %name, %error, "cannot note that a content is lost");
+        }
+    }
+
+    /// Guard the files of adopted folders among these absolute paths, which a command is about to replace. Returns the warnings.
+    ///
+    /// # Errors
+    /// As [`Node::guard`]; the bucket of a path cannot be opened.
+    pub(crate) fn guard_local_files(&self, files: &[PathBuf]) -> Result<Vec<String>> {
+        let mut warnings: Vec<String> = Vec::new();
+
+        for name in self.bucket_names() {
+            // A bucket without its settings cannot keep anything, which is a problem of its own.
+            let Some(conf) = self.conf(&name).ok().filter(|conf| conf.adopted) else { continue };
+
+            for file in files {
+                let Ok(below) = file.strip_prefix(&conf.originpath) else { continue };
+                let path = bucket_path(below.as_os_str().as_bytes())?;
+                let bucket = self.bucket(&name)?;
+                let fate = self.guard(&bucket, &*bucket.fs()?, &path)?;
+                warnings.extend(fate.warning(&name, &path));
+            }
+        }
+        Ok(warnings)
     }
 
     fn save_unrecorded(&self, name: &BucketName, fs: &AnyBucket, stored: &BucketPath) -> Result<Fate> {
