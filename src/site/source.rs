@@ -7,7 +7,7 @@ use super::{is_added, is_page};
 use crate::api;
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, escape, is_left_out};
+use crate::name::{BucketName, escape, is_left_out, pasted};
 use crate::spool::Spool;
 use sha2::{Digest, Sha256};
 use std::fs::File;
@@ -90,15 +90,29 @@ pub(crate) fn read_bucket(
             left_out.push(path);
             continue;
         }
-        if sha256.is_none()
-            && client.get::<api::Entries>(&entry_of(name, &place))?.entries.iter().any(|e| e.kind != "file")
-        {
-            let text = format!("{name}/{} is not a regular file", String::from_utf8_lossy(&place));
-            return Err(Error::new(Kind::NotAFile, text).hint("replace it by a file, or remove it"));
+        if sha256.is_none() {
+            expect_vouched_file(client, name, &place)?;
         }
         files.push(SourceFile { path, place: Place::Bucket(name.clone(), place) });
     }
     Ok(sorted(files))
+}
+
+/// Refuse a foreign file too, because its copy in the site would have no mark.
+fn expect_vouched_file(client: &Client, name: &BucketName, path: &[u8]) -> Result<()> {
+    let shown = format!("{name}/{}", String::from_utf8_lossy(path));
+
+    for entry in client.get::<api::Entries>(&entry_of(name, path))?.entries {
+        if entry.kind != "file" {
+            let error = Error::new(Kind::NotAFile, format!("{shown} is not a regular file"));
+            return Err(error.hint("replace it by a file, or remove it"));
+        }
+        if entry.state == Some(api::EntryState::Foreign) {
+            let error = Error::new(Kind::Damaged, format!("{shown} has bytes that did not come through wizefs"));
+            return Err(error.hint(format!("if it is right, sign it: wizefs accept {}", pasted(&shown))));
+        }
+    }
+    Ok(())
 }
 
 fn entry_of(name: &BucketName, path: &[u8]) -> String {
