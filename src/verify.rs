@@ -379,7 +379,7 @@ impl Check<'_> {
         match (&entry.node, found.kind) {
             (EntryNode::Directory { mode, .. }, FoundKind::Directory) => Ok(match mode {
                 Some(mode) if !has_mode => mode_differs(*mode, found.mode),
-                None if self.marks().is_new(entry, &tree_path(path)?)? => Verdict::Foreign,
+                _ if self.marks().is_new(entry, &tree_path(path)?)? => Verdict::Foreign,
                 _ => Verdict::Ok,
             }),
             (EntryNode::Leaf(leaf), FoundKind::Symlink) => {

@@ -44,6 +44,14 @@ pub(crate) fn groups_of(bytes: &Range<u64>) -> Range<u64> {
     if bytes.is_empty() { 0..0 } else { bytes.start / GROUP_BYTES..bytes.end.div_ceil(GROUP_BYTES) }
 }
 
+/// The groups that have some of these bytes, and others too.
+pub(crate) fn partial_groups(bytes: &Range<u64>) -> Vec<u64> {
+    let ends = [bytes.start, bytes.end].into_iter().filter(|offset| offset % GROUP_BYTES != 0 && !bytes.is_empty());
+    let mut groups: Vec<u64> = ends.map(|offset| offset / GROUP_BYTES).collect();
+    groups.dedup();
+    groups
+}
+
 impl Baseline {
     pub(crate) fn empty() -> Baseline {
         Baseline { size: Some(0), is_written: true, ..Baseline::default() }
@@ -115,19 +123,14 @@ impl Baseline {
         length > 0 && self.recorded.as_ref().is_some_and(|recorded| recorded.differs(group, old))
     }
 
-    /// Read the edges of a change. `read` gets a range, and returns `None` if it cannot be read.
-    pub(crate) fn edges(&self, bytes: &Range<u64>, mut read: impl FnMut(Range<u64>) -> Option<Vec<u8>>) -> Edges {
+    /// Read these groups before a change. `read` gets a range, and returns `None` if it cannot be read.
+    pub(crate) fn edges(&self, groups: Vec<u64>, mut read: impl FnMut(Range<u64>) -> Option<Vec<u8>>) -> Edges {
         let mut edges = Edges::new();
-        let Some(size) = self.size.filter(|_| !bytes.is_empty()) else { return edges };
+        let Some(size) = self.size else { return edges };
 
-        for offset in [bytes.start, bytes.end] {
-            let group = offset / GROUP_BYTES;
+        for group in groups {
             let start = group * GROUP_BYTES;
             let is_known = self.sums.get(group).is_some() || !self.unknown.contains(group);
-            if offset == start || edges.iter().any(|(other, _)| *other == group) {
-                continue;
-            }
-
             if start >= size {
                 edges.push((group, Vec::new()));
             } else if is_known && let Some(present) = read(start..size.min(start + GROUP_BYTES)) {

@@ -54,14 +54,16 @@ pub enum Mark {
     Damaged,
 }
 
-/// What a sink has accepted for a file.
+/// What a sink has accepted for a file or a symbolic link.
 #[derive(Debug, Clone, Copy, Default)]
 #[non_exhaustive]
 pub struct LedgerEntry {
     /// Size in bytes.
     pub size: u64,
-    /// BLAKE3 of the content.
-    pub blake3: [u8; 32],
+    /// `None` for a symbolic link.
+    pub hashes: Option<Hashes>,
+    /// The id of its put.
+    pub put: [u8; 32],
     /// Permission bits.
     pub mode: u32,
     /// Modification time in nanoseconds since 1970.
@@ -286,7 +288,7 @@ pub trait ChangeSink: Send + Sync {
         Ok(true)
     }
 
-    /// The file at `path`, if it has hashes and the sink keeps a tree.
+    /// The link or the hashed file at `path`, if the sink keeps a tree.
     ///
     /// # Errors
     /// [`SinkError::Broken`] if the store cannot be read.
@@ -300,6 +302,14 @@ pub trait ChangeSink: Send + Sync {
     /// As there.
     fn last_vouched(&self, _path: &BucketPath) -> Result<Option<LedgerEntry>, SinkError> {
         Ok(None)
+    }
+
+    /// Whether a recent put at `path` had the content with this BLAKE3. A sink without a history must assume so.
+    ///
+    /// # Errors
+    /// As there.
+    fn had_content(&self, _path: &BucketPath, _blake3: &[u8; 32]) -> Result<bool, SinkError> {
+        Ok(true)
     }
 
     /// Whether a file from outside wizefs can be kept without taking the room of recorded contents.

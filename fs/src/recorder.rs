@@ -23,7 +23,7 @@ mod snapshots;
 mod tracking;
 
 pub(crate) use crate::inode::Occasion;
-pub(crate) use edits::{Alteration, Edit};
+pub(crate) use edits::{Alteration, Edit, writing_back};
 pub use examine::Purpose;
 pub(crate) use observed::{Expected, Observation, changed_meanwhile};
 pub(crate) use puts::Puts;
@@ -220,6 +220,11 @@ impl Recorder {
     /// Whether the content of a file is still only in its archive.
     pub(crate) fn is_unfilled(&self, inode: &Inode) -> bool {
         self.behind.get().is_some_and(|behind| (behind.is_unfilled)(inode))
+    }
+
+    /// Whether the content of a file is only in an archive that another program has changed.
+    pub(crate) fn may_be_their_member(&self, inode: &Inode) -> bool {
+        self.behind.get().is_some_and(|behind| (behind.has_changed)(()) && (behind.is_unfilled)(inode))
     }
 
     /// Whether people may edit the files without wizefs.

@@ -69,6 +69,10 @@ impl ChangeSink for ReplaceableSink {
         self.current().last_vouched(path)
     }
 
+    fn had_content(&self, path: &BucketPath, blake3: &[u8; 32]) -> Result<bool, SinkError> {
+        self.current().had_content(path, blake3)
+    }
+
     fn has_room_for_found(&self, file: &std::fs::File) -> bool {
         self.current().has_room_for_found(file)
     }

@@ -225,6 +225,7 @@ impl Recorder {
         let _unreported = hashed.as_ref().map(|hashed| hashed.inner.unreported());
         hashed.into_iter().for_each(|hashed| self.outboards.keep(inode.id.0, hashed));
         self.keep_end(inode, &file, &stat, &hashes)?;
+        self.keep_data_hash(inode, &file, (&stat, &hashes), &mut keep_going)?;
         let asked_again = if is_let_in { ask()? } else { LeaseAnswer::Unsupported };
         let lease = match asked_again {
             LeaseAnswer::Granted(again) => Some(again),
@@ -258,6 +259,23 @@ impl Recorder {
             if file.read_exact_at(&mut end, at).is_ok() {
                 self.ends.keep(hashes.blake3, &end);
             }
+        }
+        Ok(())
+    }
+
+    /// A very sparse file has no inner hashes. The hash of its data shows damage before the next write, without reading its holes.
+    fn keep_data_hash(
+        &self,
+        inode: &Inode,
+        file: &File,
+        (stat, hashes): (&Stat, &Hashes),
+        keep_going: &mut dyn FnMut() -> bool,
+    ) -> FsResult<()> {
+        if self.is_too_sparse(inode, stat)
+            && self.outboards.kept(inode.id.0, stat.size, &hashes.blake3).is_none()
+            && let Some(hash) = content::hash_data(file, stat.size, keep_going)?
+        {
+            self.outboards.keep_data_hash(inode.id.0, &hash);
         }
         Ok(())
     }
@@ -337,7 +355,11 @@ impl Recorder {
         }
 
         let comparison = self.comparison(inode, inode.edits().tracking.lock().baseline.clone());
-        let hashing = self.outboards.hashing_of(file, before.size)?.comparing(comparison.clone());
+        let hashing = match self.is_only_found(inode) && !self.stream.sink().has_room_for_found(file) {
+            true => self.outboards.hashing_unkept(file, before.size)?,
+            false => self.outboards.hashing_of(file, before.size)?,
+        };
+        let hashing = hashing.comparing(comparison.clone());
         let Some(hashed) = content::hash_by(hashing, file, before.size, keep_going)? else { return Ok(None) };
         if !hashed.is_opened
             && let Some(dirty) = &mut inode.writing.lock().dirty

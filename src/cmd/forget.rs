@@ -111,7 +111,10 @@ fn forget_contents(context: &Context, args: &Args, typed: &OsStr) -> Result<()> 
         erasing(context, args, |client| client.work(Method::POST, &uri, None::<&()>, &progress))?;
     drop(progress);
     if let Some(other) = &reply.content_stays {
-        out.alert(&format!("the content of {} stays: {other} has it too", count(reply.staying, "version")));
+        out.alert(&format!(
+            "the content of {} stays: {other} has it too, or needs it for a repair",
+            count(reply.staying, "version")
+        ));
     }
     let what = format!("{} of {shown}", count(reply.erased, "replaced version"));
     match () {

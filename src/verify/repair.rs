@@ -10,7 +10,8 @@ use crate::node::chain::marks::Marks;
 use crate::node::copies::Copies;
 use crate::node::versions::{Versions, unwatched};
 use crate::node::{Node, Replaced, errors};
-use wizefs_fs::{BucketPath, Mark};
+use std::collections::BTreeSet;
+use wizefs_fs::{AnyBucket, BucketPath, Mark};
 use wizefs_ledger::Entry;
 
 /// Compare a path with the ledger, and replace damaged and missing files. New files stay, and so do foreign ones that programs have written. What is replaced is saved
@@ -34,17 +35,24 @@ pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> R
         // The last writes to a damaged file must be a version before it is replaced.
         crate::node::past::record(node, name)?;
     }
-    let found = differences(node, name, path, &mut |finding| match is_copy {
+    let mut found = differences(node, name, path, &mut |finding| match is_copy {
         true => replaced.save(&stored, &bucket.stored_path(&bucket_path(&finding.path.bytes())?)?),
         false => Ok(()),
     })?;
+    let links = if is_copy { Vec::new() } else { other_names(&bucket, &found)? };
+    let is_file_named = found.iter().any(|finding| finding.path == path.into());
+    for link in &links {
+        found.extend(differences(node, name, link, &mut |_| Ok(()))?);
+    }
+
     let fetched = if is_copy { Copies::of(node).wait_for_copy(name, &bucket.id) } else { Ok(()) };
     let mut failures: Vec<Error> = fetched.err().into_iter().collect();
     let mut foreign: Vec<Finding> = Vec::new();
     let mut damaged: Vec<(BucketPath, Option<Entry>)> = Vec::new();
     for finding in found {
         let at = bucket_path(&finding.path.bytes())?;
-        match remedy(node, &bucket, &at, finding.difference, at == *path)? {
+        let is_named = at == *path || (is_file_named && links.contains(&at));
+        match remedy(node, &bucket, &at, finding.difference, is_named)? {
             Remedy::Recorded => damaged.push((at, None)),
             Remedy::LastGood(good) if !is_copy => damaged.push((at, Some(*good))),
             Remedy::LastGood(_) | Remedy::None => foreign.push(finding),
@@ -94,6 +102,24 @@ pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> R
         inexact: repairs.inexact,
     };
     incomplete(&reply, &failures).map_or(Ok(reply), Err)
+}
+
+/// The hard links of these files that are not among them. They share the damage, and must share the repaired file too.
+fn other_names(bucket: &OpenBucket, found: &[Finding]) -> Result<Vec<BucketPath>> {
+    let AnyBucket::Loopback(stored) = bucket.fs()?.stored() else { return Ok(Vec::new()) };
+    let mut known: BTreeSet<BucketPath> = BTreeSet::new();
+    let mut links: BTreeSet<BucketPath> = BTreeSet::new();
+
+    for finding in found {
+        let path = bucket_path(&finding.path.bytes())?;
+        // A missing file has no links.
+        if let Ok((inode, 2..)) = stored.inode_at(&bucket.stored_path(&path)?) {
+            let names = stored.paths_of(inode, usize::MAX).map_err(errors::fs)?;
+            links.extend(names.iter().map(|name| bucket.opened_path(name)));
+        }
+        known.insert(path);
+    }
+    Ok(links.difference(&known).cloned().collect())
 }
 
 /// What a repair puts at a path.

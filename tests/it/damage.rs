@@ -221,3 +221,105 @@ fn a_repair_waits_for_the_writer_and_the_good_content_ends_the_mark() {
         dd if=good of=m/log conv=notrunc; take; echo more >> m/log; take; wizefs verify s"#,
     );
 }
+
+#[test]
+fn a_repair_of_one_name_keeps_its_hard_links() {
+    for kind in [PLAIN, ADOPTED] {
+        run(
+            kind,
+            r#"mkdir m/d; seq 9000 | tee good > m/a; ln m/a m/d/b; take; forge $back/a X
+            wizefs repair s/a; cmp good m/d/b; [ m/a -ef m/d/b ]; wizefs verify s"#,
+        );
+    }
+}
+
+#[test]
+fn a_kill_hides_no_damage_in_a_file_that_was_written_during_its_snapshot() {
+    run_with_rot(
+        PLAIN,
+        r#"(exec 7> m/log; noise 8M >&7; touch begun; while echo line >&7; do :; done) 2> /dev/null & eventually test -e begun
+        take; rot $back/log 100000; kill_node; wait; up m; take; finds damaged log"#,
+    );
+}
+
+#[test]
+fn a_kill_does_not_mark_a_file_that_was_emptied() {
+    run_with_rot(
+        PLAIN,
+        r#"seq 50000 > m/log; take; rot $back/log 100; exec 7>> m/log; echo more >&7; take; finds damaged log
+        : > m/log; echo fresh >&7; kill_node; exec 7>&-; up m; take; wizefs verify s; grep fresh m/log"#,
+    );
+}
+
+#[test]
+fn a_mapping_does_not_sign_the_damage_in_its_pages() {
+    run_with_rot(
+        PLAIN,
+        r#"seq 50000 > m/db; wizefs unmount s; rot $back/db 100; up m
+        python3 -c '
+import mmap, os
+pages = mmap.mmap(os.open("m/db", os.O_RDWR), 0)
+pages[:16384:4096] = b"four"
+pages.flush()'
+        take; finds damaged db"#,
+    );
+}
+
+#[test]
+fn a_write_does_not_sign_the_damage_of_a_thin_image() {
+    run_with_rot(
+        PLAIN,
+        r#"echo boot > m/image; truncate -s 1030M m/image; is_hashed() { wizefs sync --strict; }; eventually is_hashed
+        rot $back/image 2; echo more >> m/image; eventually is_hashed; newest image | says '"cause":"foreign"'"#,
+    );
+}
+
+#[test]
+fn a_damaged_file_keeps_its_good_content_and_its_new_permissions() {
+    run_with_rot(
+        ADOPTED,
+        r#"for name in restored linked moved; do noise 100K $name | tee $name > m/$name; take; rot $back/$name 100; done
+        echo more | tee -a m/restored m/linked; chmod 600 m/linked; at=$(take)
+        rm m/restored; wizefs restore s/restored --at $at; ln m/linked m/linked.2; rm m/linked; mv $back/moved $back/moved.2
+        never 26 wizefs verify s
+
+        for name in restored linked.2 moved.2; do wizefs repair s/$name; cmp ${name%.2} m/$name; done
+        [ $(stat -c %a m/linked.2) = 600 ]"#,
+    );
+}
+
+#[test]
+fn found_damage_is_still_damage_in_a_copy_of_the_folder() {
+    run_with_rot(
+        ADOPTED,
+        r#"seq 9000 > m/db; wizefs unmount s; rot $back/db 100; finds damaged db
+        cp $back/db disk/copy; mv disk/copy $back/db; never 26 wizefs accept s --all; finds damaged db"#,
+    );
+}
+
+#[test]
+fn forgetting_old_contents_leaves_what_a_repair_needs() {
+    run_with_rot(
+        PLAIN,
+        r#"seq 9000 | tee good > m/log; take; rot $back/log 100; echo more >> m/log; take
+        wizefs forget --content s --before now -y 2>&1 | says 'needs it for a repair'; wizefs repair s/log; cmp good m/log"#,
+    );
+}
+
+#[test]
+fn a_chmod_after_a_rescue_repeats_the_recorded_hashes() {
+    run(
+        ENCRYPTED,
+        r#"mkdir m/d; echo 1 | tee m/a m/d/b; wizefs offsite add store --recovery key; take --offsite; kill_node; rm -r root
+        wizefs offsite rescue key; up m; mv m/d m/e; mv m/a m/c; chmod 600 m/c m/e/b; take; wizefs verify s"#,
+    );
+}
+
+#[test]
+fn a_save_into_a_replaced_file_is_a_problem_without_versions() {
+    run(
+        UNVERSIONED,
+        r#"echo 1 > m/log; wizefs sync; exec 7>> m/log; echo other > root/new; mv root/new $back/log
+        if echo mine >&7; then exec 7>&-; eventually has_problem bytes-lost; fi"#,
+    );
+}

@@ -19,7 +19,12 @@ impl LoopbackBucket {
         if self.recorder.inode_row(inode.id)?.is_none() {
             self.uncache(path)?;
         }
-        self.recorder.try_examine(&inode, purpose)
+        self.recorder.try_examine(&inode, purpose)?;
+
+        if inode.kind == Kind::Directory && matches!(purpose, Purpose::Use | Purpose::Check) {
+            self.recorder.keep_empty_folder(&inode)?;
+        }
+        Ok(())
     }
 
     /// The kernel may have another file under this name, or none. The caller serves no request of the kernel.
@@ -43,8 +48,6 @@ impl LoopbackBucket {
                 rows,
                 Vec::new(),
             );
-            // A rescue returns to the last snapshot.
-            self.recorder.snapshots.note_change(true);
         }
         Ok(())
     }

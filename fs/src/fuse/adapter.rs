@@ -242,13 +242,16 @@ impl Filesystem for Adapter {
     ) {
         let drop_set_id = write_flags.contains(WriteFlags::FUSE_WRITE_KILL_SUIDGID);
         // Pages of a mapping are written at their offset, even if the file is open with O_APPEND.
-        let appends = flags.0 & libc::O_APPEND != 0 && !write_flags.contains(WriteFlags::FUSE_WRITE_CACHE);
-        let written = if appends {
+        let is_mapped = write_flags.contains(WriteFlags::FUSE_WRITE_CACHE);
+        let write = || self.vfs.write(Fh(fh.0), offset, data, drop_set_id);
+        let written = if is_mapped {
+            crate::recorder::writing_back(write)
+        } else if flags.0 & libc::O_APPEND != 0 {
             self.vfs.append(Fh(fh.0), offset, data, drop_set_id)
         } else {
-            self.vfs.write(Fh(fh.0), offset, data, drop_set_id)
+            write()
         };
-        if let Some(recorder) = self.recorder.as_ref().filter(|_| write_flags.contains(WriteFlags::FUSE_WRITE_CACHE)) {
+        if let Some(recorder) = self.recorder.as_ref().filter(|_| is_mapped) {
             recorder.note_mapped_write(Ino(ino.0));
         }
         match written {

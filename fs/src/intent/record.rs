@@ -65,6 +65,8 @@ pub enum Intent {
 
 /// No file has this name.
 const NO_NAME: &[u8] = b"/";
+/// Stands for the folder of that name in an overwrite that has removed all bytes.
+const EMPTIED: u64 = 1;
 
 /// [`Intent`] is released, and cannot get a variant for an overwrite. Earlier programs take this form for a plain write.
 impl Intent {
@@ -72,6 +74,15 @@ impl Intent {
     pub(crate) fn overwrite(inode: u64, groups: &Range<u64>, is_damaged: bool) -> Intent {
         let sealed = Some((groups.start, groups.end.cast_signed()));
         Intent::Write { inode, at: (0, NO_NAME.to_vec()), sealed, foreign: is_damaged }
+    }
+
+    /// A file has been truncated to nothing.
+    pub(crate) fn emptied(inode: u64) -> Intent {
+        Intent::Write { inode, at: (EMPTIED, NO_NAME.to_vec()), sealed: Some((0, -1)), foreign: false }
+    }
+
+    pub(crate) fn is_emptying(&self) -> bool {
+        matches!(self, Intent::Write { at: (EMPTIED, name), .. } if name == NO_NAME)
     }
 
     pub(crate) fn overwritten_groups(&self) -> Option<Range<u64>> {

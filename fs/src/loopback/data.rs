@@ -5,7 +5,7 @@ use crate::error::{FsError, FsResult};
 use crate::handle::FileHandle;
 use crate::inode::Inode;
 use crate::privilege::without_fsetid;
-use crate::recorder::{Alteration, Edit, Purpose};
+use crate::recorder::{Alteration, Edit};
 use crate::settle::Outcome;
 use crate::vfs::{CopyRange, Durability, Fh, NODE};
 use parking_lot::RwLockReadGuard;
@@ -75,9 +75,7 @@ impl LoopbackFs {
         if self.recorder.is_closing.load(Ordering::Acquire) {
             return Err(FsError::os("the bucket is closed", Errno::ROFS));
         }
-        if !handle.inode.edits().state.lock().is_unlogged {
-            self.recorder.examine(&handle.inode, Purpose::Write);
-        }
+        self.recorder.examine_open(&handle.inode);
 
         let writing = handle.writes.read();
         self.written_again(handle)?;

@@ -25,6 +25,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use wizefs_zip::archive::{MemberId, MemberInfo};
 
+/// The name of a conflicting file begins with this much of its own, so that it is never too long.
+const CONFLICT_CHARS: usize = 56;
+
 /// An inode that replaced an older one in the stage.
 struct Successor {
     id: Id,
@@ -209,7 +212,9 @@ impl Repair<'_> {
     }
 
     fn file(&mut self, dir: &OwnedFd, name: &OsStr, stat: &Stat, path: &Path) -> FsResult<()> {
-        let (Some(hollow), dated) = self.notes(dir, name, stat)? else { return Ok(()) };
+        let (Some(hollow), dated) = self.notes(dir, name, stat)? else {
+            return if self.has_their_member(&path.join(name))? { self.give_way(dir, name) } else { Ok(()) };
+        };
         // Another program may have replaced or removed the member.
         let Some(info) = self.member(hollow, &path.join(name)) else {
             return Ok(rustix::fs::unlinkat(dir, name, AtFlags::empty())?);
@@ -242,6 +247,40 @@ impl Repair<'_> {
         self.stage.set_hollow((id, self.recorder.inodes.ino_of(&stat)), info.id);
         self.successors.insert(hollow.was, Successor { id, ctime_ns: stat.ctime_ns, member: Some(info.id) });
         Ok(())
+    }
+
+    /// Whether another program has put something at this path of the archive, which the next commit would replace.
+    fn has_their_member(&self, path: &Path) -> FsResult<bool> {
+        let Some(number) = self.at(path).filter(|_| self.stage.is_theirs) else { return Ok(false) };
+        let member = self.stage.view.lock().member(number).and_then(|member| self.stage.archive.member(member));
+        let Some(member) = member.filter(|member| member.kind == Kind::File) else { return Ok(true) };
+        if member.blake3.is_some() {
+            // Only wizefs writes that field.
+            return Ok(false);
+        }
+
+        let mut hasher = blake3::Hasher::new();
+        let read = self.stage.archive.read_whole(member.id, &mut |bytes| {
+            hasher.update(bytes);
+            Ok(())
+        });
+        // A damaged member is nobody's work.
+        Ok(read.is_ok() && !self.recorder.stream.sink().had_content(&member.path, hasher.finalize().as_bytes())?)
+    }
+
+    /// Free the name of a staged file for such a member. Unless the file is a kept version, it stays under another name.
+    fn give_way(&self, dir: &OwnedFd, name: &OsStr) -> FsResult<()> {
+        let stat = Stat::of_name(dir, name)?;
+        let row = self.recorder.inode_row(self.recorder.inodes.id_of(&stat))?.filter(|row| row.describes(&stat));
+        let hashes = row.as_ref().and_then(|row| row.content.hashes());
+        if hashes.is_some_and(|hashes| self.recorder.stream.sink().keeps(stat.size, &hashes.blake3)) {
+            return Ok(rustix::fs::unlinkat(dir, name, AtFlags::empty())?);
+        }
+
+        let mut other = name.to_string_lossy().chars().take(CONFLICT_CHARS).collect::<String>();
+        other.push_str(&format!(".conflict-{:x}", stat.ino));
+        tracing::warn!(archive = %self.stage.archive.path().display(), ?name, other, "another program has changed this file too");
+        Ok(rustix::fs::renameat(dir, name, dir, other)?)
     }
 
     /// What the file `name` in `dir` represents, if its content is still in the archive, and the time that it must get again.

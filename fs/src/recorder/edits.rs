@@ -1,12 +1,13 @@
 //! Tracks each change of a file's content, so that the file can be frozen between two of them.
 
 use super::Recorder;
-use crate::baseline::{Edges, groups_of};
+use crate::baseline::{Edges, groups_of, partial_groups};
 use crate::change::Cause;
 use crate::handle::FileHandle;
 use crate::inode::{EditState, Frozen, Inode, Tracking, Writing};
 use parking_lot::{MutexGuard, RwLockReadGuard};
 use rustix::io::Errno;
+use std::cell::Cell;
 use std::ops::Range;
 use std::os::fd::AsFd;
 use std::sync::Arc;
@@ -14,6 +15,19 @@ use std::sync::atomic::Ordering;
 
 /// A change that destroys more of a view waits for its hash, because that is faster than saving the pages.
 const MAX_SAVED_AT_ONCE: u64 = 2 << 20;
+
+thread_local! {
+    static IS_WRITING_BACK: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Call `write`, which stores the pages of a mapping. They come back whole, with the bytes that the program has not written. So all
+/// groups are compared first. The released [`crate::vfs::Vfs::write`] has no parameter for that.
+pub(crate) fn writing_back<T>(write: impl FnOnce() -> T) -> T {
+    IS_WRITING_BACK.set(true);
+    let written = write();
+    IS_WRITING_BACK.set(false);
+    written
+}
 
 /// A change of content in progress. Neither a snapshot nor a save falls into it.
 pub(crate) struct Edit<'a> {
@@ -63,13 +77,15 @@ impl Edit<'_> {
         let range = alteration.range(size);
         let empties = matches!(alteration, Alteration::Resize(0));
         let was_foreign = tracking.mark.is_foreign();
-        let edges = if empties { Edges::new() } else { recorder.check_edges(inode, &mut tracking, &range, size) };
+        let is_write = matches!(alteration, Alteration::Write(..) | Alteration::Append(_));
+        let is_mapped = is_write && IS_WRITING_BACK.get();
+        let groups = if is_mapped { groups_of(&range).collect() } else { partial_groups(&range) };
+        let edges = if empties { Edges::new() } else { recorder.check_edges(inode, &mut tracking, groups, size) };
         if !range.is_empty() && range.start < tracking.logged_size.unwrap_or(size) {
             recorder.note_overwrite(inode, &mut tracking, groups_of(&range));
         }
 
         let done = act();
-        let is_write = matches!(alteration, Alteration::Write(..) | Alteration::Append(_));
         tracking.written_size = is_write.then_some(size.max(range.end));
 
         let baseline = &mut tracking.baseline;
@@ -84,6 +100,9 @@ impl Edit<'_> {
         }
 
         tracking.note_change(empties);
+        if empties && was_foreign {
+            recorder.note_emptied(inode, &mut tracking);
+        }
         let has_other_cause = empties || tracking.mark.is_foreign() != was_foreign;
         drop(tracking);
         if has_other_cause {

@@ -10,7 +10,7 @@ use crate::hashing::Hashed;
 use crate::inode::{Inode, Name, Writing};
 use crate::interrupt;
 use crate::path::BucketPath;
-use crate::stat::{Id, Kind, Stat};
+use crate::stat::{Id, Kind, Stat, change_clock_ns};
 use crate::table::{InodeRow, Settled};
 use rustix::fs::OFlags;
 use std::fs::File;
@@ -85,10 +85,11 @@ impl Recorder {
                 if self.needs_reading(inode, purpose)?.is_some() {
                     self.read_and_compare(inode, purpose)?;
                 } else if purpose.destroys() {
-                    self.save_if_disturbed(inode)?;
+                    self.save_if_disturbed(inode, true)?;
                 }
                 if purpose == Purpose::Use { self.learn_mark(inode) } else { Ok(()) }
             }
+            Kind::Symlink if purpose == Purpose::Use && self.is_in_place(inode)? => self.learn_mark(inode),
             _ if inode.id == Id::ROOT || self.is_in_place(inode)? => Ok(()),
             Kind::Directory if self.behind.get().is_none() => self.links_to_examine(inode).map(drop),
             Kind::Symlink => self.keep_symlink(inode, purpose),
@@ -110,7 +111,7 @@ impl Recorder {
     }
 
     /// Whether the table has an inode under one of its names.
-    pub(super) fn is_in_place(&self, inode: &Inode) -> FsResult<bool> {
+    pub(crate) fn is_in_place(&self, inode: &Inode) -> FsResult<bool> {
         Ok(self.inode_row(inode.id)?.is_some_and(|row| has_name_of(&row, inode)))
     }
 
@@ -129,8 +130,26 @@ impl Recorder {
         Ok(inode.stat_named()?.filter(|_| !lacks_hashes).map(|stat| Idle { stat, row }))
     }
 
+    /// Call this before a write through an open handle, without a lock of the recorder.
+    pub(crate) fn examine_open(&self, inode: &Arc<Inode>) {
+        let edits = inode.edits();
+        if !edits.state.lock().is_unlogged {
+            return self.examine(inode, Purpose::Write);
+        }
+
+        // An edit right after a write would not show in the time of the file.
+        let written_ns = edits.tracking.lock().written_ns;
+        if written_ns.is_some_and(|last| is_after(change_clock_ns(), last))
+            && let Err(error) = self.save_if_disturbed(inode, false)
+        {
+            // The write reports the error.
+            tracing::debug!(ino = inode.ino.0, %error, "cannot look for an outside edit");
+        }
+    }
+
     /// A file with unrecorded writes may also have been edited behind the mount. Then it is frozen like a save, whose hash judges it.
-    fn save_if_disturbed(&self, inode: &Arc<Inode>) -> FsResult<()> {
+    /// With `even_if_known`, so is one whose difference has been noticed before.
+    fn save_if_disturbed(&self, inode: &Arc<Inode>, even_if_known: bool) -> FsResult<()> {
         let Some(edits) = inode.edits.get().filter(|_| self.snapshots.are_on()) else { return Ok(()) };
         let has_own_time = inode.writing.lock().dirty.as_ref().is_none_or(|dirty| dirty.times_set);
         let mut state = edits.state.lock();
@@ -140,9 +159,8 @@ impl Recorder {
 
         let tracking = edits.tracking.lock();
         let stat = inode.stat()?;
-        let is_later =
-            !has_own_time && tracking.written_ns.is_some_and(|last| stat.mtime_ns > last + TICK.as_nanos() as i64);
-        if tracking.is_known_to_differ
+        let is_later = !has_own_time && tracking.written_ns.is_some_and(|last| is_after(stat.mtime_ns, last));
+        if (even_if_known && tracking.is_known_to_differ)
             || (tracking.baseline.sees_all_writes() && (is_later || !tracking.baseline.allows_size(stat.size)))
         {
             state.save_at = Some(std::time::Instant::now());
@@ -160,9 +178,9 @@ impl Recorder {
             row.ctime_ns != idle.stat.ctime_ns || (purpose.destroys() && self.snapshots.are_on())
         } else if !row.matches(&idle.stat) || (purpose == Purpose::Use && self.has_good_content_again(inode, row)?) {
             true
-        } else if let Some(behind) = self.behind.get().filter(|_| self.is_unfilled(inode)) {
+        } else if self.is_unfilled(inode) {
             // The change time of a stage says nothing about the member.
-            (behind.has_changed)(())
+            self.may_be_their_member(inode)
         } else {
             purpose == Purpose::Write && self.cannot_compare_groups(inode, row, &idle.stat)
         };
@@ -174,22 +192,33 @@ impl Recorder {
         let Some(hashes) = row.content.hashes().filter(|_| row.is_foreign()) else { return Ok(false) };
         let Some(path) = self.newest_path(inode)? else { return Ok(false) };
         let good = self.stream.sink().last_vouched(&path)?;
-        Ok(good.is_some_and(|good| good.blake3 == hashes.blake3 && good.mode == row.mode))
+        Ok(good.is_some_and(|good| good.hashes == Some(*hashes) && good.mode == row.mode))
     }
 
     /// Whether a file lacks sound inner hashes before its first write, so that it must be read whole.
     fn cannot_compare_groups(&self, inode: &Inode, row: &InodeRow, stat: &Stat) -> bool {
         let Some(hashes) = row.content.hashes().filter(|_| has_inner_hashes(row.size)) else { return false };
-        inode.edits().tracking.lock().changes == 0
-            && !self
-                .outboards
-                .kept(inode.id.0, row.size, &hashes.blake3)
-                .is_some_and(|kept| are_sound(&kept, row.size, &hashes.blake3))
-            && !self.is_too_sparse(inode, stat)
+        if inode.edits().tracking.lock().changes > 0 {
+            return false;
+        }
+
+        let kept = self.outboards.kept(inode.id.0, row.size, &hashes.blake3);
+        if kept.is_some_and(|kept| are_sound(&kept, row.size, &hashes.blake3)) {
+            return false;
+        }
+        !self.is_too_sparse(inode, stat) || self.has_other_data(inode, stat)
+    }
+
+    /// Whether the data between the holes of a file differs from its stored hash.
+    fn has_other_data(&self, inode: &Inode, stat: &Stat) -> bool {
+        let Some(kept) = self.outboards.data_hash(inode.id.0) else { return false };
+        let found = inode.reader().and_then(|file| hash_data(&file, stat.size, &mut || true));
+        // After an error, the whole file is read, which reports it.
+        !found.is_ok_and(|found| found == Some(kept))
     }
 
     /// Whether reading a file would make a program wait long for the hash of zeros.
-    pub(super) fn is_too_sparse(&self, inode: &Inode, stat: &Stat) -> bool {
+    pub(crate) fn is_too_sparse(&self, inode: &Inode, stat: &Stat) -> bool {
         stat.holes() > MAX_HOLES && self.is_hollow(inode)
     }
 
@@ -316,6 +345,10 @@ impl Recorder {
             Ok(())
         })
     }
+}
+
+fn is_after(time_ns: i64, earlier_ns: i64) -> bool {
+    time_ns > earlier_ns + TICK.as_nanos() as i64
 }
 
 fn has_name_of(row: &InodeRow, inode: &Inode) -> bool {

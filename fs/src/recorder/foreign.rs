@@ -3,14 +3,15 @@
 //! Foreign content stays foreign through every operation and crash, until its owner accepts it or a program replaces all of it.
 
 use super::Recorder;
-use crate::change::{Cause, Mark, Row};
+use super::recorded::path_by_rows;
+use crate::change::{Cause, LedgerEntry, Row};
 use crate::error::FsResult;
 use crate::inode::{Inode, Writing};
 use crate::path::BucketPath;
 use crate::recorder::Purpose;
 use crate::stat::{Id, Kind, Stat};
 use crate::table;
-use crate::table::InodeRow;
+use crate::table::{InodeRow, Settled};
 use crate::vfs::NODE;
 use std::sync::Arc;
 
@@ -64,6 +65,13 @@ impl Recorder {
         }
     }
 
+    /// Whether an unreported file is foreign, and programs have only given it a name or a mode.
+    pub(crate) fn is_only_found(&self, inode: &Inode) -> bool {
+        let writing = inode.writing.lock();
+        let is_foreign = writing.dirty.as_ref().is_some_and(|dirty| dirty.cause == Cause::Foreign);
+        is_foreign && !inode.edits().tracking.lock().has_writes
+    }
+
     /// Whether wizefs vouches for the content of a file. One that was touched or restored is read.
     ///
     /// # Errors
@@ -87,25 +95,53 @@ impl Recorder {
         inode.names().pop().map_or(Ok(None), |name| self.recorded_path(&name.parent, &name.name))
     }
 
-    /// Give the row of a file the mark that the ledger has. A rescue, a former copy and earlier programs have made rows without it.
+    /// Complete the row of a file or link with [`Recorder::as_in_ledger`].
     pub(super) fn learn_mark(&self, inode: &Inode) -> FsResult<()> {
         let writing = inode.writing.lock();
-        if writing.dirty.is_none()
-            && let Some(row) = self.inode_row(inode.id)?
-            && let Some(mark) = self.other_mark(inode, inode.id, &row)?
-        {
-            self.stream.note(vec![table::set(table::inode_key(inode.id), &row.marked(mark))?]);
+        let Some(row) = self.inode_row(inode.id)?.filter(|_| writing.dirty.is_none()) else { return Ok(()) };
+
+        let learned = self.as_in_ledger(inode.id, row.clone())?;
+        if learned != row {
+            self.stream.note(vec![table::set(table::inode_key(inode.id), &learned)?]);
         }
         Ok(())
     }
 
-    /// The mark of a file in the ledger, if the row with this id lacks it.
-    pub(super) fn other_mark(&self, inode: &Inode, id: Id, row: &InodeRow) -> FsResult<Option<Mark>> {
-        let is_newer = self.stream.is_unwritten(&[table::inode_key(id)]);
-        let Some(hashes) = row.content.hashes().filter(|_| !is_newer) else { return Ok(None) };
-        let Some(path) = self.newest_path(inode)? else { return Ok(None) };
-        let entry = self.stream.sink().entry(&path)?.filter(|entry| entry.blake3 == hashes.blake3);
-        Ok(entry.map(|entry| entry.mark).filter(|mark| *mark != row.mark()))
+    /// A row with the mark and the second hash that the ledger has for its content. A rescue, a former copy and earlier programs
+    /// have made rows without them.
+    pub(super) fn as_in_ledger(&self, id: Id, mut row: InodeRow) -> FsResult<InodeRow> {
+        let Some((delivered, entry)) = self.delivered_entry(id)? else { return Ok(row) };
+        if delivered.content != row.content || delivered.mark() != row.mark() {
+            // A later put is on its way.
+            return Ok(row);
+        }
+
+        match (&mut row.content, entry.hashes) {
+            (Settled::Hashed { hashes, .. }, Some(recorded)) if hashes.blake3 == recorded.blake3 => *hashes = recorded,
+            (Settled::Symlink, None) => {}
+            _ => return Ok(row),
+        }
+        Ok(row.marked(entry.mark))
+    }
+
+    /// The row of an inode as the sink has it, and the entry at its path. Changes on their way affect neither.
+    pub(crate) fn delivered_entry(&self, id: Id) -> FsResult<Option<(InodeRow, LedgerEntry)>> {
+        let Some((row, path)) = self.delivered_row(id)? else { return Ok(None) };
+        let Some(entry) = self.stream.sink().entry(&path)? else { return Ok(None) };
+
+        let is_current = self.row_in_sink(id)?.is_some_and(|again| again == row);
+        Ok(is_current.then_some((row, entry)))
+    }
+
+    /// The row of an inode as the sink has it, and its first path there.
+    pub(super) fn delivered_row(&self, id: Id) -> FsResult<Option<(InodeRow, BucketPath)>> {
+        let Some(row) = self.row_in_sink(id)? else { return Ok(None) };
+        Ok(path_by_rows(id, |id| self.row_in_sink(id))?.map(|path| (row, path)))
+    }
+
+    fn row_in_sink(&self, id: Id) -> FsResult<Option<InodeRow>> {
+        let bytes = self.stream.sink().row(&table::inode_key(id))?;
+        Ok(bytes.map(|bytes| table::decode(&bytes)).transpose()?)
     }
 
     /// Whether a file had this modification time in its last put, or when wizefs last saw its recorded content.

@@ -7,18 +7,21 @@ use super::Recorder;
 use super::examine::{Link, Purpose, Suspect};
 use super::puts::Puts;
 use crate::actor::Actors;
-use crate::change::{Cause, Content, Evidence, Mark, Op, Row};
+use crate::change::{Cause, Content, Evidence, Hashes, Mark, Op, Row};
 use crate::content::Aside;
 use crate::error::FsResult;
 use crate::hashing::Hashed;
 use crate::inode::Inode;
-use crate::mark::Notice;
+use crate::listing;
+use crate::mark::{Notice, Provenance};
 use crate::path::BucketPath;
 use crate::stat::{Id, Kind, Stat};
 use crate::table::{self, InodeRow, Settled};
+use rustix::fs::OFlags;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 impl Recorder {
     /// The file has a content that is recorded under none of its names.
@@ -36,11 +39,14 @@ impl Recorder {
         if (is_wanted || suspect.purpose.destroys()) && self.can_keep(&suspect, link)? {
             let hashed = self.hash_suspect(&suspect, true)?;
             if self.stream.sink().keeps(hashed.size, &hashed.hashes.blake3) {
-                let is_copy_of_damage = self.provenance(&hashed.hashes.blake3)?.is_damaged && hashed.size > 0;
-                return self.put_found(&suspect, link, hashed, if is_copy_of_damage { Mark::Damaged } else { mark });
+                let mark = if self.is_known_damage(Some(&hashed))? { Mark::Damaged } else { mark };
+                return self.put_found(&suspect, link, hashed, mark);
             }
         }
 
+        if mark == Mark::Damaged {
+            self.note_damaged_content(&suspect, &link.path)?;
+        }
         self.if_unchanged(&suspect, |names, writing| {
             // A file that was moved here keeps the row of its former name.
             let is_successor = |(id, row): &(Id, InodeRow)| {
@@ -48,7 +54,7 @@ impl Recorder {
             };
             if mark == Mark::Damaged && link.recorded.as_ref().is_some_and(is_successor) {
                 self.succeed_file(names, link, (inode, writing), &suspect.idle.stat, true)?;
-            } else if mark == Mark::Damaged && link.recorded.is_none() {
+            } else if mark == Mark::Damaged && (link.recorded.is_none() || self.is_adopted()) {
                 self.stream.note(self.damage_rows(inode, &suspect.idle.stat)?);
             }
             if writing.dirty.is_some() {
@@ -66,6 +72,16 @@ impl Recorder {
             self.stream.note(vec![notice.row(&link.path)]);
             Ok(())
         })
+    }
+
+    /// Remember the hash of damage that gets no put, so that it is still damage after a copy has given it a new inode and time.
+    fn note_damaged_content(&self, suspect: &Suspect<'_>, path: &BucketPath) -> FsResult<()> {
+        if let Some(hashed) = suspect.hashed.as_ref().filter(|hashed| hashed.size > 0) {
+            let blake3 = &hashed.hashes.blake3;
+            let provenance = self.next_provenance((hashed.size, blake3), Some(path), Mark::Damaged, false)?;
+            self.stream.note(vec![provenance.row(blake3)]);
+        }
+        Ok(())
     }
 
     /// A stray among encrypted files is not encrypted, so neither its name nor its bytes may be recorded.
@@ -88,7 +104,8 @@ impl Recorder {
 
     /// The mark of a found content, and whether it becomes a version although nothing is about to destroy it.
     fn classify(&self, suspect: &mut Suspect<'_>, link: &Link) -> FsResult<(Mark, bool)> {
-        if self.is_moved_damage(suspect, link)? {
+        let moved = self.mark_of_moved(suspect, link)?;
+        if moved == Some(Mark::Damaged) {
             // Under a new name it takes the place of no good content, and only a put keeps its mark there.
             return Ok((Mark::Damaged, link.recorded.is_none()));
         }
@@ -98,37 +115,56 @@ impl Recorder {
         let Some((id, row)) = &link.recorded else { return Ok((Mark::Foreign, may_keep)) };
         // Nobody should edit the bucket's own folder, so a check calls each change there damage.
         let may_be_edited = self.is_adopted() || !(suspect.purpose.is_check() || self.outboards.are_sealed());
-        if !may_be_edited || !self.looks_edited(suspect.inode, stat, (*id, row), &link.path)? {
-            return Ok((Mark::Damaged, false));
+        let is_same_file = *id == suspect.inode.id;
+        let is_damaged = (is_same_file && row.is_damaged()) || self.is_known_damage(suspect.hashed.as_ref())?;
+        if may_be_edited
+            && !is_damaged
+            && (moved.is_some() || self.looks_edited(suspect.inode, stat, (*id, row), &link.path)?)
+        {
+            return Ok((Mark::Foreign, may_keep));
         }
 
-        if *id == suspect.inode.id && row.is_damaged() {
-            // The damage may still be in it, but a new size is somebody's work.
-            return Ok((Mark::Damaged, may_keep && self.is_adopted() && row.size != stat.size));
-        }
-        Ok((Mark::Foreign, may_keep))
+        // It may have damage, but a program has resized it. Some keep the modification time.
+        let is_resized = row.size != stat.size && (!is_same_file || row.ctime_ns != stat.ctime_ns);
+        Ok((Mark::Damaged, may_keep && self.is_adopted() && is_resized))
     }
 
-    /// Whether a file was moved behind the mount, and is damaged by what the table says under its former name.
-    fn is_moved_damage(&self, suspect: &mut Suspect<'_>, link: &Link) -> FsResult<bool> {
+    fn is_known_damage(&self, hashed: Option<&Hashed<Aside>>) -> FsResult<bool> {
+        match hashed {
+            Some(hashed) if hashed.size > 0 => Ok(self.provenance(&hashed.hashes.blake3)?.is_damaged),
+            _ => Ok(false),
+        }
+    }
+
+    /// If a file was moved behind the mount: whether it is damaged or only foreign, by what the table says under its former name.
+    fn mark_of_moved(&self, suspect: &mut Suspect<'_>, link: &Link) -> FsResult<Option<Mark>> {
         let inode = suspect.inode;
         let is_moved = link.recorded.as_ref().is_none_or(|(id, _)| *id != inode.id);
-        let Some(row) = suspect.idle.row.clone().filter(|_| is_moved) else { return Ok(false) };
-        let (Some(hashes), Some((dir, name))) = (row.content.hashes(), row.links.first()) else { return Ok(false) };
+        let Some(row) = suspect.idle.row.clone().filter(|_| is_moved) else { return Ok(None) };
+        let (Some(hashes), Some((dir, name))) = (row.content.hashes(), row.links.first()) else { return Ok(None) };
         if self.has_content(suspect, row.size, &hashes.blake3)? {
-            return Ok(row.mark() == Mark::Damaged);
+            return Ok(Some(row.mark().max(Mark::Foreign)));
         }
 
         let former = self.recorded_folder(Id(*dir))?.unwrap_or_default().join(OsStr::from_bytes(name))?;
-        Ok(row.is_damaged() || !self.looks_edited(inode, &suspect.idle.stat, (inode.id, &row), &former)?)
+        if !row.is_damaged() && self.looks_edited(inode, &suspect.idle.stat, (inode.id, &row), &former)? {
+            return Ok(Some(Mark::Foreign));
+        }
+        self.note_damaged_content(suspect, &former)?;
+        Ok(Some(Mark::Damaged))
     }
 
     /// Whether a check would take a file that differs from its record for edited. It is not read.
     pub(crate) fn is_edit(&self, inode: &Arc<Inode>) -> FsResult<bool> {
         let Some(link) = self.links_to_examine(inode)?.into_iter().next() else { return Ok(false) };
         let Some((id, row)) = &link.recorded else { return Ok(!self.outboards.are_sealed()) };
-        let is_damaged = *id == inode.id && row.is_damaged();
-        Ok(self.is_adopted() && !is_damaged && self.looks_edited(inode, &inode.stat()?, (*id, row), &link.path)?)
+        let own = self.inode_row(inode.id)?;
+        if !self.is_adopted() || own.as_ref().is_some_and(InodeRow::is_damaged) {
+            return Ok(false);
+        }
+
+        let is_moved = *id != inode.id && own.is_some();
+        Ok(is_moved || self.looks_edited(inode, &inode.stat()?, (*id, row), &link.path)?)
     }
 
     /// An edit gives a file a modification time that wizefs has not seen, and a failing disk does not. In an archive, it gives the
@@ -147,7 +183,8 @@ impl Recorder {
         Ok(!is_untouched && !self.has_seen_time(id, path, stat.mtime_ns)?)
     }
 
-    /// Whether a put at this path is possible. A recorded file above it, or a folder there, gives way only to bytes that would be lost.
+    /// Whether a put at this path is possible. A recorded file above it, or a folder there, is recorded as removed. In a bucket's own
+    /// folder, that happens only for bytes that would be lost.
     fn make_way(&self, path: &BucketPath, purpose: Purpose) -> FsResult<bool> {
         if !self.can_take_snapshot() || self.stream.admit(false).is_err() {
             return Ok(false);
@@ -164,12 +201,13 @@ impl Recorder {
                 continue;
             }
 
-            if purpose.destroys() {
-                let mut rows: Vec<Row> = Vec::new();
+            let gives_way = purpose.destroys() || self.is_adopted();
+            if gives_way {
+                let mut rows = vec![Provenance::FOUND.row(&Provenance::of_swap(&above))];
                 self.unrecord(&names, (folder.0, name.as_bytes().to_vec()), &row, &mut rows)?;
                 self.emit(&names, Cause::Foreign, Op::gone(row.kind == Kind::Directory, above), rows, Vec::new());
             }
-            return Ok(purpose.destroys());
+            return Ok(gives_way);
         }
         Ok(true)
     }
@@ -184,14 +222,14 @@ impl Recorder {
     pub(super) fn put_if_vouched(&self, suspect: &mut Suspect<'_>, link: &Link) -> FsResult<bool> {
         self.stream.drain_for_client()?;
         let Some(vouched) = self.stream.sink().last_vouched(&link.path)? else { return Ok(false) };
+        let Some(Hashes { blake3, .. }) = vouched.hashes else { return Ok(false) };
 
-        let is_back =
-            vouched.mode == suspect.idle.stat.mode && self.has_content(suspect, vouched.size, &vouched.blake3)?;
+        let is_back = vouched.mode == suspect.idle.stat.mode && self.has_content(suspect, vouched.size, &blake3)?;
         if !is_back || self.stream.admit(false).is_err() {
             return Ok(false);
         }
         let hashed = self.hash_suspect(suspect, true)?;
-        if hashed.hashes.blake3 != vouched.blake3 {
+        if hashed.hashes.blake3 != blake3 {
             return Err(super::changed_meanwhile());
         }
         self.put_found(suspect, link, hashed, vouched.mark).map(|()| true)
@@ -222,6 +260,8 @@ impl Recorder {
                 pending: None,
             };
             let number = self.emit_puts(names, (inode, stat), &links, &row, puts)?;
+            // A rescue returns to the last snapshot.
+            self.snapshots.note_change(true);
 
             if let Some(dirty) = &mut writing.dirty {
                 dirty.cause = if mark.is_foreign() { Cause::Foreign } else { Cause::Mount };
@@ -248,10 +288,36 @@ impl Recorder {
     }
 
     fn finish_found(&self, number: u64, purpose: Purpose) -> FsResult<()> {
-        // A rescue returns to the last snapshot.
-        self.snapshots.note_change(true);
         // A kill must not take the version after its bytes are gone.
         if purpose.destroys() { self.stream.wait(number) } else { Ok(()) }
+    }
+
+    /// Record an empty folder that the table does not have, because no put implies it. A git repository needs some of them.
+    pub(crate) fn keep_empty_folder(&self, inode: &Arc<Inode>) -> FsResult<()> {
+        let is_made_here = || inode.is_implied.load(Ordering::Acquire) || self.is_unread(inode.id);
+        if !self.is_adopted() || is_made_here() || self.is_in_place(inode)? {
+            return Ok(());
+        }
+        let is_empty = listing::names(inode.open_granted(OFlags::RDONLY | OFlags::DIRECTORY)?)?.is_empty();
+        let Some(link) = self.links_to_examine(inode)?.into_iter().next().filter(|_| is_empty) else { return Ok(()) };
+        // A recorded folder of this name has just been recognised, and must not give way.
+        if self.is_in_place(inode)? || link.recorded.is_some() || !self.make_way(&link.path, Purpose::Use)? {
+            return Ok(());
+        }
+
+        let names = self.lock_names();
+        if self.name_row(link.name.parent.id, &link.name.name)?.is_some() || !link.name.holds(inode)? {
+            return Ok(());
+        }
+
+        let stat = inode.stat()?;
+        let mut rows = vec![Provenance::FOUND.row(&Provenance::of_folder(self.stream.last() + 1))];
+        self.imply_dirs(&link.name.parent, &mut rows)?;
+        rows.extend(self.dir_rows(inode, &link.name.parent, &link.name.name, &stat)?);
+
+        let mkdir = Op::Mkdir { path: link.path, mode: stat.mode };
+        self.emit_by(&names, Actors::default(), Cause::Foreign, vec![mkdir], rows, Vec::new());
+        Ok(())
     }
 
     /// Handle a symbolic link that the table does not have under its name.
@@ -270,7 +336,7 @@ impl Recorder {
         if self.stream.sink().has_link(&link.path, &target)? {
             return self.recognize(&names, &link.path, None);
         }
-        if link.recorded.is_some() && !purpose.destroys() {
+        if link.recorded.is_some() && !purpose.destroys() && !self.is_adopted() {
             return Ok(());
         }
 

@@ -90,7 +90,11 @@ impl Recorder {
             view.abandon();
         }
         let mark = Recorder::next_mark(inode, dirty, self.inode_row(inode.id)?.as_ref(), &Settled::Open);
-        let tracking = inode.edits().tracking.lock();
+        let mut tracking = inode.edits().tracking.lock();
+        if writing.writers > 0 && !state.has_unseen_writer {
+            // From now on, a recovery can compare a new file too.
+            self.note_overwrite(inode, &mut tracking, 0..0);
+        }
         let frozen = Arc::new(Frozen {
             baseline: tracking.baseline.clone(),
             changes: tracking.changes,
@@ -268,8 +272,11 @@ impl Recorder {
         let at_rest = if may_rest { self.evidence_of_rest(inode, frozen) } else { None };
         let hashes = hashed.hashes;
         let mark = self.mark_view(inode, writing, frozen, verdict)?;
-        let provenance = Provenance { is_damaged: mark == Mark::Damaged, has_writes: true };
-        let foreign = mark.is_foreign().then_some(provenance);
+        let mut foreign: Option<Provenance> = None;
+        if mark.is_foreign() {
+            let path = self.delivered_row(inode.id)?.map(|(_, path)| path);
+            foreign = Some(self.next_provenance((hashed.size, &hashes.blake3), path.as_ref(), mark, true)?);
+        }
         let completion = Completion { hashes, evidence: at_rest.unwrap_or(Evidence::Stat), foreign };
         frozen.result.get_or_init(|| (completion, hashed.inner.unreported()));
 

@@ -43,6 +43,17 @@ fn is_folder_replaced(folder: &Arc<Inode>) -> FsResult<bool> {
     Ok(false)
 }
 
+/// Whether a program may have written a file without a request since its last hash.
+fn has_unseen_writes(inode: &Inode) -> bool {
+    // A file that is gone cannot show the opposite.
+    let Ok(stat) = inode.stat() else { return true };
+    let tracking = inode.edits().tracking.lock();
+    match &tracking.baseline.recorded {
+        Some(recorded) if tracking.overwritten.all().is_empty() => recorded.size != stat.size,
+        _ => !tracking.baseline.is_unwritten(&stat),
+    }
+}
+
 fn replaced_behind_mount() -> FsError {
     FsError::os("replaced behind the mount", Errno::STALE)
 }
@@ -123,8 +134,9 @@ impl Recorder {
 
     /// An unreported file cannot get its put, because it has no name. Its `writing` is locked.
     pub(crate) fn note_orphan(&self, inode: &Inode, dirty: &Dirty, state: &EditState) {
+        let is_written = || state.is_unlogged || (state.has_unseen_writer && has_unseen_writes(inode));
         // If its folder cannot be opened, that is gone too.
-        if inode.is_unlinked() || !state.is_unlogged || !self.is_replaced(inode).unwrap_or(true) {
+        if inode.is_unlinked() || !is_written() || !self.is_replaced(inode).unwrap_or(true) {
             return;
         }
         let Some(inode) = self.dirty_inode(inode.id) else { return };

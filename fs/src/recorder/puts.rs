@@ -5,7 +5,7 @@ use crate::actor::Actors;
 use crate::change::{Cause, Content, Evidence, Mark, Op, Row};
 use crate::error::FsResult;
 use crate::inode::{Dirty, Inode, Name};
-use crate::mark::{Notice, Provenance};
+use crate::mark::Notice;
 use crate::path::BucketPath;
 use crate::stat::{Kind, Stat};
 use crate::stream::Pending;
@@ -17,7 +17,7 @@ pub(crate) struct Puts {
     pub(crate) cause: Cause,
     pub(crate) by: Actors,
     pub(crate) evidence: Evidence,
-    /// As in [`Provenance`].
+    /// As in [`crate::Provenance`].
     pub(crate) has_writes: bool,
     /// Whether a foreign content gets a [`Notice`].
     pub(crate) is_news: bool,
@@ -70,13 +70,8 @@ impl Recorder {
         let mut rows = puts.rows;
         rows.push(table::set(table::inode_key(inode.id), row)?);
         if let Some(hashes) = hashes.filter(|_| mark.is_foreign()) {
-            let mut provenance = Provenance { is_damaged: mark == Mark::Damaged, has_writes: puts.has_writes };
-            // Another file may have the same content.
-            if let known @ Some(_) = self.stream.row(&Provenance::key(&hashes.blake3))?.filter(|_| row.size > 0) {
-                let known = Provenance::decode(known);
-                provenance.is_damaged |= known.is_damaged;
-                provenance.has_writes |= known.has_writes;
-            }
+            let path = links.first().map(|(_, path)| path);
+            let provenance = self.next_provenance((row.size, &hashes.blake3), path, mark, puts.has_writes)?;
             rows.push(provenance.row(&hashes.blake3));
         }
 

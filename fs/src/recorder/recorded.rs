@@ -249,12 +249,12 @@ impl Recorder {
         differs: bool,
     ) -> FsResult<()> {
         let Some((id, compared)) = &link.recorded else { return Ok(()) };
-        let mark = self.other_mark(inode, *id, compared)?;
         let mut taken = vec![at_of(&link.name)];
         if *id != inode.id && stat.nlink > 1 {
             taken.extend(self.copied_links(names, compared, inode)?);
         }
-        let Some(mut was) = self.inode_row(*id)?.filter(|was| was.content == compared.content) else { return Ok(()) };
+        let Some(was) = self.inode_row(*id)?.filter(|was| was.content == compared.content) else { return Ok(()) };
+        let mut was = self.as_in_ledger(*id, was)?;
 
         let mut rows: Vec<Row> = Vec::new();
         if *id != inode.id {
@@ -279,7 +279,7 @@ impl Recorder {
         }
 
         // The permission bits may differ, because many programs restore files with others.
-        let mark = mark.unwrap_or(was.mark());
+        let mark = was.mark();
         let intent = if writing.dirty.is_some() { was.last_intent() } else { self.intents.next() - 1 };
         let row = InodeRow { ctime_ns: stat.ctime_ns, mode: stat.mode, links, intent, ..was };
         rows.push(table::set(table::inode_key(inode.id), &row.marked(mark).differing(differs))?);
@@ -318,16 +318,23 @@ impl Recorder {
     }
 
     /// The path that a reported directory has in the ledger.
-    pub(crate) fn recorded_folder(&self, mut dir: Id) -> FsResult<Option<BucketPath>> {
-        let mut names: Vec<Vec<u8>> = Vec::new();
-        while dir != Id::ROOT {
-            let Some((parent, name)) = self.inode_row(dir)?.and_then(|row| row.links.into_iter().next()) else {
-                return Ok(None);
-            };
-            names.push(name);
-            dir = Id(parent);
-        }
-        names.reverse();
-        Ok(super::if_short(BucketPath::new(names.join(&b'/')))?)
+    pub(crate) fn recorded_folder(&self, dir: Id) -> FsResult<Option<BucketPath>> {
+        path_by_rows(dir, |id| self.inode_row(id))
     }
+}
+
+/// The first path of an inode in a table whose rows `row_of` returns.
+pub(super) fn path_by_rows(
+    mut id: Id,
+    row_of: impl Fn(Id) -> FsResult<Option<InodeRow>>,
+) -> FsResult<Option<BucketPath>> {
+    let mut names: Vec<Vec<u8>> = Vec::new();
+    while id != Id::ROOT {
+        let Some((parent, name)) = row_of(id)?.and_then(|row| row.links.into_iter().next()) else { return Ok(None) };
+        names.push(name);
+        id = Id(parent);
+    }
+
+    names.reverse();
+    Ok(super::if_short(BucketPath::new(names.join(&b'/')))?)
 }

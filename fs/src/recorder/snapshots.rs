@@ -103,8 +103,8 @@ impl Recorder {
     /// Note a change for the schedule. The changes of commands are complete, so their snapshot is less urgent.
     pub(crate) fn note_change(&self, cause: Cause) {
         self.snapshots.note_change(match cause {
-            Cause::Mount | Cause::Foreign => self.kernel.read().is_some(),
-            Cause::Import | Cause::Recovered => true,
+            Cause::Mount => self.kernel.read().is_some(),
+            Cause::Import | Cause::Recovered | Cause::Foreign => true,
             Cause::Put => false,
         });
     }

@@ -7,6 +7,7 @@ use crate::error::FsResult;
 use crate::inode::{Dirty, Inode, LARGE_BYTES, Tracking, Writing};
 use crate::intent::Intent;
 use crate::mark::Provenance;
+use crate::path::BucketPath;
 use crate::ranges::Ranges;
 use crate::recorder::Purpose;
 use crate::stat::Stat;
@@ -35,6 +36,29 @@ impl Recorder {
 
     pub(super) fn provenance(&self, blake3: &[u8; 32]) -> FsResult<Provenance> {
         Ok(Provenance::decode(self.stream.row(&Provenance::key(blake3))?))
+    }
+
+    /// The provenance of a foreign content at a path. Another file may have the same content, so what is known about it stays.
+    pub(super) fn next_provenance(
+        &self,
+        (size, blake3): (u64, &[u8; 32]),
+        path: Option<&BucketPath>,
+        mark: Mark,
+        has_writes: bool,
+    ) -> FsResult<Provenance> {
+        let mut next = Provenance { is_damaged: mark == Mark::Damaged, has_writes, good: None };
+        if let row @ Some(_) = self.stream.row(&Provenance::key(blake3))?.filter(|_| size > 0) {
+            let known = Provenance::decode(row);
+            next.is_damaged |= known.is_damaged;
+            next.has_writes |= known.has_writes;
+            next.good = known.good;
+        }
+
+        // All emptied files have the same content.
+        if let (true, None, Some(path)) = (next.is_damaged && size > 0, next.good, path) {
+            next.good = self.stream.sink().last_vouched(path)?.map(|good| good.put);
+        }
+        Ok(next)
     }
 
     /// Whether a row has a foreign content with the work of programs in it.
@@ -135,6 +159,11 @@ impl Recorder {
         Ok(ended)
     }
 
+    /// Tell a crash recovery that the foreign bytes of a file are gone.
+    pub(super) fn note_emptied(&self, inode: &Inode, tracking: &mut Tracking) {
+        self.note_for_recovery(tracking, Intent::emptied(inode.id.0));
+    }
+
     fn note_for_recovery(&self, tracking: &mut Tracking, intent: Intent) -> bool {
         let noted = self.intents.note(intent, NODE.uid, NODE.pid);
         match &noted {
@@ -145,15 +174,15 @@ impl Recorder {
         noted.is_ok()
     }
 
-    /// Compare the edges of a change with the baseline, and return them. The file has this size now.
-    pub(super) fn check_edges(&self, inode: &Inode, tracking: &mut Tracking, bytes: &Range<u64>, size: u64) -> Edges {
+    /// Compare the groups that keep old bytes in a change with the baseline, and return them. The file has this size now.
+    pub(super) fn check_edges(&self, inode: &Inode, tracking: &mut Tracking, groups: Vec<u64>, size: u64) -> Edges {
         if tracking.baseline.sees_all_writes() && !tracking.baseline.allows_size(size) {
             self.mark_unexpected(inode, tracking, Verdict::Resized);
             tracking.baseline.note_other(&EVERYTHING, Some(size));
         }
 
         // A group that cannot be read becomes unknown, and the hash of the file reports the error.
-        let edges = tracking.baseline.edges(bytes, |range| {
+        let edges = tracking.baseline.edges(groups, |range| {
             if tracking.reader.is_none() {
                 tracking.reader = inode.reader().ok();
                 self.open_inner_hashes(inode, &tracking.baseline, false);

@@ -28,6 +28,8 @@ pub(super) struct Claims<'a> {
     overwritten: HashMap<u64, Ranges>,
     /// Inodes that were found damaged while they were written.
     damaged: HashSet<u64>,
+    /// Inodes that have lost their marked content, as their rows still have it.
+    emptied: HashSet<u64>,
     /// Names that may have got another inode.
     changed_names: HashSet<&'a At>,
     /// All intents that name an inode.
@@ -47,6 +49,7 @@ impl<'a> Claims<'a> {
             created,
             overwritten: HashMap::new(),
             damaged: HashSet::new(),
+            emptied: HashSet::new(),
             changed_names: HashSet::new(),
             intents_of,
             unsealed: HashSet::new(),
@@ -56,6 +59,10 @@ impl<'a> Claims<'a> {
             if let (Intent::Write { inode, foreign, .. }, Some(groups)) = (intent, intent.overwritten_groups()) {
                 claims.overwritten.entry(*inode).or_default().add(groups);
                 claims.damaged.extend(foreign.then_some(*inode));
+                // After a power cut, the old bytes may be back.
+                if intent.is_emptying() && !left.machine_went_down() {
+                    claims.note_emptied(*inode);
+                }
                 continue;
             }
             if let Intent::Write { inode, .. } | Intent::Link { inode, .. } | Intent::Rename { inode, .. } = intent {
@@ -120,6 +127,18 @@ impl<'a> Claims<'a> {
     /// Whether another file has taken a name whose file was only being written. No operation in the mount has put it there.
     pub(super) fn is_intruder(&self, at: &At, inode: u64) -> bool {
         !self.go_by_time() && !self.changed_names.contains(at) && !self.inodes.contains_key(&inode)
+    }
+
+    fn note_emptied(&mut self, inode: u64) {
+        self.emptied.insert(inode);
+        self.damaged.remove(&inode);
+        if let Some((_, is_foreign)) = self.inodes.get_mut(&inode) {
+            *is_foreign = false;
+        }
+    }
+
+    pub(super) fn was_emptied(&self, inode: u64) -> bool {
+        self.emptied.contains(&inode)
     }
 
     pub(super) fn is_damaged(&self, inode: u64) -> bool {

@@ -144,7 +144,12 @@ impl Replay<'_> {
     }
 
     pub(super) fn look_at(&self, inode: &Arc<Inode>, cause: Cause, stat: &Stat) -> FsResult<()> {
-        let row = self.recorder.inode_row(inode.id)?;
+        if self.recorder.may_be_their_member(inode) && self.recorder.is_in_place(inode)? {
+            // No program in the mount has written it, so it is examined like any other member.
+            return Ok(());
+        }
+
+        let row = self.updated_row(inode.id)?;
         // The stage of an archive is repaired before this, which changes its files.
         let is_too_late = self.recorder.behind.get().is_none() && self.claims.is_too_late(stat);
         let is_foreign = is_too_late
@@ -168,6 +173,31 @@ impl Replay<'_> {
         drop(writing);
         self.recorder.queue.push(inode, true);
         Ok(())
+    }
+
+    /// Bring the row of a file up to date with its last put and its intents.
+    fn updated_row(&self, id: Id) -> FsResult<Option<InodeRow>> {
+        let Some(old) = self.recorder.inode_row(id)? else { return Ok(None) };
+        let mut row = old.clone();
+
+        // A file that was written again during its hash has that hash only in its put.
+        if row.content == Settled::Open
+            && let Some((_, entry)) = self.recorder.delivered_entry(id)?
+            && let Some(hashes) = entry.hashes.filter(|_| entry.size == row.size)
+        {
+            let mark = row.mark().max(entry.mark);
+            row = InodeRow { content: Settled::Hashed { hashes, lease: false }, ..row }.marked(mark);
+        }
+
+        if self.claims.was_emptied(id.0) {
+            // Nothing of that content is left to compare.
+            row = InodeRow { content: Settled::Open, ..row }.marked(Mark::None).differing(false);
+        }
+
+        if row != old {
+            self.recorder.stream.note(vec![table::set(table::inode_key(id), &row)?]);
+        }
+        Ok(Some(row))
     }
 
     /// Give a file the baseline that its row and its intents describe.

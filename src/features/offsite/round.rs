@@ -31,7 +31,7 @@ const LEAST_BASE_BYTES: u64 = 1 << 20;
 /// How often a round begins again, if erasures overtake it.
 const TRIES: usize = 8;
 
-/// The name among the small files of private rows: the addresses of the other machines, and the marks of damage.
+/// The name among the small files of private rows: the addresses of the other machines, and the provenance of foreign contents.
 pub(super) const PEERS: &str = "peers";
 
 /// Why an attempt has committed no last step.
@@ -77,7 +77,7 @@ impl Round<'_, '_> {
         crate::node::health::expect_keys(self.journal.offsite.node)?;
         let mut peers = crate::peer::address_rows(self.ledger)?;
         for bucket in self.remote.all()?.keys() {
-            peers.extend(Marks::of(self.ledger, bucket).damage_rows()?);
+            peers.extend(Marks::of(self.ledger, bucket).provenance_rows()?);
         }
         let peers = borsh::to_vec(&peers).ok().filter(|_| !peers.is_empty());
         files.extend(peers.map(|bytes| (PEERS.to_owned(), SmallFile { mode: 0o600, bytes })));

@@ -65,7 +65,7 @@ pub(in crate::node) fn last_vouched(ledger: &Ledger, entry: Place) -> Result<Opt
     Ok(None)
 }
 
-fn entry_of(txid: TxId, change: &FileBody, put: &Put) -> Entry {
+pub(super) fn entry_of(txid: TxId, change: &FileBody, put: &Put) -> Entry {
     let Put { content, mode, uid, gid, mtime_ns, evidence, .. } = put.clone();
     let leaf = Leaf {
         put: None,

@@ -1,12 +1,14 @@
 //! The marks of recorded contents: the ledger says what is accepted, recovered or foreign, and the bucket's table which of that is damage.
 
-use super::first_put::last_vouched;
+use super::first_put::{entry_of, last_vouched};
 use crate::error::Result;
 use crate::node::errors;
 use crate::notary::bucket_key;
 use std::ops::ControlFlow;
-use wizefs_fs::{LedgerEntry, Mark, Provenance};
-use wizefs_ledger::{BucketId, Cause, Entry, FileBody, FileOp, Ledger, TreePath};
+use wizefs_fs::{BucketPath, LedgerEntry, Mark, Provenance};
+use wizefs_ledger::{
+    BucketId, Cause, Content, Entry, FileBody, FileOp, Hash, History, Ledger, Logged, Order, TreePath, TxId,
+};
 
 #[derive(Clone, Copy)]
 pub(crate) struct Marks<'a> {
@@ -30,25 +32,40 @@ impl<'a> Marks<'a> {
         Ok(Provenance::decode(row.map_err(errors::ledger)?))
     }
 
-    /// The rows that say which contents are damage, for a backup.
-    pub(crate) fn damage_rows(&self) -> Result<Vec<wizefs_ledger::Row>> {
-        /// The others are only foreign after a rescue.
+    /// The rows that say which contents are damage or only found, for a backup.
+    pub(crate) fn provenance_rows(&self) -> Result<Vec<wizefs_ledger::Row>> {
+        /// Of each kind. The others count as edits with the work of programs after a rescue.
         const MOST: usize = 5000;
 
-        let mut rows: Vec<wizefs_ledger::Row> = Vec::new();
+        let mut damaged: Vec<wizefs_ledger::Row> = Vec::new();
+        let mut found: Vec<wizefs_ledger::Row> = Vec::new();
         let scanned = self.ledger.local_scan(&bucket_key(self.bucket, b'r', Provenance::PREFIX), &mut |key, value| {
-            if Provenance::decode(Some(value.to_vec())).is_damaged {
+            let provenance = Provenance::decode(Some(value.to_vec()));
+            let rows = if provenance.is_damaged { &mut damaged } else { &mut found };
+            if (provenance.is_damaged || !provenance.has_writes) && rows.len() < MOST {
                 rows.push((key.to_vec(), Some(value.to_vec())));
             }
-            if rows.len() < MOST { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+            ControlFlow::Continue(())
         });
-        scanned.map(|()| rows).map_err(errors::ledger)
+        scanned.map(|()| [damaged, found].concat()).map_err(errors::ledger)
     }
 
-    /// Whether the change that has made an entry passes a test. An erased one passes none.
-    fn was_made(&self, entry: &Entry, test: impl FnOnce(&FileBody) -> bool) -> Result<bool> {
-        let logged = self.ledger.transaction(&entry.content_txid()).map_err(errors::ledger)?;
-        Ok(logged.as_ref().and_then(|logged| logged.transaction.as_ref()?.file()).is_some_and(test))
+    /// The change with this id, unless it is erased.
+    fn change(&self, txid: &TxId) -> Result<Option<FileBody>> {
+        let logged = self.ledger.transaction(txid).map_err(errors::ledger)?;
+        Ok(logged.and_then(|logged| logged.transaction?.file().cloned()))
+    }
+
+    fn is_accepted(&self, entry: &Entry) -> Result<bool> {
+        Ok(self.change(&entry.content_txid())?.is_some_and(|change| matches!(change.op, FileOp::Accept(_))))
+    }
+
+    /// Whether a foreign put has implied a folder, or wizefs has found it empty. `accept --all` makes foreign folders too.
+    fn is_found_folder(&self, entry: &Entry) -> Result<bool> {
+        let Some(change) = self.change(&entry.txid)?.filter(|change| change.cause == Cause::Foreign) else {
+            return Ok(false);
+        };
+        Ok(entry.mode().is_none() || !self.provenance(Some(Provenance::of_folder(change.change)))?.has_writes)
     }
 
     pub(crate) fn mark(&self, entry: &Entry) -> Result<Mark> {
@@ -57,7 +74,7 @@ impl<'a> Marks<'a> {
             Some(Cause::Foreign) if self.provenance(blake3)?.is_damaged => Mark::Damaged,
             Some(Cause::Foreign) => Mark::Foreign,
             None | Some(Cause::Import) => Mark::None,
-            Some(_) if self.was_made(entry, |change| matches!(change.op, FileOp::Accept(_)))? => Mark::Accepted,
+            Some(_) if self.is_accepted(entry)? => Mark::Accepted,
             Some(Cause::Recovered) => Mark::Recovered,
             Some(_) => Mark::None,
         })
@@ -73,7 +90,22 @@ impl<'a> Marks<'a> {
 
     /// The last good entry of a file whose present one is foreign.
     pub(crate) fn last_good(&self, entry: &Entry, path: &TreePath) -> Result<Option<Entry>> {
-        if is_foreign(entry) { last_vouched(self.ledger, (entry.txid, path.clone())) } else { Ok(None) }
+        if !is_foreign(entry) {
+            return Ok(None);
+        }
+
+        if let Some(txid) = self.provenance(entry.hashed().map(|(_, blake3)| blake3))?.good.map(Hash)
+            && let Some(change) = self.change(&txid)?
+            && let FileOp::Put(put) | FileOp::Accept(put) = &change.op
+        {
+            return Ok(Some(entry_of(txid, &change, put)));
+        }
+        last_vouched(self.ledger, (entry.txid, path.clone()))
+    }
+
+    /// Whether wizefs has found a file in the place of a recorded folder at this stored path, or the reverse.
+    pub(crate) fn is_swapped(&self, path: &BucketPath) -> Result<bool> {
+        Ok(!self.provenance(Some(Provenance::of_swap(path)))?.has_writes)
     }
 
     /// Whether the ledger has a file or folder only because wizefs has found it.
@@ -87,7 +119,7 @@ impl<'a> Marks<'a> {
                 continue;
             }
 
-            if entry.mode().is_some() || !self.was_made(&entry, |change| change.cause == Cause::Foreign)? {
+            if !self.is_found_folder(&entry)? {
                 return Ok(false);
             }
             for (name, child) in self.ledger.list(self.bucket, &path).map_err(errors::ledger)?.unwrap_or_default() {
@@ -104,14 +136,43 @@ impl<'a> Marks<'a> {
             entry => entry,
         };
         let Some(entry) = entry else { return Ok(None) };
-        let (Some(leaf), Some((size, blake3))) = (entry.leaf(), entry.hashed()) else { return Ok(None) };
+        let Some(leaf) = entry.leaf() else { return Ok(None) };
 
         let mut found = LedgerEntry::default();
-        found.size = size;
-        found.blake3 = blake3;
+        match &leaf.content {
+            Content::File { hashes: None, .. } => return Ok(None),
+            Content::File { size, hashes: Some(hashes) } => {
+                found.size = *size;
+                found.hashes = Some(wizefs_fs::Hashes { blake3: hashes.blake3, sha256: hashes.sha256 });
+            }
+            Content::Symlink { .. } => {}
+        }
+        found.put = entry.content_txid().0;
         found.mode = leaf.mode;
         found.mtime_ns = leaf.mtime_ns;
         found.mark = self.mark(&entry)?;
         Ok(Some(found))
+    }
+
+    /// Whether one of the last changes at a path has put this content.
+    pub(super) fn had_content(&self, path: TreePath, blake3: &[u8; 32]) -> Result<bool> {
+        /// An archive is behind its ledger only by what is waiting for the next commit.
+        const MOST: usize = 10_000;
+
+        let mut count = 0;
+        let mut had_it = false;
+        let mut visit = |logged: Option<Logged>| {
+            if let Some(change) = logged.as_ref().and_then(|logged| logged.transaction.as_ref()?.file())
+                && let FileOp::Put(put) | FileOp::Accept(put) = &change.op
+            {
+                had_it = put.content.file().is_some_and(|(_, hash)| hash == Some(*blake3));
+            }
+            count += 1;
+            if had_it || count == MOST { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        };
+
+        let history = History::Path(*self.bucket, path);
+        self.ledger.visit_history(&history, Order::NewestFirst, None, &mut visit).map_err(errors::ledger)?;
+        Ok(had_it)
     }
 }

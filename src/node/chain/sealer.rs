@@ -21,7 +21,7 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 use wizefs_fs::packs::Packs;
 use wizefs_fs::{BucketPath, Change, ChangeSink, ContentWriter, LedgerEntry, Row, RowVisitor, SinkError};
-use wizefs_ledger::{BucketId, Standing};
+use wizefs_ledger::{BucketId, Standing, TreePath};
 
 /// Pause between blocks while there is work.
 const INTERVAL: Duration = Duration::from_millis(500);
@@ -308,10 +308,9 @@ struct WakingSink {
 }
 
 impl WakingSink {
-    fn ledger_entry(&self, path: &BucketPath, is_vouched: bool) -> Result<Option<LedgerEntry>, SinkError> {
-        let found =
-            tree_path(path).and_then(|path| Marks::of(&self.ledger, &self.bucket).ledger_entry(&path, is_vouched));
-        found.map_err(|error| SinkError::Failing(error.message))
+    fn ask<T>(&self, path: &BucketPath, ask: impl FnOnce(Marks<'_>, TreePath) -> Result<T>) -> Result<T, SinkError> {
+        let answer = tree_path(path).and_then(|path| ask(Marks::of(&self.ledger, &self.bucket), path));
+        answer.map_err(|error| SinkError::Failing(error.message))
     }
 }
 
@@ -360,11 +359,15 @@ impl ChangeSink for WakingSink {
     }
 
     fn entry(&self, path: &BucketPath) -> Result<Option<LedgerEntry>, SinkError> {
-        self.ledger_entry(path, false)
+        self.ask(path, |marks, path| marks.ledger_entry(&path, false))
     }
 
     fn last_vouched(&self, path: &BucketPath) -> Result<Option<LedgerEntry>, SinkError> {
-        self.ledger_entry(path, true)
+        self.ask(path, |marks, path| marks.ledger_entry(&path, true))
+    }
+
+    fn had_content(&self, path: &BucketPath, blake3: &[u8; 32]) -> Result<bool, SinkError> {
+        self.ask(path, |marks, path| marks.had_content(path, blake3))
     }
 
     fn has_room_for_found(&self, file: &std::fs::File) -> bool {

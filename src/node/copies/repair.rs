@@ -18,7 +18,7 @@ use std::collections::HashMap;
 use std::io::Read;
 use std::time::Duration;
 use wizefs_fs::error::FsResult;
-use wizefs_fs::{AnyBucket, Applied, BucketPath, FoundKind, Replacing, Restoring, Source};
+use wizefs_fs::{AnyBucket, Applied, Attributes, BucketPath, FoundKind, Replacing, Restoring, Source};
 use wizefs_ledger::{BucketId, Content, Entry, Hashes, Leaf, TreePath};
 
 /// How long a repair of a copy waits without progress.
@@ -32,6 +32,16 @@ fn tree_path(path: &BucketPath) -> Result<TreePath> {
 fn nowhere(name: &BucketName, path: &BucketPath, why: &Error) -> Error {
     let error = Error::new(Kind::Unsupported, format!("no other machine has {name}/{path}, and {why}"));
     error.hint(format!("if you have a copy: wizefs repair {} --from COPY", pasted(format!("{name}/{path}"))))
+}
+
+/// The attributes of a file that goes back to its last good content. Those of an outside edit go back too, but its group and others
+/// get no permission that they have lost since.
+fn repaired_attributes(present: &Leaf, good: &Leaf, is_outside_edit: bool) -> Attributes {
+    let mtime_ns = good.mtime_ns;
+    if !is_outside_edit && present.content.file().is_some() == good.content.file().is_some() {
+        return Attributes { mode: present.mode, uid: present.uid, gid: present.gid, mtime_ns };
+    }
+    Attributes { mode: good.mode & (present.mode | !0o066), uid: good.uid, gid: good.gid, mtime_ns }
 }
 
 impl Copies<'_> {
@@ -125,12 +135,12 @@ impl Repairs<'_> {
         let files = Restoring::of(&fs).map_err(failed)?;
 
         let (entry, mut rights, is_alike) = self.prepare(&fs, &files, path)?;
-        if let Some(leaf) = good.as_ref().and_then(Entry::leaf) {
-            let Leaf { mode, uid, gid, mtime_ns, .. } = *leaf;
-            rights.metadata = rights.metadata.with(wizefs_fs::Attributes { mode, uid, gid, mtime_ns });
+        let marks = marks::Marks::of(&self.copies.node.ledger, &self.bucket.id);
+        if let (Some(present), Some(good)) = (entry.leaf(), good.as_ref().and_then(Entry::leaf)) {
+            rights.metadata = rights.metadata.with(repaired_attributes(present, good, marks.is_found(&entry)?));
         }
         let entry = good.unwrap_or(entry);
-        let files = files.marked(marks::Marks::of(&self.copies.node.ledger, &self.bucket.id).mark(&entry)?);
+        let files = files.marked(marks.mark(&entry)?);
         let write = |source: Source<'_>| files.write(&stored, source, &rights.metadata, Replacing::Anything);
         let save = || self.replaced.save(&fs, &stored);
 

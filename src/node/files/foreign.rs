@@ -195,9 +195,7 @@ impl<'n> Foreign<'n> {
             };
 
             has_kept |= entry.as_ref().is_some_and(is_foreign);
-            let is_resized =
-                self.is_possible() && entry.and_then(|entry| entry.hashed()).is_none_or(|(size, _)| size != found.size);
-            unkept += u64::from(matches!(fs.has_unrecorded(&path), Ok(true)) && (is_resized || fs.is_edit(&path)));
+            unkept += u64::from(self.is_unrecorded(&fs, &found, entry.as_ref()));
         }
 
         let name = &self.bucket.name;
@@ -210,6 +208,24 @@ impl<'n> Foreign<'n> {
             )),
             _ => None,
         })
+    }
+
+    /// Whether something is not as its entry says, and not by damage: its content, its name, its kind or its mode is new.
+    fn is_unrecorded(&self, fs: &AnyBucket, found: &Found, entry: Option<&Entry>) -> bool {
+        let path = &found.path;
+        if fs.is_pending(path) || fs.is_undelivered(path) || found.kind == FoundKind::Special {
+            return false;
+        }
+        if matches!(fs.has_unrecorded(path), Ok(true)) && fs.is_edit(path) {
+            return true;
+        }
+
+        self.is_possible()
+            && match entry {
+                Some(entry) if fs.is_damaged(path) => entry.hashed().is_some_and(|(size, _)| size != found.size),
+                Some(entry) => compare(self.node, &self.bucket, fs, found, entry) == Metadata::Changed,
+                None => true,
+            }
     }
 
     /// A path at or below `top` that has a [`Foreign::difference`]. What a program is changing through wizefs has none.
@@ -266,14 +282,19 @@ impl<'n> Foreign<'n> {
     pub(crate) fn difference(&self, path: &BucketPath) -> Option<Difference> {
         let fs = self.bucket.fs().ok()?;
         let is_on_its_way = fs.is_pending(path) || fs.is_undelivered(path);
-        let kind = fs.inspect(path).ok()?.map(|found| found.kind);
+        let found = fs.inspect(path).ok()?;
         drop(fs);
         // A copy follows the ledger a moment later.
         let is_behind = is_on_its_way || Copies::of(self.node).is_copy(&self.bucket.id).ok()?;
-        match (kind, self.entry(path).ok()?) {
+        match (found.as_ref().map(|found| found.kind), self.entry(path).ok()?) {
             (None | Some(FoundKind::Special), None) => None,
             (None, Some(_)) => Some(Difference::Missing).filter(|_| !is_behind),
-            (Some(FoundKind::Directory), Some(entry)) if entry.leaf().is_none() => None,
+            (Some(FoundKind::Directory), Some(entry)) if entry.is_directory() => {
+                let is_new =
+                    Marks::of(&self.node.ledger, &self.bucket.id).is_new(&entry, &self.bucket.tree_path(path).ok()?);
+                let has_mode = Copies::of(self.node).has_mode(&self.bucket.id, &entry, found?.mode);
+                Some(Difference::Foreign).filter(|_| !is_behind && (!has_mode || is_new.is_ok_and(|is_new| is_new)))
+            }
             (Some(FoundKind::File | FoundKind::Symlink), Some(_)) => {
                 match self.node.list(&self.bucket.name, path).ok()?.entries.pop()?.state? {
                     EntryState::Damaged => Some(Difference::Damaged),
@@ -336,10 +357,9 @@ impl<'n> Foreign<'n> {
         let fs = self.bucket.fs()?;
         let is_readable = fs.inspect(&path).is_ok_and(|found| found.is_some_and(|it| it.kind != FoundKind::Unreadable));
         let is_of_content = finding.fields.iter().any(|field| field == "content" || field == "size");
+        let marks = Marks::of(&self.node.ledger, &self.bucket.id);
         let is_new = match &entry {
-            Some(entry) => {
-                Marks::of(&self.node.ledger, &self.bucket.id).is_new(entry, &self.bucket.tree_path(&path)?)?
-            }
+            Some(entry) => marks.is_new(entry, &self.bucket.tree_path(&path)?)? && !marks.is_swapped(&stored)?,
             None => true,
         };
         let is_edited = || is_readable && (!is_of_content || fs.is_edit(&stored));

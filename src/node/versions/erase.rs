@@ -53,11 +53,7 @@ impl Job<'_> {
 
     /// Whether the user has erased the content of this version. It may still be kept for another one.
     pub(super) fn is_forgotten(&self, replaced: &Replaced) -> Result<bool> {
-        self.is_put_forgotten(&replaced.put)
-    }
-
-    pub(super) fn is_put_forgotten(&self, put: &TxId) -> Result<bool> {
-        Ok(self.ledger.local(&self.forgotten_key(put)).map_err(errors::ledger)?.is_some())
+        Ok(self.ledger.local(&self.forgotten_key(&replaced.put)).map_err(errors::ledger)?.is_some())
     }
 
     fn forgotten_key(&self, put: &TxId) -> Vec<u8> {
@@ -237,8 +233,8 @@ impl Versions<'_> {
         };
         let bytes = repository.packs.bytes();
         if dry_run {
-            job.each_present(&past, past.end(), &mut |present| {
-                kept(&present.blake3, present.path);
+            job.each_needed(&past, &mut |_, blake3, path| {
+                kept(blake3, path);
                 Ok(())
             })?;
             job.each_replaced(&past, 0..past.end(), &mut |row| {

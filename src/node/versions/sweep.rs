@@ -99,17 +99,24 @@ impl Job<'_> {
             }
         }
         let past = self.past()?;
-        self.each_present(&past, past.end(), &mut |present| {
-            // The last good content of a foreign file counts as present, unless the user has erased it.
+        self.each_needed(&past, &mut mark)?;
+        Ok((sweep, past))
+    }
+
+    /// Visit the present contents, and the last good content of each foreign file, which a repair needs.
+    pub(super) fn each_needed(
+        &self,
+        past: &Past,
+        visit: &mut dyn FnMut(u64, &[u8; 32], &TreePath) -> Result<()>,
+    ) -> Result<()> {
+        self.each_present(past, past.end(), &mut |present| {
             if let Some(good) = Marks::of(self.ledger, &self.bucket.id).last_good(present.entry, present.path)?
                 && let Some((size, blake3)) = good.hashed()
-                && !self.is_put_forgotten(&good.txid)?
             {
-                mark(size, &blake3, present.path)?;
+                visit(size, &blake3, present.path)?;
             }
-            mark(present.size, &present.blake3, present.path)
-        })?;
-        Ok((sweep, past))
+            visit(present.size, &present.blake3, present.path)
+        })
     }
 
     /// If the packs are nearly full, or the `needed` bytes do not fit, drop the contents that were replaced longest ago, and the

@@ -7,6 +7,7 @@ use super::job::{Job, PAGE, visiting};
 use super::rows;
 use crate::api::VersionsMode;
 use crate::error::Result;
+use crate::node::chain::marks::Marks;
 use crate::node::errors;
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::BTreeMap;
@@ -72,7 +73,7 @@ impl Tally {
 pub(super) struct Unkept {
     /// The place of its put in the log.
     pub(super) index: u64,
-    /// Whether the bucket had it at its beginning.
+    /// Whether the bucket had it at its beginning, or wizefs has only found it. No version gives way to such a content.
     pub(super) is_initial: bool,
     pub(super) size: u64,
     pub(super) blake3: [u8; 32],
@@ -128,7 +129,17 @@ impl<'a> Update<'a> {
         if self.get(index)?.is_some() {
             return Ok(());
         }
-        self.set(Unkept { index, is_initial: self.tally.is_initial, size, blake3, path: path.clone(), growth: 0 })
+        let is_initial = self.tally.is_initial || self.is_found(blake3, path)?;
+        self.set(Unkept { index, is_initial, size, blake3, path: path.clone(), growth: 0 })
+    }
+
+    fn is_found(&self, blake3: [u8; 32], path: &TreePath) -> Result<bool> {
+        let Job { ledger, bucket, .. } = self.job;
+        let marks = Marks::of(ledger, &bucket.id);
+        if marks.provenance(Some(blake3))?.has_writes {
+            return Ok(false);
+        }
+        ledger.entry(&bucket.id, path).map_err(errors::ledger)?.map_or(Ok(false), |entry| marks.is_found(&entry))
     }
 
     /// The next stored rows of one class, from a place in the log on.

@@ -69,3 +69,13 @@ fn a_damaged_local_header_does_not_stop_the_archive() {
         "wizefs stop; forge a.zip PX; up m; echo new > m/new; take; wizefs compact s; unzip -p a.zip new | says new",
     );
 }
+
+#[test]
+fn a_staged_file_does_not_replace_the_edit_of_another_zip_program() {
+    run(
+        ARCHIVE,
+        r#"echo saved > m/letter; take; echo unsaved > m/small; kill_node; echo week | tee letter small; zip -q a.zip letter small
+        up m; take; grep week m/letter; grep week m/small; finds foreign letter; contents letter | says saved
+        grep unsaved m/small.conflict-* || contents small | says unsaved; wizefs stop; unzip -p a.zip letter | says week"#,
+    );
+}

@@ -123,3 +123,113 @@ fn a_webdav_copy_does_not_sign_foreign_bytes() {
 fn a_restore_refuses_a_huge_sparse_edit_without_reading_it() {
     run(PLAIN, "echo one > m/a; at=$(take); truncate -s 8T $back/a; never 11 wizefs restore s --at $at");
 }
+
+#[test]
+fn force_keeps_an_outside_edit_that_it_overwrites_in_an_adopted_folder() {
+    run(
+        ADOPTED,
+        r#"echo old | tee m/a m/b; at=$(take); wizefs unmount s; echo week | tee $back/a $back/b
+        wizefs get a s $back/a --at $at --force; wizefs restore s/b --at $at --to $back --force
+        for name in a b; do grep old $back/$name; contents $name | says week; done"#,
+    );
+}
+
+#[test]
+fn a_loss_through_webdav_is_a_problem() {
+    run(
+        PLAIN,
+        r#"wizefs bucket versions s --space 1M; noise 3M > m/large; wizefs sync
+        curl -sf --unix-socket root/node.sock -X DELETE http://localhost/dav/s/large; eventually has_problem bytes-lost"#,
+    );
+}
+
+#[test]
+fn a_new_link_target_and_an_edit_that_keeps_the_time_are_backed_up() {
+    run(
+        ADOPTED,
+        r#"echo photo > m/photo; ln -s photo m/link; wizefs offsite add store --recovery key; wizefs unmount s
+        touch -r $back/photo time; echo caption >> $back/photo; touch -r time $back/photo; ln -sfn other $back/link
+        take --offsite; wizefs stop || [ $? = 60 ]; rm -r root $back; wizefs offsite rescue key
+        grep caption $back/photo; [ $(readlink $back/link) = other ]; never 26 wizefs verify s
+        wizefs repair s; [ $(cat $back/photo) = photo ]; [ $(readlink $back/link) = photo ]"#,
+    );
+}
+
+#[test]
+fn a_writer_does_not_erase_an_edit_behind_its_unrecorded_writes() {
+    run(
+        ADOPTED,
+        r#"seq 50000 > m/db; take; exec 7>> m/db 8<> m/db; echo mine >&7; sleep 0.03; forge $back/db theirs
+        dd if=/dev/zero bs=16K count=1 >&8; exec 7>&- 8>&-; contents db | grep -ac theirs"#,
+    );
+}
+
+#[test]
+fn a_rescue_has_new_folders_and_knows_what_was_only_found() {
+    run(
+        ADOPTED,
+        r#"echo good | tee m/a m/file; wizefs offsite add store --recovery key; wizefs unmount s
+        (cd $back; mkdir -p new/empty; echo edit > a; ln -s a link; rm file; mkdir file; echo work > file/x)
+        take --offsite; finds foreign new/empty; wizefs stop || [ $? = 60 ]; rm -r root $back; wizefs offsite rescue key
+
+        up m; [ -d m/new/empty ]; grep work m/file/x; ln -P m/link m/link.2; take; finds foreign link.2
+        never 26 wizefs get a s -; wizefs repair s/a; grep good m/a; wizefs accept s --all; wizefs verify s"#,
+    );
+}
+
+#[test]
+fn new_permissions_and_hard_links_are_named_until_they_are_accepted() {
+    run(
+        ADOPTED,
+        r#"mkdir m/d; echo 1 > m/a; wizefs offsite add store --recovery key; wizefs unmount s
+        for change in "chmod 700 $back/d" "chmod 600 $back/a" "ln $back/a $back/b"; do
+            $change; never 14 wizefs sync --offsite; wizefs accept s --all; wizefs sync --offsite
+        done"#,
+    );
+}
+
+#[test]
+fn the_present_tree_has_what_was_accepted_without_a_node() {
+    run(
+        ADOPTED,
+        r#"echo 1 > m/gone; wizefs stop; rm $back/gone; echo 2 > $back/new; wizefs accept s --all
+        wizefs restore s --at now --to now; [ $(ls now) = new ]"#,
+    );
+}
+
+#[test]
+fn a_file_that_is_moved_over_one_with_the_same_time_is_not_damage() {
+    run(
+        ADOPTED,
+        r#"echo 100 > m/old; echo 200 > m/new; touch -d 2020-01-01 m/old m/new; wizefs unmount s
+        mv $back/new $back/old; wizefs accept s --all; wizefs verify s"#,
+    );
+}
+
+#[test]
+fn a_found_file_that_is_renamed_pushes_out_no_version() {
+    run(
+        ADOPTED,
+        r#"wizefs bucket versions s --space 8M --days 0; noise 1500K old > m/a; first=$(take); noise 1500K new > m/a; take
+        noise 4500K > $back/video; mv m/video m/film; take; wizefs stop; wizefs sync; wizefs get a s old --at $first"#,
+    );
+}
+
+#[test]
+fn publish_refuses_an_outside_edit_that_a_program_has_continued() {
+    run(
+        ADOPTED,
+        r#"mkdir m/site; echo 1 > m/site/index.html; take; echo 2 >> $back/site/index.html; echo 3 >> m/site/index.html; take
+        never 26 wizefs publish s/site public"#,
+    );
+}
+
+#[test]
+fn a_webdav_move_over_a_folder_keeps_its_edits_under_their_names() {
+    run(
+        ADOPTED,
+        r#"mkdir m/from m/to; take; echo notes > $back/to/new
+        curl -sf --unix-socket root/node.sock -X MOVE -H 'Destination: /dav/s/to' http://localhost/dav/s/from
+        wizefs versions s/to/new | says foreign"#,
+    );
+}
