@@ -168,7 +168,9 @@ def main(action, folder, *names):
     for thread in threads:
         thread.start()
     for thread in threads:
-        thread.join()
+        # Another thread may get the signal, but only this one runs its handler.
+        while thread.is_alive():
+            thread.join(0.1)
 
     for name in names:
         if action == "init":
