@@ -1,7 +1,7 @@
 //! `wizefs delete`.
 
 use super::{Context, complete};
-use crate::api::{Buckets, Checked, Deleted, HoldReply, MountState, V};
+use crate::api::{BucketStatus, Buckets, Checked, Deleted, HoldReply, MountState, V};
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -47,17 +47,22 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         if let Ok(HoldReply { hold: Some(hold), .. }) = context.with_node(|client| client.get(&uri)) {
             return Err(hold.refusal(name.as_str()));
         }
+        warn_of_damage(context, &checked.bucket);
         return foretell(context, args, &checked);
     }
-    if !args.yes && context.out.is_interactive() {
+    let asks = !args.yes && context.out.is_interactive();
+    if asks {
         // The root folder is not locked while a person thinks.
         let checked: Checked = context.with_node(|client| client.get(&check))?;
+        warn_of_damage(context, &checked.bucket);
         confirm(context, &checked)?;
     }
     let mut home = None;
     let deleted: Deleted = context.with_node(|client| {
         let buckets = client.get::<Buckets>("/v1/buckets").map(|all| all.buckets).unwrap_or_default();
-        home = buckets.into_iter().find(|bucket| bucket.origin == name).and_then(|bucket| bucket.home);
+        let bucket = buckets.into_iter().find(|bucket| bucket.origin == name);
+        bucket.iter().filter(|_| !asks).for_each(|bucket| warn_of_damage(context, bucket));
+        home = bucket.and_then(|bucket| bucket.home);
         let uri = format!("/v1/buckets/{}?unmount={}", segment(args.origin.as_bytes()), args.unmount);
         let deleted: Deleted = client.call(Method::DELETE, &uri, None::<&()>)?;
         if deleted.node_ends {
@@ -76,9 +81,20 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         Some(backing) if backing.symlink_metadata().is_err() => {
             format!("bucket {name} deleted; {} is not there", backing.display())
         }
-        Some(backing) => format!("bucket {name} deleted; {} is left as it is", backing.display()),
+        Some(backing) => format!("bucket {name} deleted with its versions; {} is left as it is", backing.display()),
     });
     Ok(())
+}
+
+/// An adopted folder stays, but its versions may have the only good content of some files.
+fn warn_of_damage(context: &Context, bucket: &BucketStatus) {
+    let files = bucket.checked.as_ref().map_or(0, |checked| checked.damaged + checked.missing);
+    if files > 0 && !context.out.json {
+        let name = &bucket.origin;
+        context.out.alert(&format!(
+            "{name} has damaged or missing files ({files}), and a delete erases the versions that could repair them"
+        ));
+    }
 }
 
 fn confirm(context: &Context, checked: &Checked) -> Result<()> {
@@ -116,6 +132,6 @@ fn foretell(context: &Context, args: &Args, checked: &Checked) -> Result<()> {
     let what = contents(checked);
     context.out.line(&crate::name::escape(&match own {
         true => format!("would delete the bucket {origin} with its files ({what}) at {backing}"),
-        false => format!("would delete the bucket {origin} ({what}) and leave {backing} as it is"),
+        false => format!("would delete the bucket {origin} ({what}) with its versions, and leave {backing} as it is"),
     }))
 }
