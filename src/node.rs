@@ -160,7 +160,7 @@ pub struct OpenBucket {
     /// Its files are encrypted, and this node has no key: it keeps a copy for another node.
     is_locked: bool,
     /// Whether the backing existed before the bucket.
-    adopted: bool,
+    pub(crate) adopted: bool,
     /// How many checks of the mounts have passed since it was last used.
     unused: AtomicU32,
     /// The bucket is closed. Callers that found it before may still hold it.

@@ -62,6 +62,8 @@ pub struct LedgerEntry {
     pub size: u64,
     /// `None` for a symbolic link.
     pub hashes: Option<Hashes>,
+    /// BLAKE3 of the target of a symbolic link.
+    pub target: Option<[u8; 32]>,
     /// The id of its put.
     pub put: [u8; 32],
     /// Permission bits.
@@ -329,6 +331,11 @@ pub trait ChangeSink: Send + Sync {
 
     /// Whether a content is kept, after its writer has finished.
     fn keeps(&self, _size: u64, _blake3: &[u8; 32]) -> bool {
+        false
+    }
+
+    /// Whether a kept content stays when it is replaced or removed.
+    fn keeps_replaced(&self) -> bool {
         false
     }
 

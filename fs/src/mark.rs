@@ -31,15 +31,13 @@ pub struct Provenance {
     pub is_damaged: bool,
     /// Programs in the mount have written it since the last good content.
     pub has_writes: bool,
-    /// Of damage: the id of the put with the last good content. It stays known through new names, removals and restores.
-    pub good: Option<[u8; 32]>,
 }
 
 impl Provenance {
     /// The keys of all these rows begin with this.
     pub const PREFIX: &[u8] = b"Provenance";
 
-    pub(crate) const FOUND: Provenance = Provenance { is_damaged: false, has_writes: false, good: None };
+    pub(crate) const FOUND: Provenance = Provenance { is_damaged: false, has_writes: false };
 
     /// The key for the content with this BLAKE3.
     pub fn key(blake3: &[u8; 32]) -> Vec<u8> {
@@ -52,24 +50,26 @@ impl Provenance {
     }
 
     /// So has a path at which a found file has replaced a recorded folder, or the reverse.
-    pub fn of_swap(path: &BucketPath) -> [u8; 32] {
-        blake3::derive_key("wizefs found swap", path.as_bytes())
+    pub fn of_swap(path: &[u8]) -> [u8; 32] {
+        blake3::derive_key("wizefs found swap", path)
     }
 
     /// Decode a row. Without one, a content may have anybody's work.
     pub fn decode(row: Option<Vec<u8>>) -> Provenance {
         match row.as_deref() {
-            Some([is_damaged, has_writes, good @ ..]) => {
-                Provenance { is_damaged: *is_damaged != 0, has_writes: *has_writes != 0, good: good.try_into().ok() }
-            }
-            _ => Provenance { is_damaged: false, has_writes: true, good: None },
+            Some([is_damaged, has_writes]) => Provenance { is_damaged: *is_damaged != 0, has_writes: *has_writes != 0 },
+            _ => Provenance { is_damaged: false, has_writes: true },
         }
     }
 
     pub(crate) fn row(self, blake3: &[u8; 32]) -> Row {
-        let mut value: Vec<u8> = vec![self.is_damaged.into(), self.has_writes.into()];
-        value.extend(self.good.iter().flatten());
-        Row { key: Provenance::key(blake3), value: Some(value) }
+        Row { key: Provenance::key(blake3), value: Some(vec![self.is_damaged.into(), self.has_writes.into()]) }
+    }
+
+    /// The key of a row with the id of a put. A damaged content at this path comes from that put, although the ledger does not say so:
+    /// the file was linked, moved behind the mount, or restored after its removal.
+    pub fn origin_key(blake3: &[u8; 32], path: &[u8]) -> Vec<u8> {
+        [&b"Origin"[..], &blake3::keyed_hash(blake3, path).as_bytes()[..16]].concat()
     }
 }
 

@@ -47,6 +47,7 @@ const FLOOR_BYTES: (u64, u64) = (256 << 20, 8 << 30);
 pub struct Packs {
     /// Whether there is a limit. A writer's `open` asks, and must not wait for `state`.
     are_on: AtomicBool,
+    keeps_replaced: AtomicBool,
     folder: PathBuf,
     index: Index,
     /// Held while rows are written, before `state`.
@@ -148,6 +149,7 @@ impl Packs {
     pub fn open_stored(folder: PathBuf, rows: Box<dyn PackRows>, stored: &[(String, u64)]) -> FsResult<Arc<Self>> {
         let packs = Self {
             are_on: AtomicBool::new(false),
+            keeps_replaced: AtomicBool::new(false),
             folder,
             index: Index::new(rows),
             indexing: Mutex::default(),
@@ -211,6 +213,16 @@ impl Packs {
     pub fn set_limit(&self, limit: Option<u64>) {
         self.are_on.store(limit.is_some(), Ordering::Release);
         self.state.lock().limit = limit;
+    }
+
+    /// Say whether the sweeps leave replaced contents.
+    pub fn set_keeps_replaced(&self, keeps_replaced: bool) {
+        self.keeps_replaced.store(keeps_replaced, Ordering::Release);
+    }
+
+    /// What [`Packs::set_keeps_replaced`] has said.
+    pub fn keeps_replaced(&self) -> bool {
+        self.keeps_replaced.load(Ordering::Acquire)
     }
 
     /// Whether contents are kept.

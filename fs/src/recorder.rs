@@ -10,6 +10,7 @@ mod examine;
 mod foreign;
 mod former_names;
 mod found;
+mod found_names;
 mod freezing;
 mod lost_names;
 mod observed;
@@ -243,6 +244,15 @@ impl Recorder {
     pub(crate) fn moved<'a>(&self, _names: &Namespace<'_>, paths: impl IntoIterator<Item = &'a BucketPath>) {
         if let Some(behind) = self.behind.get() {
             paths.into_iter().for_each(|path| (behind.moved)(path));
+        }
+    }
+
+    /// Refuse a new content after the last sync has begun.
+    pub(crate) fn expect_not_closing(&self) -> FsResult<()> {
+        if self.is_closing.load(Ordering::Acquire) {
+            Err(FsError::os("the bucket is closed", Errno::ROFS))
+        } else {
+            Ok(())
         }
     }
 

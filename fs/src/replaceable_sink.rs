@@ -73,6 +73,10 @@ impl ChangeSink for ReplaceableSink {
         self.current().had_content(path, blake3)
     }
 
+    fn keeps_replaced(&self) -> bool {
+        self.current().keeps_replaced()
+    }
+
     fn has_room_for_found(&self, file: &std::fs::File) -> bool {
         self.current().has_room_for_found(file)
     }

@@ -91,15 +91,7 @@ pub(super) fn routes() -> Routes {
                 .upload(BYTES)
                 .reply::<api::RepairReply>(),
         )
-        .post(
-            "/v1/keep",
-            Need::Path,
-            Changes::NoBucket,
-            keep,
-            about("Keep the contents of files in adopted folders, before they are replaced outside wizefs")
-                .body::<api::KeepRequest>()
-                .reply::<api::KeepReply>(),
-        )
+        .post("/v1/keep", Need::Path, Changes::NoBucket, keep, about_keep())
         .post("/v1/buckets/{bucket}/repair", Need::Owner, Changes::LocalBucket, repair, about_repair())
         .post("/v1/buckets/{bucket}/repair/{*path}", Need::Owner, Changes::LocalBucket, repair, about_repair())
 }
@@ -296,6 +288,12 @@ async fn repair(State(node): State<Arc<Node>>, uri: Uri) -> Response {
         Ok((name, path)) => answer(move || verify::repair_all(&node, &name, &path)).await,
         Err(error) => error.into_response(),
     }
+}
+
+fn about_keep() -> About {
+    about("Keep the contents of files in adopted folders, before they are replaced outside wizefs")
+        .body::<api::KeepRequest>()
+        .reply::<api::KeepReply>()
 }
 
 async fn keep(State(node): State<Arc<Node>>, sent: Sent) -> Response {

@@ -27,10 +27,14 @@ impl Check<'_> {
         let check = if self.keeps { Purpose::Check } else { Purpose::Compare };
         let done = match (verdict, entry) {
             (Verdict::Damaged { fields, .. }, _) if fields.contains(&"content") => self.fs.examine(path, check),
+            (Verdict::Damaged { fields, .. }, _) if fields.contains(&"target") => self.fs.examine(path, check),
+            (Verdict::Damaged { fields, .. }, _) if fields.contains(&"kind") && self.bucket.adopted => {
+                self.fs.examine(path, check)
+            }
             (Verdict::Foreign, Some(_)) => self.fs.examine(path, Purpose::Use),
             (Verdict::Foreign, None) => self.fs.examine(path, check),
             // It has come and gone outside wizefs. Its version stays.
-            (Verdict::Missing, Some(entry)) if self.keeps && self.marks().is_new(entry, &at)? => {
+            (Verdict::Missing, Some(entry)) if self.keeps && self.marks().is_addition(entry, &at)? => {
                 self.fs.record_missing(path)
             }
             _ => return Ok(false),

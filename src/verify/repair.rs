@@ -82,17 +82,7 @@ pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> R
         .map_err(|error| failures.push(error))
         .unwrap_or_default()
         .filter(|it| it.damaged > 0 || it.problem.is_some());
-    let mut repaired = Vec::new();
-    for path in &fetched {
-        let own = api::WirePath::from(path);
-        match differences(node, name, path, &mut |_| Ok(())) {
-            Ok(found) if found.iter().all(|one| one.path != own || one.difference == Difference::Foreign) => {
-                repaired.push(own)
-            }
-            Ok(_) => failures.push(Error::new(Kind::Damaged, format!("{name}/{path} still differs from the ledger"))),
-            Err(error) => failures.push(error),
-        }
-    }
+    let repaired = confirm(node, name, &fetched, &mut failures);
     let foreign = foreign.into_iter().filter(|_| !is_copy).map(|one| one.path).collect();
     let reply = api::RepairReply {
         done: api::Repaired { v: api::V, bucket: name.clone(), repaired },
@@ -102,6 +92,22 @@ pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> R
         inexact: repairs.inexact,
     };
     incomplete(&reply, &failures).map_or(Ok(reply), Err)
+}
+
+/// Check the replaced paths again. Returns those that are right.
+fn confirm(node: &Node, name: &BucketName, replaced: &[BucketPath], failures: &mut Vec<Error>) -> Vec<api::WirePath> {
+    let mut repaired: Vec<api::WirePath> = Vec::new();
+    for path in replaced {
+        let own = api::WirePath::from(path);
+        match differences(node, name, path, &mut |_| Ok(())) {
+            Ok(found) if found.iter().all(|one| one.path != own || one.difference == Difference::Foreign) => {
+                repaired.push(own)
+            }
+            Ok(_) => failures.push(Error::new(Kind::Damaged, format!("{name}/{path} still differs from the ledger"))),
+            Err(error) => failures.push(error),
+        }
+    }
+    repaired
 }
 
 /// The hard links of these files that are not among them. They share the damage, and must share the repaired file too.

@@ -323,3 +323,42 @@ fn a_save_into_a_replaced_file_is_a_problem_without_versions() {
         if echo mine >&7; then exec 7>&-; eventually has_problem bytes-lost; fi"#,
     );
 }
+
+#[test]
+fn two_files_with_the_same_damage_get_their_own_contents_back() {
+    run(
+        PLAIN,
+        r#"for name in ann bob; do noise 100K $name | tee $name > m/$name; done; take
+        for name in ann bob; do dd if=/dev/zero of=$back/$name bs=100K count=1 conv=notrunc; done; never 26 wizefs verify s
+        for name in ann bob; do echo more >> m/$name; done; take
+        for name in ann bob; do wizefs repair s/$name; cmp $name m/$name; done"#,
+    );
+}
+
+#[test]
+fn a_damaged_outside_edit_is_repaired_to_that_edit() {
+    run_with_rot(
+        ADOPTED,
+        r#"echo first > m/a; take; seq 9000 | tee edit > $back/a; never 26 wizefs verify s; rot $back/a 100; echo more >> m/a; take
+        wizefs forget --content s -y; wizefs repair s/a; cmp edit m/a; finds foreign a; wizefs repair s/a; grep first m/a"#,
+    );
+}
+
+#[test]
+fn a_touch_does_not_make_later_damage_look_like_an_edit() {
+    run_with_rot(
+        ADOPTED,
+        r#"seq 9000 > m/a; take; touch -d 2020-01-01 m/a; wizefs offsite add store --recovery key; take --offsite
+        wizefs stop; rm -r $back; export WIZEFS_ROOT=$PWD/second; wizefs offsite rescue key
+        rot $back/a 100; ln $back/a disk/link; never 26 wizefs accept s --all; finds damaged a"#,
+    );
+}
+
+#[test]
+fn moved_damage_without_room_for_a_version_keeps_its_good_content() {
+    run_with_rot(
+        ADOPTED,
+        r#"wizefs bucket versions s --space 4M; noise 2500K | tee good > m/a; take; rot $back/a 100; mv $back/a $back/b
+        never 26 wizefs accept s --all; wizefs forget --content s -y; wizefs repair s/b; cmp good m/b"#,
+    );
+}

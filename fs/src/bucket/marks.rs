@@ -71,6 +71,16 @@ impl LoopbackBucket {
         Ok(mark == Mark::Damaged)
     }
 
+    /// A file was stored with another modification time than its put has. That time must not make later damage look like an edit.
+    ///
+    /// # Errors
+    /// `ENOENT`.
+    pub fn note_modified(&self, path: &BucketPath) -> FsResult<()> {
+        let (inode, stat) = self.find(path)?;
+        self.recorder.note_time(inode.id, stat.mtime_ns);
+        Ok(())
+    }
+
     pub(crate) fn is_edit(&self, path: &BucketPath) -> FsResult<bool> {
         self.recorder.is_edit(&self.find(path)?.0)
     }

@@ -6,6 +6,7 @@ use crate::change::Mark;
 use crate::content::Unreported;
 use crate::error::FsResult;
 use crate::mark::Completion;
+use crate::path::BucketPath;
 use crate::ranges::Ranges;
 use parking_lot::Mutex;
 use std::fs::File;
@@ -67,6 +68,8 @@ pub(crate) struct Tracking {
     pub(crate) is_known_to_differ: bool,
     /// As in [`crate::Provenance`].
     pub(crate) has_writes: bool,
+    /// Its path, if it has outside bytes that could not be kept, and no program has overwritten any yet.
+    pub(crate) unkept_at: Option<BucketPath>,
     /// It was replaced behind the mount.
     pub(crate) is_orphan: bool,
     /// When the creation or the last change has ended, by the clock of file times.

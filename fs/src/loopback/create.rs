@@ -77,6 +77,7 @@ impl LoopbackFs {
         let mode = Mode::from_raw_mode(mode & 0o7777);
         let _gate = self.recorder.snapshots.enter();
         let making = self.recorder.making();
+        self.recorder.expect_not_closing()?;
         let (id, (file, kept, stat)) = self.with_intent(Intent::Create { at: place.at() }, who, || {
             let inodes = &self.recorder.inodes;
             let open = || Ok(rustix::fs::openat(&*place.fd, place.name, flags, mode)?);

@@ -1,7 +1,7 @@
 //! Writes, flushes and syncs open files.
 
 use super::LoopbackFs;
-use crate::error::{FsError, FsResult};
+use crate::error::FsResult;
 use crate::handle::FileHandle;
 use crate::inode::Inode;
 use crate::privilege::without_fsetid;
@@ -72,9 +72,7 @@ impl LoopbackFs {
 
     /// The content is about to change through `handle`. It is not recorded until the result is dropped.
     fn begin_change<'a>(&'a self, handle: &'a FileHandle) -> FsResult<(RwLockReadGuard<'a, ()>, Edit<'a>)> {
-        if self.recorder.is_closing.load(Ordering::Acquire) {
-            return Err(FsError::os("the bucket is closed", Errno::ROFS));
-        }
+        self.recorder.expect_not_closing()?;
         self.recorder.examine_open(&handle.inode);
 
         let writing = handle.writes.read();

@@ -148,6 +148,7 @@ impl LoopbackFs {
                 table::set(table::inode_key(inode.id), &row)?,
                 table::set(table::name_key(place.dir.id, place.name), &name_row)?,
             ];
+            rows.extend(self.recorder.origin_row(inode.id, &row, path)?);
             self.recorder.imply_dirs(&place.dir, &mut rows)?;
             self.recorder.emit(names, cause, row.mark().op(put), rows, vec![*id]);
         } else if inode.kind == Kind::File {

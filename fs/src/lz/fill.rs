@@ -147,9 +147,10 @@ impl Stage {
         };
         let known = known.filter(|row| row.kind == child.kind);
         let known_as = known.as_ref().map_or(0, |row| row.id);
+        let mut is_broken_link = false;
         let made = match child.kind {
             Kind::Directory => self.make_directory(fd, name, child, known_as),
-            Kind::Symlink => self.make_symlink(fd, name, child),
+            Kind::Symlink => self.make_symlink(fd, name, child, known.is_some().then_some(&mut is_broken_link)),
             _ => self.make_hollow(fd, name, child, known_as),
         };
         let stat = match (made, &child.info) {
@@ -172,6 +173,9 @@ impl Stage {
         if let Some(mut row) = recorder.inode_row(Id(known.id))? {
             row.ctime_ns = if is_as_recorded(&row, child.info.as_ref()) { stat.ctime_ns } else { NEVER };
             row.links = vec![(dir.0, child.name.to_vec())];
+            if child.kind == Kind::Symlink {
+                row = row.differing(is_broken_link);
+            }
             rows.push(table::set(table::inode_key(id), &row)?);
             rows.push(table::delete(table::inode_key(Id(known.id))));
             recorder.outboards.moved(known.id, id.0);
@@ -224,9 +228,16 @@ impl Stage {
         Stat::of_fd(&fd)
     }
 
-    fn make_symlink(&self, dir: &OwnedFd, name: &OsStr, child: &Child) -> FsResult<Stat> {
+    /// With `is_broken`, a damaged link points to itself. Then nothing follows it, and it can be repaired or removed.
+    fn make_symlink(&self, dir: &OwnedFd, name: &OsStr, child: &Child, is_broken: Option<&mut bool>) -> FsResult<Stat> {
         let info = child.info.as_ref().ok_or(Errno::IO)?;
-        let target = self.target(info)?;
+        let target = match (self.target(info), is_broken) {
+            (Err(error), Some(is_broken)) if error.errno() == Errno::IO => {
+                *is_broken = true;
+                name.as_bytes().to_vec()
+            }
+            (target, _) => target?,
+        };
         rustix::fs::symlinkat(OsStr::from_bytes(&target), dir, name)?;
         if rustix::process::geteuid().is_root() {
             let (uid, gid) = (Uid::from_raw(self.owner.0), Gid::from_raw(self.owner.1));

@@ -177,6 +177,10 @@ impl<'a> Plan<'a> {
             return Ok(());
         }
         let names = listing::names(dir.fd.try_clone()?)?;
+        if names.is_empty() {
+            // It may have lost its last member under another path.
+            self.explicit(dir)?;
+        }
         for name in &names {
             self.entry(dir, name, true)?;
         }

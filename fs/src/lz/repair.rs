@@ -17,7 +17,7 @@ use crate::stat::{Id, Kind, Stat};
 use crate::table::{self, InodeRow, NameRow};
 use rustix::fs::{AtFlags, Mode};
 use std::collections::HashMap;
-use std::ffi::OsStr;
+use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::os::fd::OwnedFd;
 use std::os::unix::ffi::OsStrExt;
@@ -184,8 +184,11 @@ impl Repair<'_> {
     }
 
     fn files(&mut self, fd: &OwnedFd, path: &Path) -> FsResult<()> {
-        for name in listing::names(fd.try_clone()?)? {
+        for mut name in listing::names(fd.try_clone()?)? {
             let stat = Stat::of_name(fd, &name)?;
+            if stat.kind != Kind::File && self.has_their_member(&path.join(&name), stat.kind)? {
+                name = self.give_way(fd, &name)?.unwrap_or(name);
+            }
             match stat.kind {
                 Kind::Directory => self.sub(fd, &name, &stat, path.join(&name))?,
                 Kind::File => self.file(fd, &name, &stat, path)?,
@@ -213,7 +216,8 @@ impl Repair<'_> {
 
     fn file(&mut self, dir: &OwnedFd, name: &OsStr, stat: &Stat, path: &Path) -> FsResult<()> {
         let (Some(hollow), dated) = self.notes(dir, name, stat)? else {
-            return if self.has_their_member(&path.join(name))? { self.give_way(dir, name) } else { Ok(()) };
+            let is_taken = self.has_their_member(&path.join(name), Kind::File)?;
+            return if is_taken { self.give_way(dir, name).map(drop) } else { Ok(()) };
         };
         // Another program may have replaced or removed the member.
         let Some(info) = self.member(hollow, &path.join(name)) else {
@@ -249,15 +253,15 @@ impl Repair<'_> {
         Ok(())
     }
 
-    /// Whether another program has put something at this path of the archive, which the next commit would replace.
-    fn has_their_member(&self, path: &Path) -> FsResult<bool> {
+    /// Whether another program has put something at this path of the archive, which the next commit would replace by a staged entry
+    /// of this kind.
+    fn has_their_member(&self, path: &Path, staged: Kind) -> FsResult<bool> {
         let Some(number) = self.at(path).filter(|_| self.stage.is_theirs) else { return Ok(false) };
-        let member = self.stage.view.lock().member(number).and_then(|member| self.stage.archive.member(member));
-        let Some(member) = member.filter(|member| member.kind == Kind::File) else { return Ok(true) };
-        if member.blake3.is_some() {
-            // Only wizefs writes that field.
-            return Ok(false);
-        }
+        let view = self.stage.view.lock();
+        let kind = view.kind(number);
+        let member = view.member(number).and_then(|member| self.stage.archive.member(member));
+        drop(view);
+        let Some(member) = member.filter(|_| kind == Kind::File) else { return Ok(kind != staged) };
 
         let mut hasher = blake3::Hasher::new();
         let read = self.stage.archive.read_whole(member.id, &mut |bytes| {
@@ -268,19 +272,22 @@ impl Repair<'_> {
         Ok(read.is_ok() && !self.recorder.stream.sink().had_content(&member.path, hasher.finalize().as_bytes())?)
     }
 
-    /// Free the name of a staged file for such a member. Unless the file is a kept version, it stays under another name.
-    fn give_way(&self, dir: &OwnedFd, name: &OsStr) -> FsResult<()> {
+    /// Free the name of a staged entry for such a member. Unless it is a kept version, it gets another name, which this returns.
+    fn give_way(&self, dir: &OwnedFd, name: &OsStr) -> FsResult<Option<OsString>> {
+        let sink = self.recorder.stream.sink();
         let stat = Stat::of_name(dir, name)?;
         let row = self.recorder.inode_row(self.recorder.inodes.id_of(&stat))?.filter(|row| row.describes(&stat));
         let hashes = row.as_ref().and_then(|row| row.content.hashes());
-        if hashes.is_some_and(|hashes| self.recorder.stream.sink().keeps(stat.size, &hashes.blake3)) {
-            return Ok(rustix::fs::unlinkat(dir, name, AtFlags::empty())?);
+        if sink.keeps_replaced() && hashes.is_some_and(|hashes| sink.keeps(stat.size, &hashes.blake3)) {
+            rustix::fs::unlinkat(dir, name, AtFlags::empty())?;
+            return Ok(None);
         }
 
-        let mut other = name.to_string_lossy().chars().take(CONFLICT_CHARS).collect::<String>();
+        let mut other: String = name.to_string_lossy().chars().take(CONFLICT_CHARS).collect();
         other.push_str(&format!(".conflict-{:x}", stat.ino));
-        tracing::warn!(archive = %self.stage.archive.path().display(), ?name, other, "another program has changed this file too");
-        Ok(rustix::fs::renameat(dir, name, dir, other)?)
+        tracing::warn!(archive = %self.stage.archive.path().display(), ?name, other, "another program has changed this path too");
+        rustix::fs::renameat(dir, name, dir, &other)?;
+        Ok(Some(other.into()))
     }
 
     /// What the file `name` in `dir` represents, if its content is still in the archive, and the time that it must get again.

@@ -5,6 +5,7 @@ use crate::baseline::{Edges, groups_of, partial_groups};
 use crate::change::Cause;
 use crate::handle::FileHandle;
 use crate::inode::{EditState, Frozen, Inode, Tracking, Writing};
+use crate::mark::Notice;
 use parking_lot::{MutexGuard, RwLockReadGuard};
 use rustix::io::Errno;
 use std::cell::Cell;
@@ -100,6 +101,9 @@ impl Edit<'_> {
         }
 
         tracking.note_change(empties);
+        if let Some(path) = tracking.unkept_at.take_if(|_| !range.is_empty() && range.start < size) {
+            recorder.stream.note(vec![Notice::Lost.row(&path)]);
+        }
         if empties && was_foreign {
             recorder.note_emptied(inode, &mut tracking);
         }

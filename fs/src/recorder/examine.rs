@@ -9,10 +9,12 @@ use crate::error::{FsError, FsResult};
 use crate::hashing::Hashed;
 use crate::inode::{Inode, Name, Writing};
 use crate::interrupt;
+use crate::mark::Notice;
 use crate::path::BucketPath;
 use crate::stat::{Id, Kind, Stat, change_clock_ns};
 use crate::table::{InodeRow, Settled};
 use rustix::fs::OFlags;
+use rustix::io::Errno;
 use std::fs::File;
 use std::sync::Arc;
 use std::time::Duration;
@@ -89,7 +91,7 @@ impl Recorder {
                 }
                 if purpose == Purpose::Use { self.learn_mark(inode) } else { Ok(()) }
             }
-            Kind::Symlink if purpose == Purpose::Use && self.is_in_place(inode)? => self.learn_mark(inode),
+            Kind::Symlink if !purpose.destroys() && self.is_in_place(inode)? => self.learn_mark(inode),
             _ if inode.id == Id::ROOT || self.is_in_place(inode)? => Ok(()),
             Kind::Directory if self.behind.get().is_none() => self.links_to_examine(inode).map(drop),
             Kind::Symlink => self.keep_symlink(inode, purpose),
@@ -256,7 +258,11 @@ impl Recorder {
         }
 
         // Opening may need a grant, which moves the change time.
-        let file = self.open_to_examine(inode)?;
+        let file = self.open_to_examine(inode).inspect_err(|error| {
+            if purpose == Purpose::Removal && self.snapshots.are_on() && error.errno() == Errno::ACCESS {
+                self.stream.note(links.iter().map(|link| Notice::Lost.row(&link.path)).collect());
+            }
+        })?;
         let Some(idle) = self.needs_reading(inode, purpose)? else { return Ok(()) };
         if !idle.stat.shows_changes() && !idle.row.as_ref().is_some_and(|row| row.matches(&idle.stat)) {
             std::thread::sleep(TICK);

@@ -4,7 +4,7 @@
 
 use super::Recorder;
 use super::recorded::path_by_rows;
-use crate::change::{Cause, LedgerEntry, Row};
+use crate::change::{Cause, LedgerEntry, Mark, Row};
 use crate::error::FsResult;
 use crate::inode::{Inode, Writing};
 use crate::path::BucketPath;
@@ -95,16 +95,29 @@ impl Recorder {
         inode.names().pop().map_or(Ok(None), |name| self.recorded_path(&name.parent, &name.name))
     }
 
-    /// Complete the row of a file or link with [`Recorder::as_in_ledger`].
+    /// Complete the row of a file or link with [`Recorder::as_in_ledger`]. A link is also compared, because its puts repeat its target.
     pub(super) fn learn_mark(&self, inode: &Inode) -> FsResult<()> {
         let writing = inode.writing.lock();
         let Some(row) = self.inode_row(inode.id)?.filter(|_| writing.dirty.is_none()) else { return Ok(()) };
 
-        let learned = self.as_in_ledger(inode.id, row.clone())?;
+        let mut learned = self.as_in_ledger(inode.id, row.clone())?;
+        if inode.kind == Kind::Symlink && self.has_other_target(inode)? {
+            // Only damage changes the target of an inode. In a stage, the link may be that of another zip program.
+            let is_damaged = learned.differs() || self.behind.get().is_none();
+            learned = learned.marked(Mark::Foreign).differing(is_damaged);
+        }
         if learned != row {
             self.stream.note(vec![table::set(table::inode_key(inode.id), &learned)?]);
         }
         Ok(())
+    }
+
+    fn has_other_target(&self, link: &Inode) -> FsResult<bool> {
+        let Some(recorded) = self.delivered_entry(link.id)?.and_then(|(_, entry)| entry.target) else {
+            return Ok(false);
+        };
+        let target = rustix::fs::readlinkat(&*link.fd()?, "", Vec::new())?;
+        Ok(blake3::hash(target.as_bytes()) != recorded)
     }
 
     /// A row with the mark and the second hash that the ledger has for its content. A rescue, a former copy and earlier programs
@@ -126,17 +139,12 @@ impl Recorder {
 
     /// The row of an inode as the sink has it, and the entry at its path. Changes on their way affect neither.
     pub(crate) fn delivered_entry(&self, id: Id) -> FsResult<Option<(InodeRow, LedgerEntry)>> {
-        let Some((row, path)) = self.delivered_row(id)? else { return Ok(None) };
+        let Some(row) = self.row_in_sink(id)? else { return Ok(None) };
+        let Some(path) = path_by_rows(id, |id| self.row_in_sink(id))? else { return Ok(None) };
         let Some(entry) = self.stream.sink().entry(&path)? else { return Ok(None) };
 
         let is_current = self.row_in_sink(id)?.is_some_and(|again| again == row);
         Ok(is_current.then_some((row, entry)))
-    }
-
-    /// The row of an inode as the sink has it, and its first path there.
-    pub(super) fn delivered_row(&self, id: Id) -> FsResult<Option<(InodeRow, BucketPath)>> {
-        let Some(row) = self.row_in_sink(id)? else { return Ok(None) };
-        Ok(path_by_rows(id, |id| self.row_in_sink(id))?.map(|path| (row, path)))
     }
 
     fn row_in_sink(&self, id: Id) -> FsResult<Option<InodeRow>> {
@@ -152,14 +160,14 @@ impl Recorder {
 
     /// A file has got a modification time without a put. Later damage must not look like an edit because of that.
     pub(crate) fn note_time(&self, id: Id, mtime_ns: i64) {
-        if self.is_adopted() && self.behind.get().is_none() {
+        if self.behind.get().is_none() {
             self.stream.note(vec![Row { key: time_key(id), value: Some(mtime_ns.to_le_bytes().to_vec()) }]);
         }
     }
 
     /// The row that undoes [`Recorder::note_time`], if one is needed.
     pub(crate) fn forget_time(&self, id: Id) -> FsResult<Option<Row>> {
-        let is_noted = self.is_adopted() && self.stream.row(&time_key(id))?.is_some();
+        let is_noted = self.stream.row(&time_key(id))?.is_some();
         Ok(is_noted.then(|| table::delete(time_key(id))))
     }
 }

@@ -7,21 +7,18 @@ use super::Recorder;
 use super::examine::{Link, Purpose, Suspect};
 use super::puts::Puts;
 use crate::actor::Actors;
-use crate::change::{Cause, Content, Evidence, Hashes, Mark, Op, Row};
+use crate::change::{Cause, Evidence, Hashes, Mark, Op, Row};
 use crate::content::Aside;
 use crate::error::FsResult;
 use crate::hashing::Hashed;
 use crate::inode::Inode;
-use crate::listing;
 use crate::mark::{Notice, Provenance};
 use crate::path::BucketPath;
 use crate::stat::{Id, Kind, Stat};
 use crate::table::{self, InodeRow, Settled};
-use rustix::fs::OFlags;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 impl Recorder {
     /// The file has a content that is recorded under none of its names.
@@ -44,10 +41,26 @@ impl Recorder {
             }
         }
 
-        if mark == Mark::Damaged {
-            self.note_damaged_content(&suspect, &link.path)?;
+        // Even without a version, the put of moved damage protects its good content.
+        let is_moved_damage = mark == Mark::Damaged && link.recorded.is_none() && !suspect.purpose.destroys();
+        if is_moved_damage
+            && !self.is_too_sparse(inode, &suspect.idle.stat)
+            && self.make_way(&link.path, suspect.purpose)?
+        {
+            return self.put_found(&suspect, link, self.hash_suspect(&suspect, false)?, mark);
         }
-        self.if_unchanged(&suspect, |names, writing| {
+
+        self.note_unkept(&suspect, link, mark)
+    }
+
+    /// Mark and report a content that gets no put.
+    fn note_unkept(&self, suspect: &Suspect<'_>, link: &Link, mark: Mark) -> FsResult<()> {
+        let inode = suspect.inode;
+        if mark == Mark::Damaged {
+            self.note_damaged_content(suspect)?;
+        }
+
+        self.if_unchanged(suspect, |names, writing| {
             // A file that was moved here keeps the row of its former name.
             let is_successor = |(id, row): &(Id, InodeRow)| {
                 row.content != Settled::Symlink && (*id == inode.id || suspect.idle.row.is_none())
@@ -63,6 +76,10 @@ impl Recorder {
                 tracking.is_known_to_differ = true;
             }
 
+            if mark == Mark::Foreign && suspect.purpose == Purpose::Write && self.snapshots.are_on() {
+                inode.edits().tracking.lock().unkept_at = Some(link.path.clone());
+            }
+
             let notice = match suspect.purpose {
                 Purpose::Removal if self.snapshots.are_on() => Notice::Lost,
                 Purpose::Removal | Purpose::Keep => return Ok(()),
@@ -75,17 +92,17 @@ impl Recorder {
     }
 
     /// Remember the hash of damage that gets no put, so that it is still damage after a copy has given it a new inode and time.
-    fn note_damaged_content(&self, suspect: &Suspect<'_>, path: &BucketPath) -> FsResult<()> {
+    fn note_damaged_content(&self, suspect: &Suspect<'_>) -> FsResult<()> {
         if let Some(hashed) = suspect.hashed.as_ref().filter(|hashed| hashed.size > 0) {
             let blake3 = &hashed.hashes.blake3;
-            let provenance = self.next_provenance((hashed.size, blake3), Some(path), Mark::Damaged, false)?;
+            let provenance = self.next_provenance((hashed.size, blake3), Mark::Damaged, false)?;
             self.stream.note(vec![provenance.row(blake3)]);
         }
         Ok(())
     }
 
     /// A stray among encrypted files is not encrypted, so neither its name nor its bytes may be recorded.
-    fn may_be_stray(&self, link: &Link) -> bool {
+    pub(super) fn may_be_stray(&self, link: &Link) -> bool {
         self.outboards.are_sealed() && link.recorded.is_none()
     }
 
@@ -116,17 +133,16 @@ impl Recorder {
         // Nobody should edit the bucket's own folder, so a check calls each change there damage.
         let may_be_edited = self.is_adopted() || !(suspect.purpose.is_check() || self.outboards.are_sealed());
         let is_same_file = *id == suspect.inode.id;
-        let is_damaged = (is_same_file && row.is_damaged()) || self.is_known_damage(suspect.hashed.as_ref())?;
-        if may_be_edited
-            && !is_damaged
-            && (moved.is_some() || self.looks_edited(suspect.inode, stat, (*id, row), &link.path)?)
-        {
+        let is_edited = may_be_edited
+            && !self.is_known_damage(suspect.hashed.as_ref())?
+            && (moved.is_some() || self.looks_edited(suspect.inode, stat, (*id, row), &link.path)?);
+        if is_edited && !(is_same_file && row.is_damaged()) {
             return Ok((Mark::Foreign, may_keep));
         }
 
-        // It may have damage, but a program has resized it. Some keep the modification time.
+        // It may have damage, but also the work of a program. Some of those keep the modification time.
         let is_resized = row.size != stat.size && (!is_same_file || row.ctime_ns != stat.ctime_ns);
-        Ok((Mark::Damaged, may_keep && self.is_adopted() && is_resized))
+        Ok((Mark::Damaged, may_keep && self.is_adopted() && (is_edited || is_resized)))
     }
 
     fn is_known_damage(&self, hashed: Option<&Hashed<Aside>>) -> FsResult<bool> {
@@ -147,11 +163,8 @@ impl Recorder {
         }
 
         let former = self.recorded_folder(Id(*dir))?.unwrap_or_default().join(OsStr::from_bytes(name))?;
-        if !row.is_damaged() && self.looks_edited(inode, &suspect.idle.stat, (inode.id, &row), &former)? {
-            return Ok(Some(Mark::Foreign));
-        }
-        self.note_damaged_content(suspect, &former)?;
-        Ok(Some(Mark::Damaged))
+        let is_edited = !row.is_damaged() && self.looks_edited(inode, &suspect.idle.stat, (inode.id, &row), &former)?;
+        Ok(Some(if is_edited { Mark::Foreign } else { Mark::Damaged }))
     }
 
     /// Whether a check would take a file that differs from its record for edited. It is not read.
@@ -183,9 +196,9 @@ impl Recorder {
         Ok(!is_untouched && !self.has_seen_time(id, path, stat.mtime_ns)?)
     }
 
-    /// Whether a put at this path is possible. A recorded file above it, or a folder there, is recorded as removed. In a bucket's own
-    /// folder, that happens only for bytes that would be lost.
-    fn make_way(&self, path: &BucketPath, purpose: Purpose) -> FsResult<bool> {
+    /// Whether a put at this path is possible. A recorded file above it, or a folder there, is recorded as removed. Unless it stays
+    /// as a version of an adopted folder, that happens only for bytes that would be lost.
+    pub(super) fn make_way(&self, path: &BucketPath, purpose: Purpose) -> FsResult<bool> {
         if !self.can_take_snapshot() || self.stream.admit(false).is_err() {
             return Ok(false);
         }
@@ -201,9 +214,9 @@ impl Recorder {
                 continue;
             }
 
-            let gives_way = purpose.destroys() || self.is_adopted();
+            let gives_way = purpose.destroys() || (self.is_adopted() && self.stream.sink().keeps_replaced());
             if gives_way {
-                let mut rows = vec![Provenance::FOUND.row(&Provenance::of_swap(&above))];
+                let mut rows = vec![Provenance::FOUND.row(&Provenance::of_swap(above.as_bytes()))];
                 self.unrecord(&names, (folder.0, name.as_bytes().to_vec()), &row, &mut rows)?;
                 self.emit(&names, Cause::Foreign, Op::gone(row.kind == Kind::Directory, above), rows, Vec::new());
             }
@@ -275,7 +288,7 @@ impl Recorder {
     }
 
     /// The rows of the inode that had a name before `inode`.
-    fn displaced(&self, link: &Link, inode: &Inode) -> FsResult<Vec<Row>> {
+    pub(super) fn displaced(&self, link: &Link, inode: &Inode) -> FsResult<Vec<Row>> {
         let mut rows: Vec<Row> = Vec::new();
         if let Some((id, row)) = link.recorded.as_ref().filter(|(id, _)| *id != inode.id) {
             self.left_behind(&link.name.parent, &link.name.name, *id, &mut rows)?;
@@ -287,68 +300,8 @@ impl Recorder {
         Ok(rows)
     }
 
-    fn finish_found(&self, number: u64, purpose: Purpose) -> FsResult<()> {
+    pub(super) fn finish_found(&self, number: u64, purpose: Purpose) -> FsResult<()> {
         // A kill must not take the version after its bytes are gone.
         if purpose.destroys() { self.stream.wait(number) } else { Ok(()) }
-    }
-
-    /// Record an empty folder that the table does not have, because no put implies it. A git repository needs some of them.
-    pub(crate) fn keep_empty_folder(&self, inode: &Arc<Inode>) -> FsResult<()> {
-        let is_made_here = || inode.is_implied.load(Ordering::Acquire) || self.is_unread(inode.id);
-        if !self.is_adopted() || is_made_here() || self.is_in_place(inode)? {
-            return Ok(());
-        }
-        let is_empty = listing::names(inode.open_granted(OFlags::RDONLY | OFlags::DIRECTORY)?)?.is_empty();
-        let Some(link) = self.links_to_examine(inode)?.into_iter().next().filter(|_| is_empty) else { return Ok(()) };
-        // A recorded folder of this name has just been recognised, and must not give way.
-        if self.is_in_place(inode)? || link.recorded.is_some() || !self.make_way(&link.path, Purpose::Use)? {
-            return Ok(());
-        }
-
-        let names = self.lock_names();
-        if self.name_row(link.name.parent.id, &link.name.name)?.is_some() || !link.name.holds(inode)? {
-            return Ok(());
-        }
-
-        let stat = inode.stat()?;
-        let mut rows = vec![Provenance::FOUND.row(&Provenance::of_folder(self.stream.last() + 1))];
-        self.imply_dirs(&link.name.parent, &mut rows)?;
-        rows.extend(self.dir_rows(inode, &link.name.parent, &link.name.name, &stat)?);
-
-        let mkdir = Op::Mkdir { path: link.path, mode: stat.mode };
-        self.emit_by(&names, Actors::default(), Cause::Foreign, vec![mkdir], rows, Vec::new());
-        Ok(())
-    }
-
-    /// Handle a symbolic link that the table does not have under its name.
-    pub(super) fn keep_symlink(&self, inode: &Arc<Inode>, purpose: Purpose) -> FsResult<()> {
-        let Some(link) = self.links_to_examine(inode)?.into_iter().next() else { return Ok(()) };
-        let target = rustix::fs::readlinkat(&*inode.fd()?, "", Vec::new())?.into_bytes();
-        if self.may_be_stray(&link) || purpose == Purpose::Compare || !self.make_way(&link.path, purpose)? {
-            return Ok(());
-        }
-        self.stream.drain_for_client()?;
-
-        let names = self.lock_names();
-        if self.is_in_place(inode)? || !link.name.holds(inode)? {
-            return Ok(());
-        }
-        if self.stream.sink().has_link(&link.path, &target)? {
-            return self.recognize(&names, &link.path, None);
-        }
-        if link.recorded.is_some() && !purpose.destroys() && !self.is_adopted() {
-            return Ok(());
-        }
-
-        let stat = inode.stat()?;
-        let place = (&*link.name.parent, &*link.name.name);
-        let mut rows = self.displaced(&link, inode)?;
-        rows.extend(self.marked_rows_of(inode.id, place, &stat, Settled::Symlink, Mark::Foreign)?);
-        self.imply_dirs(&link.name.parent, &mut rows)?;
-
-        let put = table::put(link.path, Content::Symlink { target }, &stat, Evidence::Lease);
-        let number = self.emit(&names, Cause::Foreign, Op::Put(put), rows, Vec::new());
-        drop(names);
-        self.finish_found(number, purpose)
     }
 }

@@ -11,7 +11,7 @@ use crate::error::FsResult;
 use crate::hashing::Hashed;
 use crate::inode::{Dirty, EditState, Frozen, Inode, Occasion, View, Writing};
 use crate::lease::LeaseAnswer;
-use crate::mark::{Completion, Provenance};
+use crate::mark::Completion;
 use crate::meter::HASHED_BYTES;
 use crate::path::BucketPath;
 use crate::read_twice::END_BYTES;
@@ -272,11 +272,8 @@ impl Recorder {
         let at_rest = if may_rest { self.evidence_of_rest(inode, frozen) } else { None };
         let hashes = hashed.hashes;
         let mark = self.mark_view(inode, writing, frozen, verdict)?;
-        let mut foreign: Option<Provenance> = None;
-        if mark.is_foreign() {
-            let path = self.delivered_row(inode.id)?.map(|(_, path)| path);
-            foreign = Some(self.next_provenance((hashed.size, &hashes.blake3), path.as_ref(), mark, true)?);
-        }
+        let provenance = || self.next_provenance((hashed.size, &hashes.blake3), mark, true);
+        let foreign = mark.is_foreign().then(provenance).transpose()?;
         let completion = Completion { hashes, evidence: at_rest.unwrap_or(Evidence::Stat), foreign };
         frozen.result.get_or_init(|| (completion, hashed.inner.unreported()));
 

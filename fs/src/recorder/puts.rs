@@ -5,7 +5,7 @@ use crate::actor::Actors;
 use crate::change::{Cause, Content, Evidence, Mark, Op, Row};
 use crate::error::FsResult;
 use crate::inode::{Dirty, Inode, Name};
-use crate::mark::Notice;
+use crate::mark::{Notice, Provenance};
 use crate::path::BucketPath;
 use crate::stat::{Kind, Stat};
 use crate::stream::Pending;
@@ -17,7 +17,7 @@ pub(crate) struct Puts {
     pub(crate) cause: Cause,
     pub(crate) by: Actors,
     pub(crate) evidence: Evidence,
-    /// As in [`crate::Provenance`].
+    /// As in [`Provenance`].
     pub(crate) has_writes: bool,
     /// Whether a foreign content gets a [`Notice`].
     pub(crate) is_news: bool,
@@ -70,14 +70,19 @@ impl Recorder {
         let mut rows = puts.rows;
         rows.push(table::set(table::inode_key(inode.id), row)?);
         if let Some(hashes) = hashes.filter(|_| mark.is_foreign()) {
-            let path = links.first().map(|(_, path)| path);
-            let provenance = self.next_provenance((row.size, &hashes.blake3), path, mark, puts.has_writes)?;
-            rows.push(provenance.row(&hashes.blake3));
+            rows.push(self.next_provenance((row.size, &hashes.blake3), mark, puts.has_writes)?.row(&hashes.blake3));
+        } else if let Some(hashes) = hashes.filter(|_| mark == Mark::Accepted) {
+            // The owner has said that these bytes are not damage.
+            let known = self.provenance(&hashes.blake3)?;
+            rows.extend(known.is_damaged.then(|| Provenance { is_damaged: false, ..known }.row(&hashes.blake3)));
         }
 
         let mut ops: Vec<Op> = Vec::with_capacity(links.len());
         for (name, path) in links {
             self.imply_dirs(&name.parent, &mut rows)?;
+            if mark == Mark::Damaged && self.name_row(name.parent.id, &name.name)?.is_none() {
+                rows.extend(self.origin_row(inode.id, row, path)?);
+            }
             let name_row = NameRow { id: inode.id.0, kind: Kind::File };
             rows.push(table::set(table::name_key(name.parent.id, &name.name), &name_row)?);
             if mark.is_foreign() && puts.is_news {

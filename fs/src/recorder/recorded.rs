@@ -285,7 +285,7 @@ impl Recorder {
         rows.push(table::set(table::inode_key(inode.id), &row.marked(mark).differing(differs))?);
         self.stream.note(rows);
 
-        if self.is_adopted() && !self.has_seen_time(inode.id, &link.path, stat.mtime_ns)? {
+        if !self.has_seen_time(inode.id, &link.path, stat.mtime_ns)? {
             self.note_time(inode.id, stat.mtime_ns);
         }
         Ok(())

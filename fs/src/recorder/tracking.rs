@@ -2,7 +2,7 @@
 
 use super::Recorder;
 use crate::baseline::{Baseline, Comparison, EVERYTHING, Edges, Verdict, groups_of};
-use crate::change::{Cause, Mark};
+use crate::change::{Cause, Mark, Row};
 use crate::error::FsResult;
 use crate::inode::{Dirty, Inode, LARGE_BYTES, Tracking, Writing};
 use crate::intent::Intent;
@@ -10,7 +10,7 @@ use crate::mark::Provenance;
 use crate::path::BucketPath;
 use crate::ranges::Ranges;
 use crate::recorder::Purpose;
-use crate::stat::Stat;
+use crate::stat::{Id, Stat};
 use crate::table::InodeRow;
 use crate::vfs::NODE;
 use std::ops::Range;
@@ -38,27 +38,27 @@ impl Recorder {
         Ok(Provenance::decode(self.stream.row(&Provenance::key(blake3))?))
     }
 
-    /// The provenance of a foreign content at a path. Another file may have the same content, so what is known about it stays.
+    /// The provenance of a foreign content. Another file may have the same one, so what is known about it stays.
     pub(super) fn next_provenance(
         &self,
         (size, blake3): (u64, &[u8; 32]),
-        path: Option<&BucketPath>,
         mark: Mark,
         has_writes: bool,
     ) -> FsResult<Provenance> {
-        let mut next = Provenance { is_damaged: mark == Mark::Damaged, has_writes, good: None };
+        let mut next = Provenance { is_damaged: mark == Mark::Damaged, has_writes };
         if let row @ Some(_) = self.stream.row(&Provenance::key(blake3))?.filter(|_| size > 0) {
             let known = Provenance::decode(row);
             next.is_damaged |= known.is_damaged;
             next.has_writes |= known.has_writes;
-            next.good = known.good;
-        }
-
-        // All emptied files have the same content.
-        if let (true, None, Some(path)) = (next.is_damaged && size > 0, next.good, path) {
-            next.good = self.stream.sink().last_vouched(path)?.map(|good| good.put);
         }
         Ok(next)
+    }
+
+    /// The row that connects a new name of a damaged file with its history.
+    pub(crate) fn origin_row(&self, id: Id, row: &InodeRow, path: &BucketPath) -> FsResult<Option<Row>> {
+        let Some(hashes) = row.content.hashes().filter(|_| row.is_damaged()) else { return Ok(None) };
+        let Some((_, origin)) = self.delivered_entry(id)? else { return Ok(None) };
+        Ok(Some(Row { key: Provenance::origin_key(&hashes.blake3, path.as_bytes()), value: Some(origin.put.to_vec()) }))
     }
 
     /// Whether a row has a foreign content with the work of programs in it.

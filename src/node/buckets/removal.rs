@@ -67,6 +67,10 @@ impl Node {
         if !conf.adopted || conf.kind()? != BucketKind::Lz || !is_behind() {
             return Ok(());
         }
+        // The versions are about to be erased, so a staged file that is in conflict with the archive must stay in it.
+        if let Some(packs) = Versions::of(self).packs(&bucket_id(conf)?) {
+            packs.set_keeps_replaced(false);
+        }
         self.bucket(&conf.origin)?.fs()?.sync().map_err(errors::fs)?;
         self.close_bucket(&conf.origin)?;
         if is_behind() {

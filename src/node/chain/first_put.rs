@@ -1,4 +1,4 @@
-//! Follows a file back through its puts: to the oldest of an unbroken run of its content, or to the last one that is not foreign.
+//! Follows a file back through its puts: to the oldest of an unbroken run of its content, or to the last good one.
 //!
 //! A `chmod`, or saving the same bytes again, is a new put. Each transaction names the one whose entry it replaced (`prior`), and a
 //! move also the one whose entry it moved (`source`). The run ends at another content, a removal, or an erased transaction.
@@ -8,7 +8,7 @@ use crate::node::errors;
 use std::collections::HashSet;
 use wizefs_ledger::state::EntryVersion;
 use wizefs_ledger::{
-    Cause, Content, Entry, EntryNode, FileBody, FileOp, Leaf, Ledger, Logged, Put, Transaction, TreePath, TxId,
+    Content, Entry, EntryNode, FileBody, FileOp, Leaf, Ledger, Logged, Put, Transaction, TreePath, TxId,
 };
 
 /// An entry: the transaction that set or moved it, and the path that it had later.
@@ -46,18 +46,30 @@ pub(super) fn first_put(
     Ok(first)
 }
 
-/// The entry of the newest put that is not foreign among those that lead to this entry. What was moved to a path comes before what it replaced.
-pub(in crate::node) fn last_vouched(ledger: &Ledger, entry: Place) -> Result<Option<Entry>> {
+/// The newest wanted entry among the puts that lead to this one. What was moved to a path comes before what it replaced. `origin` may
+/// continue from a put that has replaced nothing.
+pub(super) fn last_put(
+    ledger: &Ledger,
+    entry: Place,
+    is_wanted: &dyn Fn(&Entry) -> Result<bool>,
+    origin: &dyn Fn(&Put) -> Result<Option<Place>>,
+) -> Result<Option<Entry>> {
     let mut seen = HashSet::new();
     let mut entries = vec![entry];
     while let Some((txid, path)) = entries.pop() {
         let logged = ledger.transaction(&txid).map_err(errors::ledger)?.filter(|_| seen.insert((txid, path.clone())));
         let Some(change) = logged.as_ref().and_then(|logged| logged.transaction.as_ref()?.file()) else { continue };
         let (moved, replaced) = match &change.op {
-            FileOp::Put(put) | FileOp::Accept(put) if name(&put.path) == name(&path) => match change.cause {
-                Cause::Foreign => (None, at(change.prior, &put.path)),
-                _ => return Ok(Some(entry_of(txid, change, put))),
-            },
+            FileOp::Put(put) | FileOp::Accept(put) if name(&put.path) == name(&path) => {
+                let entry = entry_of(txid, change, put);
+                if is_wanted(&entry)? {
+                    return Ok(Some(entry));
+                }
+                match at(change.prior, &put.path) {
+                    None => (None, origin(put)?),
+                    replaced => (None, replaced),
+                }
+            }
             _ => before_move(change, &path),
         };
         entries.extend(replaced.into_iter().chain(moved));
@@ -65,7 +77,7 @@ pub(in crate::node) fn last_vouched(ledger: &Ledger, entry: Place) -> Result<Opt
     Ok(None)
 }
 
-pub(super) fn entry_of(txid: TxId, change: &FileBody, put: &Put) -> Entry {
+fn entry_of(txid: TxId, change: &FileBody, put: &Put) -> Entry {
     let Put { content, mode, uid, gid, mtime_ns, evidence, .. } = put.clone();
     let leaf = Leaf {
         put: None,

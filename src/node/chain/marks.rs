@@ -1,13 +1,13 @@
 //! The marks of recorded contents: the ledger says what is accepted, recovered or foreign, and the bucket's table which of that is damage.
 
-use super::first_put::{entry_of, last_vouched};
+use super::first_put::last_put;
 use crate::error::Result;
 use crate::node::errors;
 use crate::notary::bucket_key;
 use std::ops::ControlFlow;
-use wizefs_fs::{BucketPath, LedgerEntry, Mark, Provenance};
+use wizefs_fs::{LedgerEntry, Mark, Provenance};
 use wizefs_ledger::{
-    BucketId, Cause, Content, Entry, FileBody, FileOp, Hash, History, Ledger, Logged, Order, TreePath, TxId,
+    BucketId, Cause, Content, Entry, FileBody, FileOp, Hash, History, Ledger, Logged, Order, Put, TreePath, TxId,
 };
 
 #[derive(Clone, Copy)]
@@ -88,24 +88,59 @@ impl<'a> Marks<'a> {
         }
     }
 
-    /// The last good entry of a file whose present one is foreign.
+    /// What a repair makes of a foreign file: its last entry without damage, or for an edit its last one that is not foreign.
     pub(crate) fn last_good(&self, entry: &Entry, path: &TreePath) -> Result<Option<Entry>> {
-        if !is_foreign(entry) {
-            return Ok(None);
+        if !self.is_damaged(entry)? {
+            return self.last_vouched(entry, path);
         }
-
-        if let Some(txid) = self.provenance(entry.hashed().map(|(_, blake3)| blake3))?.good.map(Hash)
-            && let Some(change) = self.change(&txid)?
-            && let FileOp::Put(put) | FileOp::Accept(put) = &change.op
-        {
-            return Ok(Some(entry_of(txid, &change, put)));
-        }
-        last_vouched(self.ledger, (entry.txid, path.clone()))
+        self.last_entry(entry, path, &|entry| Ok(!self.is_damaged(entry)?))
     }
 
-    /// Whether wizefs has found a file in the place of a recorded folder at this stored path, or the reverse.
-    pub(crate) fn is_swapped(&self, path: &BucketPath) -> Result<bool> {
-        Ok(!self.provenance(Some(Provenance::of_swap(path)))?.has_writes)
+    /// The last entry that is not foreign, of a file whose present one is.
+    pub(crate) fn last_vouched(&self, entry: &Entry, path: &TreePath) -> Result<Option<Entry>> {
+        if is_foreign(entry) { self.last_entry(entry, path, &|entry| Ok(!is_foreign(entry))) } else { Ok(None) }
+    }
+
+    fn is_damaged(&self, entry: &Entry) -> Result<bool> {
+        Ok(is_foreign(entry) && self.provenance(entry.hashed().map(|(_, blake3)| blake3))?.is_damaged)
+    }
+
+    fn last_entry(
+        &self,
+        entry: &Entry,
+        path: &TreePath,
+        is_wanted: &dyn Fn(&Entry) -> Result<bool>,
+    ) -> Result<Option<Entry>> {
+        last_put(self.ledger, (entry.txid, path.clone()), is_wanted, &|put| self.origin(put))
+    }
+
+    /// The put that a damaged one continues without naming it, and its path.
+    fn origin(&self, put: &Put) -> Result<Option<(TxId, TreePath)>> {
+        let Some((_, Some(blake3))) = put.content.file() else { return Ok(None) };
+        let row = self.ledger.local(&self.origin_key(&blake3, &put.path)).map_err(errors::ledger)?;
+        let Some(txid) = row.and_then(|row| row.try_into().ok()).map(Hash) else { return Ok(None) };
+        Ok(self.change(&txid)?.map(|change| (txid, change.op.paths().0.clone())))
+    }
+
+    fn origin_key(&self, blake3: &[u8; 32], path: &TreePath) -> Vec<u8> {
+        bucket_key(self.bucket, b'r', &Provenance::origin_key(blake3, path.as_bytes()))
+    }
+
+    /// Call this before an earlier entry is restored at a path, so that a damaged one keeps its history.
+    pub(crate) fn note_origin(&self, entry: &Entry, path: &TreePath) -> Result<()> {
+        let Some((_, blake3)) = entry.hashed() else { return Ok(()) };
+        if !self.is_damaged(entry)? {
+            return Ok(());
+        }
+
+        let Some(good) = self.last_good(entry, path)? else { return Ok(()) };
+        let row = (self.origin_key(&blake3, path), Some(good.txid.0.to_vec()));
+        self.ledger.write_local(&[row]).map_err(errors::ledger)
+    }
+
+    /// As [`Marks::is_new`], and it has not taken the place of a recorded file or folder.
+    pub(crate) fn is_addition(&self, entry: &Entry, path: &TreePath) -> Result<bool> {
+        Ok(self.is_new(entry, path)? && self.provenance(Some(Provenance::of_swap(path.as_bytes())))?.has_writes)
     }
 
     /// Whether the ledger has a file or folder only because wizefs has found it.
@@ -113,7 +148,7 @@ impl<'a> Marks<'a> {
         let mut left = vec![(path.clone(), entry.clone())];
         while let Some((path, entry)) = left.pop() {
             if !entry.is_directory() {
-                if !self.is_found(&entry)? || self.last_good(&entry, &path)?.is_some() {
+                if !self.is_found(&entry)? || self.last_vouched(&entry, &path)?.is_some() {
                     return Ok(false);
                 }
                 continue;
@@ -132,7 +167,7 @@ impl<'a> Marks<'a> {
     /// The file at a path for the bucket's recorder, or with `is_vouched` its last content that is not foreign.
     pub(super) fn ledger_entry(&self, path: &TreePath, is_vouched: bool) -> Result<Option<LedgerEntry>> {
         let entry = match self.ledger.entry(self.bucket, path).map_err(errors::ledger)? {
-            Some(entry) if is_vouched && is_foreign(&entry) => self.last_good(&entry, path)?,
+            Some(entry) if is_vouched && is_foreign(&entry) => self.last_vouched(&entry, path)?,
             entry => entry,
         };
         let Some(entry) = entry else { return Ok(None) };
@@ -145,7 +180,7 @@ impl<'a> Marks<'a> {
                 found.size = *size;
                 found.hashes = Some(wizefs_fs::Hashes { blake3: hashes.blake3, sha256: hashes.sha256 });
             }
-            Content::Symlink { .. } => {}
+            Content::Symlink { target } => found.target = Some(blake3::hash(target).into()),
         }
         found.put = entry.content_txid().0;
         found.mode = leaf.mode;

@@ -388,6 +388,10 @@ impl ChangeSink for WakingSink {
         self.packs.as_ref().is_some_and(|packs| packs.is_kept(size, blake3).unwrap_or(false))
     }
 
+    fn keeps_replaced(&self) -> bool {
+        self.packs.as_ref().is_some_and(|packs| packs.keeps_replaced())
+    }
+
     fn takes_snapshots(&self) -> bool {
         self.packs.as_ref().is_some_and(|packs| packs.are_on())
     }

@@ -150,7 +150,7 @@ impl<'n> Foreign<'n> {
 
         let marks = Marks::of(&self.node.ledger, &self.bucket.id);
         match self.entry(path)? {
-            Some(entry) if !fs.is_undelivered(path) && marks.is_new(&entry, &self.bucket.tree_path(path)?)? => {
+            Some(entry) if !fs.is_undelivered(path) && marks.is_addition(&entry, &self.bucket.tree_path(path)?)? => {
                 let removed = fs.record_missing(path);
                 self.node.forget_findings(&self.bucket.name, &[path.into()]);
                 Ok(removed)
@@ -359,7 +359,7 @@ impl<'n> Foreign<'n> {
         let is_of_content = finding.fields.iter().any(|field| field == "content" || field == "size");
         let marks = Marks::of(&self.node.ledger, &self.bucket.id);
         let is_new = match &entry {
-            Some(entry) => marks.is_new(entry, &self.bucket.tree_path(&path)?)? && !marks.is_swapped(&stored)?,
+            Some(entry) => marks.is_addition(entry, &self.bucket.tree_path(&path)?)?,
             None => true,
         };
         let is_edited = || is_readable && (!is_of_content || fs.is_edit(&stored));

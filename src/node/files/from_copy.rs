@@ -5,7 +5,7 @@ use super::replaced::Replaced;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
-use crate::node::chain::first_put::last_vouched;
+use crate::node::chain::marks::Marks;
 use crate::node::copies::Copies;
 use crate::node::{Node, OpenBucket, errors};
 use sha2::{Digest, Sha256};
@@ -158,7 +158,8 @@ impl<'n> FromCopy<'n> {
         let name = &self.bucket.name;
         let recorded = match self.node.leaf(&self.bucket, path)? {
             Some((entry, leaf)) if leaf.cause == Cause::Foreign => {
-                let good = last_vouched(&self.node.ledger, (entry.txid, self.bucket.tree_path(path)?))?;
+                let good = Marks::of(&self.node.ledger, &self.bucket.id)
+                    .last_vouched(&entry, &self.bucket.tree_path(path)?)?;
                 good.as_ref()
                     .and_then(Entry::leaf)
                     .and_then(|leaf| Recorded::of(&leaf.content, leaf.mode, leaf.mtime_ns))

@@ -233,7 +233,7 @@ impl Versions<'_> {
         };
         let bytes = repository.packs.bytes();
         if dry_run {
-            job.each_needed(&past, &mut |_, blake3, path| {
+            job.each_needed(&past, |_, blake3, path| {
                 kept(blake3, path);
                 Ok(())
             })?;

@@ -131,6 +131,7 @@ impl Repository {
     }
 
     fn apply_limit(&self) {
+        self.packs.set_keeps_replaced(self.settings().mode == VersionsMode::On);
         let is_on = self.settings().mode != VersionsMode::Off;
         self.packs.set_limit(is_on.then(|| self.limit(self.tally().is_initial)));
     }

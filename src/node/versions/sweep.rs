@@ -8,13 +8,13 @@ use super::settings::Source;
 use super::tally::{Update, content_put};
 use crate::api::VersionsMode;
 use crate::error::Result;
-use crate::node::chain::marks::Marks;
+use crate::node::chain::marks::{Marks, is_foreign};
 use crate::node::errors;
 use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 use wizefs_fs::packs::{Purpose, Sweep};
-use wizefs_ledger::{Past, TreePath};
+use wizefs_ledger::{Entry, Past, TreePath};
 
 /// A sweep begins when the packs have this part of their capacity, in tenths,
 const FULL_TENTHS: u64 = 9;
@@ -99,7 +99,7 @@ impl Job<'_> {
             }
         }
         let past = self.past()?;
-        self.each_needed(&past, &mut mark)?;
+        self.each_needed(&past, mark)?;
         Ok((sweep, past))
     }
 
@@ -107,12 +107,15 @@ impl Job<'_> {
     pub(super) fn each_needed(
         &self,
         past: &Past,
-        visit: &mut dyn FnMut(u64, &[u8; 32], &TreePath) -> Result<()>,
+        mut visit: impl FnMut(u64, &[u8; 32], &TreePath) -> Result<()>,
     ) -> Result<()> {
+        let marks = Marks::of(self.ledger, &self.bucket.id);
         self.each_present(past, past.end(), &mut |present| {
-            if let Some(good) = Marks::of(self.ledger, &self.bucket.id).last_good(present.entry, present.path)?
-                && let Some((size, blake3)) = good.hashed()
-            {
+            let good = marks.last_good(present.entry, present.path)?;
+            let is_edit = good.as_ref().is_some_and(is_foreign);
+            let vouched = if is_edit { marks.last_vouched(present.entry, present.path)? } else { None };
+
+            for (size, blake3) in good.iter().chain(&vouched).filter_map(Entry::hashed) {
                 visit(size, &blake3, present.path)?;
             }
             visit(present.size, &present.blake3, present.path)

@@ -79,3 +79,39 @@ fn a_staged_file_does_not_replace_the_edit_of_another_zip_program() {
         grep unsaved m/small.conflict-* || contents small | says unsaved; wizefs stop; unzip -p a.zip letter | says week"#,
     );
 }
+
+#[test]
+fn a_staged_folder_does_not_replace_the_file_of_another_zip_program() {
+    run(
+        ARCHIVE,
+        r#"mkdir m/notes; echo mine > m/notes/a; take; kill_node; echo theirs > notes; zip -qd a.zip 'notes/*'; zip -q a.zip notes
+        up m; grep theirs m/notes; grep mine m/notes.conflict-*/a; wizefs stop; unzip -p a.zip notes | says theirs"#,
+    );
+}
+
+#[test]
+fn a_damaged_link_is_named_and_repaired() {
+    run(
+        LZ,
+        r#"ln -s the-target m/link; wizefs stop; archive=root/buckets/s/s.zip
+        printf X | dd of=$archive bs=1 conv=notrunc seek=$(grep -abom 1 the-target $archive | cut -d: -f1)
+        finds damaged link; never 26 wizefs accept s --all; wizefs repair s; up m; [ $(readlink m/link) = the-target ]"#,
+    );
+}
+
+#[test]
+fn an_implied_folder_that_is_emptied_and_renamed_stays() {
+    run(
+        ("--kind lz --from $(mkdir d; echo 1 > d/a; zip -qrD a.zip d; echo a.zip)", ""),
+        "mv m/d/a m/a; mv m/d m/e; wizefs stop; wizefs verify s; unzip -l a.zip e/",
+    );
+}
+
+#[test]
+fn a_delete_leaves_both_sides_of_a_conflict_in_the_archive() {
+    run(
+        ARCHIVE,
+        r#"echo saved > m/letter; take; kill_node; echo week > letter; zip -q a.zip letter; wizefs delete s
+        unzip -p a.zip letter | says week; unzip -p a.zip 'letter.conflict-*' | says saved"#,
+    );
+}

@@ -233,3 +233,31 @@ fn a_webdav_move_over_a_folder_keeps_its_edits_under_their_names() {
         wizefs versions s/to/new | says foreign"#,
     );
 }
+
+#[test]
+fn a_damaged_file_that_is_rewritten_outside_is_kept() {
+    run(
+        ADOPTED,
+        r#"echo 1111 > m/a; take; touch -r $back/a time; forge $back/a X; touch -r time $back/a; finds damaged a
+        forge $back/a work; never 26 wizefs verify s; contents a | says work
+
+        wizefs accept s/a; mv $back/a $back/moved; wizefs accept s --all; wizefs verify s"#,
+    );
+}
+
+#[test]
+fn overwriting_outside_bytes_that_have_no_version_is_a_problem() {
+    run(
+        ADOPTED,
+        "wizefs bucket versions s --space 1M; noise 3M > $back/large; forge m/large new; eventually has_problem bytes-lost",
+    );
+}
+
+#[test]
+fn a_folder_that_a_passing_file_has_replaced_stays_missing() {
+    run(
+        ADOPTED,
+        r#"mkdir m/d; echo 1 > m/d/a; take; rm -r $back/d; echo file > $back/d; never 26 wizefs verify s
+        contents d | says file; rm $back/d; finds missing d"#,
+    );
+}

@@ -5,7 +5,7 @@ use super::moves::NewMoves;
 use super::{Mirror, Problems, bucket_path};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
-use crate::node::chain::first_put::last_vouched;
+use crate::node::chain::marks;
 use crate::node::copies::distrust::without_set_id;
 use crate::node::copies::download::Room;
 use crate::node::copies::sink::{self, Marks, ToDo};
@@ -173,7 +173,7 @@ impl Mirror<'_> {
         let is_foreign = matches!(&item.recorded, Recorded::Leaf(leaf) if leaf.cause == Cause::Foreign);
         let (true, Some(wanted), Some(_)) = (is_foreign, item.wanted(), item.old_mode) else { return Ok(()) };
         let Some(entry) = self.entry(&item.path)? else { return Ok(()) };
-        let vouched = last_vouched(self.ledger, (entry.txid, item.path.clone()))?;
+        let vouched = marks::Marks::of(self.ledger, &self.bucket.id).last_vouched(&entry, &item.path)?;
         let Some((size, blake3)) = vouched.and_then(|entry| entry.hashed()) else { return Ok(()) };
         if Versions::of(self.copies.node).is_kept(&self.bucket.id, size, &blake3)? {
             return Ok(());

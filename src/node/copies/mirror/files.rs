@@ -136,6 +136,7 @@ impl Mirror<'_> {
             && room.take(wanted.size).is_ok_and(|_taken| {
                 self.write(&item.at, Source::Packs(&packs, wanted.size, wanted.blake3), &metadata).is_ok()
             })
+            && (metadata.mtime_ns == leaf.mtime_ns || self.copy.note_modified(&item.at).is_ok())
     }
 
     /// Take a content out of the packs. `None` if they cannot give it, and another machine may.

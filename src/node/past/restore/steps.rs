@@ -6,6 +6,7 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::node::chain::marks::Marks;
 use crate::node::errors;
+use crate::node::files::ledger_paths::tree_path;
 use crate::node::past::PastFound;
 use crate::node::snapshots::Rights;
 use crate::parallel::in_parallel;
@@ -221,10 +222,12 @@ impl Job<'_> {
             let parent = self.files.metadata(&folder).map_err(errors::fs)?;
             (metadata.uid, metadata.gid) = (parent.uid, parent.gid);
         }
-        let mark = match what {
-            What::Leaf(wanted) => Marks::of(&self.node.ledger, &self.then.id).mark(&wanted.entry)?,
-            _ => Mark::None,
-        };
+        let mut mark = Mark::None;
+        if let What::Leaf(wanted) = what {
+            let marks = Marks::of(&self.node.ledger, &self.then.id);
+            marks.note_origin(&wanted.entry, &tree_path(path)?)?;
+            mark = marks.mark(&wanted.entry)?;
+        }
         let files = self.files.marked(mark);
         let write =
             |source: Source<'_>| files.write(path, source, &metadata, present.as_ref().into()).map_err(errors::fs);
