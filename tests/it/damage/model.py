@@ -177,6 +177,8 @@ def behind_the_mount(name, act):
 
 def damage(name):
     behind_the_mount(name, rot)
+    # Otherwise a check would nearly always find it before a program writes the file.
+    chance.choice([write, write, resize, only_open])(name)
 
 
 def edit(name):
