@@ -350,7 +350,7 @@ fn a_touch_does_not_make_later_damage_look_like_an_edit() {
         ADOPTED,
         r#"seq 9000 > m/a; take; touch -d 2020-01-01 m/a; wizefs offsite add store --recovery key; take --offsite
         wizefs stop; rm -r $back; export WIZEFS_ROOT=$PWD/second; wizefs offsite rescue key
-        rot $back/a 100; ln $back/a disk/link; never 26 wizefs accept s --all; finds damaged a"#,
+        rot $back/a 100; ln $back/a disk/link; never 26 wizefs accept s --all; finds damaged a; wizefs stop"#,
     );
 }
 

@@ -112,7 +112,7 @@ fn the_owner_can_use_all_routes_and_a_token_without_a_role_names_no_path() {
         if route.path != "/v1/stop" {
             assert_eq!(
                 is_refusal(&route.ask(&rest, &old, "absent")),
-                ["/v1/places", "/v1/buckets/{bucket}/backing"].contains(&route.path.as_str()),
+                ["/v1/places", "/v1/keep", "/v1/buckets/{bucket}/backing"].contains(&route.path.as_str()),
                 "{}",
                 route.path
             );
