@@ -95,6 +95,23 @@ impl Findings {
         })
     }
 
+    /// The findings that add something to these, by their paths.
+    fn news_among<'a>(&self, new: &'a [Finding]) -> BTreeMap<Vec<u8>, &'a Finding> {
+        // A finding without a name may be the same one.
+        if self.unnamed() != [0; 3] {
+            return BTreeMap::new();
+        }
+
+        let mut news: BTreeMap<Vec<u8>, &Finding> = new.iter().map(|found| (found.path.bytes(), found)).collect();
+        for old in &self.findings {
+            let path = old.path.bytes();
+            if news.get(&path).is_some_and(|new| [new.difference, Difference::Damaged].contains(&old.difference)) {
+                news.remove(&path);
+            }
+        }
+        news
+    }
+
     /// Replace some findings by others. Those without a name still count.
     fn replace(&mut self, is_over: impl Fn(&Finding) -> bool, mut new: Vec<Finding>) {
         let unnamed = self.unnamed();
@@ -193,21 +210,15 @@ impl Node {
 
     /// Add findings, unless their paths are listed in the same way, or as damaged.
     pub(in crate::node) fn add_findings(&self, name: &BucketName, new: Vec<Finding>) {
-        let mut new: BTreeMap<Vec<u8>, Finding> = new.into_iter().map(|found| (found.path.bytes(), found)).collect();
-        let (last, _) = self.last_check(name);
-        for old in &last.findings {
-            let path = old.path.bytes();
-            if new.get(&path).is_some_and(|new| [new.difference, Difference::Damaged].contains(&old.difference)) {
-                new.remove(&path);
-            }
+        if self.last_check(name).0.news_among(&new).is_empty() {
+            return;
         }
 
-        // A finding without a name may be the same one.
-        if !new.is_empty() && last.unnamed() == [0; 3] {
-            self.change_findings(name.clone(), |findings| {
-                findings.replace(|old| new.contains_key(&old.path.bytes()), new.values().cloned().collect());
-            });
-        }
+        // A check may have ended since that look. Its findings say more, such as the damaged ranges.
+        self.change_findings(name.clone(), |findings| {
+            let news = findings.news_among(&new);
+            findings.replace(|old| news.contains_key(&old.path.bytes()), news.values().copied().cloned().collect());
+        });
     }
 
     pub(crate) fn note_comparing(&self, name: &BucketName, is_comparing: bool) {
