@@ -237,8 +237,8 @@ fn a_repair_of_one_name_keeps_its_hard_links() {
 fn a_kill_hides_no_damage_in_a_file_that_was_written_during_its_snapshot() {
     run_with_rot(
         PLAIN,
-        r#"(exec 7> m/log; noise 8M >&7; touch begun; while echo line >&7; do :; done) 2> /dev/null & eventually test -e begun
-        take; rot $back/log 100000; kill_node; wait; up m; take; finds damaged log"#,
+        r#"(exec 7> m/log; noise 8M >&7; touch begun; while echo line >&7; do :; done) &> /dev/null & eventually test -e begun
+        take; rot $back/log 100000 busy; kill_node; wait; up m; take; finds damaged log"#,
     );
 }
 
