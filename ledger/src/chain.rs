@@ -61,7 +61,7 @@ pub use forget::Forgotten;
 pub use keys::Owner;
 pub use merge::{Adopted, MergedBlock, Standing};
 pub(crate) use open::{FIRST_PENDING, GENESIS, LATEST_CHECKPOINT, TIP, verifier};
-pub use past::{Past, Removed, Replaced};
+pub use past::{ClockJump, Event, EventKind, Held, Past, Removed, Replaced};
 pub use prove::Bundle;
 pub use query::Named;
 pub(crate) use rules::{HeaderRules, is_marker, may_recover, may_seal};

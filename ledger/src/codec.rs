@@ -143,7 +143,7 @@ impl TreePath {
     }
 
     /// This path with `to` instead of its prefix `from`; `None` if it is not at or below `from`, or becomes too long.
-    pub(crate) fn rebased(&self, from: &TreePath, to: &TreePath) -> Option<TreePath> {
+    pub fn rebased(&self, from: &TreePath, to: &TreePath) -> Option<TreePath> {
         let rest = self.below(from)?;
         if rest.is_empty() {
             return Some(to.clone());

@@ -40,8 +40,8 @@ pub use address::{AddressHash, BadAddress};
 pub use block::{Block, DEFAULT_STAMP_BITS, Genesis, Header, MAX_STAMP_BITS};
 pub use bucket_key::BucketKey;
 pub use chain::{
-    Adopted, Arrival, Bundle, Forgotten, History, Ledger, LedgerError, Lifetime, Logged, MergedBlock, Named, OpenError,
-    OpenOptions, Order, Owner, Past, Removed, Replaced, Row, Space, Standing,
+    Adopted, Arrival, Bundle, ClockJump, Event, EventKind, Forgotten, Held, History, Ledger, LedgerError, Lifetime,
+    Logged, MergedBlock, Named, OpenError, OpenOptions, Order, Owner, Past, Removed, Replaced, Row, Space, Standing,
 };
 pub use checkpoint::{Checkpoint, CheckpointError, LogKey, Vkey};
 pub use codec::{Label, TreePath};

@@ -42,6 +42,19 @@ impl Ledger {
         Ok(lifetimes)
     }
 
+    /// Every bucket whose creation is final, open or deleted.
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    pub fn all_buckets(&self) -> Result<Vec<BucketId>> {
+        let mut ids = Vec::new();
+        self.read(scan_prefix(&*self.store, Column::State, &[row::BUCKET], &mut |key, _| {
+            ids.push(stored(&key[1..]));
+            ControlFlow::Continue(())
+        }))?;
+        ids.into_iter().map(|id| self.read(id)).collect()
+    }
+
     /// Log index of the creation of a bucket that the sealed state has.
     pub(super) fn created(&self, bucket: &BucketId) -> Result<u64> {
         let missing = || StoreError::Corrupt(format!("the creation of bucket {bucket} is missing"));
@@ -66,12 +79,26 @@ impl Ledger {
     /// # Errors
     /// [`LedgerError::Refused`] unless `hex` is 12 to 64 hexadecimal digits; or see [`LedgerError`].
     pub fn transactions_beginning(&self, hex: &str) -> Result<Vec<Logged>> {
+        let mut found = self.with_beginning(hex, 12)?;
+        found.truncate(2);
+        Ok(found)
+    }
+
+    /// All transactions whose ids begin with these hexadecimal digits, of which there are 8 to 64.
+    ///
+    /// # Errors
+    /// As [`Ledger::transactions_beginning`].
+    pub fn search_transactions(&self, hex: &str) -> Result<Vec<Logged>> {
+        self.with_beginning(hex, 8)
+    }
+
+    fn with_beginning(&self, hex: &str, least: usize) -> Result<Vec<Logged>> {
         let bound = |filled: String| {
             let mut id = Hash::ZERO;
-            decode_hex(&filled, &mut id.0).filter(|()| hex.len() >= 12).map(|()| id)
+            decode_hex(&filled, &mut id.0).filter(|()| hex.len() >= least).map(|()| id)
         };
         let (Some(lowest), Some(highest)) = (bound(format!("{hex:0<64}")), bound(format!("{hex:f<64}"))) else {
-            return Err(LedgerError::Refused("the id of a transaction has 12 to 64 hexadecimal digits".into()));
+            return Err(LedgerError::Refused(format!("the id of a transaction has {least} to 64 hexadecimal digits")));
         };
         let ids = lowest..=highest;
         // The pending ones are read first, so that one which is sealed meanwhile is not missed.
@@ -93,7 +120,6 @@ impl Ledger {
                 found.push(logged);
             }
         }
-        found.truncate(2);
         Ok(found)
     }
 }

@@ -12,7 +12,6 @@ use std::collections::BTreeMap;
 use super::index::{bucket_of, bucket_prefix, index_in, path_prefix};
 use super::*;
 use crate::transaction::FileOp;
-use saves::Replaced;
 
 /// How many index rows to read at once.
 const PAGE: usize = 256;
@@ -28,6 +27,17 @@ struct Timeline<'a> {
 
 /// The paths that are followed backwards. `true` means in full: earlier files at the same path belong to the history too.
 pub(super) type Trails = BTreeMap<TreePath, bool>;
+
+/// What the history of a path has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Width {
+    /// The changes under its name, and under the earlier names of its files.
+    Names,
+    /// For a file, also the earlier events of its documents.
+    Documents,
+    /// The same, and a removed directory counts as the file that had its name.
+    Versions,
+}
 
 /// Called with each position that was examined, and the transaction if it belongs to the history.
 type Step<'a> = dyn FnMut(u64, Option<Logged>) -> ControlFlow<()> + 'a;
@@ -63,17 +73,28 @@ impl Ledger {
         from: Option<u64>,
         visit: &mut dyn FnMut(Option<Logged>) -> ControlFlow<()>,
     ) -> Result<()> {
+        self.visit_with(Width::Names, which, order, from, visit)
+    }
+
+    fn visit_with(
+        &self,
+        width: Width,
+        which: &History,
+        order: Order,
+        from: Option<u64>,
+        visit: &mut dyn FnMut(Option<Logged>) -> ControlFlow<()>,
+    ) -> Result<()> {
         let mut timeline = self.timeline();
         match (which, order) {
             (History::All, _) => timeline.all(order, from, &mut |_, logged| visit(logged)),
             (History::Bucket(bucket), _) => timeline.of_bucket(bucket, order, from, &mut |_, logged| visit(logged)),
             (History::Path(bucket, path), Order::NewestFirst) => {
-                timeline.newest_of_path(bucket, path, Replaced::Ends, from, visit)
+                timeline.newest_of_path(bucket, path, width, from, visit)
             }
             (History::Path(bucket, path), Order::OldestFirst) => {
                 // All transactions must be found before the first can be returned.
                 let (mut found, mut flow) = (Vec::new(), ControlFlow::Continue(()));
-                timeline.of_path(bucket, path, Replaced::Ends, &mut |at, logged| {
+                timeline.of_path(bucket, path, width, &mut |at, logged| {
                     if from.is_some_and(|from| at < from) {
                         return ControlFlow::Break(());
                     }
@@ -257,28 +278,32 @@ impl Timeline<'_> {
         &mut self,
         bucket: &BucketId,
         path: &TreePath,
-        replaced: Replaced,
+        width: Width,
         from: Option<u64>,
         visit: &mut dyn FnMut(Option<Logged>) -> ControlFlow<()>,
     ) -> Result<()> {
         let step = &mut |at, logged: Option<Logged>| visit(logged.filter(|_| from.is_none_or(|from| at <= from)));
-        self.of_path(bucket, path, replaced, step)
+        self.of_path(bucket, path, width, step)
     }
 
     /// The history of what is or was at a path, newest first.
-    fn of_path(&mut self, bucket: &BucketId, path: &TreePath, replaced: Replaced, step: &mut Step<'_>) -> Result<()> {
+    fn of_path(&mut self, bucket: &BucketId, path: &TreePath, width: Width, step: &mut Step<'_>) -> Result<()> {
         let entry = if path.is_root() { None } else { self.ledger.entry(bucket, path)? };
         let is_directory = match entry {
             Some(entry) => entry.is_directory(),
-            None => path.is_root() || (replaced == Replaced::Ends && self.was_directory(bucket, path)?),
+            None => path.is_root() || (width != Width::Versions && self.was_directory(bucket, path)?),
         };
-        if is_directory { self.of_directory(bucket, path, step) } else { self.of_file(bucket, path, replaced, step) }
+        match width {
+            _ if is_directory => self.of_directory(bucket, path, step),
+            Width::Names => self.of_file(bucket, path, step),
+            Width::Documents | Width::Versions => self.of_documents(bucket, path, step),
+        }
     }
 
     /// Whether the last thing at a path was a directory. Renames do not say what they move, so this looks before them.
     fn was_directory(&mut self, bucket: &BucketId, path: &TreePath) -> Result<bool> {
         let mut was_directory = false;
-        self.of_file(bucket, path, Replaced::Ends, &mut |_, logged| {
+        self.of_file(bucket, path, &mut |_, logged| {
             let file = logged.as_ref().and_then(|logged| logged.transaction.as_ref()?.file());
             let Some(file) = file.filter(|file| file.op.moves().is_empty()) else { return ControlFlow::Continue(()) };
             was_directory = matches!(file.op, FileOp::Mkdir { .. } | FileOp::Rmdir { .. });
@@ -288,7 +313,7 @@ impl Timeline<'_> {
     }
 
     /// The history of the present or former file at a path, newest first.
-    fn of_file(&mut self, bucket: &BucketId, path: &TreePath, replaced: Replaced, step: &mut Step<'_>) -> Result<()> {
+    fn of_file(&mut self, bucket: &BucketId, path: &TreePath, step: &mut Step<'_>) -> Result<()> {
         // Sorted by the position where each trail continues. From there back, only its path matters.
         let mut trails: BTreeMap<u64, Trails> = BTreeMap::new();
         let (mut before, mut moved) = (self.end(), Trails::from([(path.clone(), true)]));
@@ -302,14 +327,10 @@ impl Timeline<'_> {
             (before, moved) = (at, Trails::new());
             let logged = self.read(at)?;
             let transaction = logged.as_ref().and_then(|logged| logged.transaction.as_ref());
-            let time_us = logged.as_ref().map_or(0, |logged| logged.time_us);
             let mut ours = false;
             match transaction.and_then(Transaction::file).filter(|file| file.bucket == *bucket) {
                 Some(file) => {
                     for (path, whole) in here {
-                        if replaced == Replaced::Continues && !whole {
-                            self.follow_save((at, time_us), file, &path, &mut trails)?;
-                        }
                         ours |= walk_back(path, whole, &file.op, file.prior.is_none(), &mut moved);
                     }
                 }

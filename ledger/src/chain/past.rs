@@ -13,13 +13,19 @@ use super::*;
 use crate::state::{DirectoryId, Entry, Overlay};
 use rows::{Found, PAGE, Rows};
 
+mod calendar;
 mod catch_up;
+mod documents;
 mod erased;
+mod lineage;
+mod lookup;
 mod replay;
 mod rows;
 mod search;
 
+pub use calendar::ClockJump;
 pub(super) use catch_up::Indexes;
+pub use documents::{Event, EventKind, Held};
 
 /// The result of reading or writing the store.
 type StoreResult<T> = std::result::Result<T, StoreError>;
@@ -36,6 +42,8 @@ pub struct Past {
     unwritten: Arc<Overlay>,
     /// The positions at which erased transactions may hide files.
     unsure: Vec<Range<u64>>,
+    runs: calendar::Runs,
+    longest_hex: u32,
     is_dropped: Arc<AtomicBool>,
 }
 
@@ -57,8 +65,8 @@ pub struct Removed {
 pub struct Replaced {
     /// Log index of the transaction that ended it.
     pub index: u64,
-    /// The time of that transaction or of its block, whichever is later. If an erasure hides when the content ended, this is the
-    /// latest possible time. Microseconds since 1970 UTC.
+    /// The time of that transaction or of its block, whichever is later. A block that only repeats the time of its parent does not
+    /// count. If an erasure hides when the content ended, this is the latest possible time. Microseconds since 1970 UTC.
     pub time_us: u64,
     /// Bytes of the stored file.
     pub size: u64,
@@ -107,12 +115,6 @@ impl Past {
             })?;
             Ok(indexed.max(rows.last_erased(end)?))
         })
-    }
-
-    /// The position after the bucket's transaction with the greatest time up to `time_us`; of equal times, the last one. None
-    /// before its first transaction.
-    pub fn end_at_time(&self, ledger: &Ledger, time_us: u64) -> Result<Option<u64>> {
-        self.read(ledger, |rows| Ok(rows.index_at_time(time_us, self.end)?.map(|index| index + 1)))
     }
 
     /// Permission bits of the root directory at `end`, if they were stated.

@@ -1,35 +1,11 @@
-//! Follows a document through saves that replace its file, also under names that it had before a rename.
-//!
-//! Programs save in two such ways. They rename a new file over the old one. Or they rename the old one to a backup, write a new one,
-//! and remove the backup.
+//! Adds to the history of a path what its documents have had under other names, such as the saves that replaced their files.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeSet, HashSet};
 use std::ops::ControlFlow;
 
-use super::{Timeline, Trails, join};
-use crate::chain::index::path_prefix;
-use crate::chain::{Ledger, Logged, Order, Result};
-use crate::transaction::{FileBody, FileOp, Transaction};
+use super::{Step, Timeline, Width};
+use crate::chain::{History, Ledger, Logged, Order, Past, Result};
 use crate::{BucketId, TreePath};
-
-/// The most microseconds from the rename to a backup until the save has ended. A file that stays longer is another document.
-const SAVE_MAX_US: u64 = 60_000_000;
-
-/// What a history does where its file has replaced another one, under an earlier name.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Replaced {
-    Ends,
-    Continues,
-}
-
-/// When a new file came to a path.
-#[derive(Clone, Copy)]
-struct Arrival {
-    at: u64,
-    recorded_us: u64,
-    /// A put is recorded only when its file has rested, so a removal that followed it may come first in the log.
-    written_us: u64,
-}
 
 impl Ledger {
     /// As [`Ledger::visit_history`] of a path, newest first, and with the files that saves have replaced under its earlier names.
@@ -43,67 +19,114 @@ impl Ledger {
         from: Option<u64>,
         visit: &mut dyn FnMut(Option<Logged>) -> ControlFlow<()>,
     ) -> Result<()> {
-        self.timeline().newest_of_path(bucket, path, Replaced::Continues, from, visit)
+        self.timeline().newest_of_path(bucket, path, Width::Versions, from, visit)
+    }
+
+    /// As [`Ledger::visit_history`], but the history of a file has all that [`Ledger::visit_saves`] finds.
+    ///
+    /// # Errors
+    /// See [`crate::LedgerError`].
+    pub fn visit_lineage(
+        &self,
+        which: &History,
+        order: Order,
+        from: Option<u64>,
+        visit: &mut dyn FnMut(Option<Logged>) -> ControlFlow<()>,
+    ) -> Result<()> {
+        self.visit_with(Width::Documents, which, order, from, visit)
     }
 }
 
-fn op_of(logged: &Logged) -> Option<&FileOp> {
-    Some(&logged.transaction.as_ref()?.file()?.op)
+/// The events of the documents that a history has met, as far as they are not visited yet.
+struct Lineage<'a, 'b> {
+    ledger: &'a Ledger,
+    past: Past,
+    known: HashSet<u64>,
+    /// For each of them, the log index of its next older event, and the document.
+    next: BTreeSet<(u64, u64)>,
+    step: &'a mut Step<'b>,
 }
 
-impl Timeline<'_> {
-    /// If `file`, at this position and time, brings a new file to `path` in a save, add the trail of the old one.
-    pub(super) fn follow_save(
-        &mut self,
-        (at, time_us): (u64, u64),
-        file: &FileBody,
-        path: &TreePath,
-        trails: &mut BTreeMap<u64, Trails>,
-    ) -> Result<()> {
-        let arrival = Arrival { at, recorded_us: time_us, written_us: time_us };
-        let earlier = match (&file.op, file.prior) {
-            (FileOp::Rename { to, .. }, Some(_)) if to == path => {
-                self.last_touching(&file.bucket, path, at)?.map(|at| (at, path.clone()))
-            }
-            (FileOp::Rename { to, .. }, None) if to == path => self.backup_of(&file.bucket, path, arrival)?,
-            (FileOp::Put(put), None) if put.path == *path => {
-                let written_us = u64::try_from(put.mtime_ns / 1000).unwrap_or(0).min(time_us);
-                self.backup_of(&file.bucket, path, Arrival { written_us, ..arrival })?
-            }
-            _ => None,
-        };
-        if let Some((at, path)) = earlier {
-            join(trails.entry(at).or_default(), path, false);
-        }
+impl Lineage<'_, '_> {
+    fn queue(&mut self, document: u64, end: u64) -> Result<()> {
+        self.known.insert(document);
+        self.next.extend(self.past.events(self.ledger, document, end, 1)?.iter().map(|event| (event.index, document)));
         Ok(())
     }
 
-    /// The position and the name of the backup, if the last file at `path` became one, and was removed when the new one was there.
-    fn backup_of(&mut self, bucket: &BucketId, path: &TreePath, new: Arrival) -> Result<Option<(u64, TreePath)>> {
-        let Some(at) = self.last_touching(bucket, path, new.at)? else { return Ok(None) };
-        let Some(moved) = self.read(at)? else { return Ok(None) };
-        let backup = match op_of(&moved) {
-            Some(FileOp::Rename { from, to }) if from == path => to.clone(),
-            _ => return Ok(None),
-        };
-        let Some(next) = self.next_naming(bucket, &backup, at)? else { return Ok(None) };
-        let is_save = self.read(next)?.is_some_and(|removal| {
-            matches!(op_of(&removal), Some(FileOp::Remove { .. }))
-                && new.written_us <= removal.time_us
-                && removal.time_us.max(new.recorded_us).saturating_sub(moved.time_us) <= SAVE_MAX_US
-        });
-        Ok(is_save.then_some((at, backup)))
+    /// Take the next events if they are of this transaction. Returns whether there was one.
+    fn take(&mut self, index: u64) -> Result<bool> {
+        let mut is_taken = false;
+        while let Some((_, document)) = self.next.last().copied().filter(|(next, _)| *next == index) {
+            self.next.pop_last();
+            self.queue(document, index)?;
+            is_taken = true;
+        }
+        Ok(is_taken)
     }
 
-    /// The first position after `after` of a transaction that names `path`.
-    fn next_naming(&self, bucket: &BucketId, path: &TreePath, after: u64) -> Result<Option<u64>> {
-        let mut next = None;
-        self.scan(&path_prefix(bucket, path), after + 1, Order::OldestFirst, &mut |index| {
-            next = Some(index);
-            ControlFlow::Break(())
+    /// Visit the events from the position `start` on.
+    fn visit_from(&mut self, start: u64) -> Result<ControlFlow<()>> {
+        while let Some((index, _)) = self.next.last().copied().filter(|(index, _)| *index >= start) {
+            self.take(index)?;
+            if (self.step)(index, self.ledger.transaction_at(index)?).is_break() {
+                return Ok(ControlFlow::Break(()));
+            }
+        }
+        Ok(ControlFlow::Continue(()))
+    }
+
+    /// Visit a position that the history of the path has examined, after the later events.
+    fn visit(&mut self, at: u64, logged: Option<Logged>) -> Result<ControlFlow<()>> {
+        if self.visit_from(at + 1)?.is_break() {
+            return Ok(ControlFlow::Break(()));
+        }
+
+        let is_event = self.take(at)?;
+        if logged.is_none() {
+            let event = if is_event { self.ledger.transaction_at(at)? } else { None };
+            return Ok((self.step)(at, event));
+        }
+
+        for event in self.past.events_at(self.ledger, at)? {
+            // A document that a rename has replaced under another name does not belong to this history.
+            let is_own = event.kind != crate::EventKind::Removed || !is_event;
+            if is_own && !self.known.contains(&event.document) {
+                self.queue(event.document, at)?;
+            }
+        }
+        Ok((self.step)(at, logged))
+    }
+}
+
+impl Timeline<'_> {
+    /// The history of the present or former file at a path with that of its documents, newest first.
+    pub(super) fn of_documents(&mut self, bucket: &BucketId, path: &TreePath, step: &mut Step<'_>) -> Result<()> {
+        let ledger = self.ledger;
+        let past = match ledger.past(bucket, &mut |_| step(u64::MAX, None)) {
+            Ok(Some(past)) => past,
+            Ok(None) => return Ok(()),
+            Err(error) => {
+                // Users need the versions of a file most when the disk is full.
+                tracing::warn!(%error, "a history lacks the saves under earlier names");
+                return self.of_file(bucket, path, step);
+            }
+        };
+
+        let present = past.document(ledger, self.size, path)?;
+        let mut lineage = Lineage { ledger, past, known: HashSet::new(), next: BTreeSet::new(), step };
+        if let Some(document) = present {
+            lineage.queue(document, self.size)?;
+        }
+
+        let mut outcome = Ok(ControlFlow::Continue(()));
+        self.of_file(bucket, path, &mut |at, logged| {
+            outcome = lineage.visit(at, logged);
+            *outcome.as_ref().unwrap_or(&ControlFlow::Break(()))
         })?;
-        let is_next = |at: u64, transaction: &Transaction| at > after && super::names(transaction, bucket, path);
-        let mut pending = (self.size..).zip(&self.pending);
-        Ok(next.or_else(|| pending.find(|(at, (_, transaction))| is_next(*at, transaction)).map(|(at, _)| at)))
+        if outcome?.is_continue() {
+            let _is_stopped = lineage.visit_from(0)?;
+        }
+        Ok(())
     }
 }

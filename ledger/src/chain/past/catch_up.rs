@@ -97,6 +97,8 @@ impl Index {
             end: status.end,
             unwritten,
             unsure: status.unsure,
+            runs: status.runs,
+            longest_hex: status.longest_hex,
             is_dropped: self.is_dropped.clone(),
         }
     }

@@ -32,11 +32,16 @@ impl Replay<'_> {
         let last = self.status.change.replace(number);
         if last.and_then(|last| last.checked_add(1)) != Some(number) {
             for stub in self.find_stubs(index)? {
-                self.rows.add_erased(stub.index, stub.time_us);
+                self.add_erased(stub);
             }
         }
         self.status.searched = index + 1;
         Ok(())
+    }
+
+    fn add_erased(&mut self, stub: Stub) {
+        self.status.runs.add_earlier(&mut self.rows, stub.index, stub.time_us);
+        self.rows.add_erased(stub.index);
     }
 
     /// Add the erased changes between the bucket's last change and `end`, and return them. Any of them may be the bucket's.
@@ -60,6 +65,11 @@ impl Replay<'_> {
             if let Some((_, found)) = self.trail(path)?.pop().filter(|(reached, _)| reached == path) {
                 if self.is_named(&found, named)? {
                     continue;
+                }
+                if let FileOp::Rename { from, to } = &file.op
+                    && from == path
+                {
+                    self.lose_sight(&found, Some((step, to)))?;
                 }
                 self.cut(path, &found, step.index)?;
             }
@@ -118,7 +128,7 @@ impl Replay<'_> {
     fn end_at_erasure(&mut self, found: &Found) -> Option<Stub> {
         let stubs = &self.status.stubs;
         let stub = *stubs.get(stubs.partition_point(|stub| stub.index <= found.index))?;
-        self.rows.add_erased(stub.index, stub.time_us);
+        self.add_erased(stub);
         self.set(&found.directory, &found.name, stub.index, Value { is_moved: stub.is_move, ..Value::default() });
         Some(stub)
     }
@@ -130,15 +140,15 @@ impl Replay<'_> {
         if is_cut && self.status.stubs.iter().any(|stub| stub.is_move) { self.now_us(time_us) } else { time_us }
     }
 
-    /// The time of the last block, but at least `time_us`.
+    /// The time of the last block, but at least `time_us`. A block from the future counts as sealed now.
     fn now_us(&self, time_us: u64) -> u64 {
-        self.ledger.tip().header.time_us.max(time_us)
+        self.ledger.tip().header.time_us.min(crate::chain::now_us()).max(time_us)
     }
 
     /// End an entry that was not there any more at `index`, with everything below it.
     fn cut(&mut self, path: &TreePath, found: &Found, index: u64) -> StoreResult<()> {
         let Some(last) = self.status.stubs.last().copied() else { return Ok(()) };
-        let erased_us = self.block_of(last.index)?.header.time_us.max(last.time_us);
+        let erased_us = self.sealed_us(last.index)?.max(last.time_us);
         if last.index <= found.index {
             // No erasure explains it, so it came from a statement that was void.
             self.set(&found.directory, &found.name, found.index, Value { is_moved: true, ..Value::default() });
@@ -147,6 +157,7 @@ impl Replay<'_> {
         let may_live_on = found.entry.is_directory() || self.status.stubs.iter().any(|stub| stub.is_move);
         let time_us = if may_live_on { self.now_us(erased_us) } else { erased_us };
         for (path, found) in self.subtree(path, found)? {
+            self.lose_sight(&found, None)?;
             let index = self.end_at_erasure(&found).map_or(index, |stub| stub.index);
             self.rows.add_replaced(path, &found.entry, index, time_us);
         }
@@ -246,7 +257,7 @@ impl Replay<'_> {
         let first = self.status.stubs.first().map_or(0, |first| first.index);
         let index = self.index_of(&entry.txid)?.max(first).min(self.status.end - 1);
         if let Some(stub) = self.status.stubs.iter().find(|stub| stub.index == index) {
-            self.rows.add_erased(index, stub.time_us);
+            self.add_erased(*stub);
         }
         self.rows.remove_after(directory, name, index)?;
         self.set(directory, name, index, Value { entry: Some(entry), ..Value::default() });

@@ -9,7 +9,9 @@ use std::sync::atomic::Ordering;
 use borsh::{BorshDeserialize, BorshSerialize};
 
 use super::StoreResult;
-use super::rows::{Found, Rows, Value, trail};
+use super::calendar::Runs;
+use super::lineage::Departures;
+use super::rows::{Found, Rows, Tag, Value, trail};
 use super::search::{Stub, block_of, effects};
 use crate::block::Block;
 use crate::chain::index::{bucket_of, bucket_prefix, index_in};
@@ -22,7 +24,7 @@ use crate::store::{Batch, Column, Read, StoreError, SyncMode, Visitor};
 use crate::transaction::{Body, FileBody, FileOp, Nodes, Transaction};
 
 /// Version of the rows. Those of another version are dropped.
-pub(super) const FORMAT: u8 = 2;
+pub(super) const FORMAT: u8 = 3;
 /// Transactions that are replayed at once, and rows from which they are written.
 pub(super) const BATCH: usize = 4_096;
 /// Rows that stay in memory while the disk does not take them.
@@ -49,6 +51,9 @@ pub(super) struct Status {
     pub(super) stubs: Vec<Stub>,
     /// The positions at which erased changes may hide files.
     pub(super) unsure: Vec<Range<u64>>,
+    pub(super) runs: Runs,
+    /// The most hexadecimal digits in a row that a name has had.
+    pub(super) longest_hex: u32,
 }
 
 /// The transaction that is being replayed.
@@ -57,10 +62,13 @@ pub(super) struct Step {
     pub(super) txid: TxId,
     /// Its time or that of its block, whichever is later.
     pub(super) time_us: u64,
+    pub(super) own_time_us: u64,
+    /// Whether it is a rename or an exchange.
+    pub(super) is_move: bool,
 }
 
 /// A directory, and a name in it.
-type Name = (DirectoryId, Vec<u8>);
+pub(super) type Name = (DirectoryId, Vec<u8>);
 
 /// The tree of a bucket after the transactions that are replayed so far.
 pub(super) struct Replay<'a> {
@@ -71,8 +79,12 @@ pub(super) struct Replay<'a> {
     cache: RefCell<HashMap<Name, Option<Found>>>,
     /// For each directory, the transactions since the last write that name a path below it.
     below: BTreeMap<TreePath, Vec<u64>>,
+    /// For each directory, the first and the last transaction since the last write that have changed something below it.
+    changes: HashMap<DirectoryId, (u64, u64)>,
     /// The last block that was read, because the next transaction is often in it too.
     block: Option<Block>,
+    /// The height of a block, and what [`Replay::sealed_us`] has found for it.
+    sealed: Option<(u64, u64)>,
 }
 
 /// The log indexes of at most `limit` transactions of a bucket in a part of the log.
@@ -97,7 +109,16 @@ pub(super) fn has_room(ledger: &Ledger) -> bool {
 
 impl<'a> Replay<'a> {
     pub(super) fn new(ledger: &'a Ledger, rows: Rows<'a>, status: Status) -> Replay<'a> {
-        Replay { ledger, rows, status, cache: RefCell::default(), below: BTreeMap::new(), block: None }
+        Replay {
+            ledger,
+            rows,
+            status,
+            cache: RefCell::default(),
+            below: BTreeMap::new(),
+            changes: HashMap::new(),
+            block: None,
+            sealed: None,
+        }
     }
 
     /// Replay the next batch of the transactions before `end`, and write its rows.
@@ -125,6 +146,9 @@ impl<'a> Replay<'a> {
         for (directory, indexes) in std::mem::take(&mut self.below) {
             self.rows.add_below(&directory, &indexes);
         }
+        for (directory, (first, last)) in std::mem::take(&mut self.changes) {
+            self.rows.add_changes(&directory, first, last);
+        }
         self.rows.set_status(encode(&self.status));
         self.cache.get_mut().clear();
         if has_room(ledger) && ledger.check_health().is_ok() && !ledger.stalled.load(Ordering::Acquire) {
@@ -149,6 +173,21 @@ impl<'a> Replay<'a> {
         Ok(self.block.insert(block))
     }
 
+    /// The time of the block that has a transaction, if that is a reading of a clock, and else 0. After a date in the future, each
+    /// block repeats it.
+    pub(super) fn sealed_us(&mut self, index: u64) -> StoreResult<u64> {
+        let header = self.block_of(index)?.header.clone();
+        if let Some((_, time_us)) = self.sealed.filter(|(height, _)| *height == header.height) {
+            return Ok(time_us);
+        }
+
+        let parent = block_of(self.rows.store, header.first_index.saturating_sub(1))?.header;
+        let is_repeated = header.time_us == parent.time_us && !header.is_staked();
+        let time_us = if is_repeated { 0 } else { header.time_us };
+        self.sealed = Some((header.height, time_us));
+        Ok(time_us)
+    }
+
     fn transaction(&mut self, index: u64) -> StoreResult<()> {
         let bytes = self.rows.store.get(Column::Transactions, &index.to_be_bytes())?.unwrap_or_default();
         let corrupt = |error| StoreError::Corrupt(format!("transaction {index}: {error}"));
@@ -162,9 +201,11 @@ impl<'a> Replay<'a> {
             for directory in std::iter::once(path).chain(other).flat_map(|path| path.ancestors().skip(1)) {
                 self.below.entry(directory).or_default().push(index);
             }
+            self.note_for_search(index, &file.op);
         }
         let time_us = transaction.time_us().unwrap_or_default();
-        let step = Step { index, txid, time_us: time_us.max(self.block_of(index)?.header.time_us) };
+        let is_move = transaction.file().is_some_and(|file| !file.op.moves().is_empty());
+        let step = Step { index, txid, time_us: time_us.max(self.sealed_us(index)?), own_time_us: time_us, is_move };
         let took_effect = match transaction.body() {
             Some(Body::File(file)) => self.change(&step, &transaction, file)?,
             Some(Body::Hand { .. }) => self.hand(&step, &transaction)?,
@@ -172,7 +213,7 @@ impl<'a> Replay<'a> {
             _ => self.apply(&step, &transaction, None)?,
         };
         if took_effect {
-            self.rows.add_time(index, time_us);
+            self.status.runs.add(&mut self.rows, index, time_us);
             self.status.after_last = index + 1;
         }
         Ok(())
@@ -189,7 +230,11 @@ impl<'a> Replay<'a> {
     /// Replay a change. Returns whether it took effect.
     fn change(&mut self, step: &Step, transaction: &Transaction, file: &FileBody) -> StoreResult<bool> {
         let author = transaction.author().map(|key| Look(&Sealed(self.rows.store)).first_key(key)).transpose()?;
-        if self.status.record.as_ref().is_none_or(|record| record.closed || Some(record.owner) != author) {
+        let owner = self.status.record.as_ref().map(|record| record.owner);
+        if owner != author {
+            self.rows.set(self.rows.key(Tag::TooLate, &[&step.index.to_be_bytes()]), &());
+        }
+        if owner != author || self.status.record.as_ref().is_none_or(|record| record.closed) {
             return Ok(false);
         }
         self.note_number(step.index, file.change)?;
@@ -238,12 +283,20 @@ impl<'a> Replay<'a> {
         let moves = op.moves();
         let is_moved = |path: &TreePath| moves.iter().any(|(_, from)| *from == path);
         let is_at = |found: &Found, (directory, name): &Name| found.directory == *directory && found.name == *name;
+        let moved = before.iter().filter(|(path, found)| is_moved(path) && !found.entry.is_directory());
+        let mut departures = Departures { moved: moved.map(|(_, found)| found.clone()).collect(), left: Vec::new() };
         for (path, found) in before.iter().filter(|(path, _)| !is_moved(path)) {
             let Some((_, new)) = entries.iter().find(|(name, _)| is_at(found, name)) else { continue };
             let id = found.entry.directory_id();
             if id.is_none() || id != new.as_ref().and_then(Entry::directory_id) {
-                self.leave(step, path, found, path == target)?;
+                departures.left.extend(self.leave(step, path, found, path == target)?);
             }
+        }
+        self.follow_documents(step, &entries, departures)?;
+
+        let above = before.iter().map(|(_, found)| found.directory);
+        for directory in above.chain(entries.iter().map(|((directory, _), _)| *directory)) {
+            self.changes.entry(directory).or_insert((step.index, step.index)).1 = step.index;
         }
         for (name, entry) in entries {
             let is_open = |entry: &&Entry| matches!(entry.leaf().and_then(|leaf| leaf.content.file()), Some((_, None)));
@@ -260,14 +313,17 @@ impl<'a> Replay<'a> {
         Ok(())
     }
 
-    /// Note that an entry leaves the tree with everything below it. `is_named` says whether the transaction names it as `prior`.
-    fn leave(&mut self, step: &Step, top: &TreePath, found: &Found, is_named: bool) -> StoreResult<()> {
+    /// Note that an entry leaves the tree with everything below it, and return all that. `is_named` says whether the transaction
+    /// names it as `prior`.
+    fn leave(&mut self, step: &Step, top: &TreePath, found: &Found, is_named: bool) -> StoreResult<Vec<Found>> {
+        let mut left: Vec<Found> = Vec::new();
         for (path, found) in self.subtree(top, found)? {
             let is_certain = is_named && path == *top;
             let time_us = if is_certain { step.time_us } else { self.doubt(&found, step.time_us) };
             self.rows.add_replaced(path, &found.entry, step.index, time_us);
+            left.push(found);
         }
-        Ok(())
+        Ok(left)
     }
 
     /// An entry and everything below it. An entry whose path is too long gets that of its directory.
@@ -291,7 +347,7 @@ impl<'a> Replay<'a> {
         self.cache.get_mut().insert((*directory, name.to_vec()), value.found(directory, name, index));
     }
 
-    fn child(&self, directory: &DirectoryId, name: &[u8]) -> StoreResult<Option<Found>> {
+    pub(super) fn child(&self, directory: &DirectoryId, name: &[u8]) -> StoreResult<Option<Found>> {
         let key = (*directory, name.to_vec());
         if let Some(found) = self.cache.borrow().get(&key) {
             return Ok(found.clone());

@@ -4,10 +4,20 @@
 //! (nothing)                          the status of the replay; without it, the other rows do not count
 //! d | hash of a path | first index   the transactions of one batch that name a path below this one
 //! e | directory | name | 0 | !index  what a transaction left at this name
+//! f | index                          the documents that a transaction names
 //! g | index | put                    a content that left the tree
+//! h | 8 bytes of a hash | index      a put with this BLAKE3 or second hash
+//! k | directory | name               the last directory that was removed from this name
+//! l | directory | name               the last document that left this name
 //! m | !index                         permission bits of the root
-//! t | !time | !index                 a transaction of the bucket
+//! n | document | !index              an event of a document
+//! o | directory                      the removed directory whose name it has taken
+//! p | directory | !index             its parent and its name
+//! t | run | !time | !index           a transaction of the bucket
+//! u | directory | last index         the first index of a batch with changes below it
+//! v | index                          a change that a former home has stated too late
 //! x | !index                         an erased transaction that may have changed the bucket
+//! z | !index | document              the removal of a document that has not come back
 //! ```
 //!
 //! Numbers are big-endian, and `!` inverts their bits. So one forward seek finds the last row before a position.
@@ -28,12 +38,27 @@ pub(super) const PAGE: usize = 1_024;
 /// A listing steps over this many rows of one name. After that it seeks, because a file may have been saved very often.
 const STEPS: usize = 16;
 
-const BELOW: u8 = b'd';
-const ENTRY: u8 = b'e';
-const REPLACED: u8 = b'g';
-const ROOT_MODE: u8 = b'm';
-const TIME: u8 = b't';
-const ERASED: u8 = b'x';
+/// The byte of a key that says what the row is.
+#[derive(Clone, Copy)]
+#[repr(u8)]
+pub(super) enum Tag {
+    Below = b'd',
+    Entry = b'e',
+    Documents = b'f',
+    Replaced = b'g',
+    Hash = b'h',
+    FormerDirectory = b'k',
+    FormerDocument = b'l',
+    RootMode = b'm',
+    Event = b'n',
+    Predecessor = b'o',
+    Place = b'p',
+    Time = b't',
+    Changes = b'u',
+    TooLate = b'v',
+    Erased = b'x',
+    Removal = b'z',
+}
 
 /// Prefix of the keys of a bucket, and key of its status. So the status is the first row that a removal takes.
 pub(super) fn prefix(bucket: &BucketId) -> Vec<u8> {
@@ -95,12 +120,12 @@ pub(super) fn trail(
     Ok(trail)
 }
 
-fn inverted(number: u64) -> [u8; 8] {
+pub(super) fn inverted(number: u64) -> [u8; 8] {
     (!number).to_be_bytes()
 }
 
 /// Split a key into its beginning and the inverted index at its end.
-fn split_index(key: &[u8]) -> StoreResult<(&[u8], u64)> {
+pub(super) fn split_index(key: &[u8]) -> StoreResult<(&[u8], u64)> {
     let malformed = || StoreError::Corrupt("a row of a bucket's past has a malformed key".into());
     let (beginning, index) = key.split_last_chunk().ok_or_else(malformed)?;
     Ok((beginning, !u64::from_be_bytes(*index)))
@@ -127,15 +152,15 @@ pub(super) struct Rows<'a> {
 }
 
 impl Rows<'_> {
-    fn key(&self, tag: u8, fields: &[&[u8]]) -> Vec<u8> {
+    pub(super) fn key(&self, tag: Tag, fields: &[&[u8]]) -> Vec<u8> {
         let mut key = prefix(&self.bucket);
-        key.push(tag);
+        key.push(tag as u8);
         fields.iter().for_each(|field| key.extend_from_slice(field));
         key
     }
 
     /// Visit the rows with a prefix, from the one that continues with `from`. The visitor gets the keys without the prefix.
-    fn scan(
+    pub(super) fn scan(
         &self,
         prefix: &[u8],
         from: &[u8],
@@ -153,7 +178,7 @@ impl Rows<'_> {
     }
 
     /// Index and value of the last row before `end`, among those whose keys are the prefix and an index.
-    fn last<T: BorshDeserialize>(&self, prefix: &[u8], end: u64) -> StoreResult<Option<(u64, T)>> {
+    pub(super) fn last<T: BorshDeserialize>(&self, prefix: &[u8], end: u64) -> StoreResult<Option<(u64, T)>> {
         let Some(newest) = end.checked_sub(1) else { return Ok(None) };
         let mut last = None;
         self.scan(prefix, &inverted(newest), |key, value| {
@@ -161,6 +186,15 @@ impl Rows<'_> {
             Ok(ControlFlow::Break(()))
         })?;
         Ok(last)
+    }
+
+    pub(super) fn get<T: BorshDeserialize>(&self, key: &[u8]) -> StoreResult<Option<T>> {
+        let value = Layered { over: &self.unwritten, base: &Local(self.store) }.get(key)?;
+        value.as_deref().map(stored).transpose()
+    }
+
+    pub(super) fn set(&mut self, key: Vec<u8>, value: &impl BorshSerialize) {
+        self.write(key, Some(encode(value)));
     }
 
     /// The bytes of the status.
@@ -182,7 +216,7 @@ impl Rows<'_> {
         if name.contains(&0) {
             return Ok(None);
         }
-        let last = self.last::<Value>(&self.key(ENTRY, &[&directory.0, name, &[0]]), end)?;
+        let last = self.last::<Value>(&self.key(Tag::Entry, &[&directory.0, name, &[0]]), end)?;
         Ok(last.and_then(|(index, value)| value.found(directory, name, index)))
     }
 
@@ -195,7 +229,7 @@ impl Rows<'_> {
         mut visit: impl FnMut(&[u8], u64, Value) -> ControlFlow<()>,
     ) -> StoreResult<()> {
         let Some(newest) = end.checked_sub(1) else { return Ok(()) };
-        let prefix = self.key(ENTRY, &[&directory.0]);
+        let prefix = self.key(Tag::Entry, &[&directory.0]);
         let mut seek = Some(from.to_vec());
         let mut current = Vec::new();
         let mut is_done = false;
@@ -261,7 +295,7 @@ impl Rows<'_> {
     /// A page of replaced contents. `from` is a log index at first, and then the start of the next page.
     pub(super) fn replaced(&self, from: &mut Vec<u8>) -> StoreResult<Vec<Replaced>> {
         let mut page = Vec::new();
-        self.scan(&self.key(REPLACED, &[]), &from.clone(), |key, value| {
+        self.scan(&self.key(Tag::Replaced, &[]), &from.clone(), |key, value| {
             if page.len() == PAGE {
                 return Ok(ControlFlow::Break(()));
             }
@@ -273,26 +307,16 @@ impl Rows<'_> {
     }
 
     pub(super) fn root_mode(&self, end: u64) -> StoreResult<Option<u32>> {
-        Ok(self.last(&self.key(ROOT_MODE, &[]), end)?.map(|(_, mode)| mode))
+        Ok(self.last(&self.key(Tag::RootMode, &[]), end)?.map(|(_, mode)| mode))
     }
 
     /// The last erased transaction before `end` that may have changed the bucket.
     pub(super) fn last_erased(&self, end: u64) -> StoreResult<Option<u64>> {
-        Ok(self.last(&self.key(ERASED, &[]), end)?.map(|(index, ())| index))
-    }
-
-    /// The last transaction before `end` among those with the greatest time up to `time_us`.
-    pub(super) fn index_at_time(&self, time_us: u64, end: u64) -> StoreResult<Option<u64>> {
-        let mut found = None;
-        self.scan(&self.key(TIME, &[]), &inverted(time_us), |key, _| {
-            found = Some(split_index(key)?.1).filter(|index| *index < end);
-            Ok(if found.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
-        })?;
-        Ok(found)
+        Ok(self.last(&self.key(Tag::Erased, &[]), end)?.map(|(index, ())| index))
     }
 
     fn below_prefix(&self, directory: &TreePath) -> Vec<u8> {
-        self.key(BELOW, &[&Hash::of(&[directory.as_bytes()]).0[..16]])
+        self.key(Tag::Below, &[&Hash::of(&[directory.as_bytes()]).0[..16]])
     }
 
     /// The log indexes of the transactions that name a path below this one.
@@ -310,7 +334,7 @@ impl Rows<'_> {
         self.write([&self.below_prefix(directory)[..], &first.to_be_bytes()].concat(), Some(encode(indexes)));
     }
 
-    fn write(&mut self, key: Vec<u8>, value: Option<Vec<u8>>) {
+    pub(super) fn write(&mut self, key: Vec<u8>, value: Option<Vec<u8>>) {
         Arc::make_mut(&mut self.unwritten).insert(key, (value, 0));
     }
 
@@ -319,12 +343,15 @@ impl Rows<'_> {
     }
 
     pub(super) fn set_entry(&mut self, directory: &DirectoryId, name: &[u8], index: u64, value: &Value) {
-        self.write(self.key(ENTRY, &[&directory.0, name, &[0], &inverted(index)]), Some(encode(value)));
+        self.write(self.key(Tag::Entry, &[&directory.0, name, &[0], &inverted(index)]), Some(encode(value)));
+        if let Some(id) = value.entry.as_ref().and_then(Entry::directory_id) {
+            self.set(self.key(Tag::Place, &[&id.0, &inverted(index)]), &(directory, name));
+        }
     }
 
     /// Remove the rows of a name that are later than `index`.
     pub(super) fn remove_after(&mut self, directory: &DirectoryId, name: &[u8], index: u64) -> StoreResult<()> {
-        let prefix = self.key(ENTRY, &[&directory.0, name, &[0]]);
+        let prefix = self.key(Tag::Entry, &[&directory.0, name, &[0]]);
         let mut later = Vec::new();
         self.scan(&prefix, b"", |key, _| {
             if split_index(key)?.1 <= index {
@@ -342,19 +369,14 @@ impl Rows<'_> {
         let Some((size, Some(blake3))) = entry.leaf().and_then(|leaf| leaf.content.file()) else { return };
         let put = entry.content_txid();
         let replaced = Replaced { index, time_us, size, blake3, put, path };
-        self.write(self.key(REPLACED, &[&index.to_be_bytes(), &put.0]), Some(encode(&replaced)));
+        self.write(self.key(Tag::Replaced, &[&index.to_be_bytes(), &put.0]), Some(encode(&replaced)));
     }
 
     pub(super) fn set_root_mode(&mut self, index: u64, mode: u32) {
-        self.write(self.key(ROOT_MODE, &[&inverted(index)]), Some(encode(&mode)));
+        self.write(self.key(Tag::RootMode, &[&inverted(index)]), Some(encode(&mode)));
     }
 
-    pub(super) fn add_time(&mut self, index: u64, time_us: u64) {
-        self.write(self.key(TIME, &[&inverted(time_us), &inverted(index)]), Some(Vec::new()));
-    }
-
-    pub(super) fn add_erased(&mut self, index: u64, time_us: u64) {
-        self.add_time(index, time_us);
-        self.write(self.key(ERASED, &[&inverted(index)]), Some(Vec::new()));
+    pub(super) fn add_erased(&mut self, index: u64) {
+        self.write(self.key(Tag::Erased, &[&inverted(index)]), Some(Vec::new()));
     }
 }

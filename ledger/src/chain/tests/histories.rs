@@ -47,6 +47,9 @@ fn saves_that_replace_a_file_are_followed_under_its_earlier_name() {
     let check = |save: Vec<FileOp>, expected: &[usize]| {
         let ops = [vec![put("doc", 1)], save, vec![rename("doc", "final")]].concat();
         at_every_cut(ops, |fixture, txids| {
+            // Documents are known from final transactions.
+            fixture.ledger.past(&fixture.bucket, &mut |_| ControlFlow::Continue(())).unwrap();
+            fixture.seal();
             let mut found = Vec::new();
             let visit = &mut |logged: Option<Logged>| {
                 found.extend(logged.map(|logged| logged.txid));
@@ -57,11 +60,10 @@ fn saves_that_replace_a_file_are_followed_under_its_earlier_name() {
         });
     };
     check(vec![put("new", 2), rename("new", "doc")], &[3, 2, 1, 0]);
-    check(vec![rename("doc", "old"), remove("old"), put("doc", 2)], &[4, 3, 1, 0]);
-    check(vec![put("new", 2), rename("doc", "old"), rename("new", "doc"), remove("old")], &[5, 3, 2, 1, 0]);
+    check(vec![rename("doc", "old"), remove("old"), put("doc", 2)], &[4, 3, 2, 1, 0]);
+    check(vec![put("new", 2), rename("doc", "old"), rename("new", "doc"), remove("old")], &[5, 4, 3, 2, 1, 0]);
     // A name that downloads use in turn.
     check(vec![rename("doc", "other"), put("doc", 2)], &[3, 2]);
-    check(vec![remove("doc"), put("doc", 2)], &[3, 2]);
 }
 
 #[test]

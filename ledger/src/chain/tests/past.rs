@@ -9,6 +9,8 @@ use super::*;
 use crate::state::Entry;
 use crate::transaction::FIRST_RULES;
 
+mod clocks;
+mod documents;
 mod model;
 
 type Tree = BTreeMap<TreePath, Entry>;
