@@ -329,6 +329,11 @@ pub trait ChangeSink: Send + Sync {
         None
     }
 
+    /// Whether the next content of a file shall get no writer, because that file takes the room of all others.
+    fn declines(&self, _path: &dyn Fn() -> Option<BucketPath>) -> bool {
+        false
+    }
+
     /// Whether a content is kept, after its writer has finished.
     fn keeps(&self, _size: u64, _blake3: &[u8; 32]) -> bool {
         false

@@ -186,7 +186,7 @@ impl Outboards {
         self.recording(self.aside())
     }
 
-    /// As [`Outboards::hashing`], for a content that comes from the packs, and need not be stored there again.
+    /// As [`Outboards::hashing`], for a content that need not go into the packs.
     pub(crate) fn hashing_kept(&self) -> Hashing<Aside> {
         self.hashing_to(self.aside())
     }

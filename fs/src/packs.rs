@@ -4,6 +4,7 @@
 //! so no row of the index points to bytes that a power cut could take. A pack that is longer than its row says is read when it is
 //! opened.
 
+mod census;
 mod check;
 mod index;
 mod reader;
@@ -17,15 +18,16 @@ mod writer;
 pub use check::Checked;
 pub use index::PackRows;
 pub use remote::{Fetch, Import, Outgoing, STORE_AWAY, STORE_DAMAGED, STORE_REFUSES, Spread};
-pub use sweep::{Purpose, Sweep};
+pub use sweep::{Purpose, Scale, Sweep};
 
 use crate::error::{FsError, FsResult};
+use crate::path::BucketPath;
 use index::{Index, Indexed, Location, PackKey};
 use parking_lot::{Condvar, Mutex, RwLock};
 use record::{HEADER_BYTES, Id, Record};
 use remote::{Place, Remote};
 use rustix::io::Errno;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::fs::{DirBuilder, File};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
@@ -40,6 +42,9 @@ const PACK_BYTES: u64 = 16 << 20;
 /// or this many records.
 const PACK_RECORDS: u32 = 16_384;
 
+/// Where each save rewrites a pack, it is closed at this size instead.
+const SHORT_PACK_BYTES: u64 = 1 << 20;
+
 /// Packs leave a tenth of their disk free, within these bounds.
 const FLOOR_BYTES: (u64, u64) = (256 << 20, 8 << 30);
 
@@ -48,6 +53,8 @@ pub struct Packs {
     /// Whether there is a limit. A writer's `open` asks, and must not wait for `state`.
     are_on: AtomicBool,
     keeps_replaced: AtomicBool,
+    /// The paths whose new contents are not wanted.
+    declined: RwLock<HashSet<BucketPath>>,
     folder: PathBuf,
     index: Index,
     /// Held while rows are written, before `state`.
@@ -76,6 +83,8 @@ struct State {
     next_pin: u64,
     /// What the sweep that runs has found in use.
     marks: Option<sweep::Marks>,
+    census: Option<census::Census>,
+    has_short_packs: bool,
     /// Whether records have gone since [`Packs::clear_losses`].
     has_losses: bool,
     failed_syncs: u64,
@@ -150,6 +159,7 @@ impl Packs {
         let packs = Self {
             are_on: AtomicBool::new(false),
             keeps_replaced: AtomicBool::new(false),
+            declined: RwLock::default(),
             folder,
             index: Index::new(rows),
             indexing: Mutex::default(),
@@ -183,6 +193,7 @@ impl Packs {
             // Rows point behind the end of a pack that was cut short. It counts as full, so that nothing else comes there.
             let records = if length < known.length { known.records.max(PACK_RECORDS) } else { known.records };
             state.has_losses |= length < known.length;
+            state.census = None;
             state.bytes += length;
             state
                 .packs
@@ -218,6 +229,21 @@ impl Packs {
     /// Say whether the sweeps leave replaced contents.
     pub fn set_keeps_replaced(&self, keeps_replaced: bool) {
         self.keeps_replaced.store(keeps_replaced, Ordering::Release);
+    }
+
+    /// Close packs at 1 MiB, so that an erasure rewrites and uploads little.
+    pub fn set_short_packs(&self, are_short: bool) {
+        self.state.lock().has_short_packs = are_short;
+    }
+
+    /// Name the files whose new contents the passes shall not store.
+    pub fn set_declined(&self, paths: HashSet<BucketPath>) {
+        *self.declined.write() = paths;
+    }
+
+    /// Whether a file is one of those. Its path is looked up only if there are any.
+    pub fn declines(&self, path: &dyn Fn() -> Option<BucketPath>) -> bool {
+        !self.declined.read().is_empty() && path().is_some_and(|path| self.declined.read().contains(&path))
     }
 
     /// What [`Packs::set_keeps_replaced`] has said.
@@ -329,7 +355,8 @@ impl Packs {
         let location = Location::of(record, size, (key, pack.records, pack.length));
         pack.length += length;
         pack.records += 1;
-        state.active = Some(key).filter(|_| !pack.is_full());
+        let is_full = pack.is_full() || state.has_short_packs && pack.length >= SHORT_PACK_BYTES;
+        state.active = Some(key).filter(|_| !is_full);
         state.bytes += length;
         state.mark(&location);
         state.unsynced.insert(record.id, location);
@@ -429,13 +456,27 @@ impl State {
         self.packs.get(&location.pack).is_some_and(|pack| location.end() <= pack.length)
     }
 
+    /// Records have gone that may still be wanted.
+    fn note_loss(&mut self) {
+        self.has_losses = true;
+        self.census = None;
+    }
+
     fn remove_pack(&mut self, key: PackKey) {
+        self.remove_empty_pack(key);
+        self.note_loss();
+    }
+
+    /// As [`State::remove_pack`], for one to which no row leads.
+    fn remove_empty_pack(&mut self, key: PackKey) {
         self.set_place(key, Place::Local);
         self.removals += 1;
         self.bytes -= self.packs.remove(&key).map_or(0, |pack| pack.length);
         self.active.take_if(|active| *active == key);
         self.unsynced.retain(|_, location| location.pack != key);
-        self.has_losses = true;
+        if let Some(census) = &mut self.census {
+            census.forget_pack(key);
+        }
     }
 
     /// After a failed sync, the kernel may show bytes that are not on the disk. Later contents must not build on them.
@@ -444,6 +485,6 @@ impl State {
         self.unsynced.clear();
         self.active = None;
         self.failed_syncs += 1;
-        self.has_losses = true;
+        self.note_loss();
     }
 }

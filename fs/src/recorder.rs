@@ -32,8 +32,9 @@ pub use queue::Queue;
 
 use crate::actor::Actors;
 use crate::change::{Cause, Mark, Op, Row};
-use crate::content::Outboards;
+use crate::content::{Aside, Outboards};
 use crate::error::{FsError, FsResult};
+use crate::hashing::Hashing;
 use crate::inode::{Dirty, Inode, InodeTable, Name, Writing};
 use crate::intent::{At, Intent, Intents};
 use crate::lease::Leases;
@@ -53,6 +54,7 @@ use saves::Saves;
 use snapshots::Snapshots;
 use std::collections::HashMap;
 use std::ffi::OsStr;
+use std::fs::File;
 use std::os::unix::ffi::OsStrExt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
@@ -328,6 +330,16 @@ impl Recorder {
             Err(FsError::Path(PathError::PathTooLong)) => Ok(None),
             dir => Ok(if_short(dir?.join(name))?),
         }
+    }
+
+    /// Start the pass that hashes the next version of a file. It also keeps the content, unless the sink declines that.
+    pub(crate) fn hashing_version(&self, inode: &Inode, file: &File, size: u64) -> FsResult<Hashing<Aside>> {
+        // A file whose name has just gone is kept.
+        let path = || inode.names().iter().find_map(|name| self.path(&name.parent, &name.name).ok());
+        if self.stream.sink().declines(&path) {
+            return self.outboards.hashing_unkept(file, size);
+        }
+        self.outboards.hashing_of(file, size)
     }
 
     /// Add rows for `dir` and the directories above it that are missing in the table, because a put in them implies them.

@@ -89,6 +89,10 @@ impl ChangeSink for ReplaceableSink {
         self.current().content_writer()
     }
 
+    fn declines(&self, path: &dyn Fn() -> Option<BucketPath>) -> bool {
+        self.current().declines(path)
+    }
+
     fn keeps(&self, size: u64, blake3: &[u8; 32]) -> bool {
         self.current().keeps(size, blake3)
     }

@@ -357,7 +357,7 @@ impl Recorder {
         let comparison = self.comparison(inode, inode.edits().tracking.lock().baseline.clone());
         let hashing = match self.is_only_found(inode) && !self.stream.sink().has_room_for_found(file) {
             true => self.outboards.hashing_unkept(file, before.size)?,
-            false => self.outboards.hashing_of(file, before.size)?,
+            false => self.hashing_version(inode, file, before.size)?,
         };
         let hashing = hashing.comparing(comparison.clone());
         let Some(hashed) = content::hash_by(hashing, file, before.size, keep_going)? else { return Ok(None) };

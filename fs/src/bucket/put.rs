@@ -179,9 +179,11 @@ impl LoopbackBucket {
             return Err(FsError::os(name.display().to_string(), Errno::ISDIR));
         }
         let replaced = there.filter(|(inode, _)| inode.kind == Kind::File && new.recorded.is_none());
+        // A path that cannot be found fails the put later.
+        let is_declined = self.recorder.stream.sink().declines(&|| self.recorder.path(dir, name).ok());
         let temporary = self.recorder.staged.new_name()?;
         let temporary = &temporary.name;
-        let (stage, hashed) = self.stage(dir, temporary, replaced, new, data)?;
+        let (stage, hashed) = self.stage((dir, temporary), replaced, new, (data, is_declined))?;
         intents.push(stage);
         let (size, hashes) = (hashed.size, hashed.hashes);
         let replaced = self.fs.replace_if(dir, temporary, name, intents, (hashed, new.mark), new.expected);
@@ -192,11 +194,10 @@ impl LoopbackBucket {
     /// Write `data` to the new file `name` in `dir`, with the attributes of the file that it replaces.
     fn stage(
         &self,
-        dir: &Arc<Inode>,
-        name: &OsStr,
+        (dir, name): (&Arc<Inode>, &OsStr),
         replaced: Option<(Arc<Inode>, Stat)>,
         &NewFile { mode, mtime_ns, recorded, kept, .. }: &NewFile<'_>,
-        data: &mut dyn Read,
+        (data, is_declined): (&mut dyn Read, bool),
     ) -> FsResult<(u64, Hashed<Aside>)> {
         let at = (dir.id.0, name.as_bytes().to_vec());
         let id = self.recorder.intents.note(Intent::Stage { at }, 0, 0)?;
@@ -220,7 +221,7 @@ impl LoopbackBucket {
                 None => Holes::Nowhere,
             };
             let outboards = &self.recorder.outboards;
-            let hashing = if kept.is_some() { outboards.hashing_kept() } else { outboards.hashing() };
+            let hashing = if kept.is_some() || is_declined { outboards.hashing_kept() } else { outboards.hashing() };
             let hashed = receive(data, &mut file, hashing, holes)?;
             if kept.is_some_and(|blake3| blake3 != hashed.hashes.blake3) {
                 return Err(FsError::Damaged("the kept content is damaged".into()));

@@ -106,6 +106,7 @@ impl Packs {
         let bytes =
             read_lossy(&file, start, file.metadata()?.len().min(MAX_PACK_BYTES).saturating_sub(start) as usize)?;
         let records = intact_records(&bytes);
+        self.state.lock().census = None;
         // Rows may have outlasted that of their pack. Two records with one number would share their mark in a sweep.
         for (_, record, _) in &records {
             let known = self.index.location(&record.id)?.filter(|known| known.pack == key);
@@ -198,7 +199,13 @@ impl Packs {
         if self.find(&state, &record.id)?.as_ref() != Some(location) {
             return Ok(());
         }
-        self.append(&mut state, record, location.size, None)
+        self.append(&mut state, record, location.size, None)?;
+
+        let State { census, unsynced, .. } = &mut *state;
+        if let Some((census, moved)) = census.as_mut().zip(unsynced.get(&record.id)) {
+            census.note_move(location, moved);
+        }
+        Ok(())
     }
 
     /// Remove the row of a damaged record, so that the next pass with its content stores it again.
@@ -213,36 +220,56 @@ impl Packs {
             tracing::warn!(folder = %self.folder.display(), offset = location.offset, "a record of a pack is damaged");
         }
         state.unsynced.remove(id);
-        state.has_losses = true;
+        state.note_loss();
         self.index.remove(&[*id])
     }
 
     /// Move the records of these packs that have rows to the active one, and delete them.
     pub(super) fn rewrite(&self, keys: &[PackKey]) -> FsResult<()> {
-        self.each_pack(keys, &mut |key, records| {
-            let failures = self.state.lock().failed_syncs;
-            if !records.is_empty() {
-                let Some(mut file) = self.bring_back(key, false)? else { return Ok(()) };
-                for (id, location) in &records {
-                    match self.read_healed(&mut file, id, location)?.0 {
-                        Some((record, _)) => self.move_record(&record, location)?,
-                        None => self.drop_record(id, location)?,
-                    }
+        self.each_pack(keys, &mut |key, records| self.rewrite_pack(key, &records))
+    }
+
+    pub(super) fn rewrite_pack(&self, key: PackKey, records: &[(Id, Location)]) -> FsResult<()> {
+        let failures = self.state.lock().failed_syncs;
+        if !records.is_empty() {
+            let Some(mut file) = self.bring_back(key, false)? else { return Ok(()) };
+            for (id, location) in records {
+                match self.read_healed(&mut file, id, location)?.0 {
+                    Some((record, _)) => self.move_record(&record, location)?,
+                    None => self.drop_record(id, location)?,
                 }
-                self.sync().and_then(|()| self.index.sync())?;
             }
-            let mut state = self.state.lock();
-            // Another thread may have met the failure.
-            if state.failed_syncs != failures {
-                return Err(FsError::os("sync the packs", Errno::IO));
-            }
-            if let Some(pack) = state.packs.get(&key) {
-                self.remove_file(&pack.name)?;
-            }
-            state.remove_pack(key);
-            Ok(())
-        })?;
-        Ok(if keys.is_empty() || !self.folder.exists() { Ok(()) } else { self.sync_folder() }?)
+            self.sync().and_then(|()| self.index.sync())?;
+        }
+
+        let _indexing = self.indexing.lock();
+        let mut state = self.state.lock();
+        // Another thread may have met the failure.
+        if state.failed_syncs != failures {
+            return Err(FsError::os("sync the packs", Errno::IO));
+        }
+        if let Some(pack) = state.packs.get(&key) {
+            self.remove_file(&pack.name)?;
+        }
+        state.remove_empty_pack(key);
+        self.index.remove_pack(key)
+    }
+
+    /// Make the removal of rewritten packs durable.
+    pub(super) fn end_rewriting(&self, has_rewritten: bool) -> FsResult<()> {
+        /// The next save is often replaced soon, and that erasure would move all these records again.
+        const MAX_BESIDE_NEW_BYTES: u64 = 64 << 10;
+
+        if !has_rewritten || !self.folder.exists() {
+            return Ok(());
+        }
+        let mut state = self.state.lock();
+        let length = state.active.and_then(|key| state.packs.get(&key)).map_or(0, |pack| pack.length);
+        if state.has_short_packs && length > MAX_BESIDE_NEW_BYTES {
+            state.active = None;
+        }
+        drop(state);
+        Ok(self.sync_folder()?)
     }
 
     /// Compare each record with its id. A damaged one is not kept from then on, unless the index has enough to write it again.
@@ -307,7 +334,11 @@ impl Packs {
                 // A sweep would keep a record that is moved, even if it is to be erased.
                 let _sweeping = self.sweeping.lock();
                 match read {
-                    Some((record, _)) => self.move_record(&record, &location)?,
+                    Some((record, _)) => {
+                        // Only a full sweep finds the bytes that stay behind.
+                        self.state.lock().census = None;
+                        self.move_record(&record, &location)?;
+                    }
                     None => self.drop_record(&id, &location)?,
                 }
                 checked.damaged += 1;

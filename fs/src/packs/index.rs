@@ -153,6 +153,15 @@ impl Index {
         Ok(self.0.write(ids.iter().map(|id| table::delete(record_key(id))).chain([losses]).collect())?)
     }
 
+    /// Remove the rows of records that the caller knows to be unwanted.
+    pub(super) fn remove_expected(&self, ids: &[Id]) -> FsResult<()> {
+        Ok(self.0.write(ids.iter().map(|id| table::delete(record_key(id))).collect())?)
+    }
+
+    pub(super) fn remove_pack(&self, key: PackKey) -> FsResult<()> {
+        Ok(self.0.write(vec![table::delete(pack_key(key))])?)
+    }
+
     pub(super) fn has_losses(&self) -> FsResult<bool> {
         Ok(self.0.get(LOSSES)?.is_some())
     }

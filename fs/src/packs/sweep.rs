@@ -9,7 +9,7 @@ use super::{Packs, State};
 use crate::error::{FsError, FsResult};
 use parking_lot::MutexGuard;
 use rustix::io::Errno;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::ops::ControlFlow;
 
 /// A closed pack with fewer bytes and records than this joins a larger one.
@@ -54,7 +54,7 @@ impl State {
         true
     }
 
-    fn is_marked(&self, location: &Location) -> bool {
+    pub(super) fn is_marked(&self, location: &Location) -> bool {
         let pack = self.marks.as_ref().and_then(|marks| marks.packs.get(&location.pack));
         let word = pack.and_then(|pack| pack.bits.get(location.number as usize / 64));
         word.is_some_and(|word| word >> (location.number % 64) & 1 == 1)
@@ -63,7 +63,7 @@ impl State {
 
 /// A sweep in progress. If it is dropped, nothing is removed.
 pub struct Sweep<'a> {
-    packs: &'a Packs,
+    pub(super) packs: &'a Packs,
     _sweeping: MutexGuard<'a, ()>,
 }
 
@@ -73,7 +73,35 @@ impl Drop for Sweep<'_> {
     }
 }
 
+/// Adds up the bytes that some contents take in the packs. Records with a mark count as paid for.
+pub struct Scale<'a> {
+    packs: &'a Packs,
+    seen: HashSet<(PackKey, u32)>,
+}
+
+impl Scale<'_> {
+    /// The bytes that a content adds to the earlier ones.
+    ///
+    /// # Errors
+    /// The index cannot be read.
+    pub fn add(&mut self, size: u64, blake3: &[u8; 32]) -> FsResult<u64> {
+        let mut bytes = 0;
+        self.packs.walk(Entry { id: *blake3, size }, &mut |_, location| {
+            let is_new =
+                !self.packs.state.lock().is_marked(location) && self.seen.insert((location.pack, location.number));
+            bytes += if is_new { u64::from(location.length) } else { 0 };
+            Ok(ControlFlow::Continue(is_new && location.kind == Kind::List))
+        })?;
+        Ok(bytes)
+    }
+}
+
 impl Packs {
+    /// An empty scale.
+    pub fn scale(&self) -> Scale<'_> {
+        Scale { packs: self, seen: HashSet::new() }
+    }
+
     /// Begin a sweep. The contents of passes that have not been reported yet are marked. The caller then waits until the reported
     /// changes are pending, and marks what the ledger wants.
     ///
@@ -143,6 +171,13 @@ impl Sweep<'_> {
     /// # Errors
     /// The packs or the index cannot be read or written. Nothing that is marked is lost then.
     pub fn finish(self, target: u64) -> FsResult<()> {
+        if self.packs.state.lock().marks.as_ref().is_some_and(|marks| marks.purpose == Purpose::Room) {
+            self.reset_census(false);
+        }
+        self.remove_unmarked(target).inspect_err(|_| self.reset_census(false))
+    }
+
+    fn remove_unmarked(&self, target: u64) -> FsResult<()> {
         let packs = self.packs;
         packs.sync()?;
         packs.index.records(|rows| {
@@ -152,6 +187,7 @@ impl Sweep<'_> {
             if state.marks.is_none() {
                 return Err(FsError::os("mark the wanted contents", Errno::IO));
             }
+            state.doubt_merely_marked(&rows);
             let is_wanted = |location: &Location| state.holds(location) && state.is_marked(location);
             let mut unwanted = Vec::new();
             for (id, _) in rows.into_iter().filter(|(_, location)| !location.as_ref().is_some_and(is_wanted)) {
@@ -168,7 +204,10 @@ impl Sweep<'_> {
         })?;
         let victims = self.victims(target);
         packs.sync()?;
-        packs.rewrite(&victims)
+        // An interrupted quick erasure may have removed their rows unnoticed.
+        packs.state.lock().has_losses |= !victims.is_empty();
+        packs.rewrite(&victims)?;
+        packs.end_rewriting(!victims.is_empty())
     }
 
     /// The packs to rewrite. The emptiest come first, because they free space before much is needed.

@@ -401,3 +401,38 @@ fn an_unpacked_file_gets_its_name_only_with_the_right_content() {
     assert_eq!(std::fs::read_dir(backing.path()).unwrap().count(), 1);
     assert!(std::fs::read(backing.path().join("whole")).unwrap() == content);
 }
+
+#[test]
+fn quick_erasures_leave_exactly_what_a_full_one_would() {
+    let disk = Disk::new();
+    let packs = disk.open();
+    // Neighbours share pieces, and each content is there twice.
+    let content = |seed: u64| [random(seed % 6, 150_000), random(seed % 6 + 1, 150_000)].concat();
+    let mut wanted: Vec<Vec<u8>> = (0..8).map(content).collect();
+    wanted.iter().for_each(|content| store(&packs, content));
+
+    let first = packs.sweep(Purpose::Erasure).unwrap();
+    first.reset_census(true);
+    wanted.iter().for_each(|content| assert!(first.count(content.len() as u64, &id(content)).unwrap()));
+    first.finish(u64::MAX).unwrap();
+
+    for seed in 8..28 {
+        let (new, never_recorded) = (content(seed), random(100 + seed, 3000));
+        [&new, &never_recorded].into_iter().for_each(|content| store(&packs, content));
+        let quick = packs.sweep(Purpose::Erasure).unwrap();
+        if seed < 20 {
+            assert!(quick.count_unmarked(new.len() as u64, &id(&new)).unwrap());
+            wanted.push(new);
+        }
+        let gone = wanted.remove(seed as usize * 7 % wanted.len());
+        quick.release(gone.len() as u64, &id(&gone)).unwrap();
+        assert!(quick.finish_quickly().unwrap() && !disk.has(&never_recorded[..64]));
+        assert!(wanted.iter().all(|content| read(&packs, content).unwrap()));
+
+        let copy = Disk::copy_of(disk.folder.path(), &disk.rows.tables.lock().0);
+        let swept = copy.open();
+        sweep(&swept, Purpose::Erasure, &wanted.iter().map(Vec::as_slice).collect::<Vec<_>>());
+        assert_eq!(packs.bytes(), swept.bytes(), "{seed}");
+    }
+    assert_eq!(packs.bytes(), 0);
+}

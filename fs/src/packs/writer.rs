@@ -243,6 +243,7 @@ impl Writer {
         if !self.claim(&mut state, entry, (record.kind == Kind::List).then_some(&record.body))? {
             let limit = state.limit.ok_or_else(no_room)?.min(self.limit);
             self.pin.packs.append(&mut state, record, size, Some(limit))?;
+            state.note_new_record(record.id);
             self.pin.entries(&mut state).push(entry);
         }
         Ok(entry)

@@ -214,7 +214,7 @@ impl Recorder {
 
         let may_give_up = matches!(frozen.occasion, Occasion::Timer | Occasion::SparseRemoval) && frozen.is_large();
         let comparison = self.comparison(inode, frozen.baseline.clone());
-        let mut hashing = self.outboards.hashing_of(&file, frozen.view.size)?.comparing(comparison.clone());
+        let mut hashing = self.hashing_version(inode, &file, frozen.view.size)?.comparing(comparison.clone());
         let mut buffer = vec![0; frozen.view.size.min(CHUNK_BYTES) as usize];
         let mut end: Vec<u8> = Vec::new();
         while let count @ 1.. = frozen.view.read(&file, &mut buffer)? {

@@ -106,6 +106,27 @@ impl<'a> Claims<'a> {
         Ok(claims)
     }
 
+    /// The directories in which an intent explains a difference, and all above them. `None` after a power cut, which may have
+    /// destroyed intents.
+    pub(super) fn directories(&self, recorder: &Recorder) -> FsResult<Option<HashSet<Id>>> {
+        if self.left.machine_went_down() {
+            return Ok(None);
+        }
+
+        // A file may have other names, and the table leads from each inode to its directories.
+        let mut left: Vec<u64> = self.names.keys().map(|at| at.0).collect();
+        left.extend(self.inodes.keys().chain(self.overwritten.keys()));
+        let mut found: HashSet<Id> = HashSet::new();
+        while let Some(id) = left.pop() {
+            if found.insert(Id(id))
+                && let Some(row) = recorder.inode_row(Id(id))?
+            {
+                left.extend(row.links.iter().map(|link| link.0));
+            }
+        }
+        Ok(Some(found))
+    }
+
     /// Whether the content of an inode may have changed although its times are the same. `settled` is the last intent that its
     /// row covers. An overwrite and its `fdatasync` may have reached the disk before the power cut, but the new change time may
     /// not. If the times of a disk are coarse, a change right after the last report is also not visible.

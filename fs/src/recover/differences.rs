@@ -53,7 +53,9 @@ pub(super) type Place = (Arc<Inode>, OsString);
 /// Differences, parents before their contents.
 #[derive(Default)]
 pub(super) struct Differences {
-    /// Every directory that exists.
+    /// The directories that may have changed, with those above them. `None` means all.
+    suspects: Option<HashSet<Id>>,
+    /// Every directory that was compared.
     pub(super) dirs: HashMap<Id, Arc<Inode>>,
     pub(super) appeared: Vec<Appeared>,
     pub(super) gone: Vec<Gone>,
@@ -62,14 +64,22 @@ pub(super) struct Differences {
 }
 
 impl Differences {
-    /// Compare the whole tree.
+    /// Compare the directories that the intents lead to, and those that are new in their place. After a power cut, that is all.
     pub(super) fn find(recorder: &Arc<Recorder>, claims: &Claims<'_>) -> FsResult<Self> {
-        let mut differences = Self::default();
+        Self::find_in(recorder, claims, claims.directories(recorder)?)
+    }
+
+    fn find_in(recorder: &Arc<Recorder>, claims: &Claims<'_>, suspects: Option<HashSet<Id>>) -> FsResult<Self> {
+        let mut differences = Self { suspects, ..Self::default() };
         let mut dirs = vec![recorder.inodes.root().clone()];
         let (mut lost_dirs, mut lost) = (Vec::new(), HashSet::new());
         while let Some(dir) = dirs.pop() {
             differences.dirs.insert(dir.id, dir.clone());
             differences.compare((recorder, claims), &dir, &mut dirs, &mut lost_dirs)?;
+        }
+        // It may have been moved behind the mount, into any directory.
+        if differences.suspects.is_some() && lost_dirs.iter().any(|dir| !differences.dirs.contains_key(dir)) {
+            return Self::find_in(recorder, claims, None);
         }
         while let Some(dir) = lost_dirs.pop() {
             // A directory that was only moved is compared at its new place.
@@ -149,10 +159,12 @@ impl Differences {
             return Ok(());
         }
         let row = rows.remove(name.as_bytes());
-        if inode.kind == Kind::Directory {
+        let known = recorder.inode_row(inode.id)?;
+        let is_in_place = known.is_some() && row.as_ref().is_some_and(|row| row.id == inode.id.0);
+        let is_suspect = self.suspects.as_ref().is_none_or(|suspects| suspects.contains(&inode.id));
+        if inode.kind == Kind::Directory && (is_suspect || !is_in_place) {
             dirs.push(inode.clone());
         }
-        let known = recorder.inode_row(inode.id)?;
         match (row, known) {
             (Some(row), Some(known)) if row.id == inode.id.0 => {
                 let differs = match inode.kind {

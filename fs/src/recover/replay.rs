@@ -46,7 +46,7 @@ impl<'a> Replay<'a> {
     }
 
     pub(super) fn run(&mut self, differences: Differences) -> FsResult<()> {
-        let Differences { dirs, appeared, mut gone, changed } = differences;
+        let Differences { dirs, appeared, mut gone, changed, .. } = differences;
         let (mut items, mut left) = (Vec::new(), HashSet::new());
         for new in appeared {
             let path = match self.recorder.path(&new.dir, &new.name) {
