@@ -42,6 +42,7 @@ pub(crate) mod problems;
 pub mod proof;
 pub mod publish;
 pub mod put;
+mod real_path;
 pub mod recover;
 pub mod remove;
 pub mod repair;

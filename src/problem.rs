@@ -71,6 +71,7 @@ impl Code {
     pub(crate) const FILES_DIFFER: Code = warning("files-differ", "buckets");
     pub(crate) const MASS_CHANGE: Code = acceptable(warning("mass-change", "buckets"));
     pub(crate) const VERSIONS_MISSING: Code = acceptable(warning("versions-missing", "versions"));
+    pub(crate) const VERSIONS_DROPPED: Code = acceptable(warning("versions-dropped", "versions"));
     pub(crate) const VERSIONS_DAMAGED: Code = acceptable(warning("versions-damaged", "versions"));
 
     pub(crate) const CHECKS_OFF: Code = acceptable(warning("checks-off", "checks"));

@@ -1,5 +1,7 @@
 //! WHEN: how people name a moment in the history of a bucket.
 
+mod spelling;
+
 use crate::error::{Error, Kind, Result};
 use jiff::civil::{DateTime, Time};
 use jiff::fmt::temporal::Pieces;
@@ -11,7 +13,8 @@ use std::fmt;
 const TRANSACTION_DIGITS: usize = 12;
 
 /// The hint for a text that is not understood.
-const FORMS: &str = "WHEN is a block (812), a transaction, a time (2026-03-31 14:05), or a span back from now (2h, 3d)";
+const FORMS: &str =
+    "WHEN is a block (812), a transaction, a time (2026-03-31 14:05, yesterday 2pm), or a span back from now (2h, 3d)";
 
 /// A moment, which no longer depends on the time zone.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -22,6 +25,8 @@ pub(crate) enum When {
     Block(u64),
     /// After the transaction whose id begins with these digits.
     Transaction(String),
+    /// Just before such a transaction. It is written with a `^` after the digits.
+    Before(String),
     /// After the last transaction until this time.
     Time(Timestamp),
 }
@@ -55,19 +60,28 @@ impl When {
     }
 
     fn read(reader: Reader<'_>) -> Result<When> {
-        let Reader { typed, now, wants_start } = reader;
+        let Reader { typed, now, .. } = reader;
         let text = typed.to_lowercase();
-        let is_hex = text.bytes().all(|byte| byte.is_ascii_hexdigit());
+        if let Some(iso) = spelling::to_iso(&text, now) {
+            return reader.period(&iso);
+        }
+        if let Some(seconds) = text.strip_prefix('@') {
+            let time = seconds.parse().ok().and_then(|seconds| Timestamp::from_second(seconds).ok());
+            return reader
+                .period(&time.ok_or_else(|| reader.refusal("is not a number of seconds since 1970"))?.to_string());
+        }
+
+        let is_hex = |text: &str| text.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let is_transaction = |text: &str| is_hex(text) && (TRANSACTION_DIGITS..=64).contains(&text.len());
+        if let Some(digits) = text.strip_suffix('^').filter(|digits| is_transaction(digits)) {
+            return Ok(When::Before(digits.to_owned()));
+        }
         match text.as_str() {
-            "today" if wants_start => reader.period(&now.date().to_string()),
-            "now" | "today" => Ok(When::Now),
-            "yesterday" => reader.period(&now.date().saturating_sub(1.day()).to_string()),
-            _ if is_hex && (TRANSACTION_DIGITS..=64).contains(&text.len()) => Ok(When::Transaction(text)),
+            "now" => Ok(When::Now),
+            _ if is_transaction(&text) => Ok(When::Transaction(text)),
             _ if has_form(&text, "0000-00") => reader.period(&text),
-            _ if has_form(&text, "00:00") => reader.period(&format!("{}t{text}", now.date())),
-            _ if has_form(&text, "0:00") => reader.period(&format!("{}t0{text}", now.date())),
             _ => match text.parse() {
-                Ok(height) if is_hex => Ok(When::Block(height)),
+                Ok(height) if is_hex(&text) => Ok(When::Block(height)),
                 _ => reader.span(&text),
             },
         }
@@ -81,6 +95,9 @@ impl fmt::Display for When {
             When::Now => f.write_str("now"),
             When::Block(height) => height.fmt(f),
             When::Transaction(digits) => digits.fmt(f),
+            When::Before(digits) => write!(f, "{digits}^"),
+            // A whole second would mean its end.
+            When::Time(time) if time.subsec_nanosecond() == 0 => write!(f, "{time:.1}"),
             When::Time(time) => time.fmt(f),
         }
     }
@@ -110,7 +127,7 @@ impl Reader<'_> {
         self.refusal("is in the future").hint(format!("it is {} now", self.now.strftime("%Y-%m-%d %H:%M:%S %Z")))
     }
 
-    /// A month, day, hour or minute means its end. A time with seconds means itself.
+    /// A month, day, hour, minute or second means its end. A time with a fraction of a second means itself.
     fn period(&self, text: &str) -> Result<When> {
         let is_month = text.len() == "0000-00".len();
         let text = if is_month { format!("{text}-01") } else { text.to_owned() };
@@ -120,7 +137,7 @@ impl Reader<'_> {
         let pieces = Pieces::parse(&text).map_err(invalid)?;
         let zone = match pieces.to_numeric_offset() {
             Some(offset) => TimeZone::fixed(offset),
-            None => pieces.to_time_zone().map_err(invalid)?.unwrap_or_else(|| self.now.time_zone().clone()),
+            None => pieces.to_time_zone().map_err(invalid)?.map_or_else(|| self.own_zone(), Ok)?,
         };
         let civil = pieces.date().to_datetime(pieces.time().unwrap_or(Time::midnight()));
         let start = civil.to_zoned(zone.clone()).map_err(invalid)?;
@@ -140,11 +157,24 @@ impl Reader<'_> {
             _ if pieces.time().is_none() => civil.checked_add(1.day()).and_then(|next| next.to_zoned(zone)),
             2 => start.checked_add(1.hour()),
             4 => start.checked_add(1.minute()),
+            _ if !text.contains(['.', ',']) => start.checked_add(1.second()),
             _ => return Ok(When::Time(start.timestamp())),
         };
         let end =
             next.and_then(|next| next.timestamp().checked_sub(SignedDuration::from_micros(1))).map_err(invalid)?;
         Ok(if end >= self.now.timestamp() { When::Now } else { When::Time(end) })
+    }
+
+    /// A zone that `TZ` misspells would silently be UTC.
+    fn own_zone(&self) -> Result<TimeZone> {
+        let zone = self.now.time_zone();
+        match std::env::var("TZ") {
+            Ok(name) if zone.is_unknown() && !["", "UTC", "Etc/UTC", "GMT"].contains(&name.as_str()) => {
+                let error = Error::new(Kind::Usage, format!("the time zone {name:?} in TZ is unknown"));
+                Err(error.hint("correct TZ, or add the offset from UTC to the time"))
+            }
+            _ => Ok(zone.clone()),
+        }
     }
 
     /// Refuse a time that the clocks showed twice, or never.
@@ -163,7 +193,9 @@ impl Reader<'_> {
 
     /// A span back from now.
     fn span(&self, text: &str) -> Result<When> {
-        let Ok(span) = text.parse::<Span>() else { return Err(self.not_understood(text)) };
+        let one =
+            ["last ", "a ", "an "].iter().find_map(|word| text.strip_prefix(word)).map(|unit| format!("1 {unit}"));
+        let Ok(span) = one.as_deref().unwrap_or(text).parse::<Span>() else { return Err(self.not_understood(text)) };
         if self.typed.split(|c: char| !c.is_alphabetic()).any(|unit| unit == "M") && !text.starts_with('p') {
             return Err(self.refusal("is ambiguous").hint("write m for minutes, or mo for months"));
         }
@@ -217,20 +249,41 @@ mod tests {
             ("2026-12-25 08", "2026-12-25T07:59:59.999999Z"),
             ("2026-12-25 08:02", "2026-12-25T07:02:59.999999Z"),
             ("2026-12-25T08:02Z", "2026-12-25T08:02:59.999999Z"),
-            ("2026-12-25T08:02:03", "2026-12-25T07:02:03Z"),
+            ("2026-12-25T08:02:03", "2026-12-25T07:02:03.999999Z"),
+            ("2026-12-25 08:02:03 CET", "2026-12-25T07:02:03.999999Z"),
+            ("2026-12-25 08:02:03.000120 CET", "2026-12-25T07:02:03.00012Z"),
+            ("2026-10-25 02:30:00 CEST", "2026-10-25T00:30:00.999999Z"),
+            ("2026-10-25 02:30:00 CET", "2026-10-25T01:30:00.999999Z"),
+            ("Yesterday 14:00", "2026-12-25T13:00:59.999999Z"),
+            ("yesterday at 2:30 PM", "2026-12-25T13:30:59.999999Z"),
+            ("noon yesterday", "2026-12-25T11:00:59.999999Z"),
+            ("2am", "2026-12-26T01:00:59.999999Z"),
+            ("today 12 am", "2026-12-25T23:00:59.999999Z"),
+            ("monday", "2026-12-21T22:59:59.999999Z"),
+            ("last Sat 9:00", "2026-12-19T08:00:59.999999Z"),
+            ("last week", "2026-12-19T11:00:30.0Z"),
+            ("an hour ago", "2026-12-26T10:00:30.0Z"),
+            ("2026/12/24", "2026-12-24T22:59:59.999999Z"),
+            ("Dec 31", "2025-12-31T22:59:59.999999Z"),
+            ("March 3rd, 2026", "2026-03-03T22:59:59.999999Z"),
+            ("Fri Dec 25 08:02:03 CET 2026", "2026-12-25T07:02:03.999999Z"),
+            ("Fri 25 Dec 2026 08:02:03 PM UTC", "2026-12-25T20:02:03.999999Z"),
+            ("Fri, 25 Dec 2026 08:02:03 +0200", "2026-12-25T06:02:03.999999Z"),
+            ("@1798185723", "2026-12-25T08:02:03.999999Z"),
+            ("7be1c09a44d2^", "7be1c09a44d2^"),
             ("2026-12-25T08:02:03.25Z", "2026-12-25T08:02:03.25Z"),
-            ("2026-12-25 08:02:03 -0500", "2026-12-25T13:02:03Z"),
-            ("2026-12-25 08:02:03 UTC", "2026-12-25T08:02:03Z"),
-            ("2026-10-25T02:30:00+02", "2026-10-25T00:30:00Z"),
+            ("2026-12-25 08:02:03 -0500", "2026-12-25T13:02:03.999999Z"),
+            ("2026-12-25 08:02:03 UTC", "2026-12-25T08:02:03.999999Z"),
+            ("2026-10-25T02:30:00+02", "2026-10-25T00:30:00.999999Z"),
             ("9:15", "2026-12-26T08:15:59.999999Z"),
-            ("02:30:00", "2026-12-26T01:30:00Z"),
-            ("90s", "2026-12-26T10:59:00Z"),
-            ("15m", "2026-12-26T10:45:30Z"),
-            ("1H30m", "2026-12-26T09:30:30Z"),
-            ("3d", "2026-12-23T11:00:30Z"),
-            ("1w", "2026-12-19T11:00:30Z"),
-            ("2 days ago", "2026-12-24T11:00:30Z"),
-            ("3mo", "2026-09-26T10:00:30Z"),
+            ("02:30:00", "2026-12-26T01:30:00.999999Z"),
+            ("90s", "2026-12-26T10:59:00.0Z"),
+            ("15m", "2026-12-26T10:45:30.0Z"),
+            ("1H30m", "2026-12-26T09:30:30.0Z"),
+            ("3d", "2026-12-23T11:00:30.0Z"),
+            ("1w", "2026-12-19T11:00:30.0Z"),
+            ("2 days ago", "2026-12-24T11:00:30.0Z"),
+            ("3mo", "2026-09-26T10:00:30.0Z"),
         ] {
             let when = read(typed).unwrap();
             assert_eq!(when.to_string(), expected, "{typed}");
@@ -245,6 +298,10 @@ mod tests {
             ("03/04/2026", "ambiguous"),
             ("3.4.2026 10:00", "ambiguous"),
             ("3M", "ambiguous"),
+            ("2026-12-25 08:02 PST", "not a valid date"),
+            ("yesterday monday today", "not a block"),
+            ("13pm", "not a block"),
+            ("@soon", "seconds"),
             ("2026-03-29 02:30", "did not exist"),
             ("2026-12-27", "in the future"),
             ("2027-01", "in the future"),

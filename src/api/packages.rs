@@ -31,6 +31,8 @@ pub(crate) struct ExportQuery {
     pub(crate) at: Option<String>,
     /// Leave out contents that are damaged, not kept or still being written, instead of failing.
     pub(crate) partial: bool,
+    /// Also export the contents of the files in the trash.
+    pub(crate) trash: bool,
     /// Send JSON lines instead of an archive. Each line of the type `data` is followed by its bytes.
     pub(crate) lines: bool,
 }
@@ -49,6 +51,9 @@ pub(crate) struct NewExport {
     /// Leave out contents that are damaged, not kept or still being written, instead of failing.
     #[serde(default)]
     pub(crate) partial: bool,
+    /// Also export the contents of the files in the trash.
+    #[serde(default)]
+    pub(crate) trash: bool,
     /// Encrypt the archive with this, which has at most 99 bytes.
     #[serde(default)]
     pub(crate) passphrase: Option<String>,
@@ -65,6 +70,8 @@ pub(crate) struct ExportAddress {
     pub(crate) differs: Option<String>,
     /// The home of the bucket, if that is another machine. The package lacks what is not recorded there yet.
     pub(crate) home: Option<String>,
+    /// Whether the folder has a trash whose contents the package leaves out.
+    pub(crate) leaves_out_trash: bool,
 }
 
 /// A file of a package, before its bytes.

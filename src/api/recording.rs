@@ -104,6 +104,9 @@ pub(crate) struct SyncReply {
     /// The buckets with contents that should be kept, and are not. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) not_kept: Vec<NotKept>,
+    /// What was dropped for room since the last `sync`. Absent if nothing.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) dropped: Vec<super::DroppedIn>,
     /// The snapshots that contain everything done so far. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) snapshots: Vec<super::Snapshot>,

@@ -10,10 +10,12 @@ use wizefs_fs::BucketPath;
 #[derive(Debug, Clone, Default, Deserialize, utoipa::IntoParams)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct RestoreQuery {
-    /// WHEN. For a file, the default is its last content that is not the present one.
+    /// WHEN. For a file, the default is its last content that is not the present one, and for a deleted folder its last state.
     pub(crate) at: Option<String>,
     /// For a folder, take a time as it is, even if files were being written then.
     pub(crate) exact: bool,
+    /// Restore only the deleted files, each as it was last. With `at`, only those that were deleted since.
+    pub(crate) deleted: bool,
     /// Also remove what was not there then.
     pub(crate) delete: bool,
     /// Restore only the paths that this account has changed, unless others have saved them since.
@@ -24,6 +26,14 @@ pub(crate) struct RestoreQuery {
     pub(crate) plan_id: Option<String>,
     /// Only say what would happen.
     pub(crate) dry_run: bool,
+}
+
+/// The optional body of a restore of deleted files.
+#[derive(Debug, Default, Deserialize, utoipa::ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct ChosenFiles {
+    /// Restore only these. They are paths in the bucket.
+    pub(crate) paths: Vec<WirePath>,
 }
 
 /// A path that `restore` has left as it is.
@@ -102,6 +112,9 @@ pub(crate) struct Restored {
     /// Whether a folder was restored.
     #[serde(default)]
     pub(crate) is_folder: bool,
+    /// The path that the file or folder had then, if that was another one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) former_path: Option<WirePath>,
     /// The block to restore, with `delete`, to undo this. Null if nothing was changed.
     pub(crate) undo: Option<u64>,
     /// The path to restore for that. It is a folder above the restored path, if that had to be made.

@@ -58,6 +58,9 @@ pub(crate) struct VersionsState {
     pub(crate) problem: Option<String>,
     /// The mounts of its past.
     pub(crate) mounts: Vec<PastMount>,
+    /// What was last dropped for room. Absent if nothing ever was.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) dropped: Option<super::Dropped>,
 }
 
 /// `wizefs bucket versions`.
@@ -77,6 +80,12 @@ pub(crate) struct VersionsReply {
     /// The bytes that this machine keeps of other buckets of this name, which were deleted.
     #[serde(default)]
     pub(crate) deleted_bytes: u64,
+    /// The complete trees that are left of the thinned history, oldest first. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) snapshots: Vec<super::KeptSnapshot>,
+    /// The files that change so much that only some of their versions are kept. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) busy: Vec<WirePath>,
 }
 
 /// New settings. What is absent stays as it is.
@@ -195,6 +204,21 @@ pub(crate) struct Moment {
     /// Whether this is the snapshot before the time that was asked for, because files were being written then.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_earlier: bool,
+    /// Whether `time` means this moment only with its fraction of a second. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) needs_fraction: bool,
+    /// Present if the clock was wrong near the time that was asked for, so that another moment may be meant.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) clock_jump: Option<ClockJump>,
+}
+
+/// A place in a history at which the clock went back.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct ClockJump {
+    /// What it showed before.
+    pub(crate) from: String,
+    /// What it showed afterwards.
+    pub(crate) to: String,
 }
 
 /// `after block 815`, for sentences.
@@ -250,6 +274,9 @@ pub(crate) struct PastEntry {
     pub(crate) was_open: bool,
     /// In a list of deleted entries: when it was deleted.
     pub(crate) deleted: Option<String>,
+    /// In such a list: whether the trash has it. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) in_trash: bool,
 }
 
 /// `wizefs list --at`.
@@ -261,6 +288,9 @@ pub(crate) struct PastEntries {
     pub(crate) entries: Vec<PastEntry>,
     /// How many there are, with those that were not wanted.
     pub(crate) total: u64,
+    /// In a recursive list of deleted files: the number of lock files and temporary files, which are left out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) temporary: Option<u64>,
     /// The moment.
     pub(crate) moment: Moment,
 }
@@ -367,6 +397,9 @@ pub(crate) struct ForgetReply {
     /// `ORIGIN/PATH` of another version with the same content, because of which that content stays.
     #[serde(default)]
     pub(crate) content_stays: Option<String>,
+    /// What the transaction says. Only a dry run has it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) transaction: Option<LogLine>,
 }
 
 /// `wizefs forget --content`.
@@ -386,6 +419,40 @@ pub(crate) struct ContentsErased {
     pub(crate) freed: u64,
     /// Whether nothing was erased, because of `dry_run`.
     pub(crate) dry_run: bool,
+    /// The files whose versions are erased, and then those whose versions stay.
+    #[serde(default)]
+    pub(crate) files: Vec<ErasedFile>,
+    /// The number of present files at the path. Their contents stay.
+    #[serde(default)]
+    pub(crate) present: u64,
+}
+
+/// Some replaced versions of one path.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct ErasedFile {
+    /// The path that they had.
+    #[serde(flatten)]
+    pub(crate) path: WirePath,
+    /// Their number.
+    pub(crate) versions: u64,
+    /// The sum of their sizes.
+    pub(crate) bytes: u64,
+    /// Why they stay. Null if they are erased.
+    pub(crate) stays: Option<WhyKept>,
+    /// `ORIGIN/PATH` of the file because of which they stay.
+    pub(crate) because: Option<String>,
+}
+
+/// Why an erasure leaves a content.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum WhyKept {
+    /// It belongs to a document that was moved elsewhere.
+    OtherFile,
+    /// Another file or version has the same bytes.
+    SameContent,
+    /// It is the last good content of a foreign file.
+    Repair,
 }
 
 /// `wizefs verify --versions`, for one bucket.

@@ -171,6 +171,38 @@ pub(crate) struct LogEntry {
     /// Who has made it, if that is recorded. Of the operation `who`: the names in the record.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) by: Vec<Actor>,
+    /// With `events`: what a final change means for its document.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) event: Option<DocumentEvent>,
+}
+
+/// A step in the life of a document.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct DocumentEvent {
+    /// What has happened.
+    pub(crate) kind: EventKind,
+    /// The same number in all events of one document. Null for a folder, and for a file that was never recorded.
+    pub(crate) document: Option<u64>,
+}
+
+/// What a change means to a person.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum EventKind {
+    /// It is new, or has come back.
+    Created,
+    /// It has another content.
+    Saved,
+    /// Only its mode, owner or time has changed.
+    Touched,
+    /// It has another name or folder.
+    Moved,
+    /// It was moved into the trash.
+    Trashed,
+    /// It was removed.
+    Deleted,
+    /// The change is about a lock file, a temporary file or a backup, or happens within the trash.
+    Temporary,
 }
 
 /// `wizefs note`.

@@ -36,12 +36,12 @@ pub struct Args {
 
 /// Print the differences as they arrive.
 pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
-    let Target { bucket, path, .. } = Target::parse(&args.target)?;
+    let Target { bucket, path, .. } = super::real_path::target(context, &args.target)?;
     let (from, to) = (When::parse(&args.from)?, When::parse(&args.to)?);
     let out = context.out;
     let mut count = 0;
     context.with_node(|client| {
-        let from = moment::find(&out, client, &bucket, &from)?;
+        let from = moment::find_since(&out, client, &bucket, &from)?;
         let to = moment::find(&out, client, &bucket, &to)?;
         let [first, last] =
             [&from, &to].map(|moment| format!("block {} ({})", moment.block, moment::local_time(moment)));

@@ -42,6 +42,9 @@ pub struct Args {
     /// Leave out contents that are damaged, not kept or still being written, and name them
     #[arg(long)]
     partial: bool,
+    /// Also export the contents of the files in the trash
+    #[arg(long)]
+    trash: bool,
     /// Encrypt the archive with AES-256, which 7-Zip opens. Names and sizes stay readable
     #[arg(long)]
     aes: bool,
@@ -76,7 +79,7 @@ fn expect_writable(wanted: &Path) -> io::Result<()> {
 /// # Errors
 /// [`Kind::FileExists`]; [`Kind::NOT_KEPT`], [`Kind::Damaged`] or [`Kind::Busy`] for a content that cannot be had.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
-    let Target { bucket, path, .. } = Target::parse(&args.target)?;
+    let Target { bucket, path, .. } = super::real_path::target(context, &args.target)?;
     let (out, failed) = (&context.out, |error| cannot_write(&args.file, &error));
     let is_archive = args.file.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("zip"));
     if args.aes && !is_archive {
@@ -95,7 +98,8 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             }
             None => String::new(),
         };
-        let uri = format!("{}?lines=true&partial={}{at}", route(&bucket, "export", &path), args.partial);
+        let trash = if args.trash { "&trash=true" } else { "" };
+        let uri = format!("{}?lines=true&partial={}{trash}{at}", route(&bucket, "export", &path), args.partial);
         let progress = Progress::start(out, format!("exporting {bucket}"), Measure::Bytes, None);
         let created = OnceCell::new();
         let archive = OnceCell::new();

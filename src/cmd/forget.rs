@@ -1,12 +1,12 @@
 //! `wizefs forget`.
 
 use super::{Context, complete, confirm_erasure};
-use crate::api::{ContentsErased, ForgetReply};
+use crate::api::{ContentsErased, ErasedFile, ForgetReply, WhyKept};
 use crate::client::Client;
 use crate::client::{route, segment};
 use crate::error::Result;
 use crate::name::{Target, pasted};
-use crate::terminal::{Measure, Progress, count, size};
+use crate::terminal::{Measure, Progress, Terminal, count, size};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::{OsStr, OsString};
@@ -29,7 +29,7 @@ Examples:
   wizefs forget --content docs/a.txt      all earlier contents of a file
   wizefs forget --content docs --before 2025-12   all that were replaced until the end of 2025")]
 pub struct Args {
-    /// The id of the transaction, from wizefs log --json
+    /// The id of the transaction, from wizefs versions or wizefs log --json
     #[arg(value_name = "TXID", required_unless_present = "content")]
     txid: Option<String>,
     /// Erase the replaced contents of this bucket, folder or file on this machine
@@ -41,7 +41,7 @@ pub struct Args {
     /// Do not ask
     #[arg(long, short)]
     yes: bool,
-    /// Say what would be erased, and erase nothing
+    /// List what would be erased and what stays, and erase nothing
     #[arg(long, conflicts_with = "yes")]
     dry_run: bool,
 }
@@ -69,47 +69,104 @@ fn erasing<T>(context: &Context, args: &Args, erase: impl FnOnce(&Client) -> Res
 }
 
 fn forget_transaction(context: &Context, args: &Args, txid: &str) -> Result<()> {
+    let out = &context.out;
+    let ask = |client: &Client, dry_run: bool| {
+        let uri = format!("/v1/transactions/{}/forget?dry_run={dry_run}", segment(txid.as_bytes()));
+        client.call::<ForgetReply>(Method::POST, &uri, None::<&()>)
+    };
     if !args.yes && !args.dry_run {
+        if out.is_interactive() {
+            show_transaction(out, &context.with_node(|client| ask(client, true))?)?;
+        }
         confirm_erasure(context, &format!("the content of {txid}"), &format!("wizefs forget --yes {txid}"))?;
     }
-    let uri = format!("/v1/transactions/{}/forget?dry_run={}", segment(txid.as_bytes()), args.dry_run);
-    let reply: ForgetReply = erasing(context, args, |client| client.call(Method::POST, &uri, None::<&()>))?;
+
+    let reply = erasing(context, args, |client| ask(client, args.dry_run))?;
+    show_transaction(out, &reply)
+}
+
+fn show_transaction(out: &Terminal, reply: &ForgetReply) -> Result<()> {
     if let Some(other) = &reply.content_stays {
-        context.out.alert(&format!("the content stays: {other} has it too"));
+        out.alert(&format!("the content stays: {other} has it too"));
     }
-    if context.out.json {
-        return context.out.document(&reply);
+    if out.json {
+        return out.document(reply);
     }
+
     let what = format!("transaction {} in block {}", reply.forgotten.index, reply.forgotten.block);
-    if args.dry_run {
-        return context.out.line(&format!("would erase {what}"));
+    match &reply.transaction {
+        _ if !reply.forgotten.dry_run => out.done(&format!("{what} is erased")),
+        Some(line) if line.path.path.is_some() => {
+            let bucket = line.bucket.as_deref().unwrap_or_default();
+            out.line(&format!(
+                "would erase {what}: {} {bucket}/{}, {}",
+                line.op,
+                line.path.text(),
+                out.time(&line.time)
+            ))?;
+        }
+        _ => out.line(&format!("would erase {what}"))?,
     }
-    context.out.done(&format!("{what} is erased"));
+    Ok(())
+}
+
+/// List what an erasure takes, and what it leaves.
+fn show_files(out: &Terminal, reply: &ContentsErased) -> Result<()> {
+    for ErasedFile { path, versions, bytes, stays, because } in &reply.files {
+        let what = format!("{}/{}: {}, {}", reply.bucket, path.text(), count(*versions, "version"), size(*bytes));
+        let other = because.as_deref().unwrap_or_default();
+        out.line(&match stays {
+            None => format!("erase  {what}"),
+            Some(WhyKept::OtherFile) => format!("stays  {what}, of the file that was moved to {other}"),
+            Some(WhyKept::SameContent) => format!("stays  {what}, with the same content as {other}"),
+            Some(WhyKept::Repair) => format!("stays  {what}, needed to repair {other}"),
+        })?;
+    }
+    if reply.present > 0 {
+        out.line(&format!("stays  the content of {}", count(reply.present, "present file")))?;
+    }
     Ok(())
 }
 
 fn forget_contents(context: &Context, args: &Args, typed: &OsStr) -> Result<()> {
     let out = &context.out;
-    let Target { bucket, path, .. } = Target::parse(typed)?;
+    let Target { bucket, path, .. } = super::real_path::target(context, typed)?;
     let shown = typed.to_string_lossy();
     let before = args
         .before
         .as_deref()
         .map(|when| context.with_node(|client| super::moment::choose(out, client, &bucket, when)));
     let before = before.transpose()?;
+    let until = before.as_ref().map_or_else(String::new, |moment| format!("&before={}", super::moment::query(moment)));
+    let ask = |client: &Client, dry_run: bool| {
+        let uri = format!("{}?dry_run={dry_run}{until}", route(&bucket, "packs/forget", &path));
+        let progress = Progress::start(out, format!("erasing contents of {shown}"), Measure::Bytes, None);
+        client.work::<ContentsErased>(Method::POST, &uri, None::<&()>, &progress)
+    };
+
+    let is_listed = !args.yes && !args.dry_run && out.is_interactive() && !out.json;
+    if is_listed {
+        show_files(out, &context.with_node(|client| ask(client, true))?)?;
+    }
     if !args.yes && !args.dry_run {
-        let until = before.as_ref().map_or_else(String::new, |moment| format!(" --before {}", moment.at));
+        let until = before.as_ref().map_or_else(String::new, |moment| format!(" --before {}", pasted(&moment.at)));
         let limit = |moment| format!(" that were gone {}", super::moment::describe(moment));
         let limit = before.as_ref().map(limit).unwrap_or_default();
         let again = format!("wizefs forget --yes --content {}{until}", pasted(typed));
         confirm_erasure(context, &format!("the replaced contents of {shown} on this machine{limit}"), &again)?;
     }
-    let until = before.map_or_else(String::new, |moment| format!("&before={}", super::moment::query(&moment)));
-    let uri = format!("{}?dry_run={}{until}", route(&bucket, "packs/forget", &path), args.dry_run);
-    let progress = Progress::start(out, format!("erasing contents of {shown}"), Measure::Bytes, None);
-    let reply: ContentsErased =
-        erasing(context, args, |client| client.work(Method::POST, &uri, None::<&()>, &progress))?;
-    drop(progress);
+
+    let reply = erasing(context, args, |client| ask(client, args.dry_run))?;
+    if !is_listed && !out.json {
+        show_files(out, &reply)?;
+    }
+    if let Some(moved) = reply.files.iter().find(|file| file.stays == Some(WhyKept::OtherFile)) {
+        let other = moved.because.as_deref().unwrap_or_default();
+        out.alert(&format!(
+            "versions of files that were moved away stay; to erase those of one: wizefs forget --content {}",
+            pasted(other)
+        ));
+    }
     if let Some(other) = &reply.content_stays {
         out.alert(&format!(
             "the content of {} stays: {other} has it too, or needs it for a repair",

@@ -1,11 +1,11 @@
 //! `wizefs get`.
 
-use super::{Context, complete, moment, overwrite, standing};
+use super::{Context, complete, moment, overwrite, real_path, standing};
 use crate::api::{PastFile, Stored};
 use crate::atomic_file::Replacement;
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, bucket_path};
+use crate::name::{BucketName, Target, bucket_path};
 use crate::terminal::{Measure, Progress, Terminal, size};
 use crate::when::When;
 use clap_complete::engine::ArgValueCompleter;
@@ -14,6 +14,7 @@ use std::fs::File;
 use std::io::{ErrorKind, IsTerminal, Write};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
+use wizefs_fs::BucketPath;
 
 /// Fetch a file, and compare it with the ledger.
 #[derive(Debug, clap::Args)]
@@ -26,12 +27,12 @@ Examples:
   wizefs get notes.txt docs - | less           to standard output
   wizefs get report.pdf docs old.pdf --at 3d   as it was three days ago", moment::HELP))]
 pub struct Args {
-    /// The file's path in the bucket
+    /// The file's path in the bucket, or its real path in a mount, such as ./report.txt
     #[arg(value_name = "FILE", add = ArgValueCompleter::new(complete::files))]
     file: OsString,
-    /// The bucket
+    /// The bucket; left out after a real path
     #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
-    origin: String,
+    origin: Option<OsString>,
     /// A file, a folder, or - for standard output [default: the current folder]
     #[arg(value_name = "DEST")]
     dest: Option<PathBuf>,
@@ -59,14 +60,13 @@ struct Fetched {
 /// # Errors
 /// [`Kind::FileExists`] without `--force`, [`Kind::Damaged`] if content and ledger differ; as `Node::get`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
-    let bucket = BucketName::new(&args.origin)?;
-    let path = bucket_path(args.file.as_bytes())?;
+    let (bucket, path, dest) = operands(context, args)?;
     let Some((_, name)) = path.split_last() else {
         return Err(Error::new(Kind::Usage, "name the file to get"));
     };
     let (origin, file) = (segment(bucket.as_str().as_bytes()), segments(path.as_bytes()));
     let when = args.at.as_deref().map(When::parse).transpose()?;
-    let to_stdout = args.dest.as_deref().is_some_and(|dest| dest.as_os_str() == "-");
+    let to_stdout = dest.is_some_and(|dest| dest.as_os_str() == "-");
     let mut talk = context.out;
     // A progress bar would be drawn between the lines of the file.
     talk.quiet |= to_stdout && std::io::stdout().is_terminal();
@@ -80,7 +80,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         let fetched = context.with_node(|client| download(client, &mut |chunk| context.out.raw(chunk)))?;
         return print_result(context, &fetched, "standard output", true);
     }
-    let dest = place(args.dest.as_deref(), name);
+    let dest = place(dest, name);
     match dest.symlink_metadata() {
         // A device or pipe is not replaced by a file.
         Ok(there) if !there.is_file() && !there.is_symlink() => {
@@ -99,6 +99,20 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         part.keep(&dest, fetched.mode, args.force).map(|()| fetched)
     })?;
     print_result(context, &fetched, &dest.display().to_string(), false)
+}
+
+/// The bucket, the file in it, and DEST.
+fn operands<'a>(context: &Context, args: &'a Args) -> Result<(BucketName, BucketPath, Option<&'a Path>)> {
+    if real_path::is_real(&args.file) && args.dest.is_none() {
+        let Target { bucket, path, .. } = real_path::target(context, &args.file)?;
+        return Ok((bucket, path, args.origin.as_deref().map(Path::new)));
+    }
+
+    let Some(origin) = &args.origin else {
+        let error = Error::new(Kind::Usage, "name the file's bucket too: wizefs get FILE ORIGIN");
+        return Err(error.hint("in a mount, a real path such as ./report.txt needs none"));
+    };
+    Ok((BucketName::new(&origin.to_string_lossy())?, bucket_path(args.file.as_bytes())?, args.dest.as_deref()))
 }
 
 fn fetch(

@@ -5,8 +5,8 @@ use super::{Context, complete, missing_root, moment};
 use crate::api::{self, Buckets, BucketsReply, Entries, Entry, EntryState, PastEntries, PastEntry};
 use crate::client::{segment, segments};
 use crate::error::Result;
-use crate::name::{BucketName, Target};
-use crate::terminal::{Table, Terminal, short, size};
+use crate::name::{BucketName, pasted};
+use crate::terminal::{Table, Terminal, count, short, size};
 use crate::when::When;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
@@ -29,9 +29,12 @@ pub struct Args {
     /// List the folder as it was at WHEN
     #[arg(long, value_name = "WHEN", requires = "target")]
     at: Option<String>,
-    /// List what was deleted from the folder
+    /// List the files that were deleted from the folder and its subfolders, or are in the trash
     #[arg(long, requires = "target", conflicts_with = "at")]
     deleted: bool,
+    /// With --deleted and --json: print that list, and not only the names in the folder itself
+    #[arg(long, requires = "deleted")]
+    recursive: bool,
 }
 
 impl Args {
@@ -46,7 +49,7 @@ impl Args {
 /// # Errors
 /// As `Node::list`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
-    let Some(target) = args.target.as_deref().map(Target::parse).transpose()? else {
+    let Some(target) = args.target.as_deref().map(|typed| super::real_path::target(context, typed)).transpose()? else {
         let found: BucketsReply = match missing_root(context)? {
             None => context.with_node(|client| client.get("/v1/buckets"))?,
             // Listing buckets must not create a root folder.
@@ -97,7 +100,11 @@ fn list_past(context: &Context, args: &Args, bucket: &BucketName, uri: &str) -> 
     let when = args.at.as_deref().map_or(Ok(When::Now), When::parse)?;
     let found: PastEntries = context.with_node(|client| {
         let moment = moment::find(out, client, bucket, &when)?;
-        let query = if args.deleted { "deleted=true".to_owned() } else { format!("at={}", moment::query(&moment)) };
+        let query = if args.deleted {
+            format!("deleted=true&recursive={}", args.recursive || !out.json)
+        } else {
+            format!("at={}", moment::query(&moment))
+        };
         client.get(&format!("{uri}?{query}"))
     })?;
     moment::alert_if_erased(out, bucket, found.moment.may_hide_files);
@@ -110,11 +117,21 @@ fn list_past(context: &Context, args: &Args, bucket: &BucketName, uri: &str) -> 
         false => format!("{bucket} as it was {}", moment::describe(&found.moment)),
     });
     let notes = |one: &PastEntry| {
-        let deleted = one.deleted.as_ref().map(|time| format!(" (deleted {})", out.time(time))).unwrap_or_default();
+        let how = if one.in_trash { "moved to the trash" } else { "deleted" };
+        let deleted = one.deleted.as_ref().map(|time| format!(" ({how} {})", out.time(time))).unwrap_or_default();
         let open = if one.was_open { " (was being written)" } else { "" };
         format!("{deleted}{open}{}", if one.kept { "" } else { " (not kept)" })
     };
-    table(out, found.entries.iter().map(|one| (&one.entry, notes(one))))
+    table(out, found.entries.iter().map(|one| (&one.entry, notes(one))))?;
+
+    let shown = pasted(args.target.as_deref().unwrap_or_default());
+    if let Some(temporary @ 1..) = found.temporary {
+        out.hint(&format!("without {}; wizefs log {shown} has them", count(temporary, "temporary file")));
+    }
+    if args.deleted && !found.entries.is_empty() {
+        out.hint(&format!("to restore all of them: wizefs restore {shown} --deleted"));
+    }
+    Ok(())
 }
 
 /// Each entry has the notes that follow its path.

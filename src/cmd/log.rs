@@ -36,7 +36,7 @@ pub struct Args {
 /// # Errors
 /// As `Node::log`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
-    let target = args.target.as_deref().map(Target::parse).transpose()?;
+    let target = args.target.as_deref().map(|typed| super::real_path::target(context, typed)).transpose()?;
     let scope = match &target {
         None => "/v1/log".to_owned(),
         Some(Target { bucket, path, .. }) => route(bucket, "log", path),

@@ -1,6 +1,6 @@
 //! What all commands with a WHEN do: ask the node for its moment, and say which one that is.
 
-use crate::api::{Moment, Working};
+use crate::api::{ClockJump, Moment, Working};
 use crate::client::{Client, ended_early, segment};
 use crate::error::Result;
 use crate::name::BucketName;
@@ -10,15 +10,24 @@ use axum::http::Method;
 
 /// The help for WHEN.
 pub(super) const HELP: &str = "\
-WHEN is a block (812), a transaction from wizefs versions, a time (2026-03-31 14:05), a span back from now (90s, 15m, 2h, 3d, 1w), \
-now or yesterday. A month, date or minute means its end.";
+WHEN is a block (812), a transaction from wizefs versions, a time (2026-03-31 14:05, yesterday 2pm, monday), a span back \
+from now (90s, 15m, 2h, 3d, 1w), or now. A month, date, minute or second means its end.";
 
 /// Find the moment, with progress while the node indexes the history. Further requests use [`query`] of it. This comes before each
 /// of them, because an older node would ignore the moment and answer with the present.
 pub(super) fn find(out: &Terminal, client: &Client, bucket: &BucketName, when: &When) -> Result<Moment> {
-    let uri = format!("/v1/buckets/{bucket}/moment?at={}", segment(when.to_string().as_bytes()));
+    ask(out, client, bucket, &format!("at={}", segment(when.to_string().as_bytes())))
+}
+
+/// As [`find`], but a time before the bucket means its creation.
+pub(super) fn find_since(out: &Terminal, client: &Client, bucket: &BucketName, when: &When) -> Result<Moment> {
+    ask(out, client, bucket, &format!("at={}&since=true", segment(when.to_string().as_bytes())))
+}
+
+fn ask(out: &Terminal, client: &Client, bucket: &BucketName, query: &str) -> Result<Moment> {
+    let uri = format!("/v1/buckets/{bucket}/moment?{query}");
     let bar = Progress::start(out, format!("reading the history of {bucket}"), Measure::Transactions, None);
-    let mut found = None;
+    let mut found: Option<Moment> = None;
     client.lines(Method::GET, &uri, None::<&()>, |line, _| {
         match line {
             Working::Progress { progress } => bar.set(progress.files, 0),
@@ -26,7 +35,15 @@ pub(super) fn find(out: &Terminal, client: &Client, bucket: &BucketName, when: &
         }
         Ok(())
     })?;
-    found.ok_or_else(ended_early)
+    drop(bar);
+
+    let moment = found.ok_or_else(ended_early)?;
+    if let Some(ClockJump { from, to }) = &moment.clock_jump {
+        let [from, to] = [from, to].map(|time| local(time, false));
+        out.alert(&format!("the clock went back from {from} to {to}, so this time may mean another moment"));
+        out.hint(&format!("a block or a version is certain: wizefs log {bucket} shows them"));
+    }
+    Ok(moment)
 }
 
 /// As [`find`] for a WHEN as it was typed, and say which moment that is.
@@ -45,6 +62,7 @@ pub(super) fn query(moment: &Moment) -> String {
 pub(super) fn query_of_folder(when: &When, moment: &Moment) -> String {
     match when {
         When::Time(_) | When::Now if !moment.has_existed => segment(moment.time.as_bytes()),
+        When::Before(_) => segment(when.to_string().as_bytes()),
         _ => query(moment),
     }
 }
@@ -67,12 +85,17 @@ pub(super) fn describe(moment: &Moment) -> String {
     format!("{moment} ({})", local_time(moment))
 }
 
-/// The time of a moment in the zone of the user.
+/// The time of a moment in the zone of the user. As a WHEN, it means that moment again.
 pub(super) fn local_time(moment: &Moment) -> String {
-    let local = |time: jiff::Timestamp| {
-        time.to_zoned(jiff::tz::TimeZone::system()).strftime("%Y-%m-%d %H:%M:%S %Z").to_string()
-    };
-    moment.time.parse().map_or_else(|_| moment.time.clone(), local)
+    local(&moment.time, moment.needs_fraction)
+}
+
+fn local(time: &str, has_fraction: bool) -> String {
+    let form = if has_fraction { "%Y-%m-%d %H:%M:%S%.6f %Z" } else { "%Y-%m-%d %H:%M:%S %Z" };
+    match time.parse::<jiff::Timestamp>() {
+        Ok(time) => time.to_zoned(jiff::tz::TimeZone::system()).strftime(form).to_string(),
+        Err(_) => time.to_owned(),
+    }
 }
 
 /// Say that a tree may be incomplete, if that is so.

@@ -50,7 +50,7 @@ impl Message {
 
 /// Record the note, and print its transaction id.
 pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
-    let Target { bucket, path, .. } = Target::parse(&args.target)?;
+    let Target { bucket, path, .. } = super::real_path::target(context, &args.target)?;
     let note = NewNote { text: args.text.clone(), txid: args.txid.clone() };
     let uri = route(&bucket, "notes", &path);
     let noted: Changed = context.with_node(|client| client.call(Method::POST, &uri, Some(&note)))?;

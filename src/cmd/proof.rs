@@ -106,7 +106,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         };
     }
     let target = args.target.as_deref().ok_or_else(|| Error::new(Kind::Usage, "name a file in a bucket"))?;
-    let target = Target::parse(target)?;
+    let target = super::real_path::target(context, target)?;
     let when = args.at.as_deref().map(When::parse).transpose()?;
     context.with_node(|client| prove(context, args, &target, when.as_ref(), client))
 }

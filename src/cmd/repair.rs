@@ -37,7 +37,7 @@ pub struct Args {
 /// # Errors
 /// As `verify::repair`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
-    let Target { bucket, path, .. } = Target::parse(&args.target)?;
+    let Target { bucket, path, .. } = super::real_path::target(context, &args.target)?;
     let reply: RepairReply = match &args.from {
         None => context.with_node(|client| client.call(Method::POST, &route(&bucket, "repair", &path), None::<&()>))?,
         Some(_) if path.is_root() => return Err(Error::new(Kind::Usage, "name the file that the copy replaces")),

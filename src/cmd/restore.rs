@@ -30,10 +30,12 @@ file is being written (13), or if it would replace bytes that are not kept (11).
 
 Examples:
   wizefs restore docs/report.txt          the content before the present one
+  wizefs restore ./report.txt --at 'yesterday 14:00'
+  wizefs restore docs/2026 --deleted      all files that were deleted from it
   wizefs restore docs --at 1h --delete    undo the last hour
   wizefs restore docs --at 3d --to old    write the files of three days ago into the folder old", moment::HELP))]
 pub struct Args {
-    /// A bucket, or a file or folder in it
+    /// A bucket, a file or folder in it, or a real path in a mount
     #[arg(value_name = "ORIGIN[/PATH]", add = ArgValueCompleter::new(complete::targets))]
     target: OsString,
     /// A time, a span such as 2h, a block or a version [default for a file: its last other save]
@@ -51,6 +53,9 @@ pub struct Args {
     /// Restore only the paths that this account has changed, unless others have saved them since
     #[arg(long, value_name = "ACCOUNT", conflicts_with = "to", requires = "at")]
     by: Option<String>,
+    /// Restore only the deleted files, each as it was last; with --at, those that were deleted since
+    #[arg(long, conflicts_with_all = ["to", "delete", "by", "exact"])]
+    deleted: bool,
     /// Replace bytes that are not kept, and skip what cannot be brought back
     #[arg(long)]
     force: bool,
@@ -81,6 +86,7 @@ impl Request<'_> {
         let Target { bucket, path, .. } = &self.target;
         let at = self.at.as_ref().map(|at| format!("&at={at}")).unwrap_or_default();
         let delete = if self.args.delete { "&delete=true" } else { "" };
+        let deleted = if self.args.deleted { "&deleted=true" } else { "" };
         let exact = if self.args.exact { "&exact=true" } else { "" };
         let links = if name == "tree" { "&links=true" } else { "" };
         let plan_id = self.plan_id.as_ref().map(|id| format!("&plan_id={id}")).unwrap_or_default();
@@ -88,7 +94,10 @@ impl Request<'_> {
             Some(account) => format!("&by={}", utf8_percent_encode(account.trim(), NON_ALPHANUMERIC)),
             None => String::new(),
         };
-        format!("{}?force={force}&dry_run={dry_run}{delete}{exact}{links}{at}{by}{plan_id}", route(bucket, name, path))
+        format!(
+            "{}?force={force}&dry_run={dry_run}{delete}{deleted}{exact}{links}{at}{by}{plan_id}",
+            route(bucket, name, path)
+        )
     }
 
     /// `ORIGIN[/PATH]`.
@@ -100,7 +109,8 @@ impl Request<'_> {
     /// Find the moment once, because a span would mean another one in each request.
     fn find_moment(&mut self, out: &Terminal, client: &Client, when: Option<&When>) -> Result<()> {
         if self.at.is_none() {
-            let found = moment::find(out, client, &self.target.bucket, when.unwrap_or(&When::Now))?;
+            let find = if self.args.deleted { moment::find_since } else { moment::find };
+            let found = find(out, client, &self.target.bucket, when.unwrap_or(&When::Now))?;
             self.at = when.map(|when| moment::query_of_folder(when, &found));
         }
         Ok(())
@@ -146,7 +156,7 @@ impl Request<'_> {
 /// # Errors
 /// As `Restore::run`; the kind of what was skipped.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
-    let (out, target) = (&context.out, Target::parse(&args.target)?);
+    let (out, target) = (&context.out, super::real_path::target(context, &args.target)?);
     let when = args.at.as_deref().map(When::parse).transpose()?;
     let mut request = Request { args, target, at: None, plan_id: None };
     if args.to.is_none() && !args.yes && !args.dry_run && out.is_interactive() {
@@ -154,9 +164,11 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
             request.find_moment(out, client, when.as_ref())?;
             request.send(out, client, true)
         })?;
-        confirm(out, &planned)?;
+        confirm(out, args, &planned)?;
         // The files may have changed while the user was reading.
-        request.at = Some(moment::query(&planned.moment));
+        if !args.deleted && (args.at.is_some() || !planned.is_folder) {
+            request.at = Some(moment::query(&planned.moment));
+        }
         request.plan_id = planned.plan_id;
     }
     let result = context.with_node(|client| {
@@ -179,19 +191,22 @@ fn changes(result: &Restored) -> u64 {
 }
 
 /// `bring back 1 file and remove 2`.
-fn intention(planned: &Restored) -> String {
+fn intention(args: &Args, planned: &Restored) -> String {
     let mut parts = vec![format!("bring back {}", count(planned.restored, "file"))];
     parts.extend((planned.removed > 0).then(|| format!("remove {}", planned.removed)));
     parts.extend((planned.folders > 0).then(|| format!("change {}", count(planned.folders, "folder"))));
+    if args.deleted {
+        return format!("{}, each as it was last", parts.join(" and "));
+    }
     format!("{}, as {}", parts.join(" and "), moment::describe(&planned.moment))
 }
 
-fn confirm(out: &Terminal, planned: &Restored) -> Result<()> {
+fn confirm(out: &Terminal, args: &Args, planned: &Restored) -> Result<()> {
     if changes(planned) == 0 {
         return Ok(());
     }
     warn_of_limits(out, planned);
-    let question = intention(planned).replacen("bring", "Bring", 1) + "?";
+    let question = intention(args, planned).replacen("bring", "Bring", 1) + "?";
     if out.confirm(&question)? { Ok(()) } else { Err(Error::new(Kind::Failed, "nothing was restored")) }
 }
 
@@ -209,6 +224,9 @@ fn warn_of_limits(out: &Terminal, result: &Restored) {
     moment::alert_if_erased(out, &result.bucket, result.moment.may_hide_files);
     if result.is_folder && result.undo_by.is_none() {
         moment::warn_if_mixed(out, &result.moment);
+    }
+    if let Some(former) = &result.former_path {
+        out.warn(&format!("it was called {}/{} then", result.bucket, former.text()));
     }
     Inexact::summarise(&result.inexact).iter().for_each(|line| out.alert(line));
     if lacks_metadata(result) {
@@ -258,7 +276,7 @@ fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Res
         out.warn(&format!("{files} left, because pipes, sockets and devices are removed only with their folder"));
     }
     if result.dry_run {
-        return out.line(&format!("would {}", intention(result)));
+        return out.line(&format!("would {}", intention(request.args, result)));
     }
     let (what, moment) = (request.shown(), moment::describe(&result.moment));
     let mut done = format!("{} restored", count(result.restored, "file"));
@@ -272,6 +290,10 @@ fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Res
         && (result.moment.has_existed || !result.is_folder);
     let text = match &request.args.to {
         Some(folder) => format!("{what} {moment}: {done} to {}", folder.display()),
+        None if request.args.deleted && changes(result) == 0 && result.skipped.is_empty() => {
+            format!("{what} has no such deleted files")
+        }
+        None if request.args.deleted => format!("{what}: {done}, each as it was last"),
         None if request.args.by.is_some() => format!("{what}: {done}, as before the changes of that account"),
         None if !is_exact || !result.skipped.is_empty() => {
             format!("{what}: {done}, as {moment}")

@@ -73,9 +73,10 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         let anchor = || client.call(Method::POST, "/v1/main/anchor", None::<&()>);
         Ok((reply, offsite, args.main.then(anchor).transpose()?))
     })?;
-    let SyncReply { synced, not_recording, not_kept, snapshots } = &reply;
+    let SyncReply { synced, not_recording, not_kept, dropped, snapshots } = &reply;
     snapshots.iter().filter_map(Snapshot::flaw).for_each(|flaw| context.out.alert(&flaw));
     not_kept.iter().for_each(|bucket| context.out.alert(&bucket.to_string()));
+    dropped.iter().for_each(|it| context.out.alert(&format!("{}: {}", it.bucket, it.dropped)));
     not_recording.iter().for_each(|stopped| context.out.alert(&stopped.to_string()));
     for path in &synced.open_writers {
         context.out.alert(&format!("{path} is still being written, so its content is not final"));

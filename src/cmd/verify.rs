@@ -118,7 +118,7 @@ fn schedule(context: &Context, days: u32) -> Result<()> {
 }
 
 fn compare_buckets(context: &Context, args: &Args) -> Result<u8> {
-    let target = args.target.as_deref().map(Target::parse).transpose()?;
+    let target = args.target.as_deref().map(|typed| super::real_path::target(context, typed)).transpose()?;
     let scope = match &target {
         None => "/v1/verify".to_owned(),
         Some(Target { bucket, path, .. }) => route(bucket, "verify", path),

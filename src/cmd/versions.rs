@@ -29,7 +29,7 @@ pub struct Args {
 
 /// Print the versions as they arrive.
 pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
-    let target = Target::parse(&args.target)?;
+    let target = super::real_path::target(context, &args.target)?;
     let Target { bucket, path, .. } = &target;
     if path.is_root() {
         let error = Error::new(Kind::Usage, format!("{bucket} is a bucket: name a file in it"));

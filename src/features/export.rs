@@ -35,6 +35,8 @@ pub(crate) struct Export {
     then: PastTree,
     top: PastFound,
     is_partial: bool,
+    /// Whether the contents of files in the trash are wanted.
+    has_trash: bool,
     /// Whether no moment was named.
     is_present: bool,
     /// The bytes of all contents.
@@ -81,7 +83,9 @@ impl Export {
         let _protection = Versions::of(&node).protect(&then.id);
         let top = then.existing(&node, path)?;
         let key = Cluster::of(&node).proof_key()?;
-        let export = Export { node, then, top, is_partial: query.partial, is_present, bytes: 0, key, _protection };
+        let has_trash = query.trash || then.documents(&node).is_in_trash(&top.stored_path);
+        let export =
+            Export { node, then, top, is_partial: query.partial, has_trash, is_present, bytes: 0, key, _protection };
         Ok(Export { bytes: export.check_contents()?, ..export })
     }
 

@@ -2,13 +2,17 @@
 
 mod children;
 mod content;
+mod deleted;
 mod diff;
+pub(crate) mod documents;
 mod file_system;
 mod file_versions;
+mod former_name;
 mod listing;
 mod moment;
 mod proofs;
 pub(crate) mod restore;
+mod special_names;
 
 pub(crate) use diff::Diff;
 pub(in crate::node) use file_system::PastFs;
@@ -54,6 +58,8 @@ pub(crate) struct PastTree {
     pub(crate) keys: Option<Arc<BucketKeys>>,
     /// If WHEN was a put in this bucket: its stored path.
     put_path: Option<TreePath>,
+    /// If a restore follows a file or folder through its renames.
+    former: Option<former_name::FormerName>,
 }
 
 /// What a path meant at a moment.
@@ -105,12 +111,31 @@ impl PastTree {
         moment::locate(node, name, when, progress)
     }
 
+    /// As [`PastTree::stored_at`], but a time before the bucket means its creation.
+    ///
+    /// # Errors
+    /// As there.
+    pub(crate) fn stored_since(
+        node: &Node,
+        name: &BucketName,
+        when: &str,
+        progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
+    ) -> Result<PastTree> {
+        match moment::locate(node, name, when, progress) {
+            Err(error) if error.kind == Kind::Usage && matches!(When::parse(when), Ok(When::Time(_))) => {
+                let first = moment::lifetimes(node, name)?.first().map(|bucket| bucket.id.to_string());
+                moment::locate(node, name, &first.ok_or(error)?, progress)
+            }
+            located => located,
+        }
+    }
+
     /// What WHEN means for a folder. If it is a time at which files were being written, that is the snapshot before.
     ///
     /// # Errors
     /// The ledger cannot be read.
     pub(crate) fn for_folder(self, node: &Node, when: &str) -> Result<PastTree> {
-        if self.moment.has_existed || !matches!(When::parse(when)?, When::Time(_) | When::Now) {
+        if self.moment.has_existed || !matches!(When::parse(when)?, When::Time(_) | When::Now | When::Before(_)) {
             return Ok(self);
         }
         let snapshots = Snapshots::of(node, &self.id);
@@ -158,7 +183,7 @@ impl PastTree {
     pub(in crate::node) fn latest(&self, node: &Node) -> Result<PastTree> {
         let lifetime = moment::lifetimes(node, &self.name)?.into_iter().find(|lifetime| lifetime.id == self.id);
         let end = lifetime.and_then(|lifetime| lifetime.deleted).unwrap_or(self.past.end());
-        Ok(PastTree { end, put_path: None, ..self.clone() })
+        Ok(PastTree { end, put_path: None, former: None, ..self.clone() })
     }
 
     /// Whether this is the bucket that has this name on this machine now.
@@ -185,10 +210,9 @@ impl PastTree {
     /// # Errors
     /// [`Kind::BadPath`]; the ledger cannot be read.
     pub(crate) fn find(&self, node: &Node, path: &BucketPath) -> Result<Option<PastFound>> {
-        let mut stored_path = self.stored_path(path)?;
+        let mut stored_path = self.path_then(self.stored_path(path)?);
         let mut entry = self.entry(node, &stored_path)?;
         if let Some(put_path) = self.put_path.as_ref().filter(|put_path| **put_path != stored_path)
-            && !entry.as_ref().is_some_and(Entry::is_directory)
             && self.is_version_of(node, &stored_path)?
         {
             stored_path = put_path.clone();
@@ -202,7 +226,15 @@ impl PastTree {
     /// # Errors
     /// As there; [`Kind::FileMissing`].
     pub(crate) fn existing(&self, node: &Node, path: &BucketPath) -> Result<PastFound> {
-        self.find(node, path)?.ok_or_else(|| self.missing(path))
+        if let Some(found) = self.find(node, path)? {
+            return Ok(found);
+        }
+        Err(match self.former_path(node, path)? {
+            Some(former) => {
+                self.missing(path).hint(format!("it was called {}/{} then", self.name, self.opened_path(&former)))
+            }
+            None => self.missing(path),
+        })
     }
 
     /// The entry that was at a stored path, as [`PastTree::find`] returns it.

@@ -4,11 +4,14 @@
 //! kept, stores that later, and drops or erases contents. The keeper runs jobs in the background, and commands run them when they
 //! need the result.
 
+mod busy;
 mod check;
 mod choice;
 mod copy;
 mod erase;
+mod erasing_sweep;
 mod fill;
+mod forget;
 mod hold;
 mod job;
 mod keeper;
@@ -16,10 +19,14 @@ pub(super) mod manifests;
 mod remote;
 mod report;
 mod repository;
+mod retention;
+mod room;
 mod rows;
+mod second_copies;
 mod settings;
 mod sweep;
 mod tally;
+mod thinning;
 mod undone;
 
 pub(crate) use hold::Holds;

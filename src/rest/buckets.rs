@@ -219,6 +219,7 @@ impl SyncQuery {
             synced,
             not_recording: WantedMounts::of(node).not_recording_of(name)?,
             not_kept,
+            dropped: Versions::of(node).announce_drops(name),
             snapshots,
         })
     }

@@ -122,6 +122,8 @@ struct PastQuery {
     at: Option<String>,
     /// List only what was deleted from the folder, each name with its last entry. It excludes `at`.
     deleted: bool,
+    /// With `deleted`: list the files of all folders below it, with those in the trash, and without temporary files.
+    recursive: bool,
 }
 
 async fn list(
@@ -135,6 +137,9 @@ async fn list(
         let (name, path) = target(&uri)?;
         Ok(match (&past.at, past.deleted) {
             (None, false) => api::Listing::Present(node.list_ordered(&name, &path, &query, order)?),
+            (None, true) if past.recursive => {
+                api::Listing::Past(tree_at(&node, &name, "now")?.list_deleted_files(&node, &path, &query, order)?)
+            }
             (None, true) => {
                 api::Listing::Past(tree_at(&node, &name, "now")?.list_deleted(&node, &path, &query, order)?)
             }

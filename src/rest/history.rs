@@ -68,7 +68,7 @@ pub(super) fn routes() -> Routes {
 }
 
 fn logged() -> About {
-    about("List the transactions, newest first").query::<LogQuery>().lines::<api::LogEntry>()
+    about("List the transactions, newest first").query::<LogQuery>().query::<EventsQuery>().lines::<api::LogEntry>()
 }
 
 fn verified() -> About {
@@ -101,13 +101,25 @@ fn scope(uri: &Uri, expect: impl Fn(&BucketName) -> Result<()>) -> Result<Option
     Ok(Some((name, bucket_path(&rest_of(uri, 4))?)))
 }
 
-async fn log(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<LogQuery>) -> Response {
+#[derive(Debug, Default, serde::Deserialize, utoipa::IntoParams)]
+#[serde(default)]
+struct EventsQuery {
+    /// Say for each change of a bucket what it means for its document.
+    events: bool,
+}
+
+async fn log(
+    State(node): State<Arc<Node>>,
+    uri: Uri,
+    QueryParams(query): QueryParams<LogQuery>,
+    QueryParams(EventsQuery { events }): QueryParams<EventsQuery>,
+) -> Response {
     // The log needs no copy of the files.
     let is_known = |name: &BucketName| Copies::of(&node).known(name).is_ok();
     match scope(&uri, |name| if is_known(name) { Ok(()) } else { node.bucket_status(name).map(drop) }) {
         Ok(scope) => lines::lines(move |lines| {
             let scope = scope.as_ref().map(|(name, path)| (name, path));
-            node.log(scope, query, lines)
+            node.log_with_events(scope, (query, events), lines)
         }),
         Err(error) => error.into_response(),
     }

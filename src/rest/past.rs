@@ -28,6 +28,7 @@ pub(super) fn routes() -> Routes {
             moment,
             about("The moment that a WHEN means; lines of progress come first while the history is indexed")
                 .query::<MomentQuery>()
+                .query::<SinceQuery>()
                 .lines::<Working<api::Moment>>(),
         )
         .get(
@@ -80,9 +81,22 @@ struct MomentQuery {
     at: String,
 }
 
-async fn moment(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<MomentQuery>) -> Response {
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct SinceQuery {
+    /// A time before the bucket means its creation.
+    since: bool,
+}
+
+async fn moment(
+    State(node): State<Arc<Node>>,
+    uri: Uri,
+    QueryParams(query): QueryParams<MomentQuery>,
+    QueryParams(SinceQuery { since }): QueryParams<SinceQuery>,
+) -> Response {
+    let locate = if since { PastTree::stored_since } else { PastTree::stored_at };
     lines::working(move |watch| {
-        Ok(PastTree::stored_at(&node, &bucket_at(&uri, 2)?, &query.at, &mut |progress| watch(progress))?.moment)
+        Ok(locate(&node, &bucket_at(&uri, 2)?, &query.at, &mut |progress| watch(progress))?.moment)
     })
     .await
 }

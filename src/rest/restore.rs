@@ -1,16 +1,19 @@
 //! `/v1` routes that bring back a file or folder as it was: in its bucket, or as a stream for another folder.
 
 use crate::api::{self, RestoreLine, RestoreQuery, lines};
+use crate::error::Result;
 use crate::http::access::Need;
-use crate::http::body::QueryParams;
+use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::target;
+use crate::name::bucket_path;
 use crate::node::Node;
 use crate::node::past::restore::{Export, Restore};
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
 use std::sync::Arc;
+use wizefs_fs::BucketPath;
 
 pub(super) fn routes() -> Routes {
     Routes::new()
@@ -22,7 +25,7 @@ pub(super) fn routes() -> Routes {
 
 fn about_restore() -> About {
     let about = about("Bring a file or folder back as it was; lines of progress come before the result");
-    about.query::<RestoreQuery>().lines::<RestoreLine>()
+    about.query::<RestoreQuery>().optional_body::<api::ChosenFiles>().lines::<RestoreLine>()
 }
 
 fn about_tree() -> About {
@@ -30,14 +33,27 @@ fn about_tree() -> About {
     about.query::<api::TreeQuery>().media(lines::MIXED)
 }
 
+fn chosen(query: &RestoreQuery, sent: &Sent) -> Result<Vec<BucketPath>> {
+    if !query.deleted {
+        return Ok(Vec::new());
+    }
+    sent.json_or_default::<api::ChosenFiles>()?.paths.iter().map(|path| bucket_path(&path.bytes())).collect()
+}
+
 /// If the client disconnects, the restore stops.
-async fn restore(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<RestoreQuery>) -> Response {
-    match target(&uri) {
-        Ok((name, path)) => lines::lines(move |lines| {
-            let result = Restore { node: &node, name: &name, path: &path, query: &query }.run(&mut |line| {
-                lines.line(&line)?;
-                lines.flush()
-            })?;
+async fn restore(
+    State(node): State<Arc<Node>>,
+    uri: Uri,
+    QueryParams(query): QueryParams<RestoreQuery>,
+    sent: Sent,
+) -> Response {
+    match target(&uri).and_then(|target| Ok((target, chosen(&query, &sent)?))) {
+        Ok(((name, path), chosen)) => lines::lines(move |lines| {
+            let result =
+                Restore { node: &node, name: &name, path: &path, query: &query, chosen: &chosen }.run(&mut |line| {
+                    lines.line(&line)?;
+                    lines.flush()
+                })?;
             // The changes are made, even if nobody reads the last line.
             let _gone = lines.line(&RestoreLine::Done(Box::new(result)));
             Ok(())
@@ -51,7 +67,7 @@ async fn tree(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Query
     let query = RestoreQuery { at, exact, force, dry_run, ..RestoreQuery::default() };
     match target(&uri) {
         Ok((name, path)) => lines::mixed(move |lines| {
-            Export::send(&Restore { node: &node, name: &name, path: &path, query: &query }, links, lines)
+            Export::send(&Restore { node: &node, name: &name, path: &path, query: &query, chosen: &[] }, links, lines)
         }),
         Err(error) => error.into_response(),
     }

@@ -1,6 +1,6 @@
 //! `wizefs bucket versions` and `wizefs bucket hold`.
 
-use crate::api::{HoldReply, HoldRequest, VersionsMode, VersionsReply, VersionsRequest, VersionsState};
+use crate::api::{HoldReply, HoldRequest, KeptSnapshot, VersionsMode, VersionsReply, VersionsRequest, VersionsState};
 use crate::client::segment;
 use crate::cmd::{Context, complete, confirm_erasure, parse_size};
 use crate::error::{Error, Kind, Result};
@@ -11,8 +11,8 @@ use clap_complete::engine::ArgValueCompleter;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-A content stays while it is present, for the number of days after that, and then for as long as there is room. Each machine has its \
-own settings. If the space is full of contents that must stay, new ones are recorded, but not kept.
+A replaced content stays for the number of days, and then for as long as there is room. When the space is full, large unchanged files \
+lose their second copies, and then older history is thinned to hourly, daily and monthly snapshots. Each machine has its own settings.
 
 Examples:
   wizefs bucket versions docs                       what is kept
@@ -135,6 +135,7 @@ fn show(out: &Terminal, reply: &VersionsReply) -> Result<()> {
         _ if state.mode == VersionsMode::On => out.line("complete  no")?,
         _ => {}
     }
+    show_thinning(out, reply)?;
     if reply.deleted_bytes > 0 {
         out.line(&format!("deleted   {} are still kept of an earlier {}", size(reply.deleted_bytes), reply.bucket))?;
         out.hint(&format!("wizefs bucket versions {} off --deleted erases them", reply.bucket));
@@ -147,6 +148,23 @@ fn show(out: &Terminal, reply: &VersionsReply) -> Result<()> {
     }
     if state.is_undecided {
         out.hint(&format!("wizefs bucket versions {} on", reply.bucket));
+    }
+    Ok(())
+}
+
+fn show_thinning(out: &Terminal, reply: &VersionsReply) -> Result<()> {
+    for (period, unit) in [("hour", "hourly snapshot"), ("day", "daily snapshot"), ("month", "monthly snapshot")] {
+        let snapshots: Vec<&KeptSnapshot> = reply.snapshots.iter().filter(|it| it.period == period).collect();
+        if let Some(oldest) = snapshots.first() {
+            out.line(&format!("thinned   {} since {}", count(snapshots.len() as u64, unit), out.time(&oldest.time)))?;
+        }
+    }
+
+    if let Some(dropped) = &reply.state.dropped {
+        out.line(&format!("last      {dropped} ({})", out.time(&dropped.time)))?;
+    }
+    for path in &reply.busy {
+        out.line(&format!("busy      {}: at most one version an hour is kept", path.text()))?;
     }
     Ok(())
 }

@@ -208,6 +208,11 @@ impl Bag<'_> {
                 }
                 return Ok(());
             }
+            if content.is_some_and(|content| content.file().is_some()) && export.is_trashed(path) {
+                report.leave_out(shown(), "it is in the trash".to_owned());
+                listed.push((path.clone(), None));
+                return Ok(());
+            }
             let payload = match content.and_then(|content| content.file()).map(|_| export.open(path, entry)) {
                 Some(Ok(content)) => {
                     Some(self.content(namer.name(&trail.plain_path(path)), (path, entry), &content)?)
@@ -282,11 +287,15 @@ impl Bag<'_> {
         let home = self.export.unasked_home().map(|home| {
             format!("{name} is changed on {home}, and the package lacks what is not recorded there yet: export it there to be sure")
         });
+        let trash = self.export.leaves_out_trash()?.then(|| {
+            "the package has the names of the files in the trash, but not their contents: empty the trash, or add --trash".to_owned()
+        });
         let unfinished = self.export.warn_of_writers()?;
         let of_witnesses = signed.warnings.into_iter().chain(self.choice.warnings.iter().cloned());
         // The result says who confirms the last change.
         let of_witnesses = of_witnesses.filter(|warning| warning != Witnesses::NONE_ASKED);
-        let warnings: BTreeSet<String> = of_witnesses.chain(differs).chain(home).chain(unfinished).collect();
+        let warnings: BTreeSet<String> =
+            of_witnesses.chain(differs).chain(home).chain(trash).chain(unfinished).collect();
         Ok((signed.txid, warnings.into_iter().collect()))
     }
 }

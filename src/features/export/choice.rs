@@ -11,11 +11,10 @@ use crate::package::times::{Judged, Statement};
 use crate::proof_check;
 use crate::time_stamp::Roots;
 use crate::who::Records;
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeSet, HashSet};
 use std::ops::ControlFlow;
 use wizefs_ledger::{
-    Body, Checkpoint, FileBody, Hash, History, Ledger, LedgerError, Logged, Order, Policy, PublicKey, Standing,
-    Transaction, TreePath,
+    Checkpoint, FileBody, Hash, History, Ledger, LedgerError, Logged, Order, Policy, Standing, Transaction, TreePath,
 };
 
 /// The excerpt of a package.
@@ -73,59 +72,111 @@ fn visit(
     visited.map_err(errors::ledger).and(result.map(drop))
 }
 
-/// The changes that a former home has stated too late. Under rules 1 they are in the log, but have changed nothing.
-fn void_changes(export: &Export) -> Result<HashSet<u64>> {
-    let (ledger, mut void, mut home) = (export.node.ledger(), HashSet::new(), None);
-    if ledger.nodes().is_none() {
-        return Ok(void);
-    }
-    let mut wallets: HashMap<PublicKey, PublicKey> = HashMap::new();
-    visit(export, Order::OldestFirst, 0, &mut |logged, transaction| {
-        let (Some(index), Some(key)) = (logged.index, transaction.author()) else { return Ok(ControlFlow::Break(())) };
-        let wallet = wallets.get(key).copied().map_or_else(|| ledger.first_key(key), Ok).map_err(errors::ledger)?;
-        wallets.insert(*key, wallet);
-        match transaction.body() {
-            Some(Body::CreateBucket { .. }) => home = Some(wallet),
-            Some(Body::Hand { owner, .. }) => home = Some(*owner),
-            Some(Body::File(_)) if home != Some(wallet) => drop(void.insert(index)),
-            _ => {}
+/// The change in a transaction, unless a former home has stated it too late. Under rules 1 it is in the log then, but has changed nothing.
+fn change_in<'t>(export: &Export, logged: &Logged, transaction: &'t Transaction) -> Result<Option<&'t FileBody>> {
+    let ledger = export.node.ledger();
+    let is_void = match logged.index {
+        Some(index) if ledger.nodes().is_some() => {
+            export.then.past.is_too_late(ledger, index).map_err(errors::ledger)?
         }
-        Ok(ControlFlow::Continue(()))
-    })?;
-    Ok(void)
+        _ => false,
+    };
+    Ok(transaction.file().filter(|_| !is_void))
+}
+
+/// Reads the history from the newest change back.
+struct Reader<'a> {
+    export: &'a Export,
+    choice: Choice,
+    part: Option<Part<'a>>,
+    /// Newest first, each with whether its path was in the part. That is known for the first `judged_notes`.
+    notes: Vec<(Note, bool)>,
+    judged_notes: usize,
+    /// The number and the time of the last change that was read.
+    later_change: Option<(u64, u64)>,
+}
+
+impl Reader<'_> {
+    fn read(&mut self, logged: &Logged, transaction: &Transaction) -> Result<()> {
+        // A note has the path of its own time, and the part knows only now what was there.
+        while let Some((note, is_in_part)) = self.notes.get_mut(self.judged_notes)
+            && (note.record.is_none() || note.logged.index > logged.index)
+        {
+            let path = note.record.as_ref().and_then(|record| TreePath::new(record.path.bytes()).ok());
+            *is_in_part = path.is_some_and(|path| self.part.as_ref().is_none_or(|part| part.has(&path)));
+            self.judged_notes += 1;
+        }
+        if logged.txid == self.export.then.id {
+            return self.choice.add(self.export, logged);
+        }
+
+        // A large change comes after pieces with its number and time. It says all that they do.
+        let Some(change) = change_in(self.export, logged, transaction)? else { return Ok(()) };
+        let stated = (change.change, logged.time_us);
+        if self.later_change.replace(stated) == Some(stated) {
+            return Ok(());
+        }
+
+        self.choice.change = self.choice.change.max(change.change);
+        if self.part.as_mut().map_or(Ok(true), |part| part.needs(logged, change))? {
+            self.choice.changes.insert(change.change);
+            self.choice.add(self.export, logged)?;
+        }
+        Ok(())
+    }
+
+    fn read_all(&mut self) -> Result<()> {
+        let export = self.export;
+        let mut before = export.then.end;
+        // A part needs the last change of the bucket for its number. The index has the others.
+        visit(export, Order::NewestFirst, before.saturating_sub(1), &mut |logged, transaction| {
+            before = logged.index.unwrap_or(before);
+            self.read(logged, transaction)?;
+            Ok(if self.part.is_some() && self.later_change.is_some() {
+                ControlFlow::Break(())
+            } else {
+                ControlFlow::Continue(())
+            })
+        })?;
+        let Some(part) = &mut self.part else { return Ok(()) };
+
+        part.skip_from(before);
+        while let Some(index) = self.part.as_mut().and_then(Part::next) {
+            self.read_at(export.node.ledger().transaction_at(index).map_err(errors::ledger)?)?;
+        }
+        self.read_at(export.node.logged(&export.then.id)?.filter(|creation| creation.index < Some(before)))?;
+
+        for index in self.part.as_ref().map(Part::later_steps).unwrap_or_default() {
+            let Some(logged) = export.node.ledger().transaction_at(index).map_err(errors::ledger)? else { continue };
+            if let Some(change) = logged.transaction.as_ref().and_then(Transaction::file)
+                && self.choice.changes.insert(change.change)
+            {
+                self.choice.add(export, &logged)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn read_at(&mut self, logged: Option<Logged>) -> Result<()> {
+        match &logged {
+            _ if self.export.node.is_stopping() => Err(Error::new(Kind::Stopping, "the node is stopping")),
+            Some(logged @ Logged { transaction: Some(transaction), .. }) => self.read(logged, transaction),
+            _ => Ok(()),
+        }
+    }
 }
 
 impl Choice {
     /// A witness that has not confirmed the last of these entries is asked now.
     pub(super) fn of(export: &Export) -> Result<Choice> {
-        let (mut choice, void) = (Choice::default(), void_changes(export)?);
-        let mut part = export.is_part().then(|| Part::new(&export.top));
-        let mut notes =
-            Notes::of(&export.node).all(export.then.id).map(|note| Ok((note?, false))).collect::<Result<Vec<_>>>()?;
-        let mut later_change = None;
-        let mut later_notes = notes.iter_mut().peekable();
-        visit(export, Order::NewestFirst, export.then.end.saturating_sub(1), &mut |logged, transaction| {
-            // A note has the path of its own time, and the part knows only now what was there.
-            while let Some((note, is_in_part)) =
-                later_notes.next_if(|(note, _)| note.record.is_none() || note.logged.index > logged.index)
-            {
-                let path = note.record.as_ref().and_then(|record| TreePath::new(record.path.bytes()).ok());
-                *is_in_part = path.is_some_and(|path| part.as_ref().is_none_or(|part| part.has(&path)));
-            }
-            let change = transaction.file().filter(|_| logged.index.is_some_and(|index| !void.contains(&index)));
-            // A large change comes after pieces with its number and time. It says all that they do.
-            let is_piece = |change: &FileBody| Some((change.change, logged.time_us)) == later_change;
-            let change = change.filter(|change| !is_piece(change));
-            later_change = change.map(|change| (change.change, logged.time_us)).or(later_change);
-            choice.change = choice.change.max(change.map_or(0, |change| change.change));
-            let change = change.filter(|change| part.as_mut().is_none_or(|part| part.needs(&logged.txid, change)));
-            choice.changes.extend(change.map(|change| change.change));
-            if change.is_some() || logged.txid == export.then.id {
-                choice.add(export, logged)?;
-            }
-            Ok(ControlFlow::Continue(()))
-        })?;
-        let end = choice.count_erased(export, &void)?;
+        let part = export.is_part().then(|| Part::new(export)).transpose()?;
+        let notes =
+            Notes::of(&export.node).all(export.then.id).map(|note| Ok((note?, false))).collect::<Result<_>>()?;
+        let mut reader = Reader { export, choice: Choice::default(), part, notes, judged_notes: 0, later_change: None };
+        reader.read_all()?;
+
+        let Reader { mut choice, notes, .. } = reader;
+        let end = choice.count_erased(export)?;
         choice.add_notes(export, notes, end)?;
         choice.add_statements(export)?;
         choice.sizes.insert(export.node.ledger().size());
@@ -146,7 +197,7 @@ impl Choice {
     }
 
     /// Count the erased changes after the last one, because a package must not hide them. Returns where the next change is.
-    fn count_erased(&mut self, export: &Export, void: &HashSet<u64>) -> Result<u64> {
+    fn count_erased(&mut self, export: &Export) -> Result<u64> {
         let ledger = export.node.ledger();
         // Read this first, because it grows with the history.
         let mut last =
@@ -156,8 +207,7 @@ impl Choice {
             last = 0;
         }
         visit(export, Order::OldestFirst, export.then.end, &mut |logged, transaction| {
-            let next = transaction.file().filter(|_| logged.index.is_none_or(|index| !void.contains(&index)));
-            let Some(next) = next else { return Ok(ControlFlow::Continue(())) };
+            let Some(next) = change_in(export, logged, transaction)? else { return Ok(ControlFlow::Continue(())) };
             (last, end) = (next.change.saturating_sub(1), logged.index.unwrap_or(u64::MAX));
             Ok(ControlFlow::Break(()))
         })?;

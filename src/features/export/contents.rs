@@ -35,7 +35,7 @@ impl Export {
         let (mut open, mut gone, mut bytes) = (Vec::new(), Vec::new(), 0_u64);
         self.walk(&mut |path, entry| {
             let Some((size, blake3)) = entry.leaf().and_then(|leaf| leaf.content.file()) else { return Ok(()) };
-            bytes = bytes.saturating_add(size);
+            bytes = bytes.saturating_add(if self.is_trashed(path) { 0 } else { size });
             if !self.has_to_be_there(path, entry) {
                 return Ok(());
             }
@@ -98,9 +98,26 @@ impl Export {
         })
     }
 
+    /// Whether a content is left out, because its owner believes it to be deleted.
+    pub(super) fn is_trashed(&self, path: &TreePath) -> bool {
+        !self.has_trash && self.then.documents(&self.node).is_in_trash(path)
+    }
+
+    pub(super) fn leaves_out_trash(&self) -> Result<bool> {
+        let mut has_one = false;
+        self.walk(&mut |path, entry| {
+            has_one = has_one || entry.hashed().is_some() && self.is_trashed(path);
+            Ok(())
+        })?;
+        Ok(has_one)
+    }
+
     fn has_to_be_there(&self, path: &TreePath, entry: &Entry) -> bool {
         let is_key = self.then.keys.is_some() && path.as_bytes() == KEY_FILE.as_bytes();
-        !self.is_partial && !is_key && entry.leaf().is_some_and(|leaf| leaf.content.file().is_some())
+        !self.is_partial
+            && !is_key
+            && !self.is_trashed(path)
+            && entry.leaf().is_some_and(|leaf| leaf.content.file().is_some())
     }
 
     /// The content of a file. One that may be left out is compared first, because it cannot be taken out of an archive again.

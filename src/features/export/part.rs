@@ -1,22 +1,58 @@
 //! Finds the changes that lead to a part of a bucket. They are read from the newest to the oldest.
 //!
-//! What was moved into the part is followed back to its creation, and no further. So other files that had the same name stay out.
+//! What was moved into the part is followed back to its creation, and each document through its saves. Other files that had the same
+//! name stay out.
 
-use crate::node::past::PastFound;
-use std::collections::BTreeMap;
-use wizefs_ledger::{FileBody, FileOp, TreePath, TxId};
+use super::Export;
+use crate::error::Result;
+use crate::node::errors;
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use wizefs_ledger::{EventKind, FileBody, FileOp, Logged, TreePath, TxId};
 
-pub(super) struct Part {
+pub(super) struct Part<'a> {
+    export: &'a Export,
     /// Everything that happened here belongs to the history.
     top: TreePath,
     /// Where the followed entries are, each with the change that set it or moved it there.
     followed: BTreeMap<Vec<u8>, TxId>,
+    /// The places of the older changes that may be needed, and the paths for which they were looked up.
+    candidates: BTreeSet<u64>,
+    searched: HashSet<TreePath>,
+    /// The documents that were in the part, and the places of their events until then.
+    documents: HashSet<u64>,
+    events: BTreeSet<u64>,
+    /// The places of the changes that end their last saves, which the reading has passed.
+    later_steps: Vec<u64>,
 }
 
-impl Part {
-    pub(super) fn new(top: &PastFound) -> Part {
-        let followed = BTreeMap::from([(top.stored_path.as_bytes().to_vec(), top.entry.txid)]);
-        Part { top: top.stored_path.clone(), followed }
+impl<'a> Part<'a> {
+    pub(super) fn new(export: &'a Export) -> Result<Part<'a>> {
+        let top = export.top.stored_path.clone();
+        let candidates = export.then.past.transactions_near(export.node.ledger(), &top).map_err(errors::ledger)?;
+        Ok(Part {
+            export,
+            followed: BTreeMap::from([(top.as_bytes().to_vec(), export.top.entry.txid)]),
+            top,
+            candidates,
+            searched: HashSet::new(),
+            documents: HashSet::new(),
+            events: BTreeSet::new(),
+            later_steps: Vec::new(),
+        })
+    }
+
+    /// The changes from this place on are read already, or come after the moment.
+    pub(super) fn skip_from(&mut self, index: u64) {
+        self.candidates.split_off(&index);
+    }
+
+    /// The place of the next older change that may be needed.
+    pub(super) fn next(&mut self) -> Option<u64> {
+        self.candidates.pop_last()
+    }
+
+    pub(super) fn later_steps(&self) -> Vec<u64> {
+        self.later_steps.clone()
     }
 
     /// Whether `path` is in the part, or in something that is followed.
@@ -34,7 +70,45 @@ impl Part {
     }
 
     /// Take the next older change, and say whether the part needs it.
-    pub(super) fn needs(&mut self, txid: &TxId, change: &FileBody) -> bool {
+    pub(super) fn needs(&mut self, logged: &Logged, change: &FileBody) -> Result<bool> {
+        let index = logged.index.unwrap_or_default();
+        if self.has(change.op.paths().0) {
+            self.add_documents(index)?;
+        }
+
+        let (is_needed, earlier) = self.step_back(&logged.txid, change);
+        for path in earlier.iter().filter_map(|(path, _)| TreePath::new(&path[..]).ok()) {
+            if path.below(&self.top).is_none() && self.searched.insert(path.clone()) {
+                let near = self.export.then.past.transactions_near(self.export.node.ledger(), &path);
+                self.candidates.extend(near.map_err(errors::ledger)?.range(..index));
+            }
+        }
+        self.followed.extend(earlier);
+        Ok(is_needed || self.events.contains(&index))
+    }
+
+    /// Add the earlier events of the documents that a change in the part is about.
+    fn add_documents(&mut self, index: u64) -> Result<()> {
+        let (ledger, then) = (self.export.node.ledger(), &self.export.then);
+        for event in then.past.events_at(ledger, index).map_err(errors::ledger)? {
+            // A temporary file may belong to a document outside the part.
+            if event.kind == EventKind::Temporary || !self.documents.insert(event.document) {
+                continue;
+            }
+
+            let all = then.past.events(ledger, event.document, then.end, usize::MAX).map_err(errors::ledger)?;
+            let (later, earlier) = all.split_at(all.partition_point(|other| other.index >= index));
+            self.events.extend(earlier.iter().map(|earlier| earlier.index));
+            self.candidates.extend(earlier.iter().map(|earlier| earlier.index));
+
+            let rest_of_save = later.iter().rev().skip(1).take_while(|later| later.kind == EventKind::Temporary);
+            self.later_steps.extend(rest_of_save.map(|later| later.index));
+        }
+        Ok(())
+    }
+
+    /// Returns whether a change is about what is followed, and what is to be followed before it.
+    fn step_back(&mut self, txid: &TxId, change: &FileBody) -> (bool, Vec<(Vec<u8>, TxId)>) {
         let (path, other) = change.op.paths();
         let mut is_needed = self.has(path) || other.is_some_and(|other| self.has(other));
         let mut earlier = Vec::new();
@@ -57,7 +131,6 @@ impl Part {
                 earlier.extend(replaced.map(|replaced| (path.as_bytes().to_vec(), replaced)));
             }
         }
-        self.followed.extend(earlier);
-        is_needed
+        (is_needed, earlier)
     }
 }

@@ -99,11 +99,11 @@ async fn export(
 /// The export is checked now, because a browser cannot say why a download has failed.
 async fn offer(extract::State(node): Shared, access: Access, sent: Sent) -> Response {
     answer(move || {
-        let api::NewExport { bucket, path, at, partial, passphrase } = sent.json()?;
+        let api::NewExport { bucket, path, at, partial, trash, passphrase } = sent.json()?;
         access.require(Need::Read, Some(&bucket))?;
         let passphrase = passphrase.map(|text| Secret::new(text.into_bytes()));
         passphrase.iter().try_for_each(|secret| check_passphrase(secret))?;
-        let query = ExportQuery { at, partial, lines: false };
+        let query = ExportQuery { at, partial, trash, lines: false };
         let request = Request { name: bucket, path: bucket_path(&path.bytes())?, query, passphrase };
         let export = request.export(Arc::clone(&node))?;
         export.read_contents()?;
@@ -113,6 +113,7 @@ async fn offer(extract::State(node): Shared, access: Access, sent: Sent) -> Resp
             url: format!("/v1/downloads/exports/{id}"),
             differs: export.differs(),
             home: export.unasked_home(),
+            leaves_out_trash: export.leaves_out_trash()?,
         })
     })
     .await

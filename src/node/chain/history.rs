@@ -9,10 +9,12 @@ use crate::name::BucketName;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::files::ledger_paths::{opened_transaction, tree_path};
 use crate::node::health::check_times::{CheckTimes, Target};
+use crate::node::past::documents::Documents;
 use crate::node::versions::{Holds, Versions};
 use crate::node::{Node, errors};
 use crate::notary::Notary;
 use crate::wallets;
+use crate::when::When;
 use crate::who::Records;
 use serde::Deserialize;
 use std::collections::HashMap;
@@ -24,7 +26,8 @@ use std::time::Duration;
 use wizefs_fs::BucketPath;
 use wizefs_fs::cipher::BucketKeys;
 use wizefs_ledger::{
-    AddressHash, Body, BucketId, History, LedgerError, Logged, Order, PublicKey, Report, Standing, TokenId, TokenOp,
+    AddressHash, Body, BucketId, History, LedgerError, Logged, Order, Past, PublicKey, Report, Standing, TokenId,
+    TokenOp,
 };
 
 /// How long a follower waits for a block before it checks whether its reader is still there.
@@ -52,8 +55,21 @@ impl Node {
     /// # Errors
     /// [`crate::error::Kind::BucketUnknown`]; the ledger cannot be read.
     pub fn log(&self, scope: Option<(&BucketName, &BucketPath)>, query: LogQuery, lines: &mut Lines) -> Result<()> {
+        self.log_with_events(scope, (query, false), lines)
+    }
+
+    /// As [`Node::log`]. With `has_events`, the lines of a bucket say what they mean for its documents.
+    pub(crate) fn log_with_events(
+        &self,
+        scope: Option<(&BucketName, &BucketPath)>,
+        (query, has_events): (LogQuery, bool),
+        lines: &mut Lines,
+    ) -> Result<()> {
         let history = self.history_of(scope)?;
         let mut names = Names::default();
+        if has_events && let History::Bucket(id) | History::Path(id, _) = &history {
+            names.past = self.ledger.past(id, &mut |_| lines.are_read()).map_err(errors::ledger)?;
+        }
         if query.follow || query.from.is_some() {
             return self.follow(&history, query, &mut names, lines);
         }
@@ -161,7 +177,7 @@ impl Node {
             notes.reverse();
         }
         let mut flow = ControlFlow::Continue(());
-        let visited = self.ledger.visit_history(history, order, from, &mut |logged| {
+        let visited = self.ledger.visit_lineage(history, order, from, &mut |logged| {
             let position = logged.as_ref().map(|logged| logged.index.unwrap_or(u64::MAX));
             if is_forward && position.is_some_and(|position| position >= size) {
                 return ControlFlow::Break(());
@@ -186,17 +202,17 @@ impl Node {
 
     /// As [`Node::forget`], and say if the kept content stays for another version.
     pub(crate) fn forget_with_content(&self, txid: &str, dry_run: bool) -> Result<api::ForgetReply> {
-        let txid: wizefs_ledger::Hash = txid.parse().map_err(|_| {
-            Error::new(Kind::Usage, "a transaction id has 64 hexadecimal digits").hint("wizefs log --json prints them")
-        })?;
+        let txid = self.whole_id(txid)?;
         if self.ledger.standing() != Standing::Alone {
             let text = "nothing can be erased while several machines keep the history: the others would still have it";
             return Err(Error::new(Kind::Refused, text));
         }
         Versions::of(self).finish_erasures();
+        let logged = self.logged(&txid)?.filter(|_| dry_run);
+        let transaction = logged.map(|logged| Names::default().line(self, &logged)).transpose()?;
         let reply = |(index, block), content_stays| {
             let forgotten = api::Forgotten { v: api::V, txid: txid.to_string(), index, block, dry_run };
-            Ok(api::ForgetReply { forgotten, content_stays })
+            Ok(api::ForgetReply { forgotten, content_stays, transaction })
         };
         if let Some(place) = Notes::of(self).forget(&txid, dry_run)? {
             return reply(place, None);
@@ -204,29 +220,51 @@ impl Node {
         let wizefs_ledger::Forgotten { index, block, bucket } =
             self.ledger.may_forget(&txid).map_err(errors::ledger)?;
         Holds::of(self).refuse(&bucket)?;
-        if dry_run {
-            return reply((index, block), None);
-        }
         // The bytes of a note or of names are still on the disk.
         if bucket == BucketId::ZERO {
-            self.ledger.forget_value(&txid).map_err(errors::ledger)?;
+            if !dry_run {
+                self.ledger.forget_value(&txid).map_err(errors::ledger)?;
+            }
             return reply((index, block), None);
         }
+        if dry_run {
+            return reply((index, block), Versions::of(self).forget((&bucket, &txid), None)?);
+        }
         Notes::of(self).forget_about(bucket, &txid)?;
-        let content_stays = Versions::of(self).forget((&bucket, &txid), || {
-            let known = self.ledger.bucket(&bucket).map_err(errors::ledger)?;
-            if known.is_some_and(|known| known.record.closed) {
-                // The deleted bucket may have left notes in the ledger. Remove them before `forget` rewrites the ledger's files.
-                Notary::clear(&self.ledger, &bucket).map_err(errors::ledger)?;
-            }
-            self.ledger.forget(&txid).map(drop).map_err(errors::ledger)
-        })?;
+        let content_stays = Versions::of(self).forget(
+            (&bucket, &txid),
+            Some(&|| {
+                let known = self.ledger.bucket(&bucket).map_err(errors::ledger)?;
+                if known.is_some_and(|known| known.record.closed) {
+                    // The deleted bucket may have left notes in the ledger. Remove them before `forget` rewrites the ledger's files.
+                    Notary::clear(&self.ledger, &bucket).map_err(errors::ledger)?;
+                }
+                self.ledger.forget(&txid).map(drop).map_err(errors::ledger)
+            }),
+        )?;
         if let Err(error) = self.erase_ended_intents(&bucket) {
             let message =
                 format!("the transaction is erased, but the intents of its bucket may still name the file: {error}");
             return Err(Error { message, ..error });
         }
         reply((index, block), content_stays)
+    }
+
+    /// The id of a transaction, of which `versions` prints only the beginning.
+    fn whole_id(&self, digits: &str) -> Result<wizefs_ledger::Hash> {
+        if let Ok(txid) = digits.parse() {
+            return Ok(txid);
+        }
+        let Ok(When::Transaction(digits)) = When::parse(digits) else {
+            let error = Error::new(Kind::Usage, "a transaction id has 12 to 64 hexadecimal digits");
+            return Err(error.hint("wizefs versions and wizefs log --json print them"));
+        };
+
+        match &self.ledger.transactions_beginning(&digits).map_err(errors::ledger)?[..] {
+            [logged] => Ok(logged.txid),
+            [] => Err(Error::new(Kind::Refused, format!("there is no transaction {digits}"))),
+            _ => Err(Error::new(Kind::Usage, format!("{digits} is ambiguous: several transactions begin with it"))),
+        }
     }
 
     /// Remove ended intents of a bucket, because they contain names. If the bucket is not open, opening it removes them.
@@ -428,6 +466,8 @@ pub(crate) struct Names {
     /// Names of the chain's nodes, by the addresses of their wallets. `None` before they were looked up.
     nodes: Option<HashMap<String, String>>,
     actors: Records,
+    /// The index of the bucket whose lines get events.
+    past: Option<Past>,
 }
 
 /// A bucket's name, and its keys if it is encrypted and unlocked.
@@ -442,7 +482,19 @@ impl Names {
         let change = transaction.and_then(|transaction| transaction.file()).map(|file| file.change).or_else(of_note);
         let record = self.actors.of(&node.attribution, logged).map_err(errors::ledger)?;
         let by = record.map(|record| record.by.clone()).or_else(|| Some(api::WhoRecord::parse(pair?)?.1));
-        Ok(api::LogEntry { line: self.line(node, logged)?, change, by: by.unwrap_or_default() })
+        Ok(api::LogEntry {
+            line: self.line(node, logged)?,
+            change,
+            by: by.unwrap_or_default(),
+            event: self.event(node, logged)?,
+        })
+    }
+
+    fn event(&self, node: &Node, logged: &Logged) -> Result<Option<api::DocumentEvent>> {
+        let change = logged.transaction.as_ref().and_then(|transaction| transaction.file());
+        let (Some(past), Some(change)) = (&self.past, change) else { return Ok(None) };
+        let Some(index) = logged.index.filter(|index| *index < past.end()) else { return Ok(None) };
+        Documents::new(&node.ledger, past, node.unlocked_keys(&past.bucket()).as_deref()).event(index, change)
     }
 
     pub(crate) fn line(&mut self, node: &Node, logged: &Logged) -> Result<api::LogLine> {

@@ -158,7 +158,7 @@ impl<'n> Notes<'n> {
 
     fn changes_in(&self, history: &History) -> Result<HashSet<u64>> {
         let mut changes = HashSet::new();
-        let visited = self.node.ledger.visit_history(history, Order::NewestFirst, None, &mut |logged| {
+        let visited = self.node.ledger.visit_lineage(history, Order::NewestFirst, None, &mut |logged| {
             changes.extend(logged.as_ref().and_then(change_of));
             ControlFlow::Continue(())
         });

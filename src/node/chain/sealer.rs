@@ -379,6 +379,10 @@ impl ChangeSink for WakingSink {
         self.ledger.nodes().is_some()
     }
 
+    fn declines(&self, path: &dyn Fn() -> Option<BucketPath>) -> bool {
+        self.packs.as_ref().is_some_and(|packs| packs.declines(path))
+    }
+
     fn content_writer(&self) -> Option<Arc<dyn ContentWriter>> {
         self.packs.as_ref()?.content_writer()
     }

@@ -1,5 +1,7 @@
 //! Finds files by name, content hash or transaction.
 
+mod by_hash;
+
 use super::ledger_paths::{opened, opened_content};
 use crate::api;
 use crate::api::lines::Lines;
@@ -88,10 +90,21 @@ impl Pattern {
         }
     }
 
-    fn is_hash_of(&self, found: &api::Match) -> bool {
+    /// Whether the pattern begins the id of a transaction, or a hash of its content.
+    fn is_hash_of(&self, keys: Option<&BucketKeys>, txid: &Hash, content: Option<(&Content, bool)>) -> bool {
         let Some(wanted) = &self.hash else { return false };
-        let hashes = [Some(&found.txid), found.blake3.as_ref(), found.sha256.as_ref()];
-        hashes.into_iter().flatten().any(|hash| hash.starts_with(wanted))
+        let begins = |hash: &[u8; 32]| api::hex(hash).starts_with(wanted);
+        match content {
+            Some((content @ Content::File { hashes: Some(hashes), .. }, is_sealed)) => {
+                let is_second = if is_sealed { self.is_committed(keys, content) } else { begins(&hashes.sha256) };
+                begins(&txid.0) || begins(&hashes.blake3) || is_second
+            }
+            _ => begins(&txid.0),
+        }
+    }
+
+    fn is_hash_of_entry(&self, keys: Option<&BucketKeys>, entry: &Entry) -> bool {
+        self.is_hash_of(keys, &entry.content_txid(), entry.leaf().map(|leaf| (&leaf.content, leaf.is_sealed)))
     }
 
     /// Whether the pattern is the whole SHA-256 of an encrypted content, of which the ledger has only a commitment.
@@ -149,12 +162,13 @@ impl Node {
         for id in scope.iter().filter(|_| is_loose) {
             self.search_gone(&pattern, id, pending, &mut shown, lines)?;
         }
-        if pattern.hash.is_some() {
-            let history = match (&query.bucket, scope.first()) {
-                (Some(_), Some(id)) => History::Bucket(*id),
-                _ => History::All,
-            };
-            self.search_history(&pattern, &history, pending, &shown, lines)?;
+        if let Some(hash) = &pattern.hash {
+            if query.bucket.is_none() {
+                scope.extend(self.ledger.all_buckets().map_err(errors::ledger)?);
+                scope.sort_unstable();
+                scope.dedup();
+            }
+            self.search_history((&pattern, hash), &scope, pending, &shown, lines)?;
         }
         // A copy for another machine is locked for good.
         let is_locked =
@@ -176,16 +190,15 @@ impl Node {
     ) -> Result<ControlFlow<()>> {
         let mut flow = Ok(ControlFlow::Continue(()));
         let keys = self.unlocked_keys(id);
-        let walked = self.ledger.entries(id, &mut |path, entry| {
+        let mut visit = |path: &TreePath, entry: &Entry| {
             let path = &keys.as_ref().map_or_else(|| path.clone(), |keys| opened(keys, path));
             let by_name = pattern.is_name(path.as_bytes());
-            if !by_name && pattern.hash.is_none() {
+            let is_by_hash = || pattern.is_hash_of_entry(keys.as_deref(), entry);
+            if !by_name && !is_by_hash() {
                 return ControlFlow::Continue(());
             }
-            let is_committed = || entry.leaf().is_some_and(|leaf| pattern.is_committed(keys.as_deref(), &leaf.content));
             flow = self.current(name, path, keys.as_deref(), entry).map(|found| {
-                let is_wanted = by_name || pattern.is_hash_of(&found) || is_committed();
-                if (!pending && found.block.is_none()) || !is_wanted {
+                if !pending && found.block.is_none() {
                     return ControlFlow::Continue(());
                 }
                 shown.insert(entry.content_txid());
@@ -196,8 +209,11 @@ impl Node {
             } else {
                 ControlFlow::Break(())
             }
-        });
-        walked.map_err(errors::ledger)?;
+        };
+        match self.present_by_index(pattern, id)? {
+            Some(found) => drop(found.iter().try_for_each(|(path, entry)| visit(path, entry))),
+            None => self.ledger.entries(id, &mut visit).map_err(errors::ledger)?,
+        }
         flow
     }
 
@@ -291,44 +307,27 @@ impl Node {
     /// Files that were put earlier and no longer exist.
     fn search_history(
         &self,
-        pattern: &Pattern,
-        history: &History,
+        (pattern, hash): (&Pattern, &str),
+        buckets: &[BucketId],
         pending: bool,
         shown: &HashSet<Hash>,
         lines: &mut Lines,
     ) -> Result<()> {
-        let (mut names, mut done) = (Names::default(), Ok(()));
-        let visited = self.ledger.visit_history(history, Order::OldestFirst, None, &mut |logged| {
-            let wanted = |logged: &Logged| {
-                (pending || logged.index.is_some()) && !shown.contains(&logged.txid) && names_a_file(logged)
-            };
-            let Some(logged) = logged.filter(wanted) else { return lines.are_read() };
-            match names.line(self, &logged).map(past) {
-                Ok(found) if pattern.is_hash_of(&found) || self.was_committed(pattern, &logged) => lines.line(&found),
-                Ok(_) => ControlFlow::Continue(()),
-                Err(error) => {
-                    done = Err(error);
-                    ControlFlow::Break(())
-                }
+        let mut found: Vec<Logged> = Vec::new();
+        for id in buckets {
+            found.extend(self.changes_by_hash((pattern, hash), id)?);
+        }
+        found.retain(|logged| (pending || logged.index.is_some()) && !shown.contains(&logged.txid));
+        found.sort_by_key(|logged| logged.index.unwrap_or(u64::MAX));
+
+        let mut names = Names::default();
+        for logged in found {
+            if lines.line(&past(names.line(self, &logged)?)).is_break() {
+                break;
             }
-        });
-        visited.map_err(errors::ledger)?;
-        done
+        }
+        Ok(())
     }
-}
-
-impl Node {
-    /// As [`Pattern::is_committed`], of what was stored earlier.
-    fn was_committed(&self, pattern: &Pattern, logged: &Logged) -> bool {
-        let Some(file) = logged.transaction.as_ref().and_then(|transaction| transaction.file()) else { return false };
-        let (FileOp::Put(put) | FileOp::Accept(put)) = &file.op else { return false };
-        let keys = self.unlocked_keys(&file.bucket);
-        pattern.is_committed(keys.as_deref(), &put.content)
-    }
-}
-
-fn names_a_file(logged: &Logged) -> bool {
-    logged.transaction.as_ref().is_some_and(|transaction| transaction.file().is_some())
 }
 
 fn past(line: api::LogLine) -> api::Match {

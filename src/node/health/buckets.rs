@@ -16,7 +16,7 @@ use wizefs_fs::AnyBucket;
 type Inspection = fn(&Node, &BucketReply) -> Result<Option<Problem>>;
 
 /// Each with its area. One that fails hides no other.
-const INSPECTIONS: [(&str, Inspection); 9] = [
+const INSPECTIONS: [(&str, Inspection); 10] = [
     ("buckets", structure),
     ("buckets", |node, bucket| backings::inspect(node, &node.conf_or_known(&bucket.status.origin)?.0)),
     ("buckets", |node, bucket| Guard::of(node, &bucket.status.origin).inspect()),
@@ -24,6 +24,7 @@ const INSPECTIONS: [(&str, Inspection); 9] = [
     ("buckets", files),
     ("buckets", |node, bucket| mass_changes::inspect(node, &bucket.status.origin)),
     ("versions", versions),
+    ("versions", dropped_versions),
     ("versions", crate::node::snapshots::inspect),
     ("buckets", hashing),
 ];
@@ -110,6 +111,20 @@ pub(crate) fn differing_files(name: &BucketName, counts: [u64; 3]) -> Option<Pro
         "wizefs verify {name} names them. To restore the recorded files: wizefs repair {name}. To keep the changes: wizefs accept {name} --all"
     );
     Some(Problem { level: counts.iter().sum(), ..Problem::new(Code::FILES_DIFFER, name, message, remedy) })
+}
+
+/// A drop is over when it is reported. So it is listed for a week, and each new one is announced again.
+fn dropped_versions(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
+    let Some(dropped) = bucket.versions.as_ref().and_then(|state| state.dropped.as_ref()) else { return Ok(None) };
+    let time_us = dropped.time.parse().map_or(0, |time: jiff::Timestamp| time.as_microsecond().unsigned_abs());
+    if crate::clock::age(node.runner.now_us(), time_us) >= crate::clock::WEEK {
+        return Ok(None);
+    }
+
+    let name = &bucket.status.origin;
+    let message = format!("{name}: {dropped} at {}", crate::clock::timestamp(time_us));
+    let remedy = format!("wizefs bucket versions {name} shows what is left, and --space SIZE allows more");
+    Ok(Some(Problem { level: time_us, ..Problem::new(Code::VERSIONS_DROPPED, name, message, remedy) }))
 }
 
 fn versions(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {

@@ -140,10 +140,16 @@ impl PastTree {
         })
     }
 
-    /// The error for a content that this machine does not have. It has a hint only if the content may still arrive.
+    /// The error for a content that this machine does not have. It has a hint only if it may still arrive, or a snapshot is near.
     pub(super) fn lacking(&self, node: &Node, content: &str) -> Error {
         if !Versions::of(node).is_fetching(&self.id) {
-            return Error::new(Kind::NOT_KEPT, format!("{content} is not kept"));
+            let error = Error::new(Kind::NOT_KEPT, format!("{content} is not kept"));
+            // The error stands without this hint.
+            let near = Versions::of(node).snapshots_near(&self.id, self.end).unwrap_or_default();
+            if near.is_empty() {
+                return error;
+            }
+            return error.hint(format!("this part of the history is thinned; try --at {}", near.join(" or --at ")));
         }
         let hint = format!("this copy still fetches versions from its home; see wizefs bucket versions {}", self.name);
         Error::new(Kind::NOT_KEPT, format!("{content} is not kept on this copy so far")).hint(hint)

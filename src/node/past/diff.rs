@@ -1,14 +1,15 @@
 //! Compares a bucket at two moments.
 //!
-//! A move keeps the id of a folder and the put of a file, so these are their *identities*. Two walks find the moves, and the third
-//! reports. Only the first enters folders without changes. The memory grows with the moves and the changed folders, not with the files.
+//! A move keeps the id of a folder and the put of a file, so these are their *identities*. A file that was also saved is known by its
+//! document. Two walks find the moves, and the third reports. All enter only the folders in which the index has changes.
 
 use super::children::Children;
 use super::{PastTree, is_foreign, is_unhashed, join, kind_name, mode_of};
 use crate::api::{self, DiffChange};
 use crate::error::{Error, Kind, Result};
-use crate::node::Node;
+use crate::name::bucket_path;
 use crate::node::files::ledger_paths::tree_path;
+use crate::node::{Node, errors};
 use std::cmp::Ordering;
 use std::collections::{HashMap, HashSet};
 use std::ops::ControlFlow;
@@ -55,6 +56,9 @@ struct Findings {
     arrived: HashSet<Hash>,
     /// Where those were before.
     moves: HashMap<Hash, (TreePath, Entry)>,
+    /// The files that have lost their place, and those that are new in theirs, each with its path.
+    left_files: Vec<(TreePath, Entry)>,
+    new_files: Vec<(TreePath, Hash)>,
 }
 
 impl Diff {
@@ -85,22 +89,54 @@ impl Diff {
     pub(crate) fn run(&self, node: &Node, report: &mut Report<'_>) -> Result<()> {
         let mut findings = Findings::default();
         let is_backwards = self.old.end > self.new.end;
+        let between = self.old.end.min(self.new.end)..self.old.end.max(self.new.end);
+        let past = if self.old.past.end() > self.new.past.end() { &self.old.past } else { &self.new.past };
         let mut flow = self.walk(node, &mut |pair, above, enter| {
             findings.note_arrival(pair, above, is_backwards);
-            enter.extend(pair.new.as_ref().and_then(Entry::directory_id).map(|id| pair.folders(Some(id), Some(id))));
+            // If the index cannot be read, the walk reports that.
+            let may_differ =
+                |id: &DirectoryId| past.may_have_changed(&node.ledger, id, between.clone()).unwrap_or(true);
+            let folder = pair.new.as_ref().and_then(Entry::directory_id).filter(may_differ);
+            enter.extend(folder.map(|id| pair.folders(Some(id), Some(id))));
             report(None)
         })?;
-        if flow.is_continue() && !findings.arrived.is_empty() {
+        if flow.is_continue() && !(findings.arrived.is_empty() && findings.new_files.is_empty()) {
             flow = self.walk(node, &mut |pair, _, enter| {
                 enter.extend(findings.note_departure(pair));
                 report(None)
             })?;
         }
         if flow.is_continue() {
+            self.find_saved_moves(node, &mut findings)?;
             let _reader_may_be_gone = self.walk(node, &mut |pair, _, enter| {
                 report(None)?;
                 self.compare(&findings, pair, enter).into_iter().try_for_each(|line| report(Some(line)))
             })?;
+        }
+        Ok(())
+    }
+
+    /// Add the files that were both moved and saved.
+    fn find_saved_moves(&self, node: &Node, findings: &mut Findings) -> Result<()> {
+        let document = |tree: &PastTree, path: &TreePath| -> Result<Option<u64>> {
+            let stored = tree.stored_path(&bucket_path(path.as_bytes())?)?;
+            tree.past.document(&node.ledger, tree.end, &stored).map_err(errors::ledger)
+        };
+
+        let mut left: HashMap<u64, (TreePath, Entry)> = HashMap::new();
+        for (path, entry) in std::mem::take(&mut findings.left_files) {
+            if !findings.moves.contains_key(&identity(&entry)) {
+                left.extend(document(&self.old, &path)?.map(|document| (document, (path, entry))));
+            }
+        }
+        for (path, new) in std::mem::take(&mut findings.new_files) {
+            if !left.is_empty()
+                && !findings.moves.contains_key(&new)
+                && let Some(source) = document(&self.new, &path)?.and_then(|document| left.remove(&document))
+            {
+                findings.moves.insert(identity(&source.1), source.clone());
+                findings.moves.insert(new, source);
+            }
         }
         Ok(())
     }
@@ -123,8 +159,11 @@ impl Diff {
         enter.push(pair.folders(old.and_then(Entry::directory_id), new.and_then(Entry::directory_id)));
         if let Some(((from, before), after)) = moved {
             let (text, from_b64) = api::text_and_bytes(from.as_bytes());
-            let line = self.line(DiffChange::Moved, &pair.new_path, Some(before), Some(after));
+            let is_saved = identity(before) != identity(after) && differs(before, after);
+            let line =
+                self.line(DiffChange::Moved, &pair.new_path, Some(before), Some(if is_saved { before } else { after }));
             lines.push(api::DiffLine { from: Some(text), from_b64, ..line });
+            lines.extend(is_saved.then(|| self.line(DiffChange::Changed, &pair.new_path, Some(before), Some(after))));
             enter.push(Folders { old_path: from.clone(), ..pair.folders(before.directory_id(), after.directory_id()) });
         }
         enter.retain(|folders| {
@@ -220,6 +259,9 @@ impl Findings {
                 break;
             }
         }
+        if let (None, Some(new)) = (&pair.old, pair.new.as_ref().filter(|new| !new.is_directory())) {
+            self.new_files.push((pair.new_path.clone(), identity(new)));
+        }
         // A file that was never moved is still named by its put.
         let may_be_moved = |new: &&Entry| is_backwards || new.is_directory() || new.txid != new.content_txid();
         self.arrived.extend(pair.new.as_ref().filter(|_| !pair.has_one_identity()).filter(may_be_moved).map(identity));
@@ -231,6 +273,9 @@ impl Findings {
         let has_left = !pair.has_one_identity();
         if has_left && self.arrived.remove(&identity(old)) {
             self.moves.insert(identity(old), (pair.old_path.clone(), old.clone()));
+        }
+        if pair.new.is_none() && !old.is_directory() {
+            self.left_files.push((pair.old_path.clone(), old.clone()));
         }
         old.directory_id().filter(|id| has_left || self.changed.contains(id)).map(|id| pair.folders(Some(id), Some(id)))
     }

@@ -38,6 +38,19 @@ pub(crate) fn versions_of(
     path: &BucketPath,
     visit: &mut dyn FnMut(Version) -> Result<ControlFlow<()>>,
 ) -> Result<()> {
+    visit_versions(node, (name, path), false, visit)
+}
+
+/// As [`versions_of`]. With `is_by_name`, those that the path itself has had come first, from the last one back.
+pub(super) fn visit_versions(
+    node: &Node,
+    (name, path): (&BucketName, &BucketPath),
+    is_by_name: bool,
+    visit: &mut dyn FnMut(Version) -> Result<ControlFlow<()>>,
+) -> Result<()> {
+    /// A file may have been touched very often since its last save.
+    const MAX_BY_NAME: usize = 1000;
+
     // The past needs neither the backing nor the file.
     let has_unkept_edit =
         Foreign::of(node, name).and_then(|foreign| foreign.keep_edit(path)).is_ok_and(|is_kept| !is_kept);
@@ -54,7 +67,8 @@ pub(crate) fn versions_of(
     let present = present.filter(|_| !is_deleted && !has_unkept_edit).map(|entry| entry.content_txid());
     let from = if node.may_show_pending()? { None } else { node.ledger.size().checked_sub(1) };
     let text = format!("no version of {name}/{path} is recorded");
-    let mut outcome = Err(Error::new(Kind::FileMissing, text).hint(format!("wizefs list {name} --deleted")));
+    let mut outcome =
+        Err(Error::new(Kind::FileMissing, text).hint(format!("wizefs list {name} --deleted shows the deleted files")));
     let mut step = |logged: Option<Logged>| {
         let Some(version) = logged.and_then(|logged| version_in(node, &id, logged, present).transpose()) else {
             return ControlFlow::Continue(());
@@ -62,6 +76,15 @@ pub(crate) fn versions_of(
         outcome = version.and_then(&mut *visit);
         outcome.as_ref().map_or(ControlFlow::Break(()), |flow| *flow)
     };
+
+    // Without room for the index, the versions come in the order of the log.
+    if is_by_name && let Ok(Some(past)) = node.ledger.past(&id, &mut |_| ControlFlow::Continue(())) {
+        for held in past.entries_of(&node.ledger, &stored, MAX_BY_NAME).map_err(errors::ledger)? {
+            if !held.entry.is_directory() && step(node.logged(&held.entry.content_txid())?).is_break() {
+                return outcome.map(drop);
+            }
+        }
+    }
     node.ledger.visit_saves(&id, &stored, from, &mut step).map_err(errors::ledger)?;
     outcome.map(drop)
 }

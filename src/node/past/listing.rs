@@ -1,6 +1,7 @@
 //! Lists a folder as it was, and the entries that were deleted from it.
 
 use super::children::{Child, Children};
+use super::deleted::{Deleted, DeletedFiles};
 use super::{PastFound, PastTree, join, kind_name, mode_of};
 use crate::api::time_of;
 use crate::api::{self, EntryState};
@@ -94,6 +95,46 @@ impl PastTree {
         Ok(page.reply(self))
     }
 
+    /// List the files that were deleted at any depth below `path`, with those in the trash. The tree is that of now.
+    ///
+    /// # Errors
+    /// [`Kind::FileMissing`] if nothing ever had that path.
+    pub(crate) fn list_deleted_files(
+        &self,
+        node: &Node,
+        path: &BucketPath,
+        query: &ListQuery,
+        order: Order,
+    ) -> Result<api::PastEntries> {
+        let top = self.stored_path(path)?;
+        if !self.documents(node).is_known(&top)? {
+            return Err(self.missing(path));
+        }
+
+        let DeletedFiles { files, temporary } = self.deleted_files(node, &top)?;
+        let mut sorted: Vec<(Key, (BucketPath, Deleted))> = Vec::new();
+        for (stored, file) in files {
+            let path = self.opened_path(&stored);
+            // The order by time is that of the deletions.
+            let facts = (self.size_of(&file.found.entry), file.index.cast_signed());
+            sorted.push((order.key(OsStr::from_bytes(path.as_bytes()), false, facts), (path, file)));
+        }
+        order.arrange(&mut sorted);
+
+        let mut page = Page::new(query);
+        for (_, (path, Deleted { found, index, is_in_trash })) in sorted {
+            page.add(path.as_bytes(), || {
+                let mut listed = self.listed(node, &found)?;
+                listed.entry.path = (&path).into();
+                listed.deleted =
+                    node.ledger.transaction_at(index).map_err(errors::ledger)?.map(|it| time_of(it.time_us));
+                listed.in_trash = is_in_trash;
+                Ok(listed)
+            })?;
+        }
+        Ok(api::PastEntries { temporary: Some(temporary), ..page.reply(self) })
+    }
+
     /// A removed entry as its owner knows it, and the index of its removal.
     fn deleted_child(&self, node: &Node, removed: Removed) -> Result<Option<(Child, u64)>> {
         let Removed { name, entry, mut index, .. } = removed;
@@ -133,7 +174,14 @@ impl PastTree {
             target: self.target_of(entry).map(|target| api::text_and_bytes(&target).0),
         };
         let kept = self.has_content(node, found)?;
-        Ok(api::PastEntry { entry, txid: txid.to_string(), kept, was_open: found.was_open, deleted: None })
+        Ok(api::PastEntry {
+            entry,
+            txid: txid.to_string(),
+            kept,
+            was_open: found.was_open,
+            deleted: None,
+            in_trash: false,
+        })
     }
 }
 
@@ -168,6 +216,12 @@ impl Page<'_> {
     }
 
     fn reply(self, tree: &PastTree) -> api::PastEntries {
-        api::PastEntries { v: api::V, entries: self.entries, total: self.total as u64, moment: tree.moment.clone() }
+        api::PastEntries {
+            v: api::V,
+            entries: self.entries,
+            total: self.total as u64,
+            temporary: None,
+            moment: tree.moment.clone(),
+        }
     }
 }

@@ -3,6 +3,7 @@
 use super::{PastTree, put_in};
 use crate::api;
 use crate::api::time_of;
+use crate::clock::MINUTE;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::buckets::conf::bucket_id;
@@ -24,6 +25,7 @@ pub(super) fn locate(node: &Node, name: &BucketName, when: &str, progress: &mut 
         }
         When::Block(height) => search.after_block(height),
         When::Transaction(digits) => search.after_transaction(&digits),
+        When::Before(digits) => search.before_transaction(&digits),
         When::Time(time) => {
             let time_us = u64::try_from(time.as_microsecond()).unwrap_or(0);
             let tree = search.at_time(time_us)?;
@@ -130,10 +132,13 @@ impl Search<'_, '_> {
             return Err(error.hint("a number is a block; write a date as 2026-03-31, and a span as 2h or 3d"));
         };
         let past = self.bucket(|index| Ok(index < header.log_size))?;
+        // After a wrong date, a block is dated later than its changes, and after all that follow.
+        let last = self.logged(self.last_before(&past, header.log_size)?)?;
+        let is_right = header.time_us <= api::now_us() && self.reads_back(&past, header.time_us, header.log_size)?;
         let moment = api::Moment {
             block: height,
             is_within_block: false,
-            time: time_of(header.time_us),
+            time: time_of(if is_right { header.time_us } else { last.time_us }),
             at: height.to_string(),
             may_hide_files: past.may_hide_files(header.log_size),
             ..api::Moment::default()
@@ -143,6 +148,9 @@ impl Search<'_, '_> {
 
     fn after_transaction(&mut self, digits: &str) -> Result<PastTree> {
         let (index, logged) = self.final_transaction(digits)?;
+        if logged.transaction.is_none() {
+            return Err(Error::new(Kind::NOT_KEPT, format!("the transaction {digits} is erased")));
+        }
         let past = self.bucket(|other| Ok(other <= index))?;
         let mut tree = self.tree_after(past, &logged)?;
         tree.moment.at = logged.txid.to_string();
@@ -150,13 +158,38 @@ impl Search<'_, '_> {
         Ok(tree)
     }
 
+    fn before_transaction(&mut self, digits: &str) -> Result<PastTree> {
+        let (index, logged) = self.final_transaction(digits)?;
+        let past = self.bucket(|other| Ok(other < index))?;
+        let last = self.last_before(&past, index)?;
+        self.tree_until(past, last, logged.time_us.saturating_sub(1))
+    }
+
     fn at_time(&mut self, time_us: u64) -> Result<PastTree> {
         let ledger = &self.node.ledger;
+        let latest_us = api::now_us().saturating_add(MINUTE.as_secs() * 1_000_000);
+        // The clock may have been ahead when the bucket was created. Its changes decide then.
         let past = self.bucket(|index| {
-            Ok(ledger.transaction_at(index).map_err(errors::ledger)?.is_some_and(|logged| logged.time_us <= time_us))
+            let Some(logged) = ledger.transaction_at(index).map_err(errors::ledger)? else { return Ok(false) };
+            Ok(logged.time_us <= time_us || logged.time_us > latest_us)
         })?;
-        let end = past.end_at_time(ledger, time_us).map_err(errors::ledger)?.ok_or_else(|| lacking(past.end()))?;
-        self.tree_until(past, end - 1, time_us)
+        let Some(end) = past.end_at_time(ledger, time_us).map_err(errors::ledger)? else {
+            return Err(self.before(&self.node.logged(&past.bucket())?.ok_or_else(|| lacking(0))?));
+        };
+
+        let jump = past.clock_jump_near(ledger, time_us).map_err(errors::ledger)?;
+        let mut tree = self.tree_until(past, end - 1, time_us)?;
+        tree.moment.clock_jump =
+            jump.map(|jump| api::ClockJump { from: time_of(jump.from_us), to: time_of(jump.to_us) });
+        Ok(tree)
+    }
+
+    /// Whether a time means the tree at a position.
+    fn reads_back(&self, past: &Past, time_us: u64, end: u64) -> Result<bool> {
+        match past.end_at_time(&self.node.ledger, time_us).map_err(errors::ledger)? {
+            Some(meant) => Ok(self.last_before(past, meant)? == self.last_before(past, end)?),
+            None => Ok(false),
+        }
     }
 
     /// The transaction that begins with these digits, and its index.
@@ -174,9 +207,6 @@ impl Search<'_, '_> {
             let error = Error::new(Kind::NotFound, format!("there is no transaction {digits}"));
             return Err(error.hint(format!("wizefs versions {}/PATH shows those of a file", self.name)));
         };
-        if logged.transaction.is_none() {
-            return Err(Error::new(Kind::NOT_KEPT, format!("the transaction {digits} is erased")));
-        }
         Ok((index, logged))
     }
 
@@ -232,7 +262,11 @@ impl Search<'_, '_> {
         let is_within_block = self.last_before(&past, header.log_size)? > index;
         let time = time_of(logged.time_us);
         // The id of a put would mean more than this moment: it also names a version of its file under any later name.
-        let at = if is_within_block { time.clone() } else { header.height.to_string() };
+        let at = match is_within_block {
+            false => header.height.to_string(),
+            true if self.reads_back(&past, logged.time_us, index + 1)? => time.clone(),
+            true => When::Before(self.logged(index + 1)?.txid.to_string()).to_string(),
+        };
         let may_hide_files = past.may_hide_files(index + 1);
         let moment =
             api::Moment { block: header.height, is_within_block, time, at, may_hide_files, ..Default::default() };
@@ -247,7 +281,12 @@ impl Search<'_, '_> {
             moment.snapshot = Some(snapshots.describe(self.name, nearest)?);
         }
 
-        Ok(PastTree { name: self.name.clone(), id: past.bucket(), past, end, moment, keys: None, put_path: None })
+        let second = moment.time.parse().map_or(0, |time: jiff::Timestamp| time.as_second().unsigned_abs());
+        let last_us = second * 1_000_000 + 999_999;
+        moment.needs_fraction = last_us >= api::now_us() || !self.reads_back(&past, last_us, end)?;
+
+        let name = self.name.clone();
+        Ok(PastTree { name, id: past.bucket(), past, end, moment, keys: None, put_path: None, former: None })
     }
 
     /// The index of the bucket's last transaction before a position that is after its creation.

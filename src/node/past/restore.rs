@@ -16,7 +16,8 @@ mod workers;
 
 pub(crate) use export::Export;
 
-use super::{PastFound, PastTree, is_unhashed, versions_of};
+use super::file_versions::visit_versions;
+use super::{PastFound, PastTree, is_unhashed};
 use crate::api::{self, RestoreLine};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
@@ -28,6 +29,7 @@ use crate::node::health::mass_changes;
 use crate::node::snapshots::{self, RightsAt};
 use crate::node::versions::{Versions, unwatched};
 use crate::node::{Node, errors};
+use crate::when::When;
 use account::Footprint;
 use compare::Place;
 use plan::Plan;
@@ -48,6 +50,8 @@ pub(crate) struct Restore<'a> {
     pub(crate) name: &'a BucketName,
     pub(crate) path: &'a BucketPath,
     pub(crate) query: &'a api::RestoreQuery,
+    /// With `deleted`: the files that are wanted. If there are none, that is all.
+    pub(crate) chosen: &'a [BucketPath],
 }
 
 /// A restore that has its moment and its open bucket.
@@ -60,7 +64,7 @@ struct Job<'a> {
     stored: AnyBucket,
     files: Restoring,
     rights: RightsAt,
-    /// With `by`, it takes the place of `then`.
+    /// With `by` or `deleted`, it takes the place of `then`.
     footprint: Option<Footprint>,
     /// Whether unrecorded bytes can still become versions before the first step.
     may_keep: bool,
@@ -148,7 +152,15 @@ impl Restore<'_> {
         snapshots::request(node, Some(name));
         let now = PastTree::at(node, name, "now", progress)?;
         seal_before(node)?;
-        let footprint = self.query.by.as_ref().map(|account| Footprint::of(node, account, &then, &now)).transpose()?;
+        let footprint = match &self.query.by {
+            Some(_) if self.query.deleted => return Err(Error::new(Kind::Usage, "deleted excludes by")),
+            Some(account) => Some(Footprint::of(node, account, &then, &now)?),
+            None if self.query.deleted => {
+                let since = self.query.at.as_ref().map_or(0, |_| then.end);
+                Some(Footprint::of_deleted(node, &now, (self.path, self.chosen), since)?)
+            }
+            None => None,
+        };
         let fs = bucket.fs()?;
         let files = Restoring::of(&fs).map_err(|error| errors::cannot("restore", name, self.path, error))?;
         let job = Job {
@@ -177,19 +189,52 @@ impl Restore<'_> {
         job.recheck(self.path, &PastTree::at(self.node, self.name, "now", progress)?, result)
     }
 
-    /// The bucket at the moment of the request. The default for a file is its last save that is not the present one.
+    /// The bucket at the moment of the request. The default for a file is the last other save that its path has had, and for a
+    /// deleted folder its last whole state.
     fn tree(&self, progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>) -> Result<PastTree> {
-        let when = match &self.query.at {
+        let Restore { node, name, path, query, .. } = *self;
+        if query.deleted {
+            let since = PastTree::stored_since(node, name, query.at.as_deref().unwrap_or("now"), progress)?;
+            return Ok(since.clone().with_keys(super::keys_of(node, name, &since.id)?));
+        }
+
+        let when = match &query.at {
             Some(when) => when.clone(),
-            None => self.last_other_version()?,
+            None => self.default_moment(progress)?,
         };
-        let tree = PastTree::at(self.node, self.name, &when, progress)?;
-        if self.query.exact || self.query.by.is_some() { Ok(tree) } else { tree.for_path(self.node, &when, self.path) }
+        let tree = PastTree::at(node, name, &when, progress)?;
+        if query.by.is_some() {
+            return Ok(tree);
+        }
+
+        // An undo removes a path that was not there, and must not find it under another name.
+        let follow =
+            |tree: PastTree| if query.delete && query.at.is_some() { Ok(tree) } else { tree.following(node, path) };
+        let tree = follow(tree)?;
+        let is_folder = |tree: &PastTree| Ok(tree.find(node, path)?.is_some_and(|found| found.entry.is_directory()));
+        if query.exact || query.at.is_none() || !is_folder(&tree)? {
+            return Ok(tree);
+        }
+
+        // The folder may be newer than the snapshot.
+        let earlier = follow(PastTree { former: None, ..tree.clone() }.for_folder(node, &when)?)?;
+        is_folder(&earlier).map(|had_it| if had_it { earlier } else { tree })
+    }
+
+    fn default_moment(&self, progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>) -> Result<String> {
+        // The versions of a deleted bucket need no present tree.
+        if let Ok(now) = PastTree::at(self.node, self.name, "now", progress)
+            && let Some(first) = now.first_removal_in(self.node, &now.stored_path(self.path)?)?
+        {
+            return Ok(When::Before(first.to_string()).to_string());
+        }
+        self.last_other_version()
     }
 
     /// Say whether the path was a folder, a file in the middle of a save, or a database with a journal.
     fn describe_top(&self, then: &PastTree, now: Option<&PastTree>, result: &mut api::Restored) -> Result<()> {
-        if let Some(top) = then.find(self.node, self.path)? {
+        result.former_path = then.former_name().map(|path| (&path).into());
+        if let Some(top) = then.find(self.node, self.path)?.filter(|_| !self.query.deleted) {
             result.is_folder = top.entry.is_directory();
             if !result.is_folder {
                 result.journals = journals::of_file(self.node, then, now, self.path)?;
@@ -204,7 +249,7 @@ impl Restore<'_> {
     fn last_other_version(&self) -> Result<String> {
         let stored_path = || PastTree::at(self.node, self.name, "now", &mut unwatched)?.stored_path(self.path);
         let (mut present, mut other) = (None, None);
-        let listed = versions_of(self.node, self.name, self.path, &mut |version| {
+        let listed = visit_versions(self.node, (self.name, self.path), true, &mut |version| {
             if version.is_present && self.is_on_disk(&version.put.content)? {
                 present = Some(version.put.content);
             } else if present.as_ref() != Some(&version.put.content) {
@@ -437,6 +482,7 @@ fn empty_result(then: &PastTree, query: &api::RestoreQuery) -> api::Restored {
         journals: Vec::new(),
         other_access: Vec::new(),
         is_folder: false,
+        former_path: None,
         undo: None,
         undo_by: query.by.as_ref().and_then(|_| crate::who::describe(&crate::acting::client()).pop()?.account()),
         undo_path: (&BucketPath::ROOT).into(),

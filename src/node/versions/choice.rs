@@ -1,51 +1,148 @@
-//! Which versions a path means when they are erased: all that were at it or below it, and those of its files under other names.
+//! Which versions a path means when they are erased: all of the documents that are at it or below it, or were removed there.
+//!
+//! A document that has only passed through keeps its versions.
 
-use super::tally::content_put;
+use super::job::Job;
+use crate::api::{self, WhyKept};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::files::ledger_paths::tree_path;
+use crate::node::past::documents::Documents;
 use crate::node::{Node, errors, past};
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::ops::ControlFlow;
 use wizefs_fs::BucketPath;
-use wizefs_ledger::{BucketId, Replaced, TreePath, TxId};
+use wizefs_ledger::{BucketId, EventKind, Past, Replaced, TreePath, TxId};
 
+/// The replaced contents that a path means.
+#[derive(Default)]
 pub(super) struct Choice {
-    /// As it is stored.
-    path: TreePath,
-    /// The puts in the history of the path, which follows renames.
-    puts: HashSet<TxId>,
+    /// In the order of the log.
+    pub(super) chosen: Vec<Replaced>,
+    /// Those that were at the path, and belong to a document which is elsewhere now. Each has the path of that document.
+    pub(super) of_others: Vec<(Replaced, TreePath)>,
 }
 
-impl Choice {
-    /// Changes that programs have made so far become final first, because a content counts as replaced only then.
-    pub(super) fn of(node: &Node, (name, id): (&BucketName, &BucketId), path: &BucketPath) -> Result<Choice> {
-        if let Some(open) = node.open_bucket(id) {
-            open.fs()?.record().map_err(errors::fs)?;
+/// Where the ledger has `path`. Changes that programs have made so far become final first, because a content counts as replaced
+/// only then.
+pub(super) fn stored_path(node: &Node, (name, id): (&BucketName, &BucketId), path: &BucketPath) -> Result<TreePath> {
+    if let Some(open) = node.open_bucket(id) {
+        open.fs()?.record().map_err(errors::fs)?;
+    }
+    if past::has_pending(node, id) {
+        node.seal()?;
+    }
+    if path.is_root() || !node.is_encrypted(id)? { tree_path(path) } else { node.bucket(name)?.tree_path(path) }
+}
+
+impl Job<'_> {
+    /// The contents that were replaced before the position `end`, and belong to `top`.
+    ///
+    /// # Errors
+    /// [`Kind::FileMissing`] if no transaction is about that path.
+    pub(super) fn choose(&self, past: &Past, top: &TreePath, end: u64) -> Result<Choice> {
+        let mut choice = Choice::default();
+        if top.is_root() {
+            self.each_replaced(past, 0..end, &mut |row| {
+                choice.chosen.push(row);
+                Ok(())
+            })?;
+            return Ok(choice);
         }
-        if past::has_pending(node, id) {
-            node.seal()?;
+
+        let keys = self.node.unlocked_keys(&self.bucket.id);
+        let documents = Documents::new(self.ledger, past, keys.as_deref());
+        let passed = past.documents_ever_at(self.ledger, top).map_err(errors::ledger)?;
+        if passed.is_empty() && !documents.is_known(top)? {
+            let text = format!("the ledger has no transaction about {}", self.shown(top)?);
+            return Err(Error::new(Kind::FileMissing, text).hint(format!("wizefs log {} shows the paths", self.name)));
         }
-        let mut puts = HashSet::new();
-        if path.is_root() {
-            return Ok(Choice { path: TreePath::root(), puts });
+
+        let mut homes: HashMap<u64, Option<TreePath>> = HashMap::new();
+        let mut indexes: BTreeSet<u64> = BTreeSet::new();
+        for document in passed {
+            self.advance(0, 0)?;
+            homes.insert(document, documents.home_outside(document, top)?);
+            let events = past.events(self.ledger, document, end, usize::MAX).map_err(errors::ledger)?;
+            indexes.extend(events.iter().filter(|event| event.kind != EventKind::Created).map(|event| event.index));
         }
-        let stored = if node.is_encrypted(id)? { node.bucket(name)?.tree_path(path)? } else { tree_path(path)? };
-        let mut is_known = node.ledger.entry(id, &stored).map_err(errors::ledger)?.is_some();
-        let visited = node.ledger.visit_saves(id, &stored, None, &mut |logged| {
-            is_known |= logged.is_some();
-            puts.extend(logged.filter(|it| it.transaction.as_ref().and_then(content_put).is_some()).map(|it| it.txid));
-            ControlFlow::Continue(())
-        });
-        visited.map_err(errors::ledger)?;
-        if !is_known {
-            let error = Error::new(Kind::FileMissing, format!("the ledger has no transaction about {name}/{path}"));
-            return Err(error.hint(format!("wizefs log {name} shows the paths")));
+        // An erasure hides what has replaced a content.
+        if past.has_erasures() {
+            self.each_replaced(past, 0..end, &mut |row| {
+                indexes.insert(row.index);
+                Ok(())
+            })?;
         }
-        Ok(Choice { path: stored, puts })
+
+        for index in indexes {
+            self.each_replaced(past, index..index + 1, &mut |row| {
+                let was_there = row.path.below(top).is_some();
+                match self.document_of_put(past, &row.put)?.and_then(|document| homes.get(&document)) {
+                    Some(Some(elsewhere)) => choice.of_others.push((row, elsewhere.clone())),
+                    Some(None) => choice.chosen.push(row),
+                    None if was_there => choice.chosen.push(row),
+                    None => {}
+                }
+                Ok(())
+            })?;
+        }
+        Ok(choice)
     }
 
-    pub(super) fn has(&self, replaced: &Replaced) -> bool {
-        self.path.is_root() || replaced.path.below(&self.path).is_some() || self.puts.contains(&replaced.put)
+    fn document_of_put(&self, past: &Past, put: &TxId) -> Result<Option<u64>> {
+        let Some(index) = self.index_of(put)? else { return Ok(None) };
+        Ok(past.events_at(self.ledger, index).map_err(errors::ledger)?.pop().map(|event| event.document))
+    }
+
+    /// Why a content stays when the versions with the puts `going` are erased: the path of a file or version that needs it.
+    pub(super) fn needed_by(
+        &self,
+        past: &Past,
+        blake3: &[u8; 32],
+        going: &HashSet<TxId>,
+    ) -> Result<Option<(WhyKept, TreePath)>> {
+        let mut found: Option<(WhyKept, TreePath)> = None;
+        let mut documents: HashSet<u64> = HashSet::new();
+
+        for index in past.puts_with_hash(self.ledger, &api::hex(blake3)).map_err(errors::ledger)? {
+            let Some(logged) = self.ledger.transaction_at(index).map_err(errors::ledger)? else { continue };
+            let put = logged.transaction.as_ref().and_then(super::tally::content_put);
+            let Some((_, path)) = put.filter(|((_, own), _)| own == blake3) else { continue };
+            let Some(event) = past.events_at(self.ledger, index).map_err(errors::ledger)?.pop() else { continue };
+
+            if documents.insert(event.document)
+                && let Some(present) = self.needed_by_document(past, event.document, blake3)?
+            {
+                return Ok(Some(present));
+            }
+            if found.is_none() && !going.contains(&logged.txid) && !self.is_put_forgotten(&logged.txid)? {
+                found = Some((WhyKept::SameContent, path.clone()));
+            }
+        }
+        Ok(found)
+    }
+
+    fn needed_by_document(&self, past: &Past, document: u64, blake3: &[u8; 32]) -> Result<Option<(WhyKept, TreePath)>> {
+        let Some(path) = past.document_path(self.ledger, past.end(), document).map_err(errors::ledger)? else {
+            return Ok(None);
+        };
+        let Some(entry) = past.entry(self.ledger, past.end(), &path).map_err(errors::ledger)? else { return Ok(None) };
+
+        if entry.hashed().is_some_and(|(_, own)| own == *blake3) {
+            return Ok(Some((WhyKept::SameContent, path)));
+        }
+        let is_for_repair = self.needed_for_repair(&entry, &path)?.iter().any(|(_, good)| good == blake3);
+        Ok(is_for_repair.then_some((WhyKept::Repair, path)))
+    }
+
+    /// The present files below `top`, of which an erasure takes only the earlier contents.
+    pub(super) fn count_present(&self, past: &Past, top: &TreePath) -> Result<u64> {
+        let entry = past.entry(self.ledger, past.end(), top).map_err(errors::ledger)?;
+        let mut count = u64::from(entry.is_some_and(|entry| entry.hashed().is_some()));
+        let walked = past.walk(self.ledger, past.end(), top, &mut |path, entry| {
+            count += u64::from(entry.hashed().is_some() && !self.is_key_file(path));
+            ControlFlow::Continue(())
+        });
+        walked.map(|()| count).map_err(errors::ledger)
     }
 }

@@ -131,7 +131,10 @@ impl Job<'_> {
     /// # Errors
     /// The job is stopped, or the home has gone away. The next job then tries again.
     pub(super) fn fetch(&self, replaced: &Replaced, is_initial: bool) -> Result<bool> {
-        if !self.wants_to_fetch()? || self.room(is_initial)? == 0 {
+        if !self.wants_to_fetch()?
+            || self.room(is_initial)? == 0
+            || self.repository.retention().busy.has(&replaced.path)
+        {
             return Ok(false);
         }
         let wanted = Wanted { size: replaced.size, blake3: replaced.blake3 };

@@ -1,21 +1,23 @@
 //! Stores present contents that are not kept: those of an older bucket, those from a time without room, and damaged ones.
 
 use super::job::{Effort, Job};
-use super::sweep::Needed;
-use super::tally::{Obstacle, Unkept, Update};
+use super::room::{Needed, RETRY, SWEPT, percent};
+use super::second_copies::Origin;
+use super::tally::{Class, Obstacle, Unkept, Update};
 use crate::error::{Kind, Result};
 use crate::node::errors;
 use crate::node::files::stored::StoredFiles;
 use crate::peer::Wanted;
+use std::cell::OnceCell;
 use std::collections::HashMap;
 use std::io::{self, Read};
-use std::time::Duration;
 use wizefs_fs::Verified;
+use wizefs_ledger::Past;
 
 /// With less room than this, no content is tried.
 const LEAST_ROOM: u64 = 4096;
-/// The keeper asks for room again this long after a sweep could not make it.
-const RETRY: Duration = Duration::from_secs(3600);
+/// The percentage of the capacity up to which a new file is stored that has missed its pass. A sweep leaves a little less.
+const FOR_NEW_FILES: u64 = SWEPT + 5;
 /// The tree is searched once for this many contents that were moved.
 const MOVED_AT_ONCE: usize = 50_000;
 
@@ -42,6 +44,7 @@ struct Fill<'a> {
     moved: HashMap<[u8; 32], Vec<Unkept>>,
     /// The room that changes need.
     needed: Needed,
+    past: OnceCell<Past>,
 }
 
 impl Job<'_> {
@@ -55,6 +58,7 @@ impl Job<'_> {
             update,
             moved: HashMap::new(),
             needed: Needed::default(),
+            past: OnceCell::new(),
         };
         if fill.update.tally.unkept == 0 {
             return Ok(fill.needed);
@@ -62,7 +66,8 @@ impl Job<'_> {
         if matches!(effort, Effort::Changes | Effort::All) {
             self.repository.unreadable.lock().clear();
         }
-        let filled = fill.class(true).and_then(|()| fill.class(false));
+        let filled =
+            [Class::Initial, Class::Change, Class::Unchanged].into_iter().try_for_each(|class| fill.class(class));
         fill.update.write().and(filled).map(|()| fill.needed)
     }
 
@@ -72,25 +77,42 @@ impl Job<'_> {
     }
 }
 
+/// How much room a content may take.
+#[derive(Clone, Copy)]
+struct Claim {
+    /// The most bytes to which it may bring the packs.
+    limit: u64,
+    /// The bytes by which they may still grow for it.
+    room: u64,
+    origin: Origin,
+}
+
+impl Claim {
+    /// Whether old versions give way to it.
+    fn is_save(self) -> bool {
+        self.origin != Origin::First
+    }
+}
+
 impl Fill<'_> {
-    /// Try the contents that the bucket had at its beginning, or the others.
-    fn class(&mut self, is_initial: bool) -> Result<()> {
+    fn class(&mut self, class: Class) -> Result<()> {
         let mut from = 0;
         loop {
-            let page = self.update.page(is_initial, from)?;
+            let page = self.update.page(class, from)?;
             let Some(last) = page.last() else { return self.find_moved() };
             from = last.index + 1;
-            if self.job.room(is_initial)? < LEAST_ROOM {
-                self.note_no_room(is_initial)?;
-                return self.find_moved();
-            }
+
             // Those that were tried before may be many, so they are not looked at after each block.
             let is_tried =
                 self.effort == Effort::Background && self.obstacle != Obstacle::None && !self.waits_for_store();
-            if is_initial && (self.effort == Effort::Changes || is_tried) {
-                let room = self.job.room(true)?;
-                return if page.iter().any(|row| row.size > room) { self.note_no_room(true) } else { Ok(()) };
+            let room = self.claim_of(class, Origin::First)?.room;
+            if class != Class::Change && (self.effort == Effort::Changes || is_tried || room < LEAST_ROOM) {
+                if page.iter().any(|row| row.size > room) || room < LEAST_ROOM {
+                    self.note_no_room(class)?;
+                }
+                return self.find_moved();
             }
+
             page.into_iter().try_for_each(|row| self.one(row))?;
             if self.moved.len() >= MOVED_AT_ONCE {
                 self.find_moved()?;
@@ -103,8 +125,37 @@ impl Fill<'_> {
         self.job.repository.packs.has_store() && self.obstacle != Obstacle::Unreadable
     }
 
-    fn note_no_room(&mut self, is_initial: bool) -> Result<()> {
+    fn claim_of(&self, class: Class, origin: Origin) -> Result<Claim> {
         let repository = self.job.repository;
+        let is_initial = class == Class::Initial;
+        let limit = match class {
+            _ if is_initial || origin != Origin::First || self.job.has_store() => repository.limit(is_initial),
+            Class::Unchanged => percent(SWEPT, repository.capacity(false)?),
+            _ => percent(FOR_NEW_FILES, repository.capacity(false)?),
+        };
+        let room = self.job.room(is_initial)?.min(limit.saturating_sub(repository.packs.spread().unsent));
+        Ok(Claim { limit, room, origin })
+    }
+
+    fn claim(&self, row: &Unkept) -> Result<Claim> {
+        if row.class != Class::Change || self.job.has_store() {
+            return self.claim_of(row.class, Origin::First);
+        }
+
+        let past = self.past()?;
+        self.claim_of(row.class, self.job.origin(past, row.index, self.job.recent_from(past)?)?)
+    }
+
+    fn past(&self) -> Result<&Past> {
+        match self.past.get() {
+            Some(past) => Ok(past),
+            None => self.job.past().map(|past| self.past.get_or_init(|| past)),
+        }
+    }
+
+    fn note_no_room(&mut self, class: Class) -> Result<()> {
+        let repository = self.job.repository;
+        let is_initial = class == Class::Initial;
         self.update.tally.obstacle = match is_initial {
             _ if repository.capacity(is_initial)? < repository.limit(is_initial) => Obstacle::Disk,
             true => Obstacle::Half,
@@ -113,11 +164,18 @@ impl Fill<'_> {
         Ok(())
     }
 
-    fn ask_for_room(&mut self, row: &Unkept) -> Result<()> {
-        if !row.is_initial && row.growth <= self.job.repository.capacity(false)? {
-            self.needed.add(row.growth);
+    /// A save asks for room. A new file waits until there is some, unless the shortage is that of the disk or may end by itself.
+    fn wait_for_room(&mut self, row: Unkept, claim: Claim, may_ask: bool) -> Result<()> {
+        self.note_no_room(row.class)?;
+        if claim.is_save() && may_ask && row.growth <= self.job.repository.capacity(false)? {
+            self.needed.add(row.growth.max(LEAST_ROOM), claim.origin);
         }
-        Ok(())
+
+        let is_lasting = self.job.repository.retention().short_since_us.is_none() && !self.job.has_store();
+        if row.class == Class::Change && !claim.is_save() && is_lasting {
+            return self.update.set(Unkept { class: Class::Unchanged, ..row });
+        }
+        if may_ask { self.update.set(row) } else { Ok(()) }
     }
 
     fn one(&mut self, row: Unkept) -> Result<()> {
@@ -126,14 +184,19 @@ impl Fill<'_> {
         if job.is_kept(row.size, &row.blake3)? {
             return self.update.remove(row.index).map(drop);
         }
-        let needed = if job.repository.packs.has_store() { LEAST_ROOM } else { row.growth };
-        if needed > job.room(row.is_initial)? {
+        if job.repository.retention().busy.declines(&row.path) {
+            self.update.tally.obstacle = Obstacle::Busy;
+            return Ok(());
+        }
+
+        let claim = self.claim(&row)?;
+        let needed = if job.repository.packs.has_store() { LEAST_ROOM } else { row.growth.max(LEAST_ROOM) };
+        let is_measured = row.growth > 0 || !claim.is_save();
+        if needed > claim.room && is_measured {
             // Old versions may have lost their protection since.
             let is_due = job.repository.swept_in_vain.lock().is_none_or(|time| time.elapsed() > RETRY);
-            if is_due && self.effort == Effort::Periodic || self.effort == Effort::All {
-                self.ask_for_room(&row)?;
-            }
-            return self.note_no_room(row.is_initial);
+            let may_ask = is_due && self.effort == Effort::Periodic || self.effort == Effort::All;
+            return self.wait_for_room(row, claim, may_ask && claim.is_save());
         }
         if job.repository.unreadable.lock().contains(&row.index) {
             return Ok(());
@@ -168,18 +231,19 @@ impl Fill<'_> {
         let job = self.job;
         let wanted = Wanted { size: row.size, blake3: row.blake3 };
         let path = crate::name::bucket_path(row.path.as_bytes())?;
+        let claim = self.claim(&row)?;
         let stored = StoredFiles::of(job.node, &job.bucket)
-            .and_then(|files| self.store_from(&files.open(&path, wanted).map_err(errors::fs)?, &row));
+            .and_then(|files| self.store_from(&files.open(&path, wanted).map_err(errors::fs)?, &row, claim));
         job.advance(1, 0)?;
         match stored {
-            Ok(None) => self.update.remove(row.index).map(drop),
-            Ok(Some(growth)) => {
-                let row = Unkept { growth, ..row };
-                self.ask_for_room(&row)?;
-                self.note_no_room(row.is_initial)?;
-                self.update.set(row)
+            Ok(None) => {
+                let mut retention = job.repository.retention();
+                retention.busy.note_kept(&row.path);
+                job.repository.save_retention(job.ledger, &retention)?;
+                self.update.remove(row.index).map(drop)
             }
-            Err(error) if error.kind == Kind::NoSpace => self.note_no_room(row.is_initial),
+            Ok(Some(growth)) => self.wait_for_room(Unkept { growth, ..row }, claim, true),
+            Err(error) if error.kind == Kind::NoSpace => self.note_no_room(row.class),
             Err(error) => {
                 tracing::debug!(bucket = %job.name, %path, %error, "not kept yet");
                 job.repository.unreadable.lock().insert(row.index);
@@ -191,18 +255,18 @@ impl Fill<'_> {
 
     /// Returns the room that the content needs, if there is less. Half a content would only take the room of others, unless an offsite
     /// store takes it. The next try then continues.
-    fn store_from(&self, content: &Verified, row: &Unkept) -> Result<Option<u64>> {
+    fn store_from(&self, content: &Verified, row: &Unkept, claim: Claim) -> Result<Option<u64>> {
         let job = self.job;
         let packs = &job.repository.packs;
-        let room = job.room(row.is_initial)?;
+        let room = claim.room;
         if row.size + row.size / 128 + LEAST_ROOM > room && !packs.has_store() {
-            let most = if row.is_initial { room } else { job.repository.capacity(false)? };
+            let most = if claim.is_save() { job.repository.capacity(false)? } else { room };
             let growth = packs.growth(&mut Watched { job, content: content.reader() }, most).map_err(errors::fs)?;
             if growth > room {
                 return Ok(Some(growth));
             }
         }
-        let stored = packs.store(&mut Watched { job, content: content.reader() }, job.repository.limit(row.is_initial));
+        let stored = packs.store(&mut Watched { job, content: content.reader() }, claim.limit);
         stored.map(|()| None).map_err(errors::fs)
     }
 }

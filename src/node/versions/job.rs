@@ -2,8 +2,8 @@
 
 use super::Versions;
 use super::repository::Repository;
+use super::room::Needed;
 use super::settings::Source;
-use super::sweep::Needed;
 use crate::api::lines::Watch;
 use crate::api::{self, VersionsMode};
 use crate::error::{Error, Kind, Result};
@@ -124,17 +124,18 @@ impl<'a> Job<'a> {
             return if is_left || self.is_erasing()? { self.erase_all() } else { Ok(()) };
         }
         self.count()?;
-        if settings.mode == VersionsMode::Present && effort != Effort::Background && self.has_droppable()? {
-            self.note_erasure()?;
-        }
         self.finish_erasure()?;
+        if settings.mode == VersionsMode::Present && effort != Effort::Background && self.has_droppable()? {
+            self.erase_replaced()?;
+        }
         if self.bucket.record.closed {
             return Ok(());
         }
-        self.make_room(Needed::default())?;
+        self.make_room(Needed::default(), effort)?;
+        self.limit_busy_files()?;
         let unkept = self.repository.tally().unkept;
         let needed = self.fill(effort)?;
-        if needed.total > 0 && self.make_room(needed)? {
+        if needed.total > 0 && self.make_room(needed, effort)? {
             self.fill(effort)?;
         }
 

@@ -3,7 +3,6 @@
 
 use super::job::{Effort, Job};
 use super::{Versions, unwatched};
-use crate::api::VersionsMode;
 use crate::clock::{MINUTE, SECOND, age};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketKind;
@@ -119,11 +118,14 @@ impl Versions<'_> {
         job.tend(effort)?;
         if effort == Effort::Periodic {
             repository.close_contents();
-            // The first question about the past is then answered at once.
-            let is_wanted = repository.settings().mode == VersionsMode::On && !job.bucket.record.closed;
-            if is_wanted && self.node.ledger.pending().count() == 0 {
-                job.past()?;
-            }
+        }
+
+        // Each question about the past is then answered at once. A full disk shows in the problems of the ledger.
+        if !job.bucket.record.closed
+            && let Err(error) = job.past()
+            && error.kind != Kind::NoSpace
+        {
+            return Err(error);
         }
         Ok(())
     }

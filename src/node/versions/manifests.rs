@@ -8,11 +8,12 @@ use crate::node::errors;
 use crate::node::snapshots::{Record, Snapshot, Snapshots};
 use rustix::io::Errno;
 use std::collections::HashSet;
+use std::ops::Range;
 use wizefs_fs::FsError;
 use wizefs_fs::error::FsResult;
 use wizefs_fs::manifest::{Manifest, Part, Written};
 use wizefs_fs::packs::{STORE_DAMAGED, Sweep};
-use wizefs_ledger::{BucketId, TreePath, TxId};
+use wizefs_ledger::{BucketId, Replaced, TreePath, TxId};
 
 /// A manifest with more new parts gets no row.
 const MAX_ADDED: usize = 4096;
@@ -61,13 +62,26 @@ impl Versions<'_> {
 pub(super) struct Marker<'a> {
     job: &'a Job<'a>,
     sweep: &'a Sweep<'a>,
-    seen: HashSet<Part>,
+    marked: Marked,
+}
+
+/// The parts that have a mark.
+#[derive(Default)]
+pub(super) struct Marked {
+    parts: HashSet<Part>,
+    /// The files that have extended attributes in them.
+    inodes: HashSet<u64>,
 }
 
 impl<'a> Marker<'a> {
     /// Mark the newest manifests whole, because the next one builds on them.
     pub(super) fn begin(job: &'a Job<'a>, sweep: &'a Sweep<'a>) -> Result<Marker<'a>> {
-        let mut marker = Marker { job, sweep, seen: HashSet::new() };
+        Marker::resume(job, sweep, Marked::default())
+    }
+
+    /// As [`Marker::begin`], after an erasure whose census still has these parts.
+    pub(super) fn resume(job: &'a Job<'a>, sweep: &'a Sweep<'a>, marked: Marked) -> Result<Marker<'a>> {
+        let mut marker = Marker { job, sweep, marked };
         let pending = job.ledger.pending_from(0);
         let mut heads: Vec<Part> = Vec::new();
         for (_, _, transaction) in &pending {
@@ -86,18 +100,34 @@ impl<'a> Marker<'a> {
         Ok(marker)
     }
 
+    pub(super) fn into_marked(self) -> Marked {
+        self.marked
+    }
+
     /// Mark the manifests that describe the trees from this position on.
     pub(super) fn mark_from(&mut self, start: u64) -> Result<()> {
-        let snapshots = self.job.snapshots();
-        let mut next = snapshots.before(start)?.map_or(0, |snapshot| snapshot.index);
+        self.mark_range(start..u64::MAX)
+    }
 
-        while let Some(snapshot) = snapshots.from(next)? {
+    /// Mark the manifests on both sides of a position.
+    pub(super) fn mark_around(&mut self, position: u64) -> Result<()> {
+        self.mark_range(position..position)
+    }
+
+    /// Mark the manifests from the last one before these positions to the first one after them.
+    pub(super) fn mark_range(&mut self, positions: Range<u64>) -> Result<()> {
+        let snapshots = self.job.snapshots();
+        let mut next = snapshots.before(positions.start)?.map_or(0, |snapshot| snapshot.index);
+
+        while next <= positions.end
+            && let Some(snapshot) = snapshots.from(next)?
+        {
             self.job.advance(0, 0)?;
             next = snapshot.index + 1;
-            let Some(head) = snapshot.record.head().filter(|head| !self.seen.contains(head)) else { continue };
+            let Some(head) = snapshot.record.head().filter(|head| !self.marked.parts.contains(head)) else { continue };
 
             match rows::get::<Added>(self.job.ledger, &rows::key(&self.job.bucket.id, rows::MANIFEST, &head.blake3))? {
-                Some((base, added)) if self.seen.contains(&base) => {
+                Some((base, added)) if self.marked.parts.contains(&base) => {
                     for (part, inode) in added {
                         self.mark(part, inode).map_err(errors::fs)?;
                     }
@@ -110,22 +140,24 @@ impl<'a> Marker<'a> {
 
     /// Mark a part, unless it has the extended attributes of an erased file. Returns whether it is new, and kept.
     fn mark(&mut self, part: Part, inode: Option<u64>) -> FsResult<bool> {
+        self.marked.inodes.extend(inode);
         if let Some(inode) = inode
             && self.job.ledger.local(&self.job.erased_key(inode)).map_err(crate::notary::trouble)?.is_some()
         {
             return Ok(false);
         }
-        if self.seen.contains(&part) || !self.job.repository.packs.is_kept(part.size, &part.blake3)? {
+        if self.marked.parts.contains(&part) || !self.job.repository.packs.is_kept(part.size, &part.blake3)? {
             return Ok(false);
         }
-        self.sweep.mark(part.size, &part.blake3)?;
-        Ok(self.seen.insert(part))
+        self.sweep.count(part.size, &part.blake3)?;
+        Ok(self.marked.parts.insert(part))
     }
 
     fn walk(&mut self, head: Part, is_present: bool) -> Result<()> {
         let job = self.job;
         let load = |part| Versions::of(job.node).read_part(&job.bucket.id, part);
         let walked = Manifest::walk(head, &load, &mut |part, inode| {
+            self.marked.inodes.extend(inode);
             let is_new = self.mark(part, inode.filter(|_| !is_present))?;
             // A damaged page must not cost the pages beside it.
             Ok(is_new && inode.is_none() && !matches!(load(part), Err(FsError::Damaged(_))))
@@ -145,6 +177,21 @@ impl Job<'_> {
 
     fn erased_key(&self, inode: u64) -> Vec<u8> {
         rows::key(&self.bucket.id, rows::ERASED_XATTRS, &inode.to_be_bytes())
+    }
+
+    /// The rows that let a sweep erase the extended attributes that the file of a version has had.
+    pub(super) fn xattrs_erasure_of(&self, row: &Replaced) -> Result<Vec<wizefs_ledger::Row>> {
+        let last = self.xattrs_erasure(self.snapshots().before(row.index)?, &row.path)?;
+        Ok(last.into_iter().chain(self.xattrs_erasure_of_put(&row.put)?).collect())
+    }
+
+    /// Whether the marked manifests have extended attributes of the file of a version.
+    pub(super) fn has_xattrs(&self, row: &Replaced, marked: &Marked) -> Result<bool> {
+        if marked.inodes.is_empty() {
+            return Ok(false);
+        }
+        let inodes = self.xattrs_erasure_of(row)?.into_iter().filter_map(|(key, _)| key.last_chunk().copied());
+        Ok(inodes.map(u64::from_be_bytes).any(|inode| marked.inodes.contains(&inode)))
     }
 
     /// As [`Job::xattrs_erasure`], for the first snapshot after a put.

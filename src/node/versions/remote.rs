@@ -22,7 +22,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 use wizefs_fs::FsError;
-use wizefs_fs::packs::{self, Fetch, Import, Packs, Purpose};
+use wizefs_fs::packs::{self, Fetch, Import, Packs};
 use wizefs_ledger::{BucketId, Ledger, Row};
 
 /// Begins the row of a pack. The id of its bucket and its name follow.
@@ -355,7 +355,7 @@ impl Remote<'_> {
     pub(crate) fn needed(&self, id: &BucketId) -> Result<Vec<(String, u64)>> {
         let repository = self.0.repository(id)?;
         let job = Job::begin(self.0, &repository, &unwatched)?;
-        Ok(job.begin_sweep(Purpose::Room, &mut |_, _| ())?.0.remote_packs())
+        Ok(job.mark_present()?.remote_packs())
     }
 
     /// The buckets whose packs are more than their space, so that they drop versions without a store.

@@ -8,10 +8,10 @@ use super::{Holds, Versions, unwatched};
 use crate::api::{self, VersionsMode};
 use crate::error::Result;
 use crate::name::BucketName;
+use crate::node::files::ledger_paths::tree_path;
 use crate::node::{PastMounts, Role, errors};
 use crate::terminal::{count, size};
 use wizefs_fs::BucketPath;
-use wizefs_fs::packs::Purpose;
 use wizefs_ledger::BucketId;
 
 /// Why contents are not kept, as the end of a sentence.
@@ -25,6 +25,7 @@ fn reason(repository: &Repository, obstacle: Obstacle) -> String {
         }
         Obstacle::Half => format!("the first files of a bucket may fill only half of its {space} for versions"),
         Obstacle::Space => format!("they do not fit into the {space} for versions"),
+        Obstacle::Busy => format!("a file that changes all the time gets only a share of the {space} for versions"),
         Obstacle::Disk => "the disk is too full for versions".to_owned(),
     }
 }
@@ -50,11 +51,20 @@ fn problem(repository: &Repository, tally: &Tally, missed: u64) -> Option<String
 }
 
 impl Job<'_> {
+    fn busy_paths(&self) -> Result<Vec<api::WirePath>> {
+        let mut paths: Vec<api::WirePath> = Vec::new();
+        for stored in self.repository.retention().busy.paths() {
+            paths.push((&self.opened(&tree_path(&stored)?)?).into());
+        }
+        paths.sort_by_key(api::WirePath::bytes);
+        Ok(paths)
+    }
+
     pub(super) fn reply(&self) -> Result<api::VersionsReply> {
         let state = self.versions.state_of(self.repository)?;
         let present_bytes = match state.bytes {
             0 => 0,
-            _ => self.begin_sweep(Purpose::Room, &mut |_, _| ())?.0.marked_bytes(),
+            _ => self.mark_present()?.marked_bytes(),
         };
         let since = state.complete_since.map(|height| self.ledger.block(height)).transpose().map_err(errors::ledger)?;
         let others = self.versions.deleted(&self.name)?.into_iter().filter(|id| *id != self.bucket.id);
@@ -66,6 +76,8 @@ impl Job<'_> {
             replaced_bytes: state.bytes.saturating_sub(present_bytes),
             complete_since_time: since.flatten().map(|block| api::time_of(block.header.time_us)),
             deleted_bytes,
+            snapshots: self.repository.kept_snapshots(self.ledger)?,
+            busy: self.busy_paths()?,
             state,
         })
     }
@@ -97,6 +109,7 @@ impl Versions<'_> {
             hold: Holds::of(self.node).get(&repository.id)?,
             is_undecided: settings.source == Source::Nobody,
             problem: problem(repository, &tally, missed),
+            dropped: repository.retention().last_drop(),
             mounts: PastMounts::of(self.node).list(&repository.id),
         })
     }

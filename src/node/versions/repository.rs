@@ -1,6 +1,8 @@
 //! What this machine keeps of one bucket: the folder `ROOT/versions/BUCKET-ID` with its settings and packs, and their rows.
 
+use super::erasing_sweep::Counted;
 use super::remote;
+use super::retention::Retention;
 use super::rows::{self, Index};
 use super::settings::{Settings, Source};
 use super::tally::Tally;
@@ -31,6 +33,10 @@ pub(super) struct Repository {
     settings: Mutex<Settings>,
     /// As it is stored. Only a job changes it.
     tally: Mutex<Tally>,
+    /// The same.
+    retention: Mutex<Retention>,
+    /// What the last erasure has counted.
+    pub(super) counted: Mutex<Option<Counted>>,
     /// Held by a job.
     turn: Mutex<()>,
     /// The number of threads that wait for `turn`.
@@ -58,6 +64,8 @@ impl Repository {
             id,
             settings: Mutex::new(Settings::load(&folder, had_packs)),
             tally: Mutex::new(tally.unwrap_or_else(|| Tally::beginning_at(ledger.size()))),
+            retention: Mutex::new(rows::get(ledger, &rows::key(&id, rows::RETENTION, &[]))?.unwrap_or_default()),
+            counted: Mutex::default(),
             folder,
             packs,
             turn: Mutex::default(),
@@ -70,6 +78,7 @@ impl Repository {
             open: Mutex::default(),
         };
         repository.apply_limit();
+        repository.packs.set_declined(repository.retention().busy.paths());
         Ok(repository)
     }
 
@@ -105,6 +114,22 @@ impl Repository {
         Ok(())
     }
 
+    pub(super) fn retention(&self) -> Retention {
+        self.retention.lock().clone()
+    }
+
+    pub(super) fn save_retention(&self, ledger: &Ledger, retention: &Retention) -> Result<()> {
+        if *retention == self.retention() {
+            return Ok(());
+        }
+        let row = rows::set(rows::key(&self.id, rows::RETENTION, &[]), retention)?;
+        ledger.write_local(&[row]).map_err(errors::ledger)?;
+
+        self.retention.lock().clone_from(retention);
+        self.packs.set_declined(retention.busy.paths());
+        Ok(())
+    }
+
     /// Forget what was counted, and count from `tally` on.
     pub(super) fn reset_tally(&self, ledger: &Ledger, tally: &Tally) -> Result<()> {
         ledger.clear_local(&rows::key(&self.id, rows::UNKEPT, &[])).map_err(errors::ledger)?;
@@ -132,6 +157,7 @@ impl Repository {
 
     fn apply_limit(&self) {
         self.packs.set_keeps_replaced(self.settings().mode == VersionsMode::On);
+        self.packs.set_short_packs(self.settings().mode == VersionsMode::Present);
         let is_on = self.settings().mode != VersionsMode::Off;
         self.packs.set_limit(is_on.then(|| self.limit(self.tally().is_initial)));
     }

@@ -23,6 +23,10 @@ pub(super) const FORGOTTEN: u8 = b'f';
 pub(super) const MANIFEST: u8 = b'm';
 /// Begins the rows of files whose earlier extended attributes are being erased. The inode follows.
 pub(super) const ERASED_XATTRS: u8 = b'x';
+/// The row of [`super::retention::Retention`].
+pub(super) const RETENTION: u8 = b'k';
+/// The row with the checkpoints of the thinned history.
+pub(super) const CHECKPOINTS: u8 = b'c';
 /// The row with the changes of rollbacks.
 pub(super) const UNDONE: u8 = b'r';
 /// The row of a copy that has not learnt the mode of its home yet.

@@ -25,6 +25,19 @@ pub(super) enum Obstacle {
     Half,
     Space,
     Disk,
+    /// A busy file has taken its share.
+    Busy,
+}
+
+/// How much room a content that is not kept may take.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(super) enum Class {
+    /// Old versions make room for it, if it is a save.
+    Change,
+    /// The bucket had it at its beginning, or wizefs has only found it. It must leave half of the space.
+    Initial,
+    /// It is the second copy of an unchanged file. It must leave the reserve for changes.
+    Unchanged,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -45,7 +58,7 @@ pub(super) struct Tally {
     pub(super) missed_us: u64,
     /// The number of those that no `sync` has named yet.
     pub(super) unreported: u64,
-    /// No content that was replaced before this position is kept.
+    /// What was replaced before this position may have been dropped or erased.
     pub(super) dropped: u64,
     /// The bytes of the packs after the last sweep.
     pub(super) swept_bytes: u64,
@@ -59,7 +72,7 @@ impl Tally {
 
     /// Note a replaced content that is not kept, and whether it should be.
     fn note_gap(&mut self, replaced: &Replaced, is_missed: bool) {
-        self.gap = Some(replaced.index);
+        self.gap = self.gap.max(Some(replaced.index));
         if is_missed {
             self.missed += 1;
             self.unreported += 1;
@@ -73,8 +86,7 @@ impl Tally {
 pub(super) struct Unkept {
     /// The place of its put in the log.
     pub(super) index: u64,
-    /// Whether the bucket had it at its beginning, or wizefs has only found it. No version gives way to such a content.
-    pub(super) is_initial: bool,
+    pub(super) class: Class,
     pub(super) size: u64,
     pub(super) blake3: [u8; 32],
     /// Where it was last known to be.
@@ -95,20 +107,26 @@ impl<'a> Update<'a> {
         Update { job, tally: job.repository.tally(), rows: BTreeMap::new() }
     }
 
-    fn key(&self, is_initial: bool, index: u64) -> Vec<u8> {
-        rows::key(&self.job.bucket.id, rows::UNKEPT, &[&[u8::from(is_initial)][..], &index.to_be_bytes()].concat())
+    fn key(&self, class: Class, index: u64) -> Vec<u8> {
+        rows::key(&self.job.bucket.id, rows::UNKEPT, &[&[class as u8][..], &index.to_be_bytes()].concat())
     }
 
     fn get(&self, index: u64) -> Result<Option<Unkept>> {
-        let get = |key: Vec<u8>| self.rows.get(&key).cloned().map_or_else(|| rows::get(self.job.ledger, &key), Ok);
-        get(self.key(false, index))?.map_or_else(|| get(self.key(true, index)), |row| Ok(Some(row)))
+        for class in [Class::Change, Class::Initial, Class::Unchanged] {
+            let key = self.key(class, index);
+            let row = self.rows.get(&key).cloned().map_or_else(|| rows::get(self.job.ledger, &key), Ok)?;
+            if row.is_some() {
+                return Ok(row);
+            }
+        }
+        Ok(None)
     }
 
     /// Add a row, or replace the one of the same put.
     pub(super) fn set(&mut self, row: Unkept) -> Result<()> {
         self.remove(row.index)?;
         self.tally.unkept += 1;
-        self.rows.insert(self.key(row.is_initial, row.index), Some(row));
+        self.rows.insert(self.key(row.class, row.index), Some(row));
         Ok(())
     }
 
@@ -119,7 +137,7 @@ impl<'a> Update<'a> {
         let row = self.get(index)?;
         if let Some(row) = &row {
             self.tally.unkept = self.tally.unkept.saturating_sub(1);
-            self.rows.insert(self.key(row.is_initial, index), None);
+            self.rows.insert(self.key(row.class, index), None);
         }
         Ok(row)
     }
@@ -129,8 +147,8 @@ impl<'a> Update<'a> {
         if self.get(index)?.is_some() {
             return Ok(());
         }
-        let is_initial = self.tally.is_initial || self.is_found(blake3, path)?;
-        self.set(Unkept { index, is_initial, size, blake3, path: path.clone(), growth: 0 })
+        let class = if self.tally.is_initial || self.is_found(blake3, path)? { Class::Initial } else { Class::Change };
+        self.set(Unkept { index, class, size, blake3, path: path.clone(), growth: 0 })
     }
 
     fn is_found(&self, blake3: [u8; 32], path: &TreePath) -> Result<bool> {
@@ -143,10 +161,10 @@ impl<'a> Update<'a> {
     }
 
     /// The next stored rows of one class, from a place in the log on.
-    pub(super) fn page(&self, is_initial: bool, from: u64) -> Result<Vec<Unkept>> {
-        let prefix = rows::key(&self.job.bucket.id, rows::UNKEPT, &[u8::from(is_initial)]);
+    pub(super) fn page(&self, class: Class, from: u64) -> Result<Vec<Unkept>> {
+        let prefix = rows::key(&self.job.bucket.id, rows::UNKEPT, &[class as u8]);
         let mut page = Vec::new();
-        let scanned = self.job.ledger.local_scan_from(&prefix, &self.key(is_initial, from), &mut |_, value| {
+        let scanned = self.job.ledger.local_scan_from(&prefix, &self.key(class, from), &mut |_, value| {
             page.extend(borsh::from_slice::<Unkept>(value).ok());
             if page.len() < PAGE { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
@@ -195,7 +213,7 @@ impl Job<'_> {
         update.write()
     }
 
-    fn index_of(&self, put: &TxId) -> Result<Option<u64>> {
+    pub(super) fn index_of(&self, put: &TxId) -> Result<Option<u64>> {
         Ok(self.node.logged(put)?.and_then(|logged| logged.index))
     }
 
@@ -262,7 +280,7 @@ impl Job<'_> {
     }
 
     /// The place of the put that has replaced a content with the same one, as after `chmod`.
-    fn repeated_by(&self, replaced: &Replaced) -> Result<Option<u64>> {
+    pub(super) fn repeated_by(&self, replaced: &Replaced) -> Result<Option<u64>> {
         let transaction =
             self.ledger.transaction_at(replaced.index).map_err(errors::ledger)?.and_then(|it| it.transaction);
         let is_same =
@@ -281,7 +299,7 @@ impl Job<'_> {
             return update.set(Unkept { index, path: replaced.path.clone(), ..row });
         }
         let is_wanted = self.repository.settings().mode == VersionsMode::On && !self.is_forgotten(replaced)?;
-        if is_wanted && self.fetch(replaced, row.is_initial)? {
+        if is_wanted && self.fetch(replaced, row.class == Class::Initial)? {
             return Ok(());
         }
         update.tally.note_gap(replaced, is_wanted);

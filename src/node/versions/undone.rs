@@ -6,7 +6,6 @@ use crate::api::now_us;
 use crate::error::Result;
 use crate::node::errors;
 use std::ops::Range;
-use wizefs_fs::packs::Sweep;
 use wizefs_ledger::{BucketId, Past};
 
 /// For each rollback: its time, and the indexes of the changes that have replaced those contents.
@@ -23,14 +22,22 @@ impl Versions<'_> {
 
 impl Job<'_> {
     /// They stay for the bucket's number of days, unless the user erases them.
-    pub(super) fn mark_undone(&self, sweep: &Sweep<'_>, past: &Past) -> Result<()> {
-        let all: Rollbacks =
+    fn undone(&self) -> Result<Rollbacks> {
+        let mut all: Rollbacks =
             rows::get(self.ledger, &rows::key(&self.bucket.id, rows::UNDONE, &[]))?.unwrap_or_default();
         let since_us = self.repository.settings().protected_since_us();
+        all.retain(|(time_us, _)| *time_us >= since_us);
+        Ok(all)
+    }
 
-        for (_, indexes) in all.into_iter().filter(|(time_us, _)| *time_us >= since_us) {
+    pub(super) fn has_undone(&self) -> Result<bool> {
+        Ok(!self.undone()?.is_empty())
+    }
+
+    pub(super) fn mark_undone(&self, past: &Past, mark: &mut dyn FnMut(u64, &[u8; 32]) -> Result<()>) -> Result<()> {
+        for (_, indexes) in self.undone()? {
             self.each_replaced(past, indexes, &mut |row| {
-                if self.is_forgotten(&row)? { Ok(()) } else { sweep.mark(row.size, &row.blake3).map_err(errors::fs) }
+                if self.is_forgotten(&row)? { Ok(()) } else { mark(row.size, &row.blake3) }
             })?;
         }
         Ok(())

@@ -1,4 +1,5 @@
-//! `restore --by`: finds the paths that one account has changed, and what each of them had just before.
+//! Restores in which each path has its own moment. `--by` finds the paths that one account has changed, and what each of them had
+//! just before. `--deleted` finds the last state of each deleted file.
 
 use super::content_of;
 use crate::error::{Error, Kind, Result};
@@ -7,6 +8,7 @@ use crate::node::{Node, errors};
 use crate::who::Records;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
+use wizefs_fs::BucketPath;
 use wizefs_ledger::{Entry, FileOp, History, Logged, Order, Put, TreePath};
 
 /// All paths are the stored ones.
@@ -50,6 +52,34 @@ impl Footprint {
                 Error::new(Kind::NotFound, format!("no change of {} since then is recorded for {account}", now.name));
             return Err(error.hint(format!("wizefs log {} shows the accounts", now.name)));
         }
+        replay.add_folders()?;
+        Ok(replay.found)
+    }
+
+    /// The files that were deleted at or below `top` from a position on. If some are `chosen`, only those.
+    pub(super) fn of_deleted(
+        node: &Node,
+        now: &PastTree,
+        (top, chosen): (&BucketPath, &[BucketPath]),
+        since: u64,
+    ) -> Result<Footprint> {
+        let mut files = now.deleted_files(node, &now.stored_path(top)?)?.files;
+        files.retain(|_, file| file.index >= since);
+        let mut found = Footprint::default();
+
+        for path in chosen {
+            let stored = now.stored_path(path)?;
+            let Some(file) = files.get(&stored) else {
+                let text = format!("nothing was restored, because {}/{path} is not among the deleted files", now.name);
+                return Err(Error::new(Kind::FileMissing, text).hint("another file may have its name now"));
+            };
+            found.wanted.insert(stored.as_bytes().to_vec(), Some(file.found.clone()));
+        }
+        if chosen.is_empty() {
+            found.wanted.extend(files.into_iter().map(|(path, file)| (path.as_bytes().to_vec(), Some(file.found))));
+        }
+
+        let mut replay = Replay { node, names: Vec::new(), now, records: Records::default(), found };
         replay.add_folders()?;
         Ok(replay.found)
     }

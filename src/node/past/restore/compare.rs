@@ -128,7 +128,7 @@ impl Job<'_> {
             }
         } else {
             for (path, entry) in self.entries_in(&self.then, &folder.path, wanted)? {
-                let wanted = self.then.found(self.node, tree_path(&path)?, entry)?;
+                let wanted = self.then.found(self.node, self.then.path_then(tree_path(&path)?), entry)?;
                 places.entry(path).or_default().wanted = Some(wanted);
             }
         }

@@ -101,7 +101,7 @@ impl<'a> Export<'a> {
                 if is_key_file(then, &stored) {
                     return Ok(());
                 }
-                visit(&then.opened_path(path), &then.found(node, path.clone(), entry.clone())?)
+                visit(&then.asked_path(path), &then.found(node, path.clone(), entry.clone())?)
             });
             if visited.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
@@ -154,7 +154,7 @@ impl<'a> Export<'a> {
             return Ok(());
         }
         for (special, rights) in self.rights.specials_in(self.request.node, &folder.stored_path, &folder.entry)? {
-            let path = self.then.opened_path(&join(&folder.stored_path, &special.name)?);
+            let path = self.then.asked_path(&join(&folder.stored_path, &special.name)?);
             let special = Some((special.file_type, special.device));
             let entry = TreeEntry { kind: api::TreeKind::Special, special, ..self.describe(&path, folder, rights) };
             send(lines, &TreeLine::Entry(entry))?;

@@ -1,0 +1,72 @@
+//! Finds the bucket that has a path of this machine, so that commands take `./report.txt` as well as `ORIGIN/PATH`.
+
+use super::Context;
+use crate::api::BucketsReply;
+use crate::error::{Error, Kind, Result};
+use crate::name::{BucketName, Target, bucket_path, escape};
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Component, Path, PathBuf};
+
+/// What `statfs` says about a FUSE mount.
+const FUSE_MAGIC: rustix::fs::FsWord = 0x6573_5546;
+
+/// Whether a text can only be a path of this machine. No name of a bucket begins with a dot or a slash.
+pub(super) fn is_real(typed: &OsStr) -> bool {
+    matches!(Path::new(typed).components().next(), Some(Component::RootDir | Component::CurDir | Component::ParentDir))
+}
+
+/// Read `ORIGIN[/PATH]`, or a path in a mounted bucket. Inside a mount, a text that begins with no bucket's name is a relative path.
+///
+/// # Errors
+/// As [`Target::parse`]; [`Kind::BucketName`] for a path in no mount.
+pub(super) fn target(context: &Context, typed: &OsStr) -> Result<Target> {
+    let parsed = Target::parse(typed);
+    let may_be_relative = !typed.is_empty() && rustix::fs::statfs(".").is_ok_and(|folder| folder.f_type == FUSE_MAGIC);
+    if !is_real(typed) && !may_be_relative {
+        return parsed;
+    }
+
+    let buckets: BucketsReply = context.with_node(|client| client.get("/v1/buckets"))?;
+    let first = typed.as_bytes().split(|byte| *byte == b'/').next().unwrap_or_default();
+    if buckets.list.buckets.iter().any(|bucket| bucket.origin.as_str().as_bytes() == first) {
+        return parsed;
+    }
+
+    let Some((bucket, below)) = find(&buckets, &resolved(Path::new(typed))?) else {
+        if !is_real(typed) {
+            return parsed;
+        }
+        let text = format!("{} is in no mounted bucket of this root", escape(&typed.to_string_lossy()));
+        return Err(Error::new(Kind::BucketName, text)
+            .hint("write ORIGIN/PATH; wizefs list shows the buckets and their mounts"));
+    };
+    let path = bucket_path(below.as_os_str().as_bytes())?;
+    Ok(Target { bucket, folder: path.is_root() || typed.as_bytes().ends_with(b"/"), path })
+}
+
+/// The innermost bucket that has an absolute path, and the path in it.
+fn find(buckets: &BucketsReply, path: &Path) -> Option<(BucketName, PathBuf)> {
+    let mounts = buckets.list.buckets.iter().filter_map(|it| Some((&it.origin, it.mountpoint.clone()?)));
+    let adopted = buckets.mounted_elsewhere.iter().map(|it| (&it.bucket, PathBuf::from(&it.folder)));
+
+    let mut found: Vec<(BucketName, PathBuf)> = Vec::new();
+    for (bucket, top) in mounts.chain(adopted) {
+        // The node's paths have no links, and another bucket's mount may hang if it is touched.
+        found.extend(path.strip_prefix(&top).ok().map(|below| (bucket.clone(), below.to_owned())));
+    }
+    found.into_iter().min_by_key(|(_, below)| below.components().count())
+}
+
+/// The absolute path without links above its last name. Its end may be gone, because deleted files have a history too.
+fn resolved(typed: &Path) -> Result<PathBuf> {
+    let path = super::absolute(typed)?;
+    let is_link_itself = path.is_symlink() && !typed.as_os_str().as_bytes().ends_with(b"/");
+
+    for above in path.ancestors().skip(usize::from(is_link_itself)) {
+        if let (Ok(real), Ok(rest)) = (above.canonicalize(), path.strip_prefix(above)) {
+            return Ok(real.components().chain(rest.components()).collect());
+        }
+    }
+    Ok(path)
+}

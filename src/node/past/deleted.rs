@@ -1,0 +1,150 @@
+//! The deleted files of a whole tree, with those in the trash, and the last state of a deleted folder.
+
+use super::documents::Documents;
+use super::{PastFound, PastTree};
+use crate::clock::{MINUTE, age};
+use crate::error::Result;
+use crate::node::{Node, errors};
+use std::collections::{BTreeMap, HashMap};
+use std::ops::ControlFlow;
+use wizefs_ledger::state::DirectoryId;
+use wizefs_ledger::{Event, FileOp, TreePath, TxId};
+
+/// A file or link that was deleted, and whose path is free.
+pub(crate) struct Deleted {
+    /// Its last entry.
+    pub(crate) found: PastFound,
+    /// The place in the log of its removal, or of its move into the trash.
+    pub(crate) index: u64,
+    /// Whether the trash still has it.
+    pub(crate) is_in_trash: bool,
+}
+
+/// The deleted files at or below one path.
+#[derive(Default)]
+pub(crate) struct DeletedFiles {
+    /// By the stored path that each would have now. Of several with one path, this is the last.
+    pub(crate) files: BTreeMap<TreePath, Deleted>,
+    /// The number of lock files and temporary files, which are left out.
+    pub(crate) temporary: u64,
+}
+
+struct Search<'a> {
+    node: &'a Node,
+    tree: &'a PastTree,
+    documents: Documents<'a>,
+    top: &'a TreePath,
+    /// The present paths of directories, with a name below each.
+    directories: HashMap<DirectoryId, Option<TreePath>>,
+    found: DeletedFiles,
+}
+
+impl Search<'_> {
+    fn add_removal(&mut self, removal: &Event) -> Result<()> {
+        let (ledger, past) = (&self.node.ledger, &self.tree.past);
+        if !self.directories.contains_key(&removal.directory) {
+            let below = past.path(ledger, self.tree.end, &removal.directory, b"-").map_err(errors::ledger)?;
+            self.directories.insert(removal.directory, below.and_then(|below| Some(below.split()?.0)));
+        }
+        let directory = self.directories.get(&removal.directory).and_then(Option::as_ref);
+        let Some(now) = directory.and_then(|directory| directory.join(&removal.name)) else { return Ok(()) };
+        if now.below(self.top).is_none() && !self.documents.is_in_trash(&now) {
+            return Ok(());
+        }
+
+        match past.path(ledger, removal.index, &removal.directory, &removal.name).map_err(errors::ledger)? {
+            Some(then) => self.add(now, (removal.index, then), false),
+            None => Ok(()),
+        }
+    }
+
+    /// Add the file that was last at the path `then`, at the position `end`. That path would be `now` today.
+    fn add(&mut self, now: TreePath, (end, then): (u64, TreePath), is_in_trash: bool) -> Result<()> {
+        let (mut path, mut index) = (now, end);
+        if self.documents.is_in_trash(&then) && !self.documents.is_in_trash(self.top) {
+            // The trash's own notes have come from nowhere.
+            let Some((moved, before)) = self.documents.before_trash(end, &then)? else { return Ok(()) };
+            index = moved;
+            path = self.documents.path_now(moved, &before)?;
+        }
+
+        let is_known = self.found.files.get(&path).is_some_and(|known| known.index >= index);
+        if is_known || path.below(self.top).is_none() {
+            return Ok(());
+        }
+        if self.documents.is_temporary(&path) {
+            self.found.temporary += 1;
+            return Ok(());
+        }
+
+        if self.tree.entry(self.node, &path)?.is_none()
+            && let Some(entry) = self.tree.past.entry(&self.node.ledger, end, &then).map_err(errors::ledger)?
+        {
+            let found = self.tree.found_at(self.node, end, then, entry)?;
+            self.found.files.insert(path, Deleted { found, index, is_in_trash });
+        }
+        Ok(())
+    }
+
+    fn add_trash(&mut self) -> Result<()> {
+        let (ledger, tree) = (&self.node.ledger, self.tree);
+        let mut trashed: Vec<TreePath> = Vec::new();
+
+        for (name, _) in tree.past.children(ledger, tree.end, &tree.id, b"", usize::MAX).map_err(errors::ledger)? {
+            let Some(trash) = TreePath::root().join(&name).filter(|path| self.documents.is_in_trash(path)) else {
+                continue;
+            };
+            let walked = tree.past.walk(ledger, tree.end, &trash, &mut |path, entry| {
+                trashed.extend(entry.leaf().map(|_| path.clone()));
+                ControlFlow::Continue(())
+            });
+            walked.map_err(errors::ledger)?;
+        }
+        trashed.into_iter().try_for_each(|path| self.add(path.clone(), (tree.end, path), true))
+    }
+}
+
+impl PastTree {
+    pub(crate) fn documents<'a>(&'a self, node: &'a Node) -> Documents<'a> {
+        Documents::new(&node.ledger, &self.past, self.keys.as_deref())
+    }
+
+    /// The files that were deleted at or below a stored path, which may be gone itself. The tree is that of now.
+    ///
+    /// # Errors
+    /// The ledger cannot be read.
+    pub(crate) fn deleted_files(&self, node: &Node, top: &TreePath) -> Result<DeletedFiles> {
+        let documents = self.documents(node);
+        let mut search =
+            Search { node, tree: self, documents, top, directories: HashMap::new(), found: DeletedFiles::default() };
+        search.add_trash()?;
+
+        let mut added = Ok(());
+        let visited = self.past.visit_removals(&node.ledger, &mut |removal| {
+            added = search.add_removal(&removal);
+            if added.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+        });
+        visited.map_err(errors::ledger).and(added).map(|()| search.found)
+    }
+
+    /// If the last entry at a stored path was a folder, which is gone: the first of the removals that emptied it.
+    pub(super) fn first_removal_in(&self, node: &Node, stored: &TreePath) -> Result<Option<TxId>> {
+        let last = self.past.entries_of(&node.ledger, stored, 1).map_err(errors::ledger)?.pop();
+        let Some(last) = last.filter(|last| last.entry.is_directory() && last.until < self.past.end()) else {
+            return Ok(None);
+        };
+        let Some(mut first) = node.ledger.transaction_at(last.until).map_err(errors::ledger)? else { return Ok(None) };
+
+        let earlier = self.past.transactions_near(&node.ledger, &last.path).map_err(errors::ledger)?;
+        for index in earlier.range(..last.until).rev() {
+            let Some(logged) = node.ledger.transaction_at(*index).map_err(errors::ledger)? else { break };
+            let op = logged.transaction.as_ref().and_then(|transaction| Some(&transaction.file()?.op));
+            let is_removal = matches!(op, Some(FileOp::Remove { path } | FileOp::Rmdir { path }) if *path != last.path);
+            if !is_removal || age(first.time_us, logged.time_us) > MINUTE {
+                break;
+            }
+            first = logged;
+        }
+        Ok(Some(first.txid))
+    }
+}

@@ -1,0 +1,81 @@
+//! The names that programs give to lock files, temporary files and the trash. Lists fold those; the ledger has them all.
+
+/// The beginnings and ends of temporary names.
+const TEMPORARY: [(&str, &str); 22] = [
+    // Microsoft Office
+    ("~$", ""),
+    ("~", ".tmp"),
+    ("ppt", ".tmp"),
+    // LibreOffice
+    (".~lock.", "#"),
+    ("lu", ".tmp"),
+    // vim and Emacs
+    (".", ".swp"),
+    (".", ".swpx"),
+    (".", ".swx"),
+    (".", ".swo"),
+    (".#", ""),
+    ("#", "#"),
+    ("", "~"),
+    // GNOME and KDE
+    (".goutputstream-", ""),
+    (".", ".kate-swp"),
+    // Browsers
+    ("", ".crdownload"),
+    // File servers and their clients
+    (".smbdelete", ""),
+    (".fuse_hidden", ""),
+    (".nfs0", ""),
+    ("._", ""),
+    (".syncthing.", ".tmp"),
+    (".wizefs-", ""),
+    (".~", ".tmp"),
+];
+/// vim tests with the first whether it can write into a folder.
+const TEMPORARY_NAMES: [&str; 3] = ["4913", ".DS_Store", "Thumbs.db"];
+/// The trashes of the freedesktop.org specification, macOS, Samba and Windows.
+const TRASHES: [&str; 4] = [".Trash", ".Trashes", ".recycle", "$RECYCLE.BIN"];
+
+/// Whether the last name of a decrypted path is that of a lock file or a temporary file.
+pub(crate) fn is_temporary(path: &[u8]) -> bool {
+    let name = path.rsplit(|byte| *byte == b'/').next().unwrap_or_default();
+    let has_form = |(start, end): &(&str, &str)| {
+        name.len() > start.len() + end.len() && name.starts_with(start.as_bytes()) && name.ends_with(end.as_bytes())
+    };
+
+    // Excel saves through eight hexadecimal digits, which old versions write without an extension.
+    let stem = name.strip_suffix(b".tmp").unwrap_or_default();
+    let is_of_excel = stem.len() == 8 && stem.iter().all(|byte| matches!(byte, b'0'..=b'9' | b'A'..=b'F'));
+    is_of_excel || TEMPORARY.iter().any(has_form) || TEMPORARY_NAMES.iter().any(|known| known.as_bytes() == name)
+}
+
+/// Whether a decrypted path is a trash at the top of its bucket, or is in one.
+pub(crate) fn is_in_trash(path: &[u8]) -> bool {
+    let top = path.split(|byte| *byte == b'/').next().unwrap_or_default();
+    let is_of_user =
+        top.strip_prefix(b".Trash-").is_some_and(|uid| !uid.is_empty() && uid.iter().all(u8::is_ascii_digit));
+    is_of_user || TRASHES.iter().any(|trash| trash.as_bytes() == top)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_litter_of_programs_is_known_and_documents_are_not() {
+        for name in
+            ["a/~$port.docx", "~WRD0001.tmp", ".~lock.a.odt#", "lu41x2.tmp", ".a.swp", "a~", "4913", "0A1B2C3D.tmp"]
+        {
+            assert!(is_temporary(name.as_bytes()), "{name}");
+        }
+        for name in ["report.docx", "~", "~$a/b", "notes.tmp", "lunch.odt", "49130", "#1", ".profile"] {
+            assert!(!is_temporary(name.as_bytes()), "{name}");
+        }
+    }
+
+    #[test]
+    fn a_trash_is_at_the_top() {
+        let paths = [".Trash-1000/files/a", ".Trash/0/files/a", ".recycle", ".Trash-", ".Trash-old/a", "a/.Trash-0/b"];
+        assert_eq!(paths.map(|path| is_in_trash(path.as_bytes())), [true, true, true, false, false, false]);
+    }
+}

@@ -1,0 +1,203 @@
+//! Limits the share of a file that changes all the time, such as a database or a log.
+//!
+//! A kept version cannot go before its days are over. So once the packs are crowded, the passes keep no more versions of such a file,
+//! and the keeper stores one from time to time.
+
+use super::job::Job;
+use super::room::percent;
+use crate::api::{self, VersionsMode};
+use crate::clock::{DAY, HOUR, age};
+use crate::error::Result;
+use crate::node::errors;
+use borsh::{BorshDeserialize, BorshSerialize};
+use std::collections::{BTreeMap, HashMap, HashSet};
+use wizefs_fs::BucketPath;
+use wizefs_ledger::{EventKind, Past, Replaced, TreePath};
+
+/// Above this percentage of the capacity, the packs are crowded.
+const CROWDED: u64 = 70;
+/// The percentage that the versions of a frequently saved file may take then,
+const SHARE: u64 = 25;
+/// and that of any file.
+const MAX_SHARE: u64 = 66;
+/// A file is saved frequently if it has this many versions on one day,
+const MANY_VERSIONS: u64 = 24;
+/// or this many with more than an eighth of the capacity.
+const SEVERAL_VERSIONS: u64 = 3;
+
+/// A replaced content.
+pub(super) struct Version {
+    /// The place of the transaction that has replaced it.
+    pub(super) index: u64,
+    time_us: u64,
+    pub(super) size: u64,
+    pub(super) blake3: [u8; 32],
+    /// `None` if it was removed with its folder.
+    pub(super) document: Option<u64>,
+}
+
+/// A document whose versions take more than a share.
+pub(super) struct Heavy {
+    pub(super) document: u64,
+    pub(super) is_frequent: bool,
+    /// The bytes that its versions add to the oldest, and the number of those that add any.
+    bytes: u64,
+    versions: u64,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(super) struct BusyFiles {
+    files: Vec<BusyFile>,
+    /// When they were looked for, and the bytes of the packs then.
+    time_us: u64,
+    bytes: u64,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+struct BusyFile {
+    document: u64,
+    /// As it is stored.
+    path: Vec<u8>,
+    /// When its last version was kept.
+    kept_us: u64,
+    /// The seconds between two kept versions. `None` if it gets none.
+    interval: Option<u64>,
+}
+
+impl BusyFiles {
+    pub(super) fn paths(&self) -> HashSet<BucketPath> {
+        self.files.iter().filter_map(|file| BucketPath::new(&file.path[..]).ok()).collect()
+    }
+
+    pub(super) fn has(&self, path: &TreePath) -> bool {
+        self.files.iter().any(|file| file.path == path.as_bytes())
+    }
+
+    /// Whether the content at a path must wait.
+    pub(super) fn declines(&self, path: &TreePath) -> bool {
+        let is_due = |file: &BusyFile| file.interval.is_some_and(|it| age(api::now_us(), file.kept_us).as_secs() >= it);
+        self.files.iter().any(|file| file.path == path.as_bytes() && !is_due(file))
+    }
+
+    pub(super) fn note_kept(&mut self, path: &TreePath) {
+        for file in self.files.iter_mut().filter(|file| file.path == path.as_bytes()) {
+            file.kept_us = api::now_us();
+        }
+    }
+}
+
+fn is_frequent(versions: &[&Version], capacity: u64) -> bool {
+    let mut days: HashMap<u64, (u64, u64)> = HashMap::new();
+    for version in versions {
+        let (count, bytes) = days.entry(version.time_us / 1_000_000 / DAY.as_secs()).or_default();
+        *count += 1;
+        *bytes = bytes.saturating_add(version.size);
+    }
+    days.values().any(|(count, bytes)| *count >= MANY_VERSIONS || *count >= SEVERAL_VERSIONS && *bytes > capacity / 8)
+}
+
+/// The documents that take more than a share with these versions, which are in the order of the log.
+pub(super) fn find<'v>(
+    job: &Job<'_>,
+    versions: impl Iterator<Item = &'v Version>,
+    capacity: u64,
+) -> Result<Vec<Heavy>> {
+    let mut by_document: BTreeMap<u64, Vec<&Version>> = BTreeMap::new();
+    for version in versions {
+        if let Some(document) = version.document {
+            by_document.entry(document).or_default().push(version);
+        }
+    }
+
+    let share = percent(SHARE, capacity);
+    let mut found: Vec<Heavy> = Vec::new();
+    for (document, versions) in by_document {
+        if versions.iter().map(|version| version.size).fold(0, u64::saturating_add) <= share {
+            continue;
+        }
+
+        let mut heavy = Heavy { document, is_frequent: is_frequent(&versions, capacity), bytes: 0, versions: 0 };
+        let mut scale = job.repository.packs.scale();
+        for (number, version) in versions.iter().enumerate() {
+            let added = scale.add(version.size, &version.blake3).map_err(errors::fs)?;
+            if number > 0 && added > 0 {
+                heavy.bytes += added;
+                heavy.versions += 1;
+            }
+        }
+        found.extend(Some(heavy).filter(|heavy| heavy.bytes > share));
+    }
+    Ok(found)
+}
+
+impl Job<'_> {
+    pub(super) fn version(&self, past: &Past, row: &Replaced) -> Result<Version> {
+        let events = past.events_at(self.ledger, row.index).map_err(errors::ledger)?;
+        let document = events.iter().find(|event| event.kind != EventKind::Moved).map(|event| event.document);
+        Ok(Version { index: row.index, time_us: row.time_us, size: row.size, blake3: row.blake3, document })
+    }
+
+    /// Look for busy files again, if the packs have changed enough.
+    pub(super) fn limit_busy_files(&self) -> Result<()> {
+        let mut retention = self.repository.retention();
+        let capacity = retention.usual_capacity.min(self.repository.space());
+        let bytes = self.repository.packs.bytes();
+        let now_us = api::now_us();
+
+        if self.repository.settings().mode != VersionsMode::On
+            || self.has_store()
+            || bytes <= percent(CROWDED, capacity)
+        {
+            retention.busy = BusyFiles::default();
+            return self.repository.save_retention(self.ledger, &retention);
+        }
+        let is_stale = !retention.busy.files.is_empty() && age(now_us, retention.busy.time_us) >= HOUR;
+        if bytes.abs_diff(retention.busy.bytes) < capacity / 64 && !is_stale {
+            return Ok(());
+        }
+
+        let files = self.busy_files(&retention.busy, capacity)?;
+        retention.busy = BusyFiles { files, time_us: now_us, bytes };
+        self.repository.save_retention(self.ledger, &retention)
+    }
+
+    /// Whether the packs would not be crowded without the second copies of large unchanged files.
+    fn has_bulk_to_drop(&self, past: &Past, capacity: u64) -> Result<bool> {
+        let rest = self.repository.packs.bytes().saturating_sub(self.bulk_bytes(past, capacity)?);
+        Ok(rest <= percent(CROWDED, capacity))
+    }
+
+    fn busy_files(&self, known: &BusyFiles, capacity: u64) -> Result<Vec<BusyFile>> {
+        let past = self.past()?;
+        let settings = self.repository.settings();
+        let mut versions: Vec<Version> = Vec::new();
+        self.each_replaced(&past, self.position_at(&past, settings.protected_since_us())?..past.end(), &mut |row| {
+            versions.push(self.version(&past, &row)?);
+            Ok(())
+        })?;
+
+        let mut files: Vec<BusyFile> = Vec::new();
+        for Heavy { document, is_frequent, bytes, versions } in find(self, versions.iter(), capacity)? {
+            let is_too_heavy = bytes > percent(MAX_SHARE, capacity);
+            let path = past.document_path(self.ledger, past.end(), document).map_err(errors::ledger)?;
+            let Some(path) = path.filter(|_| is_frequent || is_too_heavy) else { continue };
+
+            // A few large saves are somebody's work, to which the second copies of large files give way first.
+            if !is_too_heavy && versions < MANY_VERSIONS && self.has_bulk_to_drop(&past, capacity)? {
+                continue;
+            }
+
+            // At this pace, its versions take one share in the bucket's number of days.
+            let affordable = (percent(SHARE, capacity) / (bytes / versions.max(1)).max(1)).max(1);
+            let interval = (u64::from(settings.days) * DAY.as_secs() / affordable).clamp(HOUR.as_secs(), DAY.as_secs());
+            let earlier = known.files.iter().find(|file| file.document == document);
+            files.push(BusyFile {
+                document,
+                path: path.as_bytes().to_vec(),
+                kept_us: earlier.map_or_else(api::now_us, |file| file.kept_us),
+                interval: (!is_too_heavy).then_some(interval),
+            });
+        }
+        Ok(files)
+    }
+}

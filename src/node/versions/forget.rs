@@ -1,0 +1,223 @@
+//! `forget`: erases the content of one transaction, or the replaced contents of a path, and says what stays.
+
+use super::choice::{self, Choice};
+use super::erase::Erasure;
+use super::job::{Job, PAGE};
+use super::tally::content_put;
+use super::{Holds, Versions, rows, unwatched};
+use crate::api::lines::Watch;
+use crate::api::{self, ErasedFile, VersionsMode, WhyKept};
+use crate::error::{Error, Result};
+use crate::name::{BucketName, bucket_path};
+use crate::node::past::PastTree;
+use crate::node::{PastMounts, errors};
+use std::collections::{BTreeMap, HashMap, HashSet};
+use wizefs_fs::BucketPath;
+use wizefs_ledger::{BucketId, Past, Replaced, TreePath, TxId};
+
+/// The versions of each stored path, by why they stay and because of which other path. Those that go have no reason.
+type Plan = BTreeMap<(Option<(WhyKept, TreePath)>, TreePath), (u64, u64)>;
+
+impl Job<'_> {
+    /// Whether the user has erased the content of this version. It may still be kept for another one.
+    pub(super) fn is_forgotten(&self, replaced: &Replaced) -> Result<bool> {
+        self.is_put_forgotten(&replaced.put)
+    }
+
+    pub(super) fn is_put_forgotten(&self, put: &TxId) -> Result<bool> {
+        Ok(self.ledger.local(&self.forgotten_key(put)).map_err(errors::ledger)?.is_some())
+    }
+
+    fn forgotten_key(&self, put: &TxId) -> Vec<u8> {
+        rows::key(&self.bucket.id, rows::FORGOTTEN, &put.0)
+    }
+
+    /// Note these versions, and return those that had no note. The notes stay, so that a content goes with the last version that has it.
+    fn note_forgotten(&self, versions: Vec<Replaced>) -> Result<Vec<Replaced>> {
+        let mut new: Vec<Replaced> = Vec::new();
+        for page in versions.chunks(PAGE) {
+            self.advance(0, 0)?;
+            let mut notes: Vec<wizefs_ledger::Row> = Vec::new();
+            for row in page {
+                if !self.is_forgotten(row)? {
+                    new.push(row.clone());
+                }
+                notes.push((self.forgotten_key(&row.put), Some(Vec::new())));
+                notes.extend(self.xattrs_erasure_of(row)?);
+            }
+            self.ledger.write_local(&notes).map_err(errors::ledger)?;
+        }
+        Ok(new)
+    }
+
+    /// `ORIGIN/PATH`, decrypted if the bucket is unlocked.
+    pub(super) fn shown(&self, stored: &TreePath) -> Result<String> {
+        Ok(format!("{}/{}", self.name, self.opened(stored)?))
+    }
+
+    pub(super) fn opened(&self, stored: &TreePath) -> Result<BucketPath> {
+        let stored = bucket_path(stored.as_bytes())?;
+        Ok(self.node.unlocked_keys(&self.bucket.id).map_or_else(|| stored.clone(), |keys| keys.opened_path(&stored)))
+    }
+
+    /// What erasing a choice does to each kept content.
+    fn plan(&self, past: &Past, choice: &Choice) -> Result<Plan> {
+        let going: HashSet<TxId> = choice.chosen.iter().map(|row| row.put).collect();
+        let mut reasons: HashMap<[u8; 32], Option<(WhyKept, TreePath)>> = HashMap::new();
+        let mut plan = Plan::new();
+
+        let of_others = choice.of_others.iter().map(|(row, home)| (row, Some(home)));
+        for (row, home) in choice.chosen.iter().map(|row| (row, None)).chain(of_others) {
+            self.advance(0, 0)?;
+            if row.size == 0 || !self.is_kept(row.size, &row.blake3)? {
+                continue;
+            }
+
+            let reason = match (home, reasons.get(&row.blake3)) {
+                (Some(home), _) => Some((WhyKept::OtherFile, home.clone())),
+                (None, Some(known)) => known.clone(),
+                (None, None) => {
+                    let reason = self.needed_by(past, &row.blake3, &going)?;
+                    reasons.insert(row.blake3, reason.clone());
+                    reason
+                }
+            };
+            let (versions, bytes) = plan.entry((reason, self.name_of_version(past, row)?)).or_default();
+            *versions += 1;
+            *bytes += row.size;
+        }
+        Ok(plan)
+    }
+
+    /// The name under which its user knew a version. It may have ended as the backup of a save.
+    fn name_of_version(&self, past: &Past, row: &Replaced) -> Result<TreePath> {
+        let events = past.events_at(self.ledger, row.index).map_err(errors::ledger)?;
+        let Some(backup) = events.iter().find(|event| event.kind == wizefs_ledger::EventKind::Temporary) else {
+            return Ok(row.path.clone());
+        };
+        let Some(last) = past.last_event(self.ledger, backup.document, row.index).map_err(errors::ledger)? else {
+            return Ok(row.path.clone());
+        };
+        let path = past.path(self.ledger, row.index, &last.directory, &last.name).map_err(errors::ledger)?;
+        Ok(path.unwrap_or_else(|| row.path.clone()))
+    }
+
+    fn describe(&self, plan: Plan, dry_run: bool) -> Result<api::ContentsErased> {
+        let mut reply = api::ContentsErased {
+            v: api::V,
+            bucket: self.name.clone(),
+            erased: 0,
+            staying: 0,
+            content_stays: None,
+            freed: 0,
+            dry_run,
+            files: Vec::new(),
+            present: 0,
+        };
+
+        for ((reason, path), (versions, bytes)) in plan {
+            let because = reason.as_ref().map(|(_, other)| self.shown(other)).transpose()?;
+            let stays = reason.map(|(why, _)| why);
+            match stays {
+                None => reply.erased += versions,
+                Some(WhyKept::OtherFile) => {}
+                Some(WhyKept::SameContent | WhyKept::Repair) => {
+                    reply.staying += versions;
+                    reply.content_stays = reply.content_stays.or_else(|| because.clone());
+                }
+            }
+            reply.files.push(ErasedFile { path: (&self.opened(&path)?).into(), versions, bytes, stays, because });
+        }
+        Ok(reply)
+    }
+}
+
+impl Versions<'_> {
+    /// Let `forget` erase a transaction of a bucket, and then erase its content. Without `forget`, erase nothing. Returns another
+    /// version that has the same content, because of which that stays.
+    ///
+    /// # Errors
+    /// [`crate::error::Kind::Refused`] under a hold; the errors of `forget`.
+    pub(in crate::node) fn forget(
+        &self,
+        (id, txid): (&BucketId, &TxId),
+        forget: Option<&dyn Fn() -> Result<()>>,
+    ) -> Result<Option<String>> {
+        let repository = self.repository(id)?;
+        let job = Job::begin(*self, &repository, &unwatched)?;
+        Holds::of(self.node).refuse(&job.bucket.id)?;
+
+        let transaction = self.node.logged(txid)?.and_then(|logged| logged.transaction);
+        let content = transaction.as_ref().and_then(content_put).map(|(content, _)| content);
+        let other = match content {
+            Some((size, blake3)) if size > 0 && job.is_kept(size, &blake3)? => {
+                job.needed_by(&job.past()?, &blake3, &HashSet::from([*txid]))?
+            }
+            _ => None,
+        };
+        let other = other.map(|(_, path)| job.shown(&path)).transpose()?;
+        let Some(forget) = forget else { return Ok(other) };
+
+        PastMounts::of(self.node).end_all(id)?;
+        if repository.settings().mode == VersionsMode::Off && repository.packs.bytes() == 0 {
+            return forget().map(|()| None);
+        }
+        let xattrs = job.xattrs_erasure_of_put(txid)?;
+        // The row of a content that is not kept has its path, and goes when its replacement is counted.
+        job.count()?;
+        job.note(Erasure::Transaction)?;
+        forget()?;
+        self.node.ledger.write_local(xattrs.as_slice()).map_err(errors::ledger)?;
+        job.finish_erasure().map_err(|error| {
+            let message = format!("the transaction is erased, but its content is not yet: {error}");
+            Error { message, ..error }.hint("wizefs sync tries it again")
+        })?;
+
+        let is_kept = content.map(|(size, blake3)| job.is_kept(size, &blake3)).transpose()? == Some(true);
+        Ok(other.filter(|_| is_kept))
+    }
+
+    /// Erase the contents that were replaced until the moment `before`, of the documents at or below `path`.
+    ///
+    /// # Errors
+    /// [`crate::error::Kind::Refused`] under a hold; [`crate::error::Kind::Passphrase`] for a path in a locked bucket.
+    pub(crate) fn forget_contents(
+        &self,
+        (name, path): (&BucketName, &BucketPath),
+        (before, dry_run): (Option<&str>, bool),
+        watch: Watch<'_>,
+    ) -> Result<api::ContentsErased> {
+        let before = before
+            .map(|when| PastTree::stored_at(self.node, name, when, &mut |progress| watch(progress)))
+            .transpose()?;
+        let id = self.named(name)?;
+        let top = choice::stored_path(self.node, (name, &id), path)?;
+        let repository = self.repository(&id)?;
+        let job = Job::begin(*self, &repository, watch)?;
+        Holds::of(self.node).refuse(&job.bucket.id)?;
+        job.finish_erasure()?;
+
+        let past = job.past()?;
+        let choice = job.choose(&past, &top, before.map_or(u64::MAX, |tree| tree.end).min(past.end()))?;
+        let mut reply = job.describe(job.plan(&past, &choice)?, dry_run)?;
+        reply.present = job.count_present(&past, &top)?;
+        let bytes = repository.packs.bytes();
+        if dry_run || bytes == 0 {
+            return Ok(reply);
+        }
+
+        PastMounts::of(self.node).end_all(&id)?;
+        // If the notes are interrupted, the census would never hear of them.
+        let counted = repository.counted.lock().take();
+        let forgotten = job.note_forgotten(choice.chosen)?;
+        job.note_erasure()?;
+        *repository.counted.lock() = counted;
+        job.erase_released(&forgotten).and_then(|()| job.end_erasure()).map_err(|error| {
+            let message = format!("the erasure has begun, but is not finished: {error}");
+            Error { message, ..error }.hint("wizefs sync tries it again")
+        })?;
+
+        reply.freed = bytes.saturating_sub(repository.packs.bytes());
+        Ok(reply)
+    }
+}

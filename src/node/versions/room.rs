@@ -1,0 +1,224 @@
+//! Keeps a reserve for new changes: decides when a bucket must give up contents, and how many.
+//!
+//! A sweep marks contents in the order of their worth, until its target is reached. `second_copies` ranks the present ones, and
+//! `thinning` the replaced ones.
+
+use super::job::{Effort, Job};
+use super::manifests::Marker;
+use super::retention::{Dropped, Swept};
+use super::second_copies::{Origin, SecondCopies};
+use super::thinning::OldVersions;
+use crate::api;
+use crate::clock::{HOUR, age};
+use crate::error::Result;
+use crate::node::errors;
+use std::time::{Duration, Instant};
+use wizefs_fs::packs::{Purpose, Sweep};
+use wizefs_ledger::Past;
+
+/// A sweep begins when the packs have this percentage of their capacity,
+const FULL: u64 = 90;
+/// and drops contents until they have this one.
+pub(super) const SWEPT: u64 = 80;
+/// The monthly snapshots that fit into this percentage never go for room.
+const FOR_MONTHS: u64 = 25;
+/// Overwrites push out second copies only up to this percentage, because they may be the first half of an attack.
+const FOR_OVERWRITES: u64 = 10;
+/// The keeper tries again this long after a sweep could not make room.
+pub(super) const RETRY: Duration = HOUR;
+/// Nothing is dropped for a shortage of the disk that has not lasted this long.
+const PATIENCE: Duration = HOUR;
+
+pub(super) fn percent(percent: u64, bytes: u64) -> u64 {
+    (u128::from(bytes) * u128::from(percent) / 100) as u64
+}
+
+/// The room that present contents need.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Needed {
+    /// For the smallest one.
+    least: u64,
+    pub(super) total: u64,
+    /// The part of that for [`Origin::Overwrite`].
+    overwrites: u64,
+}
+
+impl Needed {
+    pub(super) fn add(&mut self, bytes: u64, origin: Origin) {
+        self.least = if self.total == 0 { bytes } else { self.least.min(bytes) };
+        self.total = self.total.saturating_add(bytes);
+        if origin == Origin::Overwrite {
+            self.overwrites = self.overwrites.saturating_add(bytes);
+        }
+    }
+
+    /// The bytes that the packs may have if second copies are among them. Overwrites have `overwritten` bytes there already.
+    fn limit_for_copies(self, capacity: u64, overwritten: u64) -> u64 {
+        let excess = overwritten.saturating_add(self.overwrites).saturating_sub(percent(FOR_OVERWRITES, capacity));
+        let limit = percent(SWEPT, capacity).saturating_add(excess).saturating_sub(self.total);
+        limit.min(capacity.saturating_sub(self.total - self.overwrites))
+    }
+
+    /// The bytes that may stay, if `floor` must. `None` if no dropping ends the shortage.
+    fn target(self, capacity: u64, floor: u64) -> Option<u64> {
+        let mut targets =
+            vec![percent(SWEPT, capacity).checked_sub(self.total), percent(FULL, capacity).checked_sub(self.total)];
+        if self.total > 0 {
+            targets.extend([capacity.checked_sub(self.total), capacity.checked_sub(self.least)]);
+        }
+        targets.into_iter().flatten().find(|target| *target >= floor)
+    }
+}
+
+impl Job<'_> {
+    /// If the packs are nearly full, or the `needed` bytes do not fit, drop what is worth least, and the pieces of passes that were
+    /// given up. Returns whether there was a sweep. With an offsite store, packs only leave the disk.
+    pub(super) fn make_room(&self, needed: Needed, effort: Effort) -> Result<bool> {
+        let packs = &self.repository.packs;
+        if self.has_store() {
+            return packs.evict(0).map(|()| false).map_err(errors::fs);
+        }
+        let Some(capacity) = self.lasting_capacity()? else { return Ok(false) };
+
+        let bytes = packs.bytes();
+        let tally = self.repository.tally();
+        let is_full = bytes.saturating_add(needed.total) > percent(FULL, capacity);
+        let is_due = if is_full {
+            bytes > tally.swept_bytes + capacity / 32 || self.may_find_room(capacity, needed, effort)?
+        } else {
+            // The beginning of a first file that did not fit must not take the room of the others.
+            tally.unkept > 0 && bytes > percent(FULL / 2, capacity) && bytes > tally.swept_bytes + capacity / 10
+        };
+        if bytes == 0 || !is_due {
+            return Ok(false);
+        }
+        self.sweep_for_room(capacity, is_full.then_some(needed))
+    }
+
+    pub(super) fn has_store(&self) -> bool {
+        self.repository.packs.has_store() || self.repository.packs.spread().remote > 0
+    }
+
+    /// The most bytes that the packs may have. `None` while another program may have taken the disk only for a moment.
+    fn lasting_capacity(&self) -> Result<Option<u64>> {
+        let capacity = self.repository.capacity(false)?;
+        let mut retention = self.repository.retention();
+        let usual = retention.usual_capacity.min(self.repository.space());
+
+        let now_us = api::now_us();
+        let is_short = capacity < percent(95, usual);
+        if is_short && age(now_us, *retention.short_since_us.get_or_insert(now_us)) < PATIENCE {
+            return self.repository.save_retention(self.ledger, &retention).map(|()| None);
+        }
+
+        retention.short_since_us = None;
+        retention.usual_capacity = if is_short || capacity > percent(101, usual) { capacity } else { usual };
+        self.repository.save_retention(self.ledger, &retention).map(|()| Some(capacity))
+    }
+
+    /// Whether a sweep of packs that have not grown may end otherwise than the last one.
+    fn may_find_room(&self, capacity: u64, needed: Needed, effort: Effort) -> Result<bool> {
+        let Some(last) = self.repository.retention().swept else { return Ok(!self.is_frozen()?) };
+        if self.is_frozen()? {
+            return Ok(false);
+        }
+        if last.capacity.abs_diff(capacity) > capacity / 20 || needed.total > 0 && last.floor + needed.least <= capacity
+        {
+            return Ok(true);
+        }
+
+        let is_too_early = self.repository.swept_in_vain.lock().is_some_and(|time| time.elapsed() < RETRY);
+        if is_too_early && matches!(effort, Effort::Background | Effort::Periodic) {
+            return Ok(false);
+        }
+        let past = self.past()?;
+        let protected_from = self.protected(&past)?.from;
+        let has_aged = self.first_replaced(&past, last.protected_from)?.is_some_and(|index| index < protected_from);
+        Ok(has_aged || age(api::now_us(), last.time_us) >= crate::clock::DAY)
+    }
+
+    /// Without `needed`, there is no shortage, and only the pieces that belong to no version go.
+    fn sweep_for_room(&self, capacity: u64, needed: Option<Needed>) -> Result<bool> {
+        let (sweep, past) = self.begin_sweep(Purpose::Room)?;
+        let before = self.repository.packs.bytes();
+        let is_frozen = self.is_frozen()?;
+        let needed = needed.filter(|_| !is_frozen);
+        let protected = self.protected(&past)?;
+
+        self.mark_undone(&past, &mut |size, blake3| sweep.mark(size, blake3).map_err(errors::fs))?;
+        let mut manifests = Marker::begin(self, &sweep)?;
+        manifests.mark_from(protected.from)?;
+        let mut copies = SecondCopies::mark_changed(self, &sweep, &past, capacity)?;
+        let mut old = OldVersions::mark_protected(self, &sweep, &past, (&protected, capacity))?;
+
+        copies.mark_small()?;
+        let for_months = percent(FOR_MONTHS, before.max(capacity).min(self.repository.space()));
+        old.mark_months(&mut manifests, sweep.marked_bytes() + for_months)?;
+
+        let limit = needed.unwrap_or_default().limit_for_copies(capacity, copies.overwritten);
+        copies.mark_until(limit.saturating_sub(old.weight()?))?;
+
+        let floor = sweep.marked_bytes();
+        let target = needed.and_then(|needed| needed.target(capacity, floor));
+        old.mark_rest(&mut manifests, target.unwrap_or(u64::MAX))?;
+        copies.mark_until(target.unwrap_or(u64::MAX))?;
+        let second_copies = copies.give_up_rest()?;
+
+        // Another machine may have begun a hold meanwhile.
+        if !is_frozen && self.is_frozen()? {
+            return Ok(false);
+        }
+        let dropped = Dropped { second_copies, ..old.give_up_rest()? };
+        let swept = Swept { time_us: api::now_us(), capacity, floor, protected_from: protected.from };
+        self.finish_sweep(sweep, &past, dropped, (target.unwrap_or(percent(FULL, capacity)), needed.map(|_| swept)))?;
+
+        let after = self.repository.packs.bytes();
+        tracing::info!(bucket = %self.name, before, after, "made room for versions");
+        if needed.is_some() && (target.is_none() || after > percent(FULL, capacity)) {
+            *self.repository.swept_in_vain.lock() = Some(Instant::now());
+        }
+        Ok(true)
+    }
+
+    fn finish_sweep(
+        &self,
+        sweep: Sweep<'_>,
+        past: &Past,
+        dropped: Dropped,
+        (target, swept): (u64, Option<Swept>),
+    ) -> Result<()> {
+        // The report comes first, so that no crash can hide a drop.
+        let mut retention = self.repository.retention();
+        if dropped.versions + dropped.second_copies > 0 {
+            tracing::warn!(bucket = %self.name, dropped.versions, dropped.second_copies, "dropping contents for room");
+            retention.add_drop(dropped);
+        }
+        self.repository.save_retention(self.ledger, &retention)?;
+        sweep.finish(target).map_err(errors::fs)?;
+
+        retention.swept = swept.or(retention.swept);
+        self.repository.save_retention(self.ledger, &retention)?;
+        self.note_sweep(self.repository.tally().dropped.max(retention.thinned_until).min(past.end()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_target_restores_as_much_of_the_reserve_as_it_can_and_is_none_if_that_helps_nobody() {
+        let waiting = Needed { least: 5, total: 15, overwrites: 0 };
+        let targets = |needed: Needed| [0, 70, 85, 95, 96].map(|floor| needed.target(100, floor));
+        assert_eq!(targets(Needed::default()), [Some(80), Some(80), Some(90), None, None]);
+        assert_eq!(targets(waiting), [Some(65), Some(75), Some(85), Some(95), None]);
+        assert_eq!(Needed { least: 101, total: 101, overwrites: 0 }.target(100, 0), None);
+    }
+
+    #[test]
+    fn work_pushes_out_second_copies_and_overwrites_do_so_only_a_little() {
+        let limit = |total, overwrites, kept| Needed { least: 1, total, overwrites }.limit_for_copies(100, kept);
+        assert_eq!([limit(0, 0, 0), limit(40, 0, 0), limit(40, 40, 0)], [80, 40, 70]);
+        assert_eq!([limit(0, 0, 30), limit(40, 40, 50), limit(5, 0, 50)], [100, 100, 95]);
+    }
+}

@@ -1,0 +1,231 @@
+//! Decides which present contents stay in full packs. The bucket has them too, so most of them are worth less than a replaced one.
+
+use super::job::{Job, Present};
+use super::room::percent;
+use super::tally::{Class, Unkept, Update};
+use crate::api;
+use crate::clock::{DAY, HOUR};
+use crate::error::Result;
+use crate::node::chain::marks::is_foreign;
+use crate::node::errors;
+use crate::node::files::stored::StoredFiles;
+use crate::peer::Wanted;
+use std::cmp::Reverse;
+use wizefs_fs::packs::Sweep;
+use wizefs_ledger::{Entry, EventKind, Past, TreePath};
+
+/// Old files that are not large keep their copies up to this percentage of the capacity,
+const FOR_OLD_FILES: u64 = 50;
+/// and the smallest new files up to this one.
+const FOR_NEW_FILES: u64 = 12;
+/// A large file has at least these bytes, and a hundredth of the capacity.
+const LARGE_BYTES: u64 = 1 << 20;
+/// A document with more events has been changed.
+const MAX_EVENTS: usize = 32;
+/// Somebody is working on a document that has this many recent saves.
+const SAVES_OF_WORK: usize = 3;
+
+/// A present content that the packs have.
+struct SecondCopy {
+    path: TreePath,
+    size: u64,
+    blake3: [u8; 32],
+    /// The place of its put in the log.
+    index: u64,
+    /// Whether that is within the bucket's number of days.
+    is_new: bool,
+    /// Whether it is large, and its document has never been changed.
+    is_bulk: bool,
+}
+
+/// The present contents that have no mark yet.
+pub(super) struct SecondCopies<'a> {
+    job: &'a Job<'a>,
+    sweep: &'a Sweep<'a>,
+    capacity: u64,
+    /// The bytes of the marked overwrites.
+    pub(super) overwritten: u64,
+    /// Old ones by size, and then new ones in the order of the log. So what a program writes comes after all that was there.
+    rest: Vec<SecondCopy>,
+}
+
+/// How a present content has come to be.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Origin {
+    /// Its document has never had another one.
+    First,
+    /// By a save that is not recent.
+    OldSave,
+    /// By a recent save of a document that was at rest before. An attack looks like this.
+    Overwrite,
+    /// By one of several recent saves.
+    Work,
+}
+
+impl Job<'_> {
+    /// The position from which a save is recent.
+    pub(super) fn recent_from(&self, past: &Past) -> Result<u64> {
+        let yesterday_us = api::now_us().saturating_sub(DAY.as_secs() * 1_000_000);
+        self.position_at(past, self.repository.settings().protected_since_us().min(yesterday_us))
+    }
+
+    /// The origin of the present content that has the put at this place.
+    pub(super) fn origin(&self, past: &Past, put: u64, recent_from: u64) -> Result<Origin> {
+        let Some(event) = past.events_at(self.ledger, put).map_err(errors::ledger)?.pop() else {
+            return Ok(Origin::First);
+        };
+        let events = past.events(self.ledger, event.document, past.end(), MAX_EVENTS).map_err(errors::ledger)?;
+
+        let mut saves: Vec<u64> = Vec::new();
+        for (at, save) in events.iter().enumerate().filter(|(_, event)| event.kind == EventKind::Saved) {
+            // A long copy has several puts, of which only the last is finished.
+            let has_earlier = events[at + 1..].iter().any(|earlier| {
+                let is_long_ago = earlier.time_us.abs_diff(save.time_us) >= HOUR.as_secs() * 1_000_000;
+                earlier.kind != EventKind::Temporary && (earlier.is_finished || is_long_ago)
+            });
+            if has_earlier || events.len() == MAX_EVENTS {
+                saves.push(save.index);
+            }
+        }
+
+        Ok(match saves.iter().filter(|save| **save >= recent_from).count() {
+            0 if saves.is_empty() => Origin::First,
+            0 => Origin::OldSave,
+            1..SAVES_OF_WORK => Origin::Overwrite,
+            _ => Origin::Work,
+        })
+    }
+
+    /// The bytes of the second copies of large files that have never been changed.
+    pub(super) fn bulk_bytes(&self, past: &Past, capacity: u64) -> Result<u64> {
+        let mut bytes: u64 = 0;
+        self.each_present(past, past.end(), &mut |Present { entry, size, blake3, .. }| {
+            if is_large(size, capacity) && self.is_kept(size, &blake3)? {
+                let index = self.index_of(&entry.content_txid())?.unwrap_or_default();
+                bytes += if self.origin(past, index, 0)? == Origin::First { size } else { 0 };
+            }
+            Ok(())
+        })?;
+        Ok(bytes)
+    }
+}
+
+fn is_large(size: u64, capacity: u64) -> bool {
+    size >= LARGE_BYTES.max(capacity / 100)
+}
+
+impl<'a> SecondCopies<'a> {
+    /// Mark the contents of recent saves, and those that a repair needs. Returns the others.
+    pub(super) fn mark_changed(job: &'a Job<'a>, sweep: &'a Sweep<'a>, past: &Past, capacity: u64) -> Result<Self> {
+        let new_from = job.position_at(past, job.repository.settings().protected_since_us())?;
+        let recent_from = job.recent_from(past)?;
+        let mut rest: Vec<SecondCopy> = Vec::new();
+        let mut overwritten: u64 = 0;
+
+        job.each_present(past, past.end(), &mut |Present { path, entry, size, blake3 }| {
+            for (size, blake3) in job.needed_for_repair(entry, path)? {
+                sweep.mark(size, &blake3).map_err(errors::fs)?;
+            }
+
+            let index = job.index_of(&entry.content_txid())?.unwrap_or_default();
+            let origin = job.origin(past, index, recent_from)?;
+            if matches!(origin, Origin::Overwrite | Origin::Work) || is_foreign(entry) || job.is_key_file(path) {
+                let before = sweep.marked_bytes();
+                sweep.mark(size, &blake3).map_err(errors::fs)?;
+                overwritten += if origin == Origin::Work { 0 } else { sweep.marked_bytes().saturating_sub(before) };
+                return Ok(());
+            }
+
+            let is_bulk = origin == Origin::First && is_large(size, capacity);
+            rest.push(SecondCopy { path: path.clone(), size, blake3, index, is_new: index >= new_from, is_bulk });
+            Ok(())
+        })?;
+
+        rest.sort_by_key(|copy| (copy.is_new, if copy.is_new { copy.index } else { copy.size }));
+        Ok(SecondCopies { job, sweep, capacity, overwritten, rest })
+    }
+
+    /// Mark those that are worth more than old versions, because the next save of such a file would have no earlier version.
+    pub(super) fn mark_small(&mut self) -> Result<()> {
+        let mut new: Vec<&SecondCopy> = self.rest.iter().filter(|copy| copy.is_new).collect();
+        new.sort_by_key(|copy| (copy.size, Reverse(copy.index)));
+        self.mark(new, self.sweep.marked_bytes() + percent(FOR_NEW_FILES, self.capacity))?;
+
+        let old = self.rest.iter().filter(|copy| !copy.is_new && !copy.is_bulk);
+        self.mark(old, self.sweep.marked_bytes() + percent(FOR_OLD_FILES, self.capacity))
+    }
+
+    /// Mark more of them, while all marks have at most `target` bytes.
+    pub(super) fn mark_until(&mut self, target: u64) -> Result<()> {
+        self.mark(&self.rest, target)
+    }
+
+    fn mark<'c>(&self, copies: impl IntoIterator<Item = &'c SecondCopy>, target: u64) -> Result<()> {
+        for copy in copies {
+            self.job.advance(0, 0)?;
+            match self.sweep.cost(copy.size, &copy.blake3).map_err(errors::fs)? {
+                Some(cost) if self.sweep.marked_bytes() + cost > target => {}
+                Some(_) => self.sweep.mark(copy.size, &copy.blake3).map_err(errors::fs)?,
+                None => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// Note that the unmarked ones go, and return their number. One stays if it is not a second copy, because its file is damaged or
+    /// changing.
+    pub(super) fn give_up_rest(self) -> Result<u64> {
+        let mut going: Vec<&SecondCopy> = Vec::new();
+        for copy in &self.rest {
+            if self.cost(copy)? > 0 {
+                going.push(copy);
+            }
+        }
+        if going.is_empty() {
+            return Ok(0);
+        }
+
+        // If the files cannot be reached, all copies stay.
+        let files = StoredFiles::of(self.job.node, &self.job.bucket).ok();
+        for copy in &going {
+            self.job.advance(1, copy.size)?;
+            self.mark_unless(copy, files.as_ref().is_some_and(|files| is_intact(files, copy)))?;
+        }
+
+        // The reading may have taken long.
+        self.job.drain()?;
+        let mut update = Update::new(self.job);
+        let mut count = 0;
+        for copy in going {
+            let entry = self.job.ledger.entry(&self.job.bucket.id, &copy.path).map_err(errors::ledger)?;
+            let path = crate::name::bucket_path(copy.path.as_bytes())?;
+            let is_at_rest = files.as_ref().is_some_and(|files| !files.is_changing(&path));
+            self.mark_unless(
+                copy,
+                is_at_rest && entry.as_ref().and_then(Entry::hashed) == Some((copy.size, copy.blake3)),
+            )?;
+
+            let growth = self.cost(copy)?;
+            if growth > 0 {
+                let SecondCopy { index, size, blake3, .. } = *copy;
+                update.set(Unkept { index, class: Class::Unchanged, size, blake3, path: copy.path.clone(), growth })?;
+                count += 1;
+            }
+        }
+        update.write().map(|()| count)
+    }
+
+    fn cost(&self, copy: &SecondCopy) -> Result<u64> {
+        Ok(self.sweep.cost(copy.size, &copy.blake3).map_err(errors::fs)?.unwrap_or(0))
+    }
+
+    fn mark_unless(&self, copy: &SecondCopy, may_go: bool) -> Result<()> {
+        if may_go { Ok(()) } else { self.sweep.mark(copy.size, &copy.blake3).map_err(errors::fs) }
+    }
+}
+
+/// Whether the bucket's file has every byte of the content. One that cannot be read has not.
+fn is_intact(files: &StoredFiles, copy: &SecondCopy) -> bool {
+    let Ok(path) = crate::name::bucket_path(copy.path.as_bytes()) else { return false };
+    files.open(&path, Wanted { size: copy.size, blake3: copy.blake3 }).and_then(|content| content.check()).is_ok()
+}
