@@ -52,6 +52,7 @@ import {
   local,
   may,
   maySee,
+  named,
   notice,
   number,
   pathOf,
@@ -797,8 +798,13 @@ var Warning = ({ text: text2, entries }) => /* @__PURE__ */ a("div", { children:
   /* @__PURE__ */ a("p", { children: text2 }),
   /* @__PURE__ */ a(Names, { names: [...new Set(entries.map((entry) => decode(pathOf(entry)) || "."))] })
 ] });
+var aimOf = ({ time, undoes, deleted }, name) => {
+  if (deleted) return t.restore.deletedAim;
+  if (time === null) return t.restore.undoAim(name);
+  return undoes ? t.restore.undoFromAim(name, local(time)) : t.restore.aim(name, local(time));
+};
 var Aim = ({ what, name }) => /* @__PURE__ */ a("p", { children: [
-  what.time === null ? t.restore.undoAim(name) : t.restore.aim(name, local(what.time)),
+  aimOf(what, name),
   " ",
   !what.isFolder && what.time !== null && /* @__PURE__ */ a(Replaced, { what })
 ] });
@@ -866,7 +872,7 @@ var Plan = ({ what, plan, agree, again, close }) => {
   const [givesUp, setGivesUp] = s(false);
   const { restored, removed, folders, skipped, lost } = plan;
   const hasWork = restored + removed + folders > 0;
-  const label = what.time === null ? t.restore.undo : t.restore.goOn;
+  const label = what.time === null || what.undoes ? t.restore.undo : t.restore.goOn;
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("p", { role: "status", children: /* @__PURE__ */ a("b", { children: [
       what.isFolder && restored > 0 && `${t.restore.returning(restored)} `,
@@ -875,7 +881,7 @@ var Plan = ({ what, plan, agree, again, close }) => {
       !hasWork && skipped.length === 0 && t.restore.nothingToDo
     ] }) }),
     /* @__PURE__ */ a(Remarks, { of: plan }),
-    what.isFolder && /* @__PURE__ */ a(ChangesSince, { what }),
+    what.isFolder && !what.deleted && /* @__PURE__ */ a(ChangesSince, { what }),
     /* @__PURE__ */ a(Skipped, { skipped }),
     lost > 0 && /* @__PURE__ */ a("div", { class: "trouble", children: [
       /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.restore.lost(lost) }) }),
@@ -907,7 +913,7 @@ var explained = (error, request2, awaitsStart) => {
   const failure = notice(error);
   return awaitsStart && failure.kind === "busy" ? new Failure("other-plan", failure.message) : failure;
 };
-var useRun = ({ bucket, path: path2, at }) => {
+var useRun = ({ bucket, path: path2, at, deleted }) => {
   const [run, setRun] = s({ isDry: true });
   const current = _(null);
   const stop = () => current.current?.abort();
@@ -920,11 +926,12 @@ var useRun = ({ bucket, path: path2, at }) => {
       if (current.current === own) setRun((old) => ({ ...old, ...news }));
     };
     setRun({ isDry });
-    const query = `${atQuery(at)}&delete=${removes}&force=true&${isDry ? "dry_run=true" : `plan_id=${planId}`}`;
+    const aim = deleted ? "deleted=true" : `${atQuery(at)}&delete=${removes}`;
+    const query = `${aim}&force=true&${isDry ? "dry_run=true" : `plan_id=${planId}`}`;
     let awaitsStart = !isDry;
     work(
       `${routeOf(bucket, "restore", path2)}?${query}`,
-      { method: "POST", signal: own.signal },
+      { method: "POST", signal: own.signal, ...deleted && { json: { paths: deleted.map(named) } } },
       ({ progress, plan }) => {
         if (plan) awaitsStart = false;
         add(plan ? { progress, plan } : { progress });
@@ -940,7 +947,7 @@ var Restore = () => wanted.value && /* @__PURE__ */ a(Question, { what: wanted.v
 var Question = ({ what }) => {
   const isUndo = what.time === null;
   const { run, start: start2, stop } = useRun(what);
-  const [removes, setRemoves] = s(isUndo);
+  const [removes, setRemoves] = s(isUndo || !!what.undoes);
   const [hasChanged, setChanged] = s(isUndo);
   y(() => start2(true, removes), [removes]);
   y(() => setChanged((old) => old || !!run.plan), [run.plan]);
@@ -952,15 +959,16 @@ var Question = ({ what }) => {
     if (hasChanged) location.hash = what.next;
   };
   const again = () => start2(true, removes);
-  const title = isUndo ? t.restore.undoTitle(name) : t.restore.title(name);
+  const title = isUndo || what.undoes ? t.restore.undoTitle(name) : t.restore.title(name);
+  const mayRemove = run.isDry && what.isFolder && !isUndo && !what.deleted;
   return /* @__PURE__ */ a(Dialog, { title, close: isWorking ? stop : close, children: [
     run.isDry && /* @__PURE__ */ a(Aim, { what, name }),
-    run.isDry && what.isFolder && !isUndo && /* @__PURE__ */ a(Tick, { label: t.restore.removeNewer, is: removes, set: setRemoves }),
+    mayRemove && /* @__PURE__ */ a(Tick, { label: t.restore.removeNewer, is: removes, set: setRemoves }),
     !isOver && /* @__PURE__ */ a(Working, { run }),
     run.failure && run.plan && /* @__PURE__ */ a("p", { role: "alert", children: t.restore.interrupted }),
     /* @__PURE__ */ a(Trouble, { failure: run.failure ?? null, again, isOpen: run.failure?.kind !== "interrupted" }),
     run.isDry && run.result ? /* @__PURE__ */ a(Plan, { what, plan: run.result, agree: (id) => start2(false, removes, id), again, close }) : /* @__PURE__ */ a($, { children: [
-      run.result && /* @__PURE__ */ a(Outcome, { result: run.result, name, isUndo }),
+      run.result && /* @__PURE__ */ a(Outcome, { result: run.result, name, what }),
       /* @__PURE__ */ a("div", { class: "row", children: [
         isOver && !isUndo && /* @__PURE__ */ a(Undo, { what, done: run.result ?? run.plan?.result }),
         /* @__PURE__ */ a("button", { type: "button", onClick: isWorking ? stop : close, children: isWorking ? t.restore.stop : isOver ? t.restore.finish : t.cancel })
@@ -977,9 +985,9 @@ var Working = ({ run: { progress, plan } }) => {
     /* @__PURE__ */ a("progress", { "aria-label": text2, ...plan ? { max: Math.max(plan.bytes, 1), value: bytes } : {} })
   ] });
 };
-var Outcome = ({ result, name, isUndo }) => {
-  const isExact = result.newer + (result.special ?? 0) === 0 && result.were_open.length === 0 && !result.moment.may_hide_files && !result.inexact && !result.foreign && !result.journals && !result.moment.snapshot?.lacks_metadata && !isMixed(result);
-  const success = !isExact ? t.restore.doneNearly : isUndo ? t.restore.undone : t.restore.done(name);
+var Outcome = ({ result, name, what }) => {
+  const isExact = !what.deleted && result.newer + (result.special ?? 0) === 0 && result.were_open.length === 0 && !result.moment.may_hide_files && !result.inexact && !result.foreign && !result.journals && !result.moment.snapshot?.lacks_metadata && !isMixed(result);
+  const success = !isExact ? t.restore.doneNearly : what.time === null ? t.restore.undone : t.restore.done(name);
   return /* @__PURE__ */ a("div", { role: "status", children: [
     /* @__PURE__ */ a("p", { class: "big", children: result.skipped.length > 0 ? /* @__PURE__ */ a(Mark, { state: "bad", children: t.restore.notAll }) : /* @__PURE__ */ a(Mark, { state: "ok", children: success }) }),
     /* @__PURE__ */ a("p", { children: t.restore.counts(result.restored, result.removed) }),
@@ -992,7 +1000,7 @@ var Undo = ({ what, done }) => {
   const path2 = pathOf(done.undo_path);
   const isFolder = what.isFolder || decode(path2) !== decode(what.path);
   const undo = () => {
-    wanted.value = { ...what, path: path2, isFolder, at: String(done.undo), time: null };
+    wanted.value = { bucket: what.bucket, path: path2, isFolder, at: String(done.undo), time: null, next: what.next };
   };
   return /* @__PURE__ */ a("button", { type: "button", onClick: undo, children: t.restore.undo });
 };
@@ -1056,9 +1064,15 @@ var LATER = /* @__PURE__ */ new Map([
   ["activity", ({ Activity }, bucket, path2) => /* @__PURE__ */ a(Activity, { bucket, folder: path2.join("/") }, bucket)],
   ["check", ({ Check }) => /* @__PURE__ */ a(Check, {})],
   ["computers", ({ Computers }) => /* @__PURE__ */ a(Computers, {})],
-  ["deleted", ({ Deleted }, bucket, path2) => /* @__PURE__ */ a(Deleted, { bucket, path: path2.join("/"), isFile: false })],
-  ["deleted-file", ({ Deleted }, bucket, path2) => /* @__PURE__ */ a(Deleted, { bucket, path: path2.join("/"), isFile: true })],
-  ["deleted-folder", ({ DeletedFolder }, bucket, path2) => /* @__PURE__ */ a(DeletedFolder, { bucket, path: path2.join("/") })],
+  ["deleted", ({ Deleted }, bucket, path2) => /* @__PURE__ */ a(Deleted, { bucket, folder: path2.join("/"), picked: null })],
+  [
+    "deleted-below",
+    ({ Deleted }, bucket, [depth, ...path2]) => /* @__PURE__ */ a(Deleted, { bucket, folder: path2.slice(0, Number(depth)).join("/"), picked: path2.join("/") })
+  ],
+  [
+    "deleted-file",
+    ({ Deleted }, bucket, path2) => /* @__PURE__ */ a(Deleted, { bucket, folder: path2.slice(0, -1).join("/"), picked: path2.join("/") })
+  ],
   ["file", ({ Files }, bucket, path2) => /* @__PURE__ */ a(Files, { bucket, path: path2.join("/"), isFile: true }, bucket)],
   ["findings", ({ Findings: Findings2 }, bucket) => /* @__PURE__ */ a(Findings2, { bucket }, bucket)],
   ["folders", ({ Files }, bucket, path2) => /* @__PURE__ */ a(Files, { bucket, path: path2.join("/"), isFile: false }, bucket)],

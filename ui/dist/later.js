@@ -225,6 +225,278 @@ var periodOf = (first, last2) => ({
 });
 var daysBetween = (first, second) => (Date.parse(second) - Date.parse(first)) / 864e5;
 
+// src/stories.ts
+var MAX_PAUSE = 6e4;
+var MIN_BURST = 5;
+var MAX_TURNS = 20;
+var KINDS_OF_OPS = {
+  put: "saved",
+  mkdir: "created",
+  rename: "moved",
+  remove: "deleted",
+  rmdir: "deleted"
+};
+var WRITES = ["created", "saved", "touched"];
+var kindOf = ({ line: line2 }) => {
+  const plain = KINDS_OF_OPS[line2.op];
+  if (!plain) return "other";
+  return line2.event?.kind ?? plain;
+};
+var authorOf = ({ line: line2 }) => JSON.stringify([line2.cause === "foreign", line2.by?.map(({ user, uid, node }) => [user, uid, node])]);
+var belongTogether = (newer, older) => authorOf(newer) === authorOf(older) && Math.abs(Date.parse(newer.line.time) - Date.parse(older.line.time)) <= MAX_PAUSE;
+var isUnhashed = ({ line: line2 }) => line2.op === "put" && !line2.blake3 && !line2.target;
+var oldestOf = (story) => story.changes.at(-1) ?? story.main;
+var absorb = (story, change2) => {
+  const kind = kindOf(change2);
+  if (!belongTogether(oldestOf(story), change2)) return false;
+  if (story.kind === "temporary" && kind !== "temporary") {
+    story.kind = kind;
+    story.main = change2;
+  } else if (kind !== "temporary") {
+    const isEarlierSave = kind !== "touched" && story.kind !== "touched" && change2.line.size !== 0 && !isUnhashed(change2);
+    if (!WRITES.includes(kind) || !WRITES.includes(story.kind) || isEarlierSave) return false;
+    if (WRITES.indexOf(kind) < WRITES.indexOf(story.kind)) story.kind = kind;
+  }
+  story.changes.push(change2);
+  return true;
+};
+var storiesOf = (changes) => {
+  const stories = [];
+  const oldest = /* @__PURE__ */ new Map();
+  for (const change2 of changes) {
+    const document2 = change2.line.event?.document ?? null;
+    const newer = document2 === null ? void 0 : oldest.get(document2);
+    if (newer && absorb(newer, change2)) continue;
+    const story = { kind: kindOf(change2), main: change2, changes: [change2] };
+    stories.push(story);
+    if (document2 !== null) oldest.set(document2, story);
+  }
+  return stories;
+};
+var runsOf = (stories, goTogether) => {
+  const runs = [];
+  for (const story of stories) {
+    const run = runs.at(-1);
+    const newer = run?.at(-1);
+    if (run && newer && goTogether(newer, story)) run.push(story);
+    else runs.push([story]);
+  }
+  return runs;
+};
+var isSameSitting = (newer, older) => [newer, older].every(({ kind }) => kind !== "other" && kind !== "temporary") && belongTogether(newer.main, older.main);
+var burstsOf = (stories) => {
+  const rows = [];
+  for (const sitting of runsOf(stories, isSameSitting)) {
+    const ofOneKind = runsOf(sitting, (newer, older) => newer.kind === older.kind);
+    for (const run of ofOneKind.length > MAX_TURNS ? [sitting] : ofOneKind) {
+      if (run.length >= MIN_BURST) rows.push(run);
+      else rows.push(...run.map((story) => [story]));
+    }
+  }
+  return rows;
+};
+
+// src/texts/de-files.ts
+var de_files_exports = {};
+__export(de_files_exports, {
+  activity: () => activity,
+  compare: () => compare,
+  editor: () => editor,
+  list: () => list
+});
+var list = {
+  tick: (name) => `${name} auswählen`,
+  tickAll: "Alle auswählen",
+  ticked: (count) => `${count} ausgewählt`,
+  actions: "Die ausgewählten Einträge",
+  move: "Verschieben",
+  moveTitle: (name) => `${name} verschieben`,
+  moveHere: "Hierher verschieben",
+  withContent: "Ein Ordner wird mit allem gelöscht, was darin ist.",
+  mayStay: "Unter Gelöschte Dateien können Sie die Inhalte zurückholen, die als Fassungen aufbewahrt werden.",
+  areLost: "wizefs behält die Geschichte, aber nicht die Inhalte. Ohne eine andere Kopie sind sie verloren.",
+  slashes: "Ein Name mit Schrägstrichen verschiebt den Eintrag auch, etwa 2026/Bericht.txt",
+  progress: (done, all2) => `${done} von ${all2} sind erledigt. Abbrechen lässt die übrigen, wie sie sind`,
+  notDone: (names) => `Nicht ausgeführt für: ${names}`
+};
+var editor = {
+  foreign: (character) => `Diese Datei ist in Windows-1252 gespeichert, und darin gibt es kein ${character}`,
+  overtaken: "Jemand anderes hat diese Datei geändert, seit Sie begonnen haben",
+  replace: "Den anderen Text durch meinen ersetzen"
+};
+var compare = {
+  action: "Vergleichen",
+  title: (name) => `Zwei Fassungen von ${name}`,
+  with: (time) => `Die Fassung vom ${time} vergleichen mit`,
+  older: (time) => `Älter: ${time}`,
+  newer: (time) => `Neuer: ${time}`,
+  equalLines: (count) => `${count} gleiche Zeilen`,
+  same: "Beide haben genau denselben Inhalt.",
+  onlyForm: "Die Zeilen sind gleich. Die beiden unterscheiden sich in den Zeilenenden oder der Kodierung.",
+  noText: "Die beiden unterscheiden sich, aber nur Texte lassen sich nebeneinander zeigen.",
+  tooLarge: (size2) => `Hier lassen sich nur Texte bis ${size2} vergleichen. Laden Sie beide Fassungen herunter.`,
+  tooDifferent: "Zu viele Zeilen sind verschieden, um sie hier zu zeigen. Laden Sie beide Fassungen herunter."
+};
+var activity = {
+  title: "Was geschehen ist",
+  period: "Zeitraum",
+  periods: {
+    1: "Heute",
+    7: "Die letzten 7 Tage",
+    30: "Die letzten 30 Tage",
+    365: "Die letzten 365 Tage",
+    all: "Die ganze Zeit",
+    chosen: "Tage wählen"
+  },
+  first: "Erster Tag",
+  last: "Letzter Tag",
+  person: "Person",
+  everybody: "Alle",
+  changes: (count, shown) => `${shown} ${count === 1 ? "Änderung" : "Änderungen"}`,
+  onlyNewest: (count) => `Nur die neuesten ${count} dieses Zeitraums wurden gelesen. Die Tabelle enthält alle`,
+  somebody: "Jemand",
+  did: {
+    created: ["hat", "angelegt"],
+    saved: ["hat", "gespeichert"],
+    touched: ["hat die Eigenschaften von", "geändert"],
+    moved: ["hat", "verschoben"],
+    trashed: ["hat", "in den Papierkorb verschoben"],
+    deleted: ["hat", "gelöscht"]
+  },
+  files: (count) => `${count} Dateien`,
+  filesAndFolders: (count) => `${count} Dateien und Ordner`,
+  movedTo: "nach",
+  burst: (who, count, parts) => `${who} hat ${count} Änderungen gemacht: ${parts}`,
+  counted: {
+    created: "angelegt",
+    saved: "gespeichert",
+    touched: "mit neuen Eigenschaften",
+    moved: "verschoben",
+    trashed: "in den Papierkorb verschoben",
+    deleted: "gelöscht"
+  },
+  steps: (count) => `${count} Schritte`,
+  temporary: (count, shown) => `${shown} ${count === 1 ? "Änderung" : "Änderungen"} an Sperrdateien und temporären Dateien`,
+  undo: "Ab hier rückgängig machen",
+  save: "Als Tabelle speichern",
+  file: (name) => `${name} Änderungen.csv`
+};
+
+// src/texts/en-files.ts
+var en_files_exports = {};
+__export(en_files_exports, {
+  activity: () => activity2,
+  compare: () => compare2,
+  editor: () => editor2,
+  list: () => list2
+});
+var list2 = {
+  tick: (name) => `Select ${name}`,
+  tickAll: "Select all",
+  ticked: (count) => `${count} selected`,
+  actions: "The selected entries",
+  move: "Move",
+  moveTitle: (name) => `Move ${name}`,
+  moveHere: "Move here",
+  withContent: "A folder is deleted with everything in it.",
+  mayStay: "Under Deleted files, you can bring back the contents that are kept as versions.",
+  areLost: "wizefs keeps the history, but not the contents. Without another copy, they are lost.",
+  slashes: "A name with slashes also moves it, such as 2026/report.txt",
+  progress: (done, all2) => `${done} of ${all2} are done. Cancel leaves the others as they are`,
+  notDone: (names) => `Not done for: ${names}`
+};
+var editor2 = {
+  foreign: (character) => `This file is in Windows-1252, which has no ${character}`,
+  overtaken: "Somebody else has changed this file since you began",
+  replace: "Replace their text with mine"
+};
+var compare2 = {
+  action: "Compare",
+  title: (name) => `Two versions of ${name}`,
+  with: (time) => `Compare the version of ${time} with`,
+  older: (time) => `Older: ${time}`,
+  newer: (time) => `Newer: ${time}`,
+  equalLines: (count) => `${count} equal lines`,
+  same: "Both have exactly the same content.",
+  onlyForm: "The lines are the same. The two differ in their line ends or their encoding.",
+  noText: "The two differ, but only texts can be shown side by side.",
+  tooLarge: (size2) => `Only texts of up to ${size2} can be compared here. Download both versions.`,
+  tooDifferent: "Too many lines differ to show them here. Download both versions."
+};
+var activity2 = {
+  title: "What happened",
+  period: "Period",
+  periods: {
+    1: "Today",
+    7: "The last 7 days",
+    30: "The last 30 days",
+    365: "The last 365 days",
+    all: "All the time",
+    chosen: "Choose the days"
+  },
+  first: "First day",
+  last: "Last day",
+  person: "Person",
+  everybody: "Everybody",
+  changes: (count, shown) => `${shown} ${count === 1 ? "change" : "changes"}`,
+  onlyNewest: (count) => `Only the newest ${count} of this period were read. The table has all`,
+  somebody: "Somebody",
+  /** The words before and after the name. */
+  did: {
+    created: ["created", ""],
+    saved: ["saved", ""],
+    touched: ["changed the properties of", ""],
+    moved: ["moved", ""],
+    trashed: ["moved", "to the trash"],
+    deleted: ["deleted", ""]
+  },
+  files: (count) => `${count} files`,
+  filesAndFolders: (count) => `${count} files and folders`,
+  movedTo: "to",
+  burst: (who, count, parts) => `${who} made ${count} changes: ${parts}`,
+  counted: {
+    created: "created",
+    saved: "saved",
+    touched: "with new properties",
+    moved: "moved",
+    trashed: "moved to the trash",
+    deleted: "deleted"
+  },
+  steps: (count) => `${count} steps`,
+  temporary: (count, shown) => `${shown} ${count === 1 ? "change" : "changes"} to lock files and temporary files`,
+  undo: "Undo from here",
+  save: "Save as a table",
+  file: (name) => `${name} changes.csv`
+};
+
+// src/texts/files.ts
+var words = language === "de" ? de_files_exports : en_files_exports;
+
+// src/screens/activity-chart.tsx
+var MAX_BARS = 92;
+var ActivityChart = ({ counts, first, last: last2 }) => {
+  const days = daysBetween(first, last2) + 1;
+  const width = Math.ceil(days / MAX_BARS);
+  const bars = Array.from({ length: Math.ceil(days / width) }, () => 0);
+  for (const [day, count] of counts) {
+    const at = Math.floor(daysBetween(first, day) / width);
+    bars[at] = (bars[at] ?? 0) + count;
+  }
+  const most = Math.max(...bars);
+  const span = (at) => [.../* @__PURE__ */ new Set([at * width, Math.min((at + 1) * width, days) - 1])].map((later) => calendarDay(startOf(first, later))).join(" – ");
+  const bar = (count, at) => {
+    const height = Math.max(4, 100 * count / most);
+    return count > 0 && /* @__PURE__ */ a("rect", { x: at + 0.1, width: 0.8, y: 100 - height, height, children: /* @__PURE__ */ a("title", { children: `${span(at)}: ${words.activity.changes(count, number(count))}` }) }, dayOf(startOf(first, at * width)));
+  };
+  return /* @__PURE__ */ a("figure", { class: "chart bars", "aria-hidden": "true", children: [
+    /* @__PURE__ */ a("svg", { viewBox: `0 0 ${Math.max(bars.length, 1)} 100`, preserveAspectRatio: "none", children: bars.map(bar) }),
+    /* @__PURE__ */ a("figcaption", { children: [
+      /* @__PURE__ */ a("small", { children: calendarDay(startOf(first)) }),
+      /* @__PURE__ */ a("small", { children: calendarDay(startOf(last2)) })
+    ] })
+  ] });
+};
+
 // src/sentence.tsx
 var OWN = "default";
 var signer = (line2) => {
@@ -310,156 +582,197 @@ var Standing = ({ line: line2 }) => /* @__PURE__ */ a("small", { children: [
 ] });
 var BlockLink = ({ block, to }) => may("ledger") ? /* @__PURE__ */ a("a", { href: to, children: t.block(block) }) : /* @__PURE__ */ a($, { children: t.block(block) });
 
-// src/texts/de-files.ts
-var de_files_exports = {};
-__export(de_files_exports, {
-  activity: () => activity,
-  compare: () => compare,
-  editor: () => editor,
-  list: () => list
-});
-var list = {
-  tick: (name) => `${name} auswählen`,
-  tickAll: "Alle auswählen",
-  ticked: (count) => `${count} ausgewählt`,
-  actions: "Die ausgewählten Einträge",
-  move: "Verschieben",
-  moveTitle: (name) => `${name} verschieben`,
-  moveHere: "Hierher verschieben",
-  withContent: "Ein Ordner wird mit allem gelöscht, was darin ist.",
-  mayStay: "Unter Gelöschte Dateien können Sie die Inhalte zurückholen, die als Fassungen aufbewahrt werden.",
-  areLost: "wizefs behält die Geschichte, aber nicht die Inhalte. Ohne eine andere Kopie sind sie verloren.",
-  slashes: "Ein Name mit Schrägstrichen verschiebt den Eintrag auch, etwa 2026/Bericht.txt",
-  progress: (done, all2) => `${done} von ${all2} sind erledigt. Abbrechen lässt die übrigen, wie sie sind`,
-  notDone: (names) => `Nicht ausgeführt für: ${names}`
-};
-var editor = {
-  foreign: (character) => `Diese Datei ist in Windows-1252 gespeichert, und darin gibt es kein ${character}`,
-  overtaken: "Jemand anderes hat diese Datei geändert, seit Sie begonnen haben",
-  replace: "Den anderen Text durch meinen ersetzen"
-};
-var compare = {
-  action: "Vergleichen",
-  title: (name) => `Zwei Fassungen von ${name}`,
-  with: (time) => `Die Fassung vom ${time} vergleichen mit`,
-  older: (time) => `Älter: ${time}`,
-  newer: (time) => `Neuer: ${time}`,
-  equalLines: (count) => `${count} gleiche Zeilen`,
-  same: "Beide haben genau denselben Inhalt.",
-  onlyForm: "Die Zeilen sind gleich. Die beiden unterscheiden sich in den Zeilenenden oder der Kodierung.",
-  noText: "Die beiden unterscheiden sich, aber nur Texte lassen sich nebeneinander zeigen.",
-  tooLarge: (size2) => `Hier lassen sich nur Texte bis ${size2} vergleichen. Laden Sie beide Fassungen herunter.`,
-  tooDifferent: "Zu viele Zeilen sind verschieden, um sie hier zu zeigen. Laden Sie beide Fassungen herunter."
-};
-var activity = {
-  title: "Was geschehen ist",
-  period: "Zeitraum",
-  periods: {
-    1: "Heute",
-    7: "Die letzten 7 Tage",
-    30: "Die letzten 30 Tage",
-    365: "Die letzten 365 Tage",
-    all: "Die ganze Zeit",
-    chosen: "Tage wählen"
-  },
-  first: "Erster Tag",
-  last: "Letzter Tag",
-  person: "Person",
-  everybody: "Alle",
-  changes: (count, shown) => `${shown} ${count === 1 ? "Änderung" : "Änderungen"}`,
-  onlyNewest: (count) => `Nur die neuesten ${count} dieses Zeitraums wurden gelesen. Die Tabelle enthält alle`,
-  save: "Als Tabelle speichern",
-  file: (name) => `${name} Änderungen.csv`
-};
-
-// src/texts/en-files.ts
-var en_files_exports = {};
-__export(en_files_exports, {
-  activity: () => activity2,
-  compare: () => compare2,
-  editor: () => editor2,
-  list: () => list2
-});
-var list2 = {
-  tick: (name) => `Select ${name}`,
-  tickAll: "Select all",
-  ticked: (count) => `${count} selected`,
-  actions: "The selected entries",
-  move: "Move",
-  moveTitle: (name) => `Move ${name}`,
-  moveHere: "Move here",
-  withContent: "A folder is deleted with everything in it.",
-  mayStay: "Under Deleted files, you can bring back the contents that are kept as versions.",
-  areLost: "wizefs keeps the history, but not the contents. Without another copy, they are lost.",
-  slashes: "A name with slashes also moves it, such as 2026/report.txt",
-  progress: (done, all2) => `${done} of ${all2} are done. Cancel leaves the others as they are`,
-  notDone: (names) => `Not done for: ${names}`
-};
-var editor2 = {
-  foreign: (character) => `This file is in Windows-1252, which has no ${character}`,
-  overtaken: "Somebody else has changed this file since you began",
-  replace: "Replace their text with mine"
-};
-var compare2 = {
-  action: "Compare",
-  title: (name) => `Two versions of ${name}`,
-  with: (time) => `Compare the version of ${time} with`,
-  older: (time) => `Older: ${time}`,
-  newer: (time) => `Newer: ${time}`,
-  equalLines: (count) => `${count} equal lines`,
-  same: "Both have exactly the same content.",
-  onlyForm: "The lines are the same. The two differ in their line ends or their encoding.",
-  noText: "The two differ, but only texts can be shown side by side.",
-  tooLarge: (size2) => `Only texts of up to ${size2} can be compared here. Download both versions.`,
-  tooDifferent: "Too many lines differ to show them here. Download both versions."
-};
-var activity2 = {
-  title: "What happened",
-  period: "Period",
-  periods: {
-    1: "Today",
-    7: "The last 7 days",
-    30: "The last 30 days",
-    365: "The last 365 days",
-    all: "All the time",
-    chosen: "Choose the days"
-  },
-  first: "First day",
-  last: "Last day",
-  person: "Person",
-  everybody: "Everybody",
-  changes: (count, shown) => `${shown} ${count === 1 ? "change" : "changes"}`,
-  onlyNewest: (count) => `Only the newest ${count} of this period were read. The table has all`,
-  save: "Save as a table",
-  file: (name) => `${name} changes.csv`
-};
-
-// src/texts/files.ts
-var words = language === "de" ? de_files_exports : en_files_exports;
-
-// src/screens/activity-chart.tsx
-var MAX_BARS = 92;
-var ActivityChart = ({ counts, first, last: last2 }) => {
-  const days = daysBetween(first, last2) + 1;
-  const width = Math.ceil(days / MAX_BARS);
-  const bars = Array.from({ length: Math.ceil(days / width) }, () => 0);
-  for (const [day, count] of counts) {
-    const at = Math.floor(daysBetween(first, day) / width);
-    bars[at] = (bars[at] ?? 0) + count;
-  }
-  const most = Math.max(...bars);
-  const span = (at) => [.../* @__PURE__ */ new Set([at * width, Math.min((at + 1) * width, days) - 1])].map((later) => calendarDay(startOf(first, later))).join(" – ");
-  const bar = (count, at) => {
-    const height = Math.max(4, 100 * count / most);
-    return count > 0 && /* @__PURE__ */ a("rect", { x: at + 0.1, width: 0.8, y: 100 - height, height, children: /* @__PURE__ */ a("title", { children: `${span(at)}: ${words.activity.changes(count, number(count))}` }) }, dayOf(startOf(first, at * width)));
+// src/screens/note.tsx
+var MOST_BYTES = 1024;
+var isNote = (line2) => line2.op === "note";
+var isAbout = (note, line2) => isNote(note) && !isNote(line2) && !!note.change && note.change === line2.change;
+var OneNote = ({ line: line2 }) => /* @__PURE__ */ a("p", { class: "note", children: [
+  /* @__PURE__ */ a(What, { line: line2 }),
+  /* @__PURE__ */ a("br", {}),
+  /* @__PURE__ */ a("small", { children: [
+    /* @__PURE__ */ a("a", { href: link("ledger", "transaction", line2.txid), children: /* @__PURE__ */ a(Moment, { of: line2.time }) }),
+    /* @__PURE__ */ a(By, { line: line2 })
+  ] })
+] });
+var NewNote = ({ bucket, path, changes, done }) => {
+  const [text2, setText] = s("");
+  const [txid, setTxid] = s();
+  const { busy, failure, run } = useWork();
+  const type = (typed) => {
+    if (!text2) setTxid(changes[0]?.txid);
+    setText(typed);
   };
-  return /* @__PURE__ */ a("figure", { class: "chart bars", "aria-hidden": "true", children: [
-    /* @__PURE__ */ a("svg", { viewBox: `0 0 ${Math.max(bars.length, 1)} 100`, preserveAspectRatio: "none", children: bars.map(bar) }),
-    /* @__PURE__ */ a("figcaption", { children: [
-      /* @__PURE__ */ a("small", { children: calendarDay(startOf(first)) }),
-      /* @__PURE__ */ a("small", { children: calendarDay(startOf(last2)) })
+  const send2 = (event) => {
+    event.preventDefault();
+    run(async () => {
+      await post(routeOf(bucket, "notes", path), { text: text2.trim(), txid });
+      setText("");
+      done();
+    });
+  };
+  const key5 = (event) => {
+    if (text2 && event.key === "Escape") event.stopPropagation();
+  };
+  const isTooLong = new TextEncoder().encode(text2.trim()).length > MOST_BYTES;
+  return /* @__PURE__ */ a("form", { onSubmit: send2, onKeyDown: key5, autocomplete: "off", children: [
+    /* @__PURE__ */ a("label", { children: [
+      t.notes.field,
+      /* @__PURE__ */ a("input", { value: text2, readOnly: busy, onInput: (event) => type(event.currentTarget.value) })
+    ] }),
+    text2 && /* @__PURE__ */ a($, { children: [
+      changes.length > 1 && /* @__PURE__ */ a("label", { children: [
+        t.notes.about,
+        /* @__PURE__ */ a("select", { value: txid, onChange: (event) => setTxid(event.currentTarget.value), children: changes.map((line2) => /* @__PURE__ */ a("option", { value: line2.txid, children: [
+          local(line2.time),
+          ": ",
+          verb(line2)
+        ] }, line2.txid)) })
+      ] }),
+      /* @__PURE__ */ a("p", { role: "status", children: isTooLong ? /* @__PURE__ */ a(Mark, { state: "bad", children: t.notes.tooLong }) : /* @__PURE__ */ a("small", { children: t.notes.isFinal }) }),
+      /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
+      /* @__PURE__ */ a("button", { type: "submit", disabled: busy || isTooLong || !text2.trim(), children: t.notes.add })
     ] })
   ] });
+};
+
+// src/screens/activity-rows.tsx
+var ROWS = 100;
+var MAX_NOTES = 3;
+var Clock = ({ line: line2 }) => /* @__PURE__ */ a("time", { dateTime: line2.time, title: exact(line2.time), children: clock(line2.time) });
+var peopleIn = ({ by = [] }) => {
+  const people = new Set(by.map((actor) => personOf(actor, t.who)));
+  return safe([...people].join(", ") || words.activity.somebody);
+};
+var Foreign = ({ line: line2 }) => line2.cause === "foreign" ? /* @__PURE__ */ a($, { children: [
+  " (",
+  t.causeForeign,
+  ")"
+] }) : null;
+var Folded = ({ summary, items, row }) => {
+  const [most, setMost] = s(0);
+  return /* @__PURE__ */ a("details", { onToggle: (event) => setMost(event.currentTarget.open ? ROWS : 0), children: [
+    /* @__PURE__ */ a("summary", { children: summary }),
+    most > 0 && /* @__PURE__ */ a("ol", { children: items.slice(0, most).map(row) }),
+    most > 0 && items.length > most && /* @__PURE__ */ a("button", { type: "button", onClick: () => setMost(most + ROWS), children: t.past.older })
+  ] });
+};
+var transaction = ({ line: line2 }) => /* @__PURE__ */ a("li", { children: [
+  /* @__PURE__ */ a(Clock, { line: line2 }),
+  /* @__PURE__ */ a("div", { children: [
+    safe(line2.path ?? ""),
+    " ",
+    /* @__PURE__ */ a(What, { line: line2 }),
+    /* @__PURE__ */ a(By, { line: line2 })
+  ] })
+] }, line2.txid);
+var UndoFromHere = ({ place, stories }) => {
+  const { bucket, folder, mayUndo } = place;
+  const lines2 = stories.map((story) => oldestOf(story).line);
+  const first = lines2.reduce((one, other) => (other.index ?? Infinity) <= (one.index ?? Infinity) ? other : one);
+  if (!mayUndo) return null;
+  const undo = () => {
+    const next = link("activity", bucket, folder);
+    wanted.value = { bucket, path: folder, at: `${first.txid}^`, time: first.time, isFolder: true, next, undoes: true };
+  };
+  const label = t.past.ofVersion(words.activity.undo, local(first.time));
+  return /* @__PURE__ */ a("button", { type: "button", class: "plain", "aria-label": label, onClick: undo, children: words.activity.undo });
+};
+var Name = ({ bucket, story: { kind, main } }) => {
+  const { line: line2 } = main;
+  const named = kind === "trashed" ? { path: line2.from ?? null, path_b64: line2.from_b64 ?? null } : line2;
+  const isFolder = ["mkdir", "rmdir"].includes(line2.op) || kind === "trashed" && line2.event?.document === null;
+  const isGone = kind === "trashed" || kind === "deleted";
+  let screen = isFolder ? "folders" : "file";
+  if (isGone) screen = isFolder ? "deleted" : "deleted-file";
+  return /* @__PURE__ */ a("a", { href: link(screen, bucket, pathOf(named)), children: safe(`${named.path}${isFolder ? "/" : ""}`) });
+};
+var sentence = ({ kind, main }, object) => {
+  const [before, after] = words.activity.did[kind === "other" || kind === "temporary" ? "saved" : kind];
+  return /* @__PURE__ */ a($, { children: [
+    peopleIn(main.line),
+    " ",
+    before,
+    " ",
+    object,
+    " ",
+    after
+  ] });
+};
+var Told = ({ bucket, story }) => {
+  const { kind } = story;
+  const { line: line2 } = story.main;
+  if (kind === "other" || kind === "temporary") {
+    return /* @__PURE__ */ a($, { children: [
+      line2.path && /* @__PURE__ */ a(Name, { bucket, story }),
+      " ",
+      /* @__PURE__ */ a(What, { line: line2 }),
+      /* @__PURE__ */ a(By, { line: line2 })
+    ] });
+  }
+  const object = /* @__PURE__ */ a($, { children: [
+    kind === "moved" && `${safe(line2.from ?? "")} ${words.activity.movedTo} `,
+    /* @__PURE__ */ a(Name, { bucket, story })
+  ] });
+  return /* @__PURE__ */ a($, { children: [
+    sentence(story, object),
+    /* @__PURE__ */ a(Foreign, { line: line2 })
+  ] });
+};
+var notesOf = (stories) => {
+  const notes = stories.flatMap(({ changes }) => changes.flatMap((change2) => change2.notes));
+  return [...new Map(notes.map((note) => [note.txid, note])).values()];
+};
+var OneStory = ({ place, story }) => {
+  const { changes } = story;
+  return /* @__PURE__ */ a("li", { children: [
+    /* @__PURE__ */ a(Clock, { line: story.main.line }),
+    /* @__PURE__ */ a("div", { children: [
+      /* @__PURE__ */ a(Told, { bucket: place.bucket, story }),
+      notesOf([story]).map((note) => /* @__PURE__ */ a(OneNote, { line: note }, note.txid)),
+      changes.length > 1 && /* @__PURE__ */ a(Folded, { summary: words.activity.steps(number(changes.length)), items: changes, row: transaction })
+    ] }),
+    story.kind !== "other" && /* @__PURE__ */ a(UndoFromHere, { place, stories: [story] })
+  ] });
+};
+var Burst = ({ place, stories, newest: newest2 }) => {
+  const { line: line2 } = newest2.main;
+  const counts = /* @__PURE__ */ new Map();
+  for (const { kind } of stories) counts.set(kind, (counts.get(kind) ?? 0) + 1);
+  const parts = Object.entries(words.activity.counted).filter(([kind]) => counts.has(kind)).map(([kind, label]) => `${number(counts.get(kind) ?? 0)} ${label}`);
+  const count = number(stories.length);
+  const hasFolders = stories.some(({ main }) => (main.line.event?.document ?? null) === null);
+  const summary = /* @__PURE__ */ a($, { children: [
+    counts.size === 1 ? sentence(newest2, (hasFolders ? words.activity.filesAndFolders : words.activity.files)(count)) : words.activity.burst(peopleIn(line2), count, parts.join(", ")),
+    /* @__PURE__ */ a(Foreign, { line: line2 })
+  ] });
+  const row = (story) => /* @__PURE__ */ a(OneStory, { place, story }, story.main.line.txid);
+  const notes = notesOf(stories).slice(0, MAX_NOTES);
+  return /* @__PURE__ */ a("li", { children: [
+    /* @__PURE__ */ a(Clock, { line: line2 }),
+    /* @__PURE__ */ a("div", { children: [
+      /* @__PURE__ */ a(Folded, { summary, items: stories, row }),
+      notes.map((note) => /* @__PURE__ */ a(OneNote, { line: note }, note.txid))
+    ] }),
+    /* @__PURE__ */ a(UndoFromHere, { place, stories })
+  ] });
+};
+var isFolded = (story) => story.kind === "temporary" && notesOf([story]).length === 0;
+var rowsOf = (place, stories) => {
+  const rows = [];
+  for (const run of burstsOf(stories.filter((story) => !isFolded(story)))) {
+    const [newest2] = run;
+    const key5 = run.at(-1)?.main.line.txid;
+    if (newest2 && run.length > 1) rows.push(/* @__PURE__ */ a(Burst, { place, stories: run, newest: newest2 }, key5));
+    else if (newest2) rows.push(/* @__PURE__ */ a(OneStory, { place, story: newest2 }, key5));
+  }
+  const temporary = stories.filter(isFolded).flatMap(({ changes }) => changes);
+  if (temporary.length > 0) {
+    const summary = words.activity.temporary(temporary.length, number(temporary.length));
+    rows.push(
+      /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a("div", { children: /* @__PURE__ */ a(Folded, { summary, items: temporary, row: transaction }) }) }, "temporary")
+    );
+  }
+  return rows;
 };
 
 // src/dav.ts
@@ -670,9 +983,9 @@ var StateOf = ({ entry }) => {
 };
 
 // src/screens/list.tsx
-var useView = (bucket, folder) => {
+var useView = (bucket, folder, first = { sort: "name", reverse: false }) => {
   const [typed, setTyped] = s({ folder, text: "" });
-  const [order, setOrder] = s({ sort: "name", reverse: false });
+  const [order, setOrder] = s(first);
   const filter = typed.folder === folder ? typed.text : "";
   const query = `sort=${order.sort}&reverse=${order.reverse}&name=${encodeURIComponent(filter)}`;
   const url2 = `/v1/buckets/${bucket}/entries/${folder}?${query}`;
@@ -692,7 +1005,7 @@ var Unlisted = ({ bucket, failure, again }) => failure?.kind === "passphrase" ? 
   /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: t.isLocked }) }),
   may("owner") && /* @__PURE__ */ a(Unlock, { bucket, done: again })
 ] }) : /* @__PURE__ */ a(Trouble, { failure, again });
-var Columns = ({ view: { order, setOrder }, fixedTime, children }) => {
+var Columns = ({ view: { order, setOrder }, timeLabel = t.changed, children }) => {
   const head = (sort, label, style) => {
     const isSorted = order.sort === sort;
     const reverse = isSorted ? !order.reverse : sort !== "name";
@@ -705,13 +1018,12 @@ var Columns = ({ view: { order, setOrder }, fixedTime, children }) => {
     children && /* @__PURE__ */ a("td", { class: "pick", children }),
     head("name", t.name, ""),
     head("size", t.size, "num"),
-    fixedTime ? /* @__PURE__ */ a("th", { scope: "col", class: "wide", children: fixedTime }) : head("modified", t.changed, "wide"),
+    head("modified", timeLabel, "wide"),
     /* @__PURE__ */ a("th", { scope: "col", children: t.state })
   ] }) });
 };
 var nameOf2 = (path) => safe(decode(last(path)));
-var Cells = ({ entry, href, time }) => {
-  const name = nameOf2(pathOf(entry));
+var Cells = ({ entry, name = nameOf2(pathOf(entry)), href, time }) => {
   const isFolder = entry.kind === "directory";
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("th", { scope: "row", children: /* @__PURE__ */ a("a", { href, "aria-label": isFolder ? `${name}/` : void 0, children: [
@@ -1735,59 +2047,6 @@ var MakeProof = ({ bucket, path, past, close }) => {
   ] });
 };
 
-// src/screens/note.tsx
-var MOST_BYTES = 1024;
-var isNote = (line2) => line2.op === "note";
-var isAbout = (note, line2) => isNote(note) && !isNote(line2) && !!note.change && note.change === line2.change;
-var OneNote = ({ line: line2 }) => /* @__PURE__ */ a("p", { class: "note", children: [
-  /* @__PURE__ */ a(What, { line: line2 }),
-  /* @__PURE__ */ a("br", {}),
-  /* @__PURE__ */ a("small", { children: [
-    /* @__PURE__ */ a("a", { href: link("ledger", "transaction", line2.txid), children: /* @__PURE__ */ a(Moment, { of: line2.time }) }),
-    /* @__PURE__ */ a(By, { line: line2 })
-  ] })
-] });
-var NewNote = ({ bucket, path, changes, done }) => {
-  const [text2, setText] = s("");
-  const [txid, setTxid] = s();
-  const { busy, failure, run } = useWork();
-  const type = (typed) => {
-    if (!text2) setTxid(changes[0]?.txid);
-    setText(typed);
-  };
-  const send2 = (event) => {
-    event.preventDefault();
-    run(async () => {
-      await post(routeOf(bucket, "notes", path), { text: text2.trim(), txid });
-      setText("");
-      done();
-    });
-  };
-  const key5 = (event) => {
-    if (text2 && event.key === "Escape") event.stopPropagation();
-  };
-  const isTooLong = new TextEncoder().encode(text2.trim()).length > MOST_BYTES;
-  return /* @__PURE__ */ a("form", { onSubmit: send2, onKeyDown: key5, autocomplete: "off", children: [
-    /* @__PURE__ */ a("label", { children: [
-      t.notes.field,
-      /* @__PURE__ */ a("input", { value: text2, readOnly: busy, onInput: (event) => type(event.currentTarget.value) })
-    ] }),
-    text2 && /* @__PURE__ */ a($, { children: [
-      changes.length > 1 && /* @__PURE__ */ a("label", { children: [
-        t.notes.about,
-        /* @__PURE__ */ a("select", { value: txid, onChange: (event) => setTxid(event.currentTarget.value), children: changes.map((line2) => /* @__PURE__ */ a("option", { value: line2.txid, children: [
-          local(line2.time),
-          ": ",
-          verb(line2)
-        ] }, line2.txid)) })
-      ] }),
-      /* @__PURE__ */ a("p", { role: "status", children: isTooLong ? /* @__PURE__ */ a(Mark, { state: "bad", children: t.notes.tooLong }) : /* @__PURE__ */ a("small", { children: t.notes.isFinal }) }),
-      /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
-      /* @__PURE__ */ a("button", { type: "submit", disabled: busy || isTooLong || !text2.trim(), children: t.notes.add })
-    ] })
-  ] });
-};
-
 // src/screens/version.tsx
 var bringBack = ({ bucket, path }, at, time) => {
   wanted.value = { bucket, path, at, time, isFolder: false, next: link("file", bucket, path) };
@@ -1955,7 +2214,7 @@ var versionsOf = async (bucket, history, copy) => {
   const isSame = (line2) => line2.sha256 === sha2562 || found.some((one) => one.txid === line2.txid && !one.path?.includes(sha2562));
   return history.filter(isSame).map((line2) => line2.txid);
 };
-var ROWS = 200;
+var ROWS2 = 200;
 var useVersions = (bucket, path, history, most) => {
   const url2 = `${routeOf(bucket, "versions", path)}?n=${most}`;
   const { data, failure, reload } = useData(() => all(url2), [url2], false);
@@ -1967,12 +2226,18 @@ var useVersions = (bucket, path, history, most) => {
   }, [unknown]);
   return data ?? [];
 };
+var asSave = (line2) => line2.op === "rename" && line2.event?.kind === "saved" ? { ...line2, op: "put", from: null } : line2;
 var HistoryRows = ({ bucket, path, history, versions, mayRestore, old }) => {
+  const [showsAll, setShowsAll] = s(false);
+  const isStep = (line2) => line2.event?.kind === "temporary" && !versions.some(({ txid }) => txid === line2.txid);
+  const steps = history.filter(isStep).length;
+  const shown = showsAll ? history : history.filter((line2) => !isStep(line2));
   const notes = history.filter(isNote).toReversed();
   const row = (line2) => /* @__PURE__ */ a("li", { class: old?.versions.includes(line2.txid) ? "found" : "", children: [
     /* @__PURE__ */ a(Moment, { of: line2.time }),
     /* @__PURE__ */ a("br", {}),
-    /* @__PURE__ */ a(What, { line: line2 }),
+    isStep(line2) && `${safe(line2.path ?? "")} `,
+    /* @__PURE__ */ a(What, { line: showsAll ? line2 : asSave(line2) }),
     /* @__PURE__ */ a(By, { line: line2 }),
     /* @__PURE__ */ a("br", {}),
     /* @__PURE__ */ a(Standing, { line: line2 }),
@@ -1990,12 +2255,15 @@ var HistoryRows = ({ bucket, path, history, versions, mayRestore, old }) => {
     ),
     old?.versions.includes(line2.txid) && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "ok", children: t.isThisVersion(safe(old.name)) }) })
   ] }, line2.txid);
-  const lone = (note) => !history.some((line2) => isAbout(note, line2)) && /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a(OneNote, { line: note }) }, note.txid);
-  return /* @__PURE__ */ a("ol", { class: "line", children: history.map((line2) => isNote(line2) ? lone(line2) : row(line2)) });
+  const lone = (note) => !shown.some((line2) => isAbout(note, line2)) && /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a(OneNote, { line: note }) }, note.txid);
+  return /* @__PURE__ */ a($, { children: [
+    steps > 0 && /* @__PURE__ */ a(Tick, { label: t.past.showSteps(steps), is: showsAll, set: setShowsAll }),
+    /* @__PURE__ */ a("ol", { class: "line", children: shown.map((line2) => isNote(line2) ? lone(line2) : row(line2)) })
+  ] });
 };
 var History = ({ bucket, path }) => {
-  const [most, setMost] = s(ROWS);
-  const url2 = `${routeOf(bucket, "log", path)}?n=${most}`;
+  const [most, setMost] = s(ROWS2);
+  const url2 = `${routeOf(bucket, "log", path)}?n=${most}&events=true`;
   const { data, failure, reload } = useData(() => all(url2), [url2]);
   const changes = data?.filter((line2) => !isNote(line2)) ?? [];
   const versions = useVersions(bucket, path, changes, most);
@@ -2027,7 +2295,7 @@ var History = ({ bucket, path }) => {
         old
       }
     ),
-    data?.length === most && /* @__PURE__ */ a("button", { type: "button", onClick: () => setMost(most + ROWS), children: t.past.older }),
+    data?.length === most && /* @__PURE__ */ a("button", { type: "button", onClick: () => setMost(most + ROWS2), children: t.past.older }),
     /* @__PURE__ */ a("p", { role: "status", children: old?.versions.length === 0 && /* @__PURE__ */ a(Mark, { state: "warn", children: t.isNoVersion(safe(old.name)) }) }),
     /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.oldCopy }) }),
     /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => input.current?.click(), children: t.compareCopy }),
@@ -2639,21 +2907,24 @@ var Drop = ({
 
 // src/screens/activity.tsx
 var MAX_READ = 2e4;
-var ROWS2 = 300;
+var ROWS3 = 300;
 var limitsOf = ({ days, first, last: last2 }) => {
   if (days === "chosen") return [first, last2];
   return [days === "all" ? "" : dayOf(startOf(dayOf(now.value), 1 - Number(days))), ""];
 };
 var madeBy = (changes, person) => person ? changes.filter((change2) => peopleOf(change2, t.who).includes(person)) : changes;
+var countOf = (stories) => stories.filter(({ kind }) => kind !== "temporary").length;
 var Activity = ({ bucket, folder }) => {
   const [choice, setChoice] = s({ days: "7", first: "", last: "", person: "" });
   const [first, last2] = limitsOf(choice);
-  const read = (most) => changesIn(routeOf(bucket, "log", folder), periodOf(first, last2), most);
+  const read = (most) => changesIn(`${routeOf(bucket, "log", folder)}?events=true`, periodOf(first, last2), most);
   const { data, failure, reload } = useData(() => read(MAX_READ), [bucket, folder, first, last2]);
   const { busy, failure: unsaved, run } = useWork();
   const name = words.activity.file(folder ? decode(last(folder)) : plainLabelOf(bucket));
   const save = () => run(async () => saveAs(name, tableOf(madeBy(await read(), choice.person), t.who), "text/csv"));
-  const changes = madeBy(data ?? [], choice.person);
+  const stories = storiesOf(madeBy(data ?? [], choice.person));
+  const count = countOf(stories);
+  const place = { bucket, folder, mayUndo: canRestore(useFolder(bucket).folder) };
   const people = /* @__PURE__ */ new Set([choice.person, ...(data ?? []).flatMap((change2) => peopleOf(change2, t.who))]);
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("header", { class: "head", children: [
@@ -2664,11 +2935,11 @@ var Activity = ({ bucket, folder }) => {
     /* @__PURE__ */ a(Trouble, { failure: unsaved }),
     /* @__PURE__ */ a(Unlisted, { bucket, failure, again: reload }),
     /* @__PURE__ */ a("p", { role: "status", children: [
-      data ? words.activity.changes(changes.length, number(changes.length)) : !failure && t.loading,
+      data ? words.activity.changes(count, number(count)) : !failure && t.loading,
       " ",
       data?.length === MAX_READ && /* @__PURE__ */ a(Mark, { state: "warn", children: words.activity.onlyNewest(number(MAX_READ)) })
     ] }),
-    changes.length > 0 && /* @__PURE__ */ a(Days, { bucket, changes, first: data?.length === MAX_READ ? "" : first, last: last2 })
+    stories.length > 0 && /* @__PURE__ */ a(Days, { place, stories, first: data?.length === MAX_READ ? "" : first, last: last2 })
   ] });
 };
 var Choices = ({ choice, people, change: change2 }) => {
@@ -2694,49 +2965,49 @@ var Choices = ({ choice, people, change: change2 }) => {
     ] })
   ] });
 };
-var Days = ({ bucket, changes, first, last: last2 }) => {
-  const [most, setMost] = s(ROWS2);
+var Days = ({ place, stories, first, last: last2 }) => {
+  const [most, setMost] = s(ROWS3);
   const byDay = /* @__PURE__ */ new Map();
-  for (const change2 of changes) {
-    const day = dayOf(change2.line.time);
+  for (const story of stories) {
+    const day = dayOf(story.main.line.time);
     const ofDay = byDay.get(day) ?? [];
-    ofDay.push(change2);
+    ofDay.push(story);
     byDay.set(day, ofDay);
   }
   const days = [...byDay].toSorted(([a2], [b]) => a2 < b ? 1 : -1);
-  const shown = new Set(days.flatMap(([, ofDay]) => ofDay).slice(0, most));
   const ends3 = [first, last2 || dayOf(now.value), ...byDay.keys()].filter(Boolean).toSorted();
+  const sections = [];
+  let left = most;
+  for (const [day, ofDay] of days) {
+    const rows = rowsOf(place, ofDay);
+    const count = countOf(ofDay);
+    if (left > 0) {
+      sections.push(
+        /* @__PURE__ */ a("section", { class: "card day", children: [
+          /* @__PURE__ */ a("h2", { children: [
+            weekday(startOf(day)),
+            " ",
+            /* @__PURE__ */ a("small", { children: words.activity.changes(count, number(count)) })
+          ] }),
+          /* @__PURE__ */ a("ol", { children: rows.slice(0, left) })
+        ] }, day)
+      );
+    }
+    left -= rows.length;
+  }
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a(
       ActivityChart,
       {
-        counts: days.map(([day, { length }]) => [day, length]),
+        counts: days.map(([day, ofDay]) => [day, countOf(ofDay)]),
         first: ends3[0] ?? "",
         last: ends3.at(-1) ?? ""
       }
     ),
-    days.filter(([, [newest2]]) => newest2 && shown.has(newest2)).map(([day, ofDay]) => /* @__PURE__ */ a("section", { class: "card day", children: [
-      /* @__PURE__ */ a("h2", { children: [
-        weekday(startOf(day)),
-        " ",
-        /* @__PURE__ */ a("small", { children: words.activity.changes(ofDay.length, number(ofDay.length)) })
-      ] }),
-      /* @__PURE__ */ a("ol", { children: ofDay.map((one) => shown.has(one) && /* @__PURE__ */ a(OneChange, { bucket, change: one }, one.line.txid)) })
-    ] }, day)),
-    changes.length > most && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setMost(most + ROWS2), children: t.past.older }) })
+    sections,
+    left < 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setMost(most + ROWS3), children: t.past.older }) })
   ] });
 };
-var SCREENS = { mkdir: "folders", rmdir: "deleted-folder", remove: "deleted-file" };
-var OneChange = ({ bucket, change: { line: line2, notes } }) => /* @__PURE__ */ a("li", { children: [
-  /* @__PURE__ */ a("time", { dateTime: line2.time, title: exact(line2.time), children: clock(line2.time) }),
-  /* @__PURE__ */ a("div", { children: [
-    line2.path && /* @__PURE__ */ a("a", { href: link(SCREENS[line2.op] ?? "file", bucket, pathOf(line2)), children: safe(line2.path) }),
-    " ",
-    /* @__PURE__ */ a(What, { line: line2 }),
-    notes.map((note) => /* @__PURE__ */ a(OneNote, { line: note }, note.txid))
-  ] }),
-  /* @__PURE__ */ a("small", { children: safe(namesOf(line2.by ?? [], t.who)) })
-] });
 
 // src/calls/alert.ts
 var EVERY = 3;
@@ -3058,7 +3329,7 @@ var useSessionCheck = () => y(() => {
   return () => clearInterval(timer);
 }, []);
 var minutes = (seconds) => `${Math.floor(seconds / 60)}:${String(Math.floor(seconds % 60)).padStart(2, "0")}`;
-var Clock = () => {
+var Clock2 = () => {
   const [seconds, setSeconds] = s(0);
   y(() => {
     const began = performance.now();
@@ -3144,7 +3415,7 @@ var Going = ({ call: call3 }) => {
       /* @__PURE__ */ a("b", { children: [
         title,
         " ",
-        isThere && /* @__PURE__ */ a(Clock, {})
+        isThere && /* @__PURE__ */ a(Clock2, {})
       ] }),
       /* @__PURE__ */ a("span", { role: "status", children: /* @__PURE__ */ a(Progress, { call: call3 }) })
     ] }),
@@ -5128,7 +5399,7 @@ var Recording2 = ({ running: { stream, stop } }) => {
       /* @__PURE__ */ a("b", { children: [
         words2.record.running,
         " ",
-        /* @__PURE__ */ a(Clock, {})
+        /* @__PURE__ */ a(Clock2, {})
       ] }),
       /* @__PURE__ */ a("small", { children: words2.record.atMost(minutes(LONGEST)) })
     ] }),
@@ -5258,7 +5529,6 @@ var Write = ({ who, done }) => {
 };
 
 // src/screens/past-list.tsx
-var DELETED = "deleted=true";
 var PastState = ({ entry }) => {
   if (entry.kind === "directory") return null;
   if (!entry.kept) return /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.isNotKept });
@@ -5271,17 +5541,15 @@ var PastList = ({ bucket, folder, query, picked, linkTo: linkTo3 }) => {
   const load4 = (from, count) => ask(`${view.url}&skip=${from}&n=${count}&${query}`);
   const needs = [view.url, query];
   const { data, failure, reload } = useData(() => load4(0, PAGE), needs, false);
-  const isDeleted = query === DELETED;
-  const isAbsent = failure?.kind === "file-missing" && !isDeleted;
+  const isAbsent = failure?.kind === "file-missing";
   const total = data?.total ?? 0;
   const row = (entry) => {
     const path = pathOf(entry);
     return /* @__PURE__ */ a("tr", { "aria-current": path === picked ? "true" : void 0, children: [
-      /* @__PURE__ */ a(Cells, { entry, href: linkTo3(entry), time: entry.deleted ?? entry.modified }),
+      /* @__PURE__ */ a(Cells, { entry, href: linkTo3(entry), time: entry.modified }),
       /* @__PURE__ */ a("td", { children: /* @__PURE__ */ a(PastState, { entry }) })
     ] }, path);
   };
-  const none = isDeleted ? t.past.noneDeleted : t.past.wasEmpty;
   return /* @__PURE__ */ a("section", { class: "drop", "aria-label": t.files0, children: [
     (total > 0 || filter) && /* @__PURE__ */ a("div", { class: "tools", children: /* @__PURE__ */ a(Filter, { view }) }),
     /* @__PURE__ */ a(
@@ -5293,7 +5561,7 @@ var PastList = ({ bucket, folder, query, picked, linkTo: linkTo3 }) => {
       }
     ),
     total > 0 && /* @__PURE__ */ a("table", { class: "files", onKeyDown: arrows, children: [
-      /* @__PURE__ */ a(Columns, { view, fixedTime: isDeleted ? t.past.deleted : void 0 }),
+      /* @__PURE__ */ a(Columns, { view }),
       /* @__PURE__ */ a(
         Rows,
         {
@@ -5307,75 +5575,86 @@ var PastList = ({ bucket, folder, query, picked, linkTo: linkTo3 }) => {
         }
       )
     ] }),
-    data && total === 0 && /* @__PURE__ */ a("p", { class: "empty", children: filter ? t.noMatch : none }),
+    data && total === 0 && /* @__PURE__ */ a("p", { class: "empty", children: filter ? t.noMatch : t.past.wasEmpty }),
     total > 0 && /* @__PURE__ */ a("p", { class: "sum", children: /* @__PURE__ */ a("small", { children: t.entries(total, number(total)) }) })
   ] });
 };
 
 // src/screens/deleted.tsx
-var Deleted = ({ bucket, path, isFile }) => {
-  const folder = isFile ? parent(path) : path;
-  return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a(Crumbs, { bucket, folder, title: t.past.deletedFiles }) }),
-    /* @__PURE__ */ a("p", { children: t.past.deletedText }),
-    /* @__PURE__ */ a("div", { class: isFile ? "split picked" : "split", children: [
-      /* @__PURE__ */ a(
-        PastList,
-        {
-          bucket,
-          folder,
-          query: DELETED,
-          picked: isFile ? path : null,
-          linkTo: (entry) => link(entry.kind === "directory" ? "deleted-folder" : "deleted-file", bucket, pathOf(entry))
-        }
-      ),
-      isFile && /* @__PURE__ */ a(Panel, { path, back: link("deleted", bucket, folder), children: /* @__PURE__ */ a(History, { bucket, path }) }, path)
-    ] })
+var Deleted = ({ bucket, folder, picked }) => /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a(Crumbs, { bucket, folder, title: t.past.deletedFiles }) }),
+  /* @__PURE__ */ a("p", { children: t.past.deletedText }),
+  /* @__PURE__ */ a("div", { class: picked ? "split picked" : "split", children: [
+    /* @__PURE__ */ a(DeletedList, { bucket, folder, picked }),
+    picked && /* @__PURE__ */ a(Panel, { path: picked, back: link("deleted", bucket, folder), children: /* @__PURE__ */ a(History, { bucket, path: picked }) }, picked)
+  ] })
+] });
+var DeletedList = ({ bucket, folder, picked }) => {
+  const view = useView(bucket, folder, { sort: "modified", reverse: true });
+  const part = (from, count) => ask(`${view.url}&skip=${from}&n=${count}&deleted=true&recursive=true`);
+  const load4 = async (from, count) => (await part(from, count)).entries;
+  const needs = [view.url, wanted.value === null];
+  const { data, failure, reload } = useData(() => part(0, PAGE), needs, false);
+  const selection = useSelection(`${folder}?${view.filter}?${data?.total}`, load4);
+  const mayRestore = canRestore(useFolder(bucket).folder);
+  const total = data?.total ?? 0;
+  const restore = (paths) => {
+    const next = link("deleted", bucket, folder);
+    wanted.value = { bucket, path: folder, at: "", time: "", isFolder: true, next, deleted: paths };
+  };
+  const ticked = [...selection.paths.keys()];
+  const isAll = !view.filter && [0, total].includes(ticked.length);
+  return /* @__PURE__ */ a("section", { class: "drop", "aria-label": t.files0, children: [
+    /* @__PURE__ */ a("div", { class: "tools", hidden: total === 0 && !view.filter, children: [
+      /* @__PURE__ */ a(Filter, { view }),
+      mayRestore && (isAll || ticked.length > 0) && /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => restore(isAll ? [] : ticked), children: isAll ? t.past.restoreAll : t.past.restoreSelected(number(ticked.length)) })
+    ] }),
+    /* @__PURE__ */ a(Unlisted, { bucket, failure, again: reload }),
+    data && total > 0 && /* @__PURE__ */ a(Table2, { ...{ bucket, folder, picked, view, data, selection, needs, load: load4 } }),
+    data && total === 0 && /* @__PURE__ */ a("p", { class: "empty", children: view.filter ? t.noMatch : t.past.noneDeleted }),
+    /* @__PURE__ */ a("p", { class: "sum", children: /* @__PURE__ */ a("small", { children: [
+      total > 0 && `${t.entries(total, number(total))}. `,
+      !!data?.temporary && t.past.temporaryLeftOut(data.temporary)
+    ] }) })
   ] });
 };
-var justBefore = (time) => {
-  const micro = Number((/\.(\d+)/.exec(time)?.[1] ?? "").padEnd(6, "0").slice(3, 6));
-  const start2 = new Date(Date.parse(time) - (micro === 0 ? 1 : 0)).toISOString();
-  return start2.replace("Z", `${String((micro + 999) % 1e3).padStart(3, "0")}Z`);
-};
-var MOST_OTHERS = 5e3;
-var isWithin = (path, folder) => `${decode(path)}/`.startsWith(`${decode(folder)}/`);
-var changesOf = async function* changesOf2(url2) {
-  const reading = new AbortController();
-  try {
-    for await (const line2 of lines(url2, { signal: reading.signal })) {
-      if (line2.op !== "note" && line2.op !== "export") yield line2;
-    }
-  } finally {
-    reading.abort();
-  }
-};
-var lastChange = async (url2) => {
-  for await (const line2 of changesOf(url2)) return line2;
-  return void 0;
-};
-var beforeEmptied = async (bucket, path) => {
-  const removal = await lastChange(routeOf(bucket, "log", path));
-  if (typeof removal?.index !== "number") throw new Failure("not-found", "the removal of this folder is not final");
-  const folder = pathOf(removal);
-  let [time, others] = [removal.time, 0];
-  const url2 = `${routeOf(bucket, "log", "")}?before=${removal.index}`;
-  for await (const line2 of changesOf(url2)) {
-    const isInside = isWithin(pathOf(line2), folder);
-    others += isInside ? 0 : 1;
-    if (isInside && ["remove", "rmdir"].includes(line2.op)) time = line2.time;
-    else if (isInside || isWithin(folder, pathOf(line2)) || others === MOST_OTHERS) break;
-  }
-  return pastLink(bucket, justBefore(time), folder);
-};
-var DeletedFolder = ({ bucket, path }) => {
-  const { data, failure, reload } = useData(() => beforeEmptied(bucket, path), [bucket, path], false);
-  y(() => {
-    if (data) location.replace(data);
-  }, [data]);
+var Table2 = ({ bucket, folder, picked, view, data, selection, needs, load: load4 }) => {
+  const { failure, run } = useWork();
+  const depth = folder ? folder.split("/").length : 0;
+  const { size: size2 } = selection.paths;
+  const row = (entry, at) => {
+    const path = pathOf(entry);
+    const name = safe(decode(path.split("/").slice(depth).join("/") || path));
+    const href = link("deleted-below", bucket, String(depth), path);
+    return /* @__PURE__ */ a("tr", { "aria-current": path === picked ? "true" : void 0, children: [
+      /* @__PURE__ */ a("td", { class: "pick", children: /* @__PURE__ */ a(
+        "input",
+        {
+          type: "checkbox",
+          "aria-label": words.list.tick(name),
+          checked: selection.paths.has(path),
+          onClick: ({ shiftKey }) => run(() => selection.toggle(entry, at, shiftKey))
+        }
+      ) }),
+      /* @__PURE__ */ a(Cells, { entry, name, href, time: entry.deleted ?? entry.modified }),
+      /* @__PURE__ */ a("td", { children: entry.in_trash ? /* @__PURE__ */ a(Mark, { state: "none", children: t.past.inTrash }) : /* @__PURE__ */ a(PastState, { entry }) })
+    ] }, path);
+  };
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a(Crumbs, { bucket, folder: parent(path), title: t.past.deletedFiles }) }),
-    failure ? /* @__PURE__ */ a(Trouble, { failure, again: reload }) : /* @__PURE__ */ a(Mark, { state: "busy", children: t.loading })
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("table", { class: "files", onKeyDown: arrows, children: [
+      /* @__PURE__ */ a(Columns, { view, timeLabel: t.past.deleted, children: /* @__PURE__ */ a(
+        "input",
+        {
+          type: "checkbox",
+          "aria-label": words.list.tickAll,
+          checked: size2 > 0,
+          indeterminate: size2 > 0 && size2 < data.total,
+          onClick: () => size2 > 0 ? selection.keepOnly([]) : run(() => selection.tickAll(data.total))
+        }
+      ) }),
+      /* @__PURE__ */ a(Rows, { total: data.total, first: data.entries, needs, isLive: false, load: load4, columns: 5, row })
+    ] })
   ] });
 };
 
@@ -5741,7 +6020,8 @@ var YouSee = ({ time, moment }) => /* @__PURE__ */ a("p", { children: [
   " ",
   /* @__PURE__ */ a("small", { children: t.past.lastChange(local(moment.time)) }),
   " ",
-  moment.may_hide_files && /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.mayHide })
+  moment.may_hide_files && /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.mayHide }),
+  moment.clock_jump && /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.clockJump(local(moment.clock_jump.from), local(moment.clock_jump.to)) })
 ] });
 var remarkOn = (entry) => {
   if (entry.target) return t.past.linkTo(safe(entry.target));
@@ -5818,7 +6098,7 @@ var Search = ({ text: text2, file }) => {
   ] });
 };
 var screenOf = ({ current, kind }) => {
-  if (kind === "directory") return current ? "folders" : "deleted-folder";
+  if (kind === "directory") return current ? "folders" : "deleted";
   return current ? "file" : "deleted-file";
 };
 var Result = ({ found }) => {
@@ -6609,7 +6889,7 @@ var Change = ({ token, step: { op, to }, people, close, done }) => {
     ] })
   ] });
 };
-var sentence = (happened, people) => {
+var sentence2 = (happened, people) => {
   const who = (address) => {
     const name = people.find((person) => person.address === address)?.name;
     return name === OWN ? t.mail.you : name ?? address;
@@ -6630,7 +6910,7 @@ var History2 = ({ id, people }) => {
     /* @__PURE__ */ a("ol", { class: "line", children: data.events.map((event) => /* @__PURE__ */ a("li", { children: [
       /* @__PURE__ */ a(Moment, { of: event.time }),
       /* @__PURE__ */ a("br", {}),
-      /* @__PURE__ */ a("a", { href: link("ledger", "transaction", event.txid), children: sentence(event, people) })
+      /* @__PURE__ */ a("a", { href: link("ledger", "transaction", event.txid), children: sentence2(event, people) })
     ] }, event.txid)) })
   ] });
 };
@@ -6668,9 +6948,19 @@ var Summary2 = ({ kept }) => {
       /* @__PURE__ */ a("p", { children: t.keeping.used(size(kept.bytes), size(kept.space), size(kept.replaced_bytes)) })
     ] }),
     !!kept.deleted_bytes && /* @__PURE__ */ a("p", { children: t.keeping.deleted(size(kept.deleted_bytes)) }),
-    kept.complete_since_time && /* @__PURE__ */ a("p", { children: t.keeping.complete(local(kept.complete_since_time)) })
+    kept.complete_since_time && /* @__PURE__ */ a("p", { children: t.keeping.complete(local(kept.complete_since_time)) }),
+    /* @__PURE__ */ a(Thinned, { kept })
   ] });
 };
+var Thinned = ({ kept: { bucket, dropped: dropped2, snapshots, busy } }) => /* @__PURE__ */ a($, { children: [
+  dropped2 && /* @__PURE__ */ a("p", { children: t.keeping.dropped(local(dropped2.time), dropped2.versions, dropped2.second_copies) }),
+  !!dropped2?.months && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.keeping.lostMonths(dropped2.months) }) }),
+  busy && /* @__PURE__ */ a("p", { children: t.keeping.busy(busy.map(({ path }) => safe(path ?? "")).join(", ")) }),
+  snapshots && /* @__PURE__ */ a("details", { children: [
+    /* @__PURE__ */ a("summary", { children: t.keeping.snapshots(snapshots.length) }),
+    /* @__PURE__ */ a("ul", { class: "names", children: snapshots.toReversed().map(({ time }) => /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a("a", { href: pastLink(bucket, time, ""), children: local(time) }) }, time)) })
+  ] })
+] });
 var erasure = (kept, { mode, days, space }) => {
   if (kept.mode === "off") return null;
   if (mode && mode !== "on") return mode;
@@ -6954,7 +7244,6 @@ export {
   Computers,
   Conversation,
   Deleted,
-  DeletedFolder,
   Files,
   Findings2 as Findings,
   Ledger,

@@ -1145,7 +1145,7 @@ var may = (need) => {
 var SCREENS = [
   ["monitor", "status"],
   ["ledger", "ledger"],
-  ["read", "activity check deleted deleted-file deleted-folder file folders past past-file search"]
+  ["read", "activity check deleted deleted-below deleted-file file folders past past-file search"]
 ];
 var maySee = (screen) => screen === "settings" || may(SCREENS.find(([, names]) => names.split(" ").includes(screen))?.[0] ?? "owner");
 
@@ -2742,6 +2742,7 @@ var Export = ({ close, ...props }) => {
 var Question = ({ isEncrypted, done, ...place }) => {
   const { bucket, path, moment } = place;
   const [encrypts, setEncrypts] = s2(isEncrypted);
+  const [trash, setTrash] = s2(false);
   const [chosen2, setChosen] = s2(randomPassphrase);
   const { busy, failure, run } = useWork();
   const [closed] = s2(() => new AbortController());
@@ -2751,19 +2752,11 @@ var Question = ({ isEncrypted, done, ...place }) => {
   const send2 = (event) => {
     event.preventDefault();
     const partial = event.submitter?.getAttribute("name") === "partial";
-    const json = { bucket, ...named(path), at: moment?.at ?? null, partial, passphrase };
+    const json = { bucket, ...named(path), at: moment?.at ?? null, partial, trash, passphrase };
     run(async () => {
-      const {
-        url,
-        differs = null,
-        home = null
-      } = await ask("/v1/exports", {
-        method: "POST",
-        json,
-        signal: closed.signal
-      });
-      save(url, "");
-      done({ passphrase, partial, differs, home });
+      const address = await ask("/v1/exports", { method: "POST", json, signal: closed.signal });
+      save(address.url, "");
+      done({ passphrase, partial, address });
     });
   };
   const words = t4.evidence;
@@ -2778,6 +2771,7 @@ var Question = ({ isEncrypted, done, ...place }) => {
     ] }),
     may("owner") && /* @__PURE__ */ a4(Confirmed, {}),
     isEncrypted && /* @__PURE__ */ a4("p", { children: words.plain }),
+    !path && /* @__PURE__ */ a4(Tick, { label: words.withTrash, is: trash, set: setTrash }),
     /* @__PURE__ */ a4(Tick, { label: words.encrypt, is: encrypts, set: setEncrypts }),
     encrypts && /* @__PURE__ */ a4($, { children: [
       /* @__PURE__ */ a4(PassphraseField, { label: t4.passphrase, value: chosen2, change: setChosen, isNew: true, isShown: true }),
@@ -2804,12 +2798,14 @@ var Confirmed = () => {
     /* @__PURE__ */ a4("a", { href: WITNESSES, children: t4.witnesses.title })
   ] });
 };
-var Saving = ({ passphrase, partial, differs, home }) => {
+var Saving = ({ passphrase, partial, address }) => {
+  const { differs = null, home } = address;
   const first = _2(null);
   y2(() => first.current?.focus(), []);
   return /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4("p", { ref: first, tabIndex: -1, children: /* @__PURE__ */ a4(Mark, { state: partial ? "warn" : "ok", children: partial ? t4.evidence.begunPartial : t4.evidence.begun }) }),
     differs !== null && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.evidence.differs(safe(differs) || "/") }) }),
+    address.leaves_out_trash && /* @__PURE__ */ a4("p", { children: t4.evidence.withoutTrash }),
     home && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.evidence.home(home) }) }),
     /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.evidence.breaksOff }) }),
     passphrase && /* @__PURE__ */ a4("p", { children: t4.evidence.keepPassphrase }),
@@ -3122,6 +3118,7 @@ export {
   encode,
   pathOf,
   decode,
+  named,
   parent,
   last,
   join,

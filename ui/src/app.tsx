@@ -28,9 +28,19 @@ const LATER = new Map<string, (later: typeof import('./later.ts'), first: string
   ['activity', ({ Activity }, bucket, path) => <Activity key={bucket} bucket={bucket} folder={path.join('/')} />],
   ['check', ({ Check }) => <Check />],
   ['computers', ({ Computers }) => <Computers />],
-  ['deleted', ({ Deleted }, bucket, path) => <Deleted bucket={bucket} path={path.join('/')} isFile={false} />],
-  ['deleted-file', ({ Deleted }, bucket, path) => <Deleted bucket={bucket} path={path.join('/')} isFile />],
-  ['deleted-folder', ({ DeletedFolder }, bucket, path) => <DeletedFolder bucket={bucket} path={path.join('/')} />],
+  ['deleted', ({ Deleted }, bucket, path) => <Deleted bucket={bucket} folder={path.join('/')} picked={null} />],
+  [
+    'deleted-below',
+    ({ Deleted }, bucket, [depth, ...path]) => (
+      <Deleted bucket={bucket} folder={path.slice(0, Number(depth)).join('/')} picked={path.join('/')} />
+    ),
+  ],
+  [
+    'deleted-file',
+    ({ Deleted }, bucket, path) => (
+      <Deleted bucket={bucket} folder={path.slice(0, -1).join('/')} picked={path.join('/')} />
+    ),
+  ],
   ['file', ({ Files }, bucket, path) => <Files key={bucket} bucket={bucket} path={path.join('/')} isFile />],
   ['findings', ({ Findings }, bucket) => <Findings key={bucket} bucket={bucket} />],
   ['folders', ({ Files }, bucket, path) => <Files key={bucket} bucket={bucket} path={path.join('/')} isFile={false} />],

@@ -4,7 +4,7 @@ export { Calls } from './screens/call.tsx';
 export { Check } from './screens/check.tsx';
 export { Computers } from './screens/computers.tsx';
 export { Conversation } from './screens/conversation.tsx';
-export { Deleted, DeletedFolder } from './screens/deleted.tsx';
+export { Deleted } from './screens/deleted.tsx';
 export { Files } from './screens/files.tsx';
 export { Findings } from './screens/findings.tsx';
 export { Ledger } from './screens/ledger.tsx';

@@ -72,6 +72,10 @@ export type Wanted = {
   isFolder: boolean;
   /** The place to show when the question is closed after a change. */
   next: string;
+  /** Whether all changes after `at` are to be undone, so that newer files are removed. */
+  undoes?: boolean;
+  /** Restore these deleted files instead of a moment, or all of them if the list is empty. */
+  deleted?: string[];
 };
 
 /** The question is asked above all screens, because the row that it came from may be gone before its Undo is wanted. */

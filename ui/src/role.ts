@@ -18,7 +18,7 @@ export const may = (need: Need): boolean => {
 const SCREENS: [Need, string][] = [
   ['monitor', 'status'],
   ['ledger', 'ledger'],
-  ['read', 'activity check deleted deleted-file deleted-folder file folders past past-file search'],
+  ['read', 'activity check deleted deleted-below deleted-file file folders past past-file search'],
 ];
 
 /** Everybody has the settings of the browser. */

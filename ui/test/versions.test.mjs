@@ -1,5 +1,6 @@
 // Earlier versions are opened, proven and brought back, and a folder says what it keeps.
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import {
   chmodSync,
   closeSync,
@@ -278,6 +279,7 @@ test('deleted files and folders are found and brought back', async (t) => {
 
   await go(page, 'folders/case/new');
   await page.getByRole('link', { name: 'Deleted files' }).click();
+  await page.getByRole('link', { name: 'inner/b.txt' }).waitFor();
   await page.getByRole('link', { name: 'a.txt' }).click();
   await button(rowOf(page, 5), /^Bring back/).waitFor();
   assert.deepEqual(await look(page, 'deleted'), []);
@@ -288,11 +290,9 @@ test('deleted files and folders are found and brought back', async (t) => {
   await page.locator('pre', { hasText: 'first' }).waitFor();
 
   await go(page, 'deleted/case/new');
-  await page.getByRole('link', { name: 'inner/' }).click();
-  await page.getByRole('link', { name: 'b.txt' }).waitFor();
-  await press(page, 'Bring all of this back');
+  await press(page, 'Restore all');
   await press(page, 'Bring it back');
-  await says(dialog, 'inner is back as it was');
+  await says(dialog, 'The files are back');
   assert.equal(read(node, 'new/inner/b.txt'), 'inside');
 });
 
@@ -389,4 +389,80 @@ test('on a copy, and in German, the past is seen and brought back', async (t) =>
   await press(page, 'Jetzt zurückholen');
   await says(page, 'case ist wieder wie damals');
   assert.equal(read(office, 'a.txt'), 'first');
+});
+
+/** Save a file as Word does. */
+const saveInWord = (node, name, content) => {
+  const [file, lock, fresh, backup] = [name, `~$${name}`, '~WRD0001.tmp', '~WRL0002.tmp'].map((it) => place(node, it));
+  writeFileSync(lock, 'lock');
+  node.run('sync');
+  writeFileSync(fresh, content);
+  renameSync(file, backup);
+  renameSync(fresh, file);
+  for (const litter of [backup, lock]) rmSync(litter);
+  node.run('sync');
+};
+
+test('the activity shows a save once, folds a burst, and undoes from there', async (t) => {
+  const node = withCase(t);
+  const invoices = Object.fromEntries([1, 2, 3, 4, 5, 6].map((number) => [`bills/${number}.txt`, `${number}`]));
+  write(node, { ...invoices, 'Report.docx': 'first' });
+  saveInWord(node, 'Report.docx', 'second');
+  rmSync(place(node, 'bills'), { recursive: true });
+  write(node, { 'READ_ME.txt': 'pay' });
+
+  const page = await visit(node, 'activity/case');
+  const rows = page.locator('.day > ol > li');
+  await rows.getByText('deleted 7 files and folders').waitFor();
+  await rows.getByText('2 changes to lock files and temporary files').waitFor();
+  assert.doesNotMatch(await page.locator('.day').innerText(), /~WR|~\$/);
+  const save = rows.filter({ hasText: /saved Report\.docx/ });
+  assert.equal(await save.count(), 1);
+  await save.getByText(/\d steps/).click();
+  await says(save, '~WRL0002.tmp');
+  assert.deepEqual(await look(page, 'activity-stories'), []);
+
+  await button(save, /^Undo from here/).click();
+  await says(page.getByRole('dialog'), 'all later changes in case');
+  await says(page.getByRole('dialog'), '8 files come back');
+  assert.deepEqual(await look(page, 'activity-undo'), []);
+  await press(page, 'Undo');
+  await press(page, 'Done');
+  assert.deepEqual([read(node, 'Report.docx'), read(node, 'bills/6.txt')], ['first', '6']);
+  assert.ok(!existsSync(place(node, 'READ_ME.txt')));
+
+  await go(page, 'file/case/Report.docx');
+  await button(rowOf(page, 6), /^Bring back/).waitFor();
+  assert.doesNotMatch(await page.locator('aside').innerText(), /~WR/);
+  assert.deepEqual(await look(page, 'document'), []);
+  await page.getByLabel(/Also show the temporary steps/).check();
+  await says(page.locator('aside'), '~WRL0002.tmp');
+});
+
+test('chosen files come back from all subfolders and from the trash', async (t) => {
+  const node = withCase(t);
+  write(node, { 'a/1.txt': '1', 'a/b/2.txt': '2', '3.txt': '3', '.Trash-1000/info/3.txt.trashinfo': 'Path=3.txt' });
+  mkdirSync(place(node, '.Trash-1000/files'));
+  renameSync(place(node, '3.txt'), place(node, '.Trash-1000/files/3.txt'));
+  rmSync(place(node, 'a'), { recursive: true });
+
+  const page = await visit(node, 'deleted/case');
+  await page.locator('tr', { hasText: '3.txt' }).getByText('in the trash').waitFor();
+  for (const name of ['a/b/2.txt', '3.txt']) await page.getByLabel(`Select ${name}`).check();
+  assert.deepEqual(await look(page, 'deleted-many'), []);
+  await press(page, 'Restore 2 selected');
+  await press(page, 'Bring it back');
+  await press(page, 'Done');
+  assert.deepEqual([read(node, 'a/b/2.txt'), read(node, '3.txt')], ['2', '3']);
+  await until(
+    'one file is left',
+    async () => (await page.locator('.files tbody a').allTextContents()).join() === 'a/1.txt',
+  );
+});
+
+test('the settings say what was dropped for room', async (t) => {
+  const node = withCase(t);
+  node.run('bucket', 'versions', 'case', '--space', '2M', '--days', '0');
+  for (let save = 0; save < 12; save++) write(node, { 'a.bin': randomBytes(200_000) });
+  await says(await visit(node, 'versions/case'), /Old versions dropped: [1-9]/);
 });

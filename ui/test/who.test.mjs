@@ -101,7 +101,7 @@ test('a note does not hide what a deleted folder had', async (t) => {
   node.run('note', 'case/old', 'Nor is the rest');
   node.run('sync');
   const page = await open(browser, node.link());
-  await follow(page, 'case', 'Deleted files', 'old/');
+  await follow(page, 'case', 'Deleted files');
   for (const name of ['a.txt', 'b.txt']) await page.getByRole('link', { name }).waitFor();
 });
 

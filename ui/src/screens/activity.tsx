@@ -1,26 +1,24 @@
 // "What happened": the changes of a folder by day, with who made them and why.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { namesOf } from '../actors.ts';
 import { type Change, changesIn, peopleOf, tableOf } from '../changes.ts';
 import { dayOf, periodOf, startOf } from '../days.ts';
-import { clock, exact, number, safe, weekday } from '../format.ts';
+import { number, safe, weekday } from '../format.ts';
 import { plainLabelOf } from '../labels.ts';
 import { now, useData } from '../live.ts';
 import { Mark, Trouble, useWork } from '../parts.tsx';
-import { routeOf } from '../past.ts';
-import { decode, last as lastOf, pathOf } from '../path.ts';
-import { link } from '../route.ts';
+import { canRestore, routeOf, useFolder } from '../past.ts';
+import { decode, last as lastOf } from '../path.ts';
 import { saveAs } from '../save.ts';
-import { What } from '../sentence.tsx';
+import { type Story, storiesOf } from '../stories.ts';
 import { t } from '../texts.ts';
 import { words } from '../texts/files.ts';
 import { ActivityChart } from './activity-chart.tsx';
+import { type Place, rowsOf } from './activity-rows.tsx';
 import { Crumbs } from './files.tsx';
 import { Unlisted } from './list.tsx';
-import { OneNote } from './note.tsx';
 
-/** How many changes the page reads, and how many more it shows each time. */
+/** How many transactions the page reads, and how many more rows it shows each time. */
 const MAX_READ = 20_000;
 const ROWS = 300;
 
@@ -36,17 +34,21 @@ const limitsOf = ({ days, first, last }: Choice): [string, string] => {
 const madeBy = (changes: Change[], person: string): Change[] =>
   person ? changes.filter((change) => peopleOf(change, t.who).includes(person)) : changes;
 
+const countOf = (stories: Story[]): number => stories.filter(({ kind }) => kind !== 'temporary').length;
+
 export const Activity = ({ bucket, folder }: { bucket: string; folder: string }): JSX.Element => {
   const [choice, setChoice] = useState<Choice>({ days: '7', first: '', last: '', person: '' });
   const [first, last] = limitsOf(choice);
   const read = (most?: number): Promise<Change[]> =>
-    changesIn(routeOf(bucket, 'log', folder), periodOf(first, last), most);
+    changesIn(`${routeOf(bucket, 'log', folder)}?events=true`, periodOf(first, last), most);
   const { data, failure, reload } = useData(() => read(MAX_READ), [bucket, folder, first, last]);
   const { busy, failure: unsaved, run } = useWork();
   const name = words.activity.file(folder ? decode(lastOf(folder)) : plainLabelOf(bucket));
   const save = (): void =>
     run(async () => saveAs(name, tableOf(madeBy(await read(), choice.person), t.who), 'text/csv'));
-  const changes = madeBy(data ?? [], choice.person);
+  const stories = storiesOf(madeBy(data ?? [], choice.person));
+  const count = countOf(stories);
+  const place: Place = { bucket, folder, mayUndo: canRestore(useFolder(bucket).folder) };
   const people = new Set([choice.person, ...(data ?? []).flatMap((change) => peopleOf(change, t.who))]);
   return (
     <>
@@ -60,11 +62,11 @@ export const Activity = ({ bucket, folder }: { bucket: string; folder: string })
       <Trouble failure={unsaved} />
       <Unlisted bucket={bucket} failure={failure} again={reload} />
       <p role="status">
-        {data ? words.activity.changes(changes.length, number(changes.length)) : !failure && t.loading}{' '}
+        {data ? words.activity.changes(count, number(count)) : !failure && t.loading}{' '}
         {data?.length === MAX_READ && <Mark state="warn">{words.activity.onlyNewest(number(MAX_READ))}</Mark>}
       </p>
-      {changes.length > 0 && (
-        <Days bucket={bucket} changes={changes} first={data?.length === MAX_READ ? '' : first} last={last} />
+      {stories.length > 0 && (
+        <Days place={place} stories={stories} first={data?.length === MAX_READ ? '' : first} last={last} />
       )}
     </>
   );
@@ -111,40 +113,47 @@ const Choices = ({ choice, people, change }: ChoicesProps): JSX.Element => {
   );
 };
 
-type DaysProps = { bucket: string; changes: Change[]; first: string; last: string };
+type DaysProps = { place: Place; stories: Story[]; first: string; last: string };
 
-const Days = ({ bucket, changes, first, last }: DaysProps): JSX.Element => {
+const Days = ({ place, stories, first, last }: DaysProps): JSX.Element => {
   const [most, setMost] = useState(ROWS);
-  const byDay = new Map<string, Change[]>();
-  for (const change of changes) {
-    const day = dayOf(change.line.time);
+  const byDay = new Map<string, Story[]>();
+  for (const story of stories) {
+    const day = dayOf(story.main.line.time);
     const ofDay = byDay.get(day) ?? [];
-    ofDay.push(change);
+    ofDay.push(story);
     byDay.set(day, ofDay);
   }
   const days = [...byDay].toSorted(([a], [b]) => (a < b ? 1 : -1));
-  const shown = new Set(days.flatMap(([, ofDay]) => ofDay).slice(0, most));
   const ends = [first, last || dayOf(now.value), ...byDay.keys()].filter(Boolean).toSorted();
+
+  const sections: JSX.Element[] = [];
+  let left = most;
+  for (const [day, ofDay] of days) {
+    const rows = rowsOf(place, ofDay);
+    const count = countOf(ofDay);
+    if (left > 0) {
+      sections.push(
+        <section key={day} class="card day">
+          <h2>
+            {weekday(startOf(day))} <small>{words.activity.changes(count, number(count))}</small>
+          </h2>
+          <ol>{rows.slice(0, left)}</ol>
+        </section>,
+      );
+    }
+    left -= rows.length;
+  }
+
   return (
     <>
       <ActivityChart
-        counts={days.map(([day, { length }]) => [day, length])}
+        counts={days.map(([day, ofDay]) => [day, countOf(ofDay)])}
         first={ends[0] ?? ''}
         last={ends.at(-1) ?? ''}
       />
-      {days
-        .filter(([, [newest]]) => newest && shown.has(newest))
-        .map(([day, ofDay]) => (
-          <section key={day} class="card day">
-            <h2>
-              {weekday(startOf(day))} <small>{words.activity.changes(ofDay.length, number(ofDay.length))}</small>
-            </h2>
-            <ol>
-              {ofDay.map((one) => shown.has(one) && <OneChange key={one.line.txid} bucket={bucket} change={one} />)}
-            </ol>
-          </section>
-        ))}
-      {changes.length > most && (
+      {sections}
+      {left < 0 && (
         <p>
           <button type="button" onClick={() => setMost(most + ROWS)}>
             {t.past.older}
@@ -154,22 +163,3 @@ const Days = ({ bucket, changes, first, last }: DaysProps): JSX.Element => {
     </>
   );
 };
-
-/** The screens to which the name in a change leads. */
-const SCREENS: Record<string, string> = { mkdir: 'folders', rmdir: 'deleted-folder', remove: 'deleted-file' };
-
-const OneChange = ({ bucket, change: { line, notes } }: { bucket: string; change: Change }): JSX.Element => (
-  <li>
-    <time dateTime={line.time} title={exact(line.time)}>
-      {clock(line.time)}
-    </time>
-    <div>
-      {line.path && <a href={link(SCREENS[line.op] ?? 'file', bucket, pathOf(line))}>{safe(line.path)}</a>}{' '}
-      <What line={line} />
-      {notes.map((note) => (
-        <OneNote key={note.txid} line={note} />
-      ))}
-    </div>
-    <small>{safe(namesOf(line.by ?? [], t.who))}</small>
-  </li>
-);

@@ -1,105 +1,131 @@
-// What was deleted from a folder. A file opens with its history, and a folder as it was before it was emptied.
+// The files that were deleted from a folder and all folders below it, with those in the trash.
 import type { JSX } from 'preact';
-import { useEffect } from 'preact/hooks';
-import type { LogLine } from '../api-types.ts';
-import { Failure, lines } from '../api.ts';
+import type { PastEntries, PastEntry } from '../api-types.ts';
+import { ask } from '../api.ts';
+import { number, safe } from '../format.ts';
 import { useData } from '../live.ts';
-import { Mark, Trouble } from '../parts.tsx';
-import { pastLink, routeOf } from '../past.ts';
-import { decode, parent, pathOf } from '../path.ts';
+import { Mark, Trouble, useWork } from '../parts.tsx';
+import { canRestore, useFolder, wanted } from '../past.ts';
+import { decode, pathOf } from '../path.ts';
 import { link } from '../route.ts';
+import { PAGE, Rows, arrows } from '../rows.tsx';
+import { type Selection, useSelection } from '../selection.ts';
 import { t } from '../texts.ts';
+import { words } from '../texts/files.ts';
 import { History, Panel } from './file.tsx';
 import { Crumbs } from './files.tsx';
-import { DELETED, PastList } from './past-list.tsx';
+import { Cells, Columns, Filter, Unlisted, type View, useView } from './list.tsx';
+import { PastState } from './past-list.tsx';
 
-/** `path` is a folder, or a deleted file of it if `isFile`. */
-export const Deleted = ({ bucket, path, isFile }: { bucket: string; path: string; isFile: boolean }): JSX.Element => {
-  const folder = isFile ? parent(path) : path;
+/** `picked` is the file beside the list. */
+type Props = { bucket: string; folder: string; picked: string | null };
+
+export const Deleted = ({ bucket, folder, picked }: Props): JSX.Element => (
+  <>
+    <header class="head">
+      <Crumbs bucket={bucket} folder={folder} title={t.past.deletedFiles} />
+    </header>
+    <p>{t.past.deletedText}</p>
+    <div class={picked ? 'split picked' : 'split'}>
+      <DeletedList bucket={bucket} folder={folder} picked={picked} />
+      {picked && (
+        <Panel key={picked} path={picked} back={link('deleted', bucket, folder)}>
+          <History bucket={bucket} path={picked} />
+        </Panel>
+      )}
+    </div>
+  </>
+);
+
+const DeletedList = ({ bucket, folder, picked }: Props): JSX.Element => {
+  const view = useView(bucket, folder, { sort: 'modified', reverse: true });
+  const part = (from: number, count: number): Promise<PastEntries> =>
+    ask<PastEntries>(`${view.url}&skip=${from}&n=${count}&deleted=true&recursive=true`);
+  const load = async (from: number, count: number): Promise<PastEntry[]> => (await part(from, count)).entries;
+
+  // This request makes the node record what is being written. So it is repeated after a restore, and not after each change.
+  const needs = [view.url, wanted.value === null];
+  const { data, failure, reload } = useData(() => part(0, PAGE), needs, false);
+  const selection = useSelection(`${folder}?${view.filter}?${data?.total}`, load);
+  const mayRestore = canRestore(useFolder(bucket).folder);
+  const total = data?.total ?? 0;
+
+  const restore = (paths: string[]): void => {
+    const next = link('deleted', bucket, folder);
+    wanted.value = { bucket, path: folder, at: '', time: '', isFolder: true, next, deleted: paths };
+  };
+  const ticked = [...selection.paths.keys()];
+  const isAll = !view.filter && [0, total].includes(ticked.length);
   return (
-    <>
-      <header class="head">
-        <Crumbs bucket={bucket} folder={folder} title={t.past.deletedFiles} />
-      </header>
-      <p>{t.past.deletedText}</p>
-      <div class={isFile ? 'split picked' : 'split'}>
-        <PastList
-          bucket={bucket}
-          folder={folder}
-          query={DELETED}
-          picked={isFile ? path : null}
-          linkTo={(entry) =>
-            link(entry.kind === 'directory' ? 'deleted-folder' : 'deleted-file', bucket, pathOf(entry))
-          }
-        />
-        {isFile && (
-          <Panel key={path} path={path} back={link('deleted', bucket, folder)}>
-            <History bucket={bucket} path={path} />
-          </Panel>
+    <section class="drop" aria-label={t.files0}>
+      <div class="tools" hidden={total === 0 && !view.filter}>
+        <Filter view={view} />
+        {mayRestore && (isAll || ticked.length > 0) && (
+          <button type="button" class="main" onClick={() => restore(isAll ? [] : ticked)}>
+            {isAll ? t.past.restoreAll : t.past.restoreSelected(number(ticked.length))}
+          </button>
         )}
       </div>
-    </>
+      <Unlisted bucket={bucket} failure={failure} again={reload} />
+      {data && total > 0 && <Table {...{ bucket, folder, picked, view, data, selection, needs, load }} />}
+      {data && total === 0 && <p class="empty">{view.filter ? t.noMatch : t.past.noneDeleted}</p>}
+      <p class="sum">
+        <small>
+          {total > 0 && `${t.entries(total, number(total))}. `}
+          {!!data?.temporary && t.past.temporaryLeftOut(data.temporary)}
+        </small>
+      </p>
+    </section>
   );
 };
 
-/** The microsecond before a time of the ledger. */
-const justBefore = (time: string): string => {
-  const micro = Number((/\.(\d+)/.exec(time)?.[1] ?? '').padEnd(6, '0').slice(3, 6));
-  const start = new Date(Date.parse(time) - (micro === 0 ? 1 : 0)).toISOString();
-  return start.replace('Z', `${String((micro + 999) % 1000).padStart(3, '0')}Z`);
+type TableProps = Props & {
+  view: View;
+  data: PastEntries;
+  selection: Selection;
+  needs: unknown[];
+  load: (from: number, count: number) => Promise<PastEntry[]>;
 };
 
-/** The search for the removals of a folder ends after this many changes elsewhere. */
-const MOST_OTHERS = 5000;
+const Table = ({ bucket, folder, picked, view, data, selection, needs, load }: TableProps): JSX.Element => {
+  const { failure, run } = useWork();
+  const depth = folder ? folder.split('/').length : 0;
+  const { size } = selection.paths;
 
-const isWithin = (path: string, folder: string): boolean => `${decode(path)}/`.startsWith(`${decode(folder)}/`);
-
-/** The changes of a history, the newest first. Its notes and exports change nothing. */
-const changesOf = async function* changesOf(url: string): AsyncGenerator<LogLine, undefined> {
-  const reading = new AbortController();
-  try {
-    for await (const line of lines<LogLine>(url, { signal: reading.signal })) {
-      if (line.op !== 'note' && line.op !== 'export') yield line;
-    }
-  } finally {
-    reading.abort();
-  }
-};
-
-const lastChange = async (url: string): Promise<LogLine | undefined> => {
-  for await (const line of changesOf(url)) return line;
-  return undefined;
-};
-
-/** The place of a deleted folder before the removals that emptied it. A folder above it may have had another name then. */
-const beforeEmptied = async (bucket: string, path: string): Promise<string> => {
-  const removal = await lastChange(routeOf(bucket, 'log', path));
-  if (typeof removal?.index !== 'number') throw new Failure('not-found', 'the removal of this folder is not final');
-  const folder = pathOf(removal);
-  let [time, others] = [removal.time, 0];
-  // The history of a deleted folder lacks its files.
-  const url = `${routeOf(bucket, 'log', '')}?before=${removal.index}`;
-  for await (const line of changesOf(url)) {
-    const isInside = isWithin(pathOf(line), folder);
-    others += isInside ? 0 : 1;
-    if (isInside && ['remove', 'rmdir'].includes(line.op)) time = line.time;
-    else if (isInside || isWithin(folder, pathOf(line)) || others === MOST_OTHERS) break;
-  }
-  return pastLink(bucket, justBefore(time), folder);
-};
-
-/** Leads on to the past of a deleted folder. Back then returns to the list. */
-export const DeletedFolder = ({ bucket, path }: { bucket: string; path: string }): JSX.Element => {
-  const { data, failure, reload } = useData(() => beforeEmptied(bucket, path), [bucket, path], false);
-  useEffect(() => {
-    if (data) location.replace(data);
-  }, [data]);
+  const row = (entry: PastEntry, at: number): JSX.Element => {
+    const path = pathOf(entry);
+    const name = safe(decode(path.split('/').slice(depth).join('/') || path));
+    const href = link('deleted-below', bucket, String(depth), path);
+    return (
+      <tr key={path} aria-current={path === picked ? 'true' : undefined}>
+        <td class="pick">
+          <input
+            type="checkbox"
+            aria-label={words.list.tick(name)}
+            checked={selection.paths.has(path)}
+            onClick={({ shiftKey }) => run(() => selection.toggle(entry, at, shiftKey))}
+          />
+        </td>
+        <Cells entry={entry} name={name} href={href} time={entry.deleted ?? entry.modified} />
+        <td>{entry.in_trash ? <Mark state="none">{t.past.inTrash}</Mark> : <PastState entry={entry} />}</td>
+      </tr>
+    );
+  };
   return (
     <>
-      <header class="head">
-        <Crumbs bucket={bucket} folder={parent(path)} title={t.past.deletedFiles} />
-      </header>
-      {failure ? <Trouble failure={failure} again={reload} /> : <Mark state="busy">{t.loading}</Mark>}
+      <Trouble failure={failure} />
+      <table class="files" onKeyDown={arrows}>
+        <Columns view={view} timeLabel={t.past.deleted}>
+          <input
+            type="checkbox"
+            aria-label={words.list.tickAll}
+            checked={size > 0}
+            indeterminate={size > 0 && size < data.total}
+            onClick={() => (size > 0 ? selection.keepOnly([]) : run(() => selection.tickAll(data.total)))}
+          />
+        </Columns>
+        <Rows total={data.total} first={data.entries} needs={needs} isLive={false} load={load} columns={5} row={row} />
+      </table>
     </>
   );
 };

@@ -44,7 +44,7 @@ export const MoreOfFolder = (place: Place): JSX.Element | null => {
 const nameOf = ({ bucket, path }: Place): string =>
   path ? join(labelOf(bucket), safe(decode(path))) : labelOf(bucket);
 
-type Begun = { passphrase: string | null; partial: boolean; differs: string | null; home: string | null };
+type Begun = { passphrase: string | null; partial: boolean; address: ExportAddress };
 type Props = Place & { isEncrypted: boolean };
 
 export const Export = ({ close, ...props }: Props & { close: () => void }): JSX.Element => {
@@ -60,6 +60,7 @@ export const Export = ({ close, ...props }: Props & { close: () => void }): JSX.
 const Question = ({ isEncrypted, done, ...place }: Props & { done: (begun: Begun) => void }): JSX.Element => {
   const { bucket, path, moment } = place;
   const [encrypts, setEncrypts] = useState(isEncrypted);
+  const [trash, setTrash] = useState(false);
   const [chosen, setChosen] = useState(randomPassphrase);
   const { busy, failure, run } = useWork();
   // Closing the dialog stops the export, because nobody would see its passphrase.
@@ -70,19 +71,11 @@ const Question = ({ isEncrypted, done, ...place }: Props & { done: (begun: Begun
   const send = (event: SubmitEvent): void => {
     event.preventDefault();
     const partial = event.submitter?.getAttribute('name') === 'partial';
-    const json: NewExport = { bucket, ...named(path), at: moment?.at ?? null, partial, passphrase };
+    const json: NewExport = { bucket, ...named(path), at: moment?.at ?? null, partial, trash, passphrase };
     run(async () => {
-      const {
-        url,
-        differs = null,
-        home = null,
-      } = await ask<ExportAddress>('/v1/exports', {
-        method: 'POST',
-        json,
-        signal: closed.signal,
-      });
-      save(url, '');
-      done({ passphrase, partial, differs, home });
+      const address = await ask<ExportAddress>('/v1/exports', { method: 'POST', json, signal: closed.signal });
+      save(address.url, '');
+      done({ passphrase, partial, address });
     });
   };
   const words = t.evidence;
@@ -94,6 +87,7 @@ const Question = ({ isEncrypted, done, ...place }: Props & { done: (begun: Begun
       </p>
       {may('owner') && <Confirmed />}
       {isEncrypted && <p>{words.plain}</p>}
+      {!path && <Tick label={words.withTrash} is={trash} set={setTrash} />}
       <Tick label={words.encrypt} is={encrypts} set={setEncrypts} />
       {encrypts && (
         <>
@@ -136,7 +130,8 @@ const Confirmed = (): JSX.Element | null => {
   );
 };
 
-const Saving = ({ passphrase, partial, differs, home }: Begun): JSX.Element => {
+const Saving = ({ passphrase, partial, address }: Begun): JSX.Element => {
+  const { differs = null, home } = address;
   // The button that had the focus is gone.
   const first = useRef<HTMLParagraphElement>(null);
   useEffect(() => first.current?.focus(), []);
@@ -150,6 +145,7 @@ const Saving = ({ passphrase, partial, differs, home }: Begun): JSX.Element => {
           <Mark state="warn">{t.evidence.differs(safe(differs) || '/')}</Mark>
         </p>
       )}
+      {address.leaves_out_trash && <p>{t.evidence.withoutTrash}</p>}
       {home && (
         <p>
           <Mark state="warn">{t.evidence.home(home)}</Mark>

@@ -3,6 +3,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Entries, Entry, Findings, LogEntry, Match, VersionLine } from '../api-types.ts';
 import { all, ask, post, request } from '../api.ts';
+import { Tick } from '../form.tsx';
 import { safe, size } from '../format.ts';
 import { digest } from '../hash.ts';
 import { useData } from '../live.ts';
@@ -229,14 +230,25 @@ type RowsProps = {
   old: OldCopy | null;
 };
 
+/** A save through a temporary file ends with a rename, but people know it as a save. */
+const asSave = (line: LogEntry): LogEntry =>
+  line.op === 'rename' && line.event?.kind === 'saved' ? { ...line, op: 'put', from: null } : line;
+
 /** A note stands below the change that it is about. It has a row of its own if that change is not shown. */
 const HistoryRows = ({ bucket, path, history, versions, mayRestore, old }: RowsProps): JSX.Element => {
+  const [showsAll, setShowsAll] = useState(false);
+  const isStep = (line: LogEntry): boolean =>
+    line.event?.kind === 'temporary' && !versions.some(({ txid }) => txid === line.txid);
+  const steps = history.filter(isStep).length;
+  const shown = showsAll ? history : history.filter((line) => !isStep(line));
+
   const notes = history.filter(isNote).toReversed();
   const row = (line: LogEntry): JSX.Element => (
     <li key={line.txid} class={old?.versions.includes(line.txid) ? 'found' : ''}>
       <Moment of={line.time} />
       <br />
-      <What line={line} />
+      {isStep(line) && `${safe(line.path ?? '')} `}
+      <What line={showsAll ? line : asSave(line)} />
       <By line={line} />
       <br />
       <Standing line={line} />
@@ -257,18 +269,23 @@ const HistoryRows = ({ bucket, path, history, versions, mayRestore, old }: RowsP
     </li>
   );
   const lone = (note: LogEntry): JSX.Element | false =>
-    !history.some((line) => isAbout(note, line)) && (
+    !shown.some((line) => isAbout(note, line)) && (
       <li key={note.txid}>
         <OneNote line={note} />
       </li>
     );
-  return <ol class="line">{history.map((line) => (isNote(line) ? lone(line) : row(line)))}</ol>;
+  return (
+    <>
+      {steps > 0 && <Tick label={t.past.showSteps(steps)} is={showsAll} set={setShowsAll} />}
+      <ol class="line">{shown.map((line) => (isNote(line) ? lone(line) : row(line)))}</ol>
+    </>
+  );
 };
 
 /** What happened to a file, with its versions. An old copy can be compared with them. */
 export const History = ({ bucket, path }: { bucket: string; path: string }): JSX.Element => {
   const [most, setMost] = useState(ROWS);
-  const url = `${routeOf(bucket, 'log', path)}?n=${most}`;
+  const url = `${routeOf(bucket, 'log', path)}?n=${most}&events=true`;
   const { data, failure, reload } = useData(() => all<LogEntry>(url), [url]);
   const changes = data?.filter((line) => !isNote(line)) ?? [];
   const versions = useVersions(bucket, path, changes, most);

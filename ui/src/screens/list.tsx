@@ -24,9 +24,9 @@ export type View = {
 };
 
 /** A filter counts only for the folder in which it was typed. */
-export const useView = (bucket: string, folder: string): View => {
+export const useView = (bucket: string, folder: string, first: Order = { sort: 'name', reverse: false }): View => {
   const [typed, setTyped] = useState({ folder, text: '' });
-  const [order, setOrder] = useState<Order>({ sort: 'name', reverse: false });
+  const [order, setOrder] = useState(first);
   const filter = typed.folder === folder ? typed.text : '';
   const query = `sort=${order.sort}&reverse=${order.reverse}&name=${encodeURIComponent(filter)}`;
   const url = `/v1/buckets/${bucket}/entries/${folder}?${query}`;
@@ -58,10 +58,10 @@ export const Unlisted = ({ bucket, failure, again }: UnlistedProps): JSX.Element
     <Trouble failure={failure} again={again} />
   );
 
-/** `children` are the head of a first column. With `fixedTime`, the times have that name and cannot be sorted. */
-type ColumnsProps = { view: View; fixedTime?: string | undefined; children?: ComponentChildren };
+/** `children` are the head of a first column. `timeLabel` names the column of times. */
+type ColumnsProps = { view: View; timeLabel?: string; children?: ComponentChildren };
 
-export const Columns = ({ view: { order, setOrder }, fixedTime, children }: ColumnsProps): JSX.Element => {
+export const Columns = ({ view: { order, setOrder }, timeLabel = t.changed, children }: ColumnsProps): JSX.Element => {
   const head = (sort: Column, label: string, style: string): JSX.Element => {
     const isSorted = order.sort === sort;
     // The largest and the newest files come first.
@@ -81,13 +81,7 @@ export const Columns = ({ view: { order, setOrder }, fixedTime, children }: Colu
         {children && <td class="pick">{children}</td>}
         {head('name', t.name, '')}
         {head('size', t.size, 'num')}
-        {fixedTime ? (
-          <th scope="col" class="wide">
-            {fixedTime}
-          </th>
-        ) : (
-          head('modified', t.changed, 'wide')
-        )}
+        {head('modified', timeLabel, 'wide')}
         <th scope="col">{t.state}</th>
       </tr>
     </thead>
@@ -96,9 +90,10 @@ export const Columns = ({ view: { order, setOrder }, fixedTime, children }: Colu
 
 export const nameOf = (path: string): string => safe(decode(last(path)));
 
+type CellsProps = { entry: Entry; name?: string; href: string; time: string };
+
 /** Name, size and time of an entry. For those who do not see the icon, the name of a folder ends with a slash. */
-export const Cells = ({ entry, href, time }: { entry: Entry; href: string; time: string }): JSX.Element => {
-  const name = nameOf(pathOf(entry));
+export const Cells = ({ entry, name = nameOf(pathOf(entry)), href, time }: CellsProps): JSX.Element => {
   const isFolder = entry.kind === 'directory';
   return (
     <>

@@ -1,4 +1,4 @@
-// A table of entries that are not there like this any more: those of a moment, or the deleted ones.
+// A table of the entries that a folder had at one moment.
 import type { JSX } from 'preact';
 import type { PastEntries, PastEntry } from '../api-types.ts';
 import { Failure, ask } from '../api.ts';
@@ -10,9 +10,6 @@ import { PAGE, Rows, arrows } from '../rows.tsx';
 import { t } from '../texts.ts';
 import { Cells, Columns, Filter, Unlisted, useView } from './list.tsx';
 
-/** The query for the deleted entries of a folder. */
-export const DELETED = 'deleted=true';
-
 export const PastState = ({ entry }: { entry: PastEntry }): JSX.Element | null => {
   if (entry.kind === 'directory') return null;
   if (!entry.kept) return <Mark state="warn">{t.past.isNotKept}</Mark>;
@@ -23,7 +20,7 @@ export const PastState = ({ entry }: { entry: PastEntry }): JSX.Element | null =
 type Props = {
   bucket: string;
   folder: string;
-  /** A moment, or `DELETED`. */
+  /** The moment. */
   query: string;
   picked: string | null;
   linkTo: (entry: PastEntry) => string;
@@ -35,23 +32,21 @@ export const PastList = ({ bucket, folder, query, picked, linkTo }: Props): JSX.
   const load = (from: number, count: number): Promise<PastEntries> =>
     ask<PastEntries>(`${view.url}&skip=${from}&n=${count}&${query}`);
   const needs = [view.url, query];
-  // The past does not change, and a list of deleted entries makes the node record what is being written.
+  // The past does not change.
   const { data, failure, reload } = useData(() => load(0, PAGE), needs, false);
-  const isDeleted = query === DELETED;
-  const isAbsent = failure?.kind === 'file-missing' && !isDeleted;
+  const isAbsent = failure?.kind === 'file-missing';
   const total = data?.total ?? 0;
   const row = (entry: PastEntry): JSX.Element => {
     const path = pathOf(entry);
     return (
       <tr key={path} aria-current={path === picked ? 'true' : undefined}>
-        <Cells entry={entry} href={linkTo(entry)} time={entry.deleted ?? entry.modified} />
+        <Cells entry={entry} href={linkTo(entry)} time={entry.modified} />
         <td>
           <PastState entry={entry} />
         </td>
       </tr>
     );
   };
-  const none = isDeleted ? t.past.noneDeleted : t.past.wasEmpty;
   return (
     <section class="drop" aria-label={t.files0}>
       {(total > 0 || filter) && (
@@ -66,7 +61,7 @@ export const PastList = ({ bucket, folder, query, picked, linkTo }: Props): JSX.
       />
       {total > 0 && (
         <table class="files" onKeyDown={arrows}>
-          <Columns view={view} fixedTime={isDeleted ? t.past.deleted : undefined} />
+          <Columns view={view} />
           <Rows
             total={total}
             first={data?.entries ?? []}
@@ -78,7 +73,7 @@ export const PastList = ({ bucket, folder, query, picked, linkTo }: Props): JSX.
           />
         </table>
       )}
-      {data && total === 0 && <p class="empty">{filter ? t.noMatch : none}</p>}
+      {data && total === 0 && <p class="empty">{filter ? t.noMatch : t.past.wasEmpty}</p>}
       {total > 0 && (
         <p class="sum">
           <small>{t.entries(total, number(total))}</small>

@@ -34,11 +34,16 @@ const Warning = ({ text, entries }: { text: string; entries: WirePath[] }): JSX.
   </div>
 );
 
+const aimOf = ({ time, undoes, deleted }: Wanted, name: string): string => {
+  if (deleted) return t.restore.deletedAim;
+  if (time === null) return t.restore.undoAim(name);
+  return undoes ? t.restore.undoFromAim(name, local(time)) : t.restore.aim(name, local(time));
+};
+
 /** What comes back, and for one file what it replaces. */
 export const Aim = ({ what, name }: { what: Wanted; name: string }): JSX.Element => (
   <p>
-    {what.time === null ? t.restore.undoAim(name) : t.restore.aim(name, local(what.time))}{' '}
-    {!what.isFolder && what.time !== null && <Replaced what={what} />}
+    {aimOf(what, name)} {!what.isFolder && what.time !== null && <Replaced what={what} />}
   </p>
 );
 
@@ -142,7 +147,7 @@ export const Plan = ({ what, plan, agree, again, close }: PlanProps): JSX.Elemen
   const [givesUp, setGivesUp] = useState(false);
   const { restored, removed, folders, skipped, lost } = plan;
   const hasWork = restored + removed + folders > 0;
-  const label = what.time === null ? t.restore.undo : t.restore.goOn;
+  const label = what.time === null || what.undoes ? t.restore.undo : t.restore.goOn;
   return (
     <>
       <p role="status">
@@ -154,7 +159,7 @@ export const Plan = ({ what, plan, agree, again, close }: PlanProps): JSX.Elemen
         </b>
       </p>
       <Remarks of={plan} />
-      {what.isFolder && <ChangesSince what={what} />}
+      {what.isFolder && !what.deleted && <ChangesSince what={what} />}
       <Skipped skipped={skipped} />
       {lost > 0 && (
         <div class="trouble">

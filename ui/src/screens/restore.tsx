@@ -7,7 +7,7 @@ import { Tick } from '../form.tsx';
 import { safe, size } from '../format.ts';
 import { Dialog, Mark, Said, Trouble } from '../parts.tsx';
 import { type Wanted, atQuery, routeOf, wanted, work } from '../past.ts';
-import { decode, last, pathOf } from '../path.ts';
+import { decode, last, named, pathOf } from '../path.ts';
 import { notice } from '../session.ts';
 import { t } from '../texts.ts';
 import { Aim, Plan, Remarks, Skipped, isMixed } from './restore-plan.tsx';
@@ -26,7 +26,7 @@ const explained = (error: unknown, request: AbortSignal, awaitsStart: boolean): 
   return awaitsStart && failure.kind === 'busy' ? new Failure('other-plan', failure.message) : failure;
 };
 
-const useRun = ({ bucket, path, at }: Wanted): Runner => {
+const useRun = ({ bucket, path, at, deleted }: Wanted): Runner => {
   const [run, setRun] = useState<Run>({ isDry: true });
   const current = useRef<AbortController | null>(null);
   const stop = (): void => current.current?.abort();
@@ -40,11 +40,12 @@ const useRun = ({ bucket, path, at }: Wanted): Runner => {
     };
     setRun({ isDry });
     // With force, the node lists what it skips. It follows only the plan that the person has agreed to.
-    const query = `${atQuery(at)}&delete=${removes}&force=true&${isDry ? 'dry_run=true' : `plan_id=${planId}`}`;
+    const aim = deleted ? 'deleted=true' : `${atQuery(at)}&delete=${removes}`;
+    const query = `${aim}&force=true&${isDry ? 'dry_run=true' : `plan_id=${planId}`}`;
     let awaitsStart = !isDry;
     work<Restored, Line>(
       `${routeOf(bucket, 'restore', path)}?${query}`,
-      { method: 'POST', signal: own.signal },
+      { method: 'POST', signal: own.signal, ...(deleted && { json: { paths: deleted.map(named) } }) },
       ({ progress, plan }) => {
         if (plan) awaitsStart = false;
         add(plan ? { progress, plan } : { progress });
@@ -63,7 +64,7 @@ export const Restore = (): JSX.Element | null =>
 const Question = ({ what }: { what: Wanted }): JSX.Element => {
   const isUndo = what.time === null;
   const { run, start, stop } = useRun(what);
-  const [removes, setRemoves] = useState(isUndo);
+  const [removes, setRemoves] = useState(isUndo || !!what.undoes);
   const [hasChanged, setChanged] = useState(isUndo);
   useEffect(() => start(true, removes), [removes]);
   useEffect(() => setChanged((old) => old || !!run.plan), [run.plan]);
@@ -75,12 +76,13 @@ const Question = ({ what }: { what: Wanted }): JSX.Element => {
     if (hasChanged) location.hash = what.next;
   };
   const again = (): void => start(true, removes);
-  const title = isUndo ? t.restore.undoTitle(name) : t.restore.title(name);
+  const title = isUndo || what.undoes ? t.restore.undoTitle(name) : t.restore.title(name);
+  const mayRemove = run.isDry && what.isFolder && !isUndo && !what.deleted;
   // Escape closes a dialog whatever the page wants, so each step has a new one.
   return (
     <Dialog key={`${run.isDry} ${isWorking}`} title={title} close={isWorking ? stop : close}>
       {run.isDry && <Aim what={what} name={name} />}
-      {run.isDry && what.isFolder && !isUndo && <Tick label={t.restore.removeNewer} is={removes} set={setRemoves} />}
+      {mayRemove && <Tick label={t.restore.removeNewer} is={removes} set={setRemoves} />}
       {!isOver && <Working run={run} />}
       {run.failure && run.plan && <p role="alert">{t.restore.interrupted}</p>}
       <Trouble failure={run.failure ?? null} again={again} isOpen={run.failure?.kind !== 'interrupted'} />
@@ -88,7 +90,7 @@ const Question = ({ what }: { what: Wanted }): JSX.Element => {
         <Plan what={what} plan={run.result} agree={(id) => start(false, removes, id)} again={again} close={close} />
       ) : (
         <>
-          {run.result && <Outcome result={run.result} name={name} isUndo={isUndo} />}
+          {run.result && <Outcome result={run.result} name={name} what={what} />}
           <div class="row">
             {isOver && !isUndo && <Undo what={what} done={run.result ?? run.plan?.result} />}
             <button type="button" onClick={isWorking ? stop : close}>
@@ -116,8 +118,9 @@ const Working = ({ run: { progress, plan } }: { run: Run }): JSX.Element => {
 };
 
 /** There is no tick if anything was skipped, and "as it was" is said only if that is the whole truth. */
-const Outcome = ({ result, name, isUndo }: { result: Restored; name: string; isUndo: boolean }): JSX.Element => {
+const Outcome = ({ result, name, what }: { result: Restored; name: string; what: Wanted }): JSX.Element => {
   const isExact =
+    !what.deleted &&
     result.newer + (result.special ?? 0) === 0 &&
     result.were_open.length === 0 &&
     !result.moment.may_hide_files &&
@@ -126,7 +129,7 @@ const Outcome = ({ result, name, isUndo }: { result: Restored; name: string; isU
     !result.journals &&
     !result.moment.snapshot?.lacks_metadata &&
     !isMixed(result);
-  const success = !isExact ? t.restore.doneNearly : isUndo ? t.restore.undone : t.restore.done(name);
+  const success = !isExact ? t.restore.doneNearly : what.time === null ? t.restore.undone : t.restore.done(name);
   return (
     <div role="status">
       <p class="big">
@@ -144,7 +147,7 @@ const Undo = ({ what, done }: { what: Wanted; done: Restored | undefined }): JSX
   const path = pathOf(done.undo_path);
   const isFolder = what.isFolder || decode(path) !== decode(what.path);
   const undo = (): void => {
-    wanted.value = { ...what, path, isFolder, at: String(done.undo), time: null };
+    wanted.value = { bucket: what.bucket, path, isFolder, at: String(done.undo), time: null, next: what.next };
   };
   return (
     <button type="button" onClick={undo}>

@@ -86,7 +86,7 @@ export const Search = ({ text, file }: { text: string; file: string }): JSX.Elem
 };
 
 const screenOf = ({ current, kind }: Match): string => {
-  if (kind === 'directory') return current ? 'folders' : 'deleted-folder';
+  if (kind === 'directory') return current ? 'folders' : 'deleted';
   return current ? 'file' : 'deleted-file';
 };
 

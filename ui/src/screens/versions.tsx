@@ -7,6 +7,7 @@ import { Ask } from '../form.tsx';
 import { local, safe, size } from '../format.ts';
 import { useData } from '../live.ts';
 import { Mark, Trouble } from '../parts.tsx';
+import { pastLink } from '../past.ts';
 import { t } from '../texts.ts';
 import { Crumbs } from './files.tsx';
 import { useChange } from './keeping.tsx';
@@ -61,9 +62,35 @@ const Summary = ({ kept }: { kept: VersionsReply }): JSX.Element => {
       )}
       {!!kept.deleted_bytes && <p>{t.keeping.deleted(size(kept.deleted_bytes))}</p>}
       {kept.complete_since_time && <p>{t.keeping.complete(local(kept.complete_since_time))}</p>}
+      <Thinned kept={kept} />
     </div>
   );
 };
+
+/** What the folder has given up for room, and the snapshots that are left of that time. */
+const Thinned = ({ kept: { bucket, dropped, snapshots, busy } }: { kept: VersionsReply }): JSX.Element => (
+  <>
+    {dropped && <p>{t.keeping.dropped(local(dropped.time), dropped.versions, dropped.second_copies)}</p>}
+    {!!dropped?.months && (
+      <p>
+        <Mark state="warn">{t.keeping.lostMonths(dropped.months)}</Mark>
+      </p>
+    )}
+    {busy && <p>{t.keeping.busy(busy.map(({ path }) => safe(path ?? '')).join(', '))}</p>}
+    {snapshots && (
+      <details>
+        <summary>{t.keeping.snapshots(snapshots.length)}</summary>
+        <ul class="names">
+          {snapshots.toReversed().map(({ time }) => (
+            <li key={time}>
+              <a href={pastLink(bucket, time, '')}>{local(time)}</a>
+            </li>
+          ))}
+        </ul>
+      </details>
+    )}
+  </>
+);
 
 /** Which warning these settings need, if they erase something or allow that. */
 const erasure = (kept: VersionsReply, { mode, days, space }: VersionsRequest): VersionsMode | null => {

@@ -17,6 +17,8 @@ export const evidence: typeof en.evidence = {
   tooLong: 'Das ist zu lang. Programme zum Entpacken nehmen höchstens 99 Bytes an',
   now: 'Exportieren',
   working: 'Die Dateien werden durchgesehen',
+  withTrash: 'Auch die Inhalte der Dateien im Papierkorb exportieren',
+  withoutTrash: 'Das Paket nennt die Dateien im Papierkorb, enthält aber nicht ihre Inhalte.',
   partial: 'Ohne sie exportieren',
   partialText:
     'Sie können die Dateien weglassen, deren Inhalt nicht verfügbar ist. Das Paket nennt sie, und seine Prüfung sagt, dass sie fehlen.',

@@ -36,6 +36,7 @@ export const health: typeof en.health = {
     'files-differ': 'Dateien weichen vom Protokoll ab',
     'mass-change': 'Viele Dateien wurden überschrieben oder gelöscht',
     'versions-missing': 'Nicht alle Inhalte werden aufbewahrt',
+    'versions-dropped': 'Alte Fassungen wurden verworfen, um Platz zu schaffen',
     'versions-damaged': 'Fassungen waren beschädigt',
     'checks-off': 'Dateien werden nicht regelmäßig geprüft',
     'check-overdue': 'Eine regelmäßige Prüfung ist überfällig',

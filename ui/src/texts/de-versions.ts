@@ -37,9 +37,17 @@ export const past: typeof en.past = {
   begins: (time) => `Seine Geschichte beginnt am ${time}.`,
   deletedFiles: 'Gelöschte Dateien',
   deleted: 'Gelöscht',
-  noneDeleted: 'Aus diesem Ordner wurde nichts gelöscht.',
+  noneDeleted: 'Aus diesem Ordner und seinen Unterordnern wurde nichts gelöscht.',
   deletedText:
-    'Öffnen Sie eine Datei, um ihre Fassungen zu sehen und eine zurückzuholen. Ein Ordner öffnet sich so, wie er war, bevor er geleert wurde.',
+    'Die Liste umfasst Unterordner und den Papierkorb. Wählen Sie Dateien zum Wiederherstellen aus, oder öffnen Sie eine, um ihre Fassungen zu sehen.',
+  inTrash: 'im Papierkorb',
+  restoreAll: 'Alle wiederherstellen',
+  restoreSelected: (count) => `${count} ausgewählte wiederherstellen`,
+  temporaryLeftOut: (count) =>
+    `Sperrdateien und temporäre Dateien sind nicht aufgeführt (${count.toLocaleString('de')}).`,
+  showSteps: (count) => `Auch die Zwischenschritte beim Speichern zeigen (${count.toLocaleString('de')})`,
+  clockJump: (from, to) =>
+    `Die Uhr wurde von ${from} auf ${to} zurückgestellt. Vielleicht ist dies nicht der gemeinte Zeitpunkt.`,
   proveState: 'Auch nachweisen, dass es damals noch die aktuelle Fassung war. Das kann eine Weile dauern.',
   proofOfVersion: 'Der Nachweis gilt dieser Fassung. Er zeigt nicht, wie lange die Datei so blieb.',
 };
@@ -49,6 +57,10 @@ export const restore: typeof en.restore = {
   undoTitle: (name) => `Rückgängig machen: ${name}`,
   aim: (name, time) => `${name} wird wieder wie am ${time}.`,
   undoAim: (name) => `${name} wird wieder wie vor dem Zurückholen.`,
+  undoFromAim: (name, time) =>
+    `Das macht die Änderung vom ${time} und alle späteren in ${name} rückgängig, egal von wem sie stammen.`,
+  deletedAim:
+    'Jede gelöschte Datei wird mit ihrem letzten Inhalt wiederhergestellt. Vorhandene Dateien bleiben unverändert.',
   comparing: (count) => `Wird verglichen: bisher ${files(count)}. Noch ist nichts geändert`,
   writing: (done, all) => `Wird zurückgeholt: ${done} von ${all}`,
   replaces: (size, time) => `Das ersetzt die jetzige Datei. Sie hat ${size} und ist vom ${time}.`,
@@ -126,6 +138,11 @@ export const keeping: typeof en.keeping = {
     `Ein früherer Ordner mit diesem Namen wurde gelöscht. Seine Fassungen belegen hier noch ${bytes}.`,
   spaceUsed: 'Platz, den Fassungen belegen',
   complete: (time) => `Jeder Inhalt seit dem ${time} ist aufbewahrt.`,
+  dropped: (time, versions, copies) =>
+    `Zuletzt Platz geschaffen: ${time}. Verworfene alte Fassungen: ${versions.toLocaleString('de')}. Verworfene Zweitkopien unveränderter Dateien: ${copies.toLocaleString('de')}.`,
+  lostMonths: (count) => `${count} ${one(count, 'monatlicher Snapshot ging', 'monatliche Snapshots gingen')} verloren.`,
+  busy: (names) => `Diese Dateien ändern sich so oft, dass nur einige ihrer Fassungen aufbewahrt werden: ${names}`,
+  snapshots: (count) => `Vollständige Snapshots der älteren Geschichte (${count.toLocaleString('de')})`,
   problem: 'Nicht alle Inhalte sind aufbewahrt',
   problemText:
     'Änderungen werden weiter aufgezeichnet. Wenn Platz fehlt, erlauben Sie hier mehr, oder schaffen Sie Platz auf der Festplatte.',

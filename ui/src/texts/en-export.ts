@@ -16,6 +16,8 @@ export const evidence = {
   tooLong: 'This is too long. Programs that unpack take at most 99 bytes',
   now: 'Export',
   working: 'Looking at the files',
+  withTrash: 'Include the contents of files in the trash',
+  withoutTrash: 'The package lists the files in the trash, but does not have their contents.',
   partial: 'Export without them',
   partialText:
     'You can leave out the files whose content is not available. The package lists them, and its check says that they are missing.',

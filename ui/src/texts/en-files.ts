@@ -53,6 +53,32 @@ export const activity = {
   everybody: 'Everybody',
   changes: (count: number, shown: string) => `${shown} ${count === 1 ? 'change' : 'changes'}`,
   onlyNewest: (count: string) => `Only the newest ${count} of this period were read. The table has all`,
+  somebody: 'Somebody',
+  /** The words before and after the name. */
+  did: {
+    created: ['created', ''],
+    saved: ['saved', ''],
+    touched: ['changed the properties of', ''],
+    moved: ['moved', ''],
+    trashed: ['moved', 'to the trash'],
+    deleted: ['deleted', ''],
+  },
+  files: (count: string) => `${count} files`,
+  filesAndFolders: (count: string) => `${count} files and folders`,
+  movedTo: 'to',
+  burst: (who: string, count: string, parts: string) => `${who} made ${count} changes: ${parts}`,
+  counted: {
+    created: 'created',
+    saved: 'saved',
+    touched: 'with new properties',
+    moved: 'moved',
+    trashed: 'moved to the trash',
+    deleted: 'deleted',
+  },
+  steps: (count: string) => `${count} steps`,
+  temporary: (count: number, shown: string) =>
+    `${shown} ${count === 1 ? 'change' : 'changes'} to lock files and temporary files`,
+  undo: 'Undo from here',
   save: 'Save as a table',
   file: (name: string) => `${name} changes.csv`,
 };

@@ -35,6 +35,7 @@ export const health = {
     'files-differ': 'Files differ from the ledger',
     'mass-change': 'Many files were overwritten or deleted',
     'versions-missing': 'Not all contents are kept',
+    'versions-dropped': 'Old versions were dropped to make room',
     'versions-damaged': 'Versions were damaged',
     'checks-off': 'Files are not checked regularly',
     'check-overdue': 'A regular check is overdue',

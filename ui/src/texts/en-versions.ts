@@ -36,9 +36,16 @@ export const past = {
   begins: (time: string) => `Its history begins on ${time}.`,
   deletedFiles: 'Deleted files',
   deleted: 'Deleted',
-  noneDeleted: 'Nothing was deleted from this folder.',
+  noneDeleted: 'Nothing was deleted from this folder or its subfolders.',
   deletedText:
-    'Open a file to see its versions, and to bring one back. A folder opens as it was before it was emptied.',
+    'This list includes subfolders and the trash. Select files to restore them, or open one to see its versions.',
+  inTrash: 'in the trash',
+  restoreAll: 'Restore all',
+  restoreSelected: (count: string) => `Restore ${count} selected`,
+  temporaryLeftOut: (count: number) => `Lock files and temporary files are not listed (${count.toLocaleString('en')}).`,
+  showSteps: (count: number) => `Also show the temporary steps of saves (${count.toLocaleString('en')})`,
+  clockJump: (from: string, to: string) =>
+    `The clock was set back from ${from} to ${to}, so this may not be the moment that you mean.`,
   proveState: 'Also prove that it was still the current version then. This can take a while.',
   proofOfVersion: 'The proof is about this version. It does not show how long the file stayed like that.',
 };
@@ -49,6 +56,9 @@ export const restore = {
   undoTitle: (name: string) => `Undo: ${name}`,
   aim: (name: string, time: string) => `${name} becomes as it was on ${time}.`,
   undoAim: (name: string) => `${name} becomes as it was before you brought it back.`,
+  undoFromAim: (name: string, time: string) =>
+    `This undoes the change of ${time} and all later changes in ${name}, whoever made them.`,
+  deletedAim: 'Each deleted file is restored with its last content. No present file is changed.',
   comparing: (count: number) => `Comparing: ${files(count)} so far. Nothing is changed yet`,
   writing: (done: string, all: string) => `Bringing back: ${done} of ${all}`,
   replaces: (size: string, time: string) => `This replaces the present file, which has ${size} and is of ${time}.`,
@@ -126,6 +136,11 @@ export const keeping = {
   deleted: (bytes: string) => `An earlier folder with this name was deleted. Its versions still take ${bytes} here.`,
   spaceUsed: 'Space that versions use',
   complete: (time: string) => `Every content since ${time} is kept.`,
+  dropped: (time: string, versions: number, copies: number) =>
+    `Last cleanup to make room: ${time}. Old versions dropped: ${versions.toLocaleString('en')}. Second copies of unchanged files dropped: ${copies.toLocaleString('en')}.`,
+  lostMonths: (count: number) => `${count} monthly ${one(count, 'snapshot was', 'snapshots were')} lost.`,
+  busy: (names: string) => `These files change so often that only some of their versions are kept: ${names}`,
+  snapshots: (count: number) => `Complete snapshots of the older history (${count.toLocaleString('en')})`,
   problem: 'Not all contents are kept',
   problemText: 'Changes are still recorded. If space is lacking, allow more of it here, or make room on the disk.',
   invitation: 'This folder keeps no versions yet, so an overwritten or deleted file cannot be brought back.',
