@@ -16,7 +16,7 @@ check_python() {
     local mypy=("$tools/lint/bin/mypy" --strict --no-error-summary --cache-dir "$tools/lint/cache")
     install_python lint ruff==0.17.8 mypy==2.5.0
     "$tools/lint/bin/ruff" check --quiet --no-cache .
-    "${mypy[@]}" benches/versions/run.py tests/it/authority.py
+    "${mypy[@]}" benches/versions tests/it/authority.py
     "${mypy[@]}" benches/evidence/run.py scripts/released_api.py
     "${mypy[@]}" benches/offsite/run.py tests/it/s3_server.py
     "${mypy[@]}" benches/snapshots/run.py

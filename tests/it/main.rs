@@ -49,6 +49,7 @@ mod follow;
 mod forget;
 mod fuse_edge_cases;
 mod grpc;
+mod history;
 mod homes;
 mod hostile_clients;
 mod hung_backing;

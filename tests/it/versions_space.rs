@@ -72,16 +72,19 @@ fn without_protection_the_contents_that_were_replaced_longest_ago_go_first() {
     // Nothing goes for a content that can never fit.
     assert!(!Version::put(&root, "docs/huge", 103, 3_000_000).is_kept(&root));
     assert!(versions[12].is_kept(&root));
-    assert!(Version::put(&root, "docs/large", 104, 1_200_000).is_kept(&root));
+    assert!(Version::put(&root, "docs/a", 104, 1_200_000).is_kept(&root));
 }
 
 // docs: VERSIONS#space
 #[test]
-fn age_drops_nothing_until_a_present_file_needs_the_room() {
+fn age_drops_nothing_until_a_save_needs_the_room() {
     let root = with_docs("");
     root.run("bucket versions docs --space 2M").expect(0);
     let old = Version::put(&root, "docs/a", 1, 1_200_000);
     root.run("remove a docs").expect(0);
+    for name in ["docs/2", "docs/3"] {
+        Version::put(&root, name, 0, 10);
+    }
     later(&root, 400, "sync --strict").expect(0);
     let waiting = [2, 3].map(|seed| Version::put(&root, &format!("docs/{seed}"), seed, 1_200_000));
     later(&root, 29, "sync --strict").expect(14);

@@ -332,6 +332,12 @@ rows! {
         cause: "wizefs bucket versions docs --space 1M; noise 3M > big; wizefs put big docs",
         repair: "sed -i s/SIZE/1G/ remedy; follow 'wizefs bucket versions docs --space 1G'",
     }
+    old_versions_dropped {
+        code: "versions-dropped",
+        subject: "docs",
+        cause: "wizefs bucket versions docs --space 2M --days 0; for n in $(seq 12); do noise 200K $n > f; wizefs put f docs; done",
+        repair: "acknowledge",
+    }
     outside_file_without_room_for_a_version {
         code: "bytes-lost",
         subject: "docs",

@@ -1,0 +1,71 @@
+//! Each command follows a document through saves and renames, and takes no other document for it.
+
+use super::*;
+
+// docs: VERSIONS#documents
+#[test]
+fn a_document_keeps_its_versions_through_all_ways_of_saving_and_a_rename() {
+    run_plain_and_encrypted(
+        r#"mkdir m/a m/b; echo first > m/a/draft; first=$(take)
+        for program in word libreoffice vim rsync; do $program m/a/draft $program; done
+        mv m/a/draft m/b/final; word m/b/final last
+
+        wizefs versions s/b/final --json | field txid > versions
+        for version in $(cat versions); do wizefs get b/final s - --at $version; done | uniq | tee texts
+        [ "$(echo $(cat texts))" = 'last rsync vim libreoffice word first' ]
+
+        wizefs diff s $first | tee changes; grep 'moved .*a/draft -> b/final' changes; never 1 grep -E 'added|removed|tmp' changes
+        wizefs restore s/b/final; has m/b/final rsync
+        wizefs restore s/b/final --at $first 2>&1 | says a/draft; has m/b/final first; [ ! -e m/a/draft ]"#,
+    );
+}
+
+// docs: VERSIONS#documents
+#[test]
+fn the_log_has_every_transaction_and_one_save_among_them() {
+    run_plain_and_encrypted(
+        r#"echo 1 > m/report; wizefs sync; word m/report 2; vim m/report 3
+        curl -sS --unix-socket root/node.sock 'http://localhost/v1/buckets/s/log?events=true' | tee log
+        [ $(wc -l < log) = $(wizefs log s --json -n 100 | wc -l) ]; wizefs log s --json | never 1 grep event
+        [ "$(echo $(grep '"event"' log | grep -e report -e WR | sed 's/.*"event":{"kind":"\([a-z]*\)".*/\1/' | grep -v temporary))" = 'saved saved created' ]"#,
+    );
+}
+
+// docs: VERSIONS#erasing
+#[test]
+fn forget_names_what_goes_and_spares_a_document_that_only_had_the_name() {
+    run_plain_and_encrypted(
+        r#"echo 'contract 1' > m/scan; wizefs sync; echo 'contract 2' > m/scan; wizefs sync; mv m/scan m/contract; wizefs sync
+        echo 'secret 1' > m/scan; secret=$(take); word m/scan 'secret 2'
+
+        wizefs forget --content s/scan --dry-run 2>&1 | tee plan; grep 'erase .*scan' plan; grep 'stays .*moved to s/contract' plan
+        wizefs get scan s - --at $secret | says 'secret 1'
+        wizefs forget --content s/scan -y; never 14 wizefs get scan s - --at $secret
+        wizefs restore s/contract; has m/contract 'contract 1'; has m/scan 'secret 2'"#,
+    );
+}
+
+// docs: VERSIONS#erasing
+#[test]
+fn forget_of_a_folder_takes_the_versions_that_its_documents_had_elsewhere() {
+    run_plain_and_encrypted(
+        r#"mkdir m/inbox m/staff; echo 'ann 1' > m/inbox/ann; echo 'menu 1' > m/inbox/menu; first=$(take)
+        libreoffice m/inbox/menu 'menu 2'; vim m/inbox/ann 'ann 2'; mv m/inbox/ann m/staff/; second=$(take); rm -r m/staff
+        wizefs forget --content s/staff -y
+        never 14 wizefs get inbox/ann s - --at $first; never 14 wizefs get staff/ann s - --at $second
+        wizefs get inbox/menu s - --at $first | says 'menu 1'"#,
+    );
+}
+
+#[test]
+fn a_package_of_a_folder_has_the_notes_and_saves_from_before_a_rename() {
+    run(
+        PLAIN,
+        r#"mkdir m/drafts m/case; echo 1 > m/drafts/offer; echo other > m/drafts/unrelated; wizefs sync
+        word m/drafts/offer 2; wizefs note s/drafts/offer 'Agreed by phone'; mv m/drafts/offer m/case/contract
+        wizefs log s/case/contract | says 'Agreed by phone'
+
+        wizefs export s/case package; wizefs key > key; wizefs verify package --export --policy key
+        grep -r "$(echo 1 | sha256sum | cut -c1-64)" package; grep -r 'Agreed by phone' package; never 1 grep -r unrelated package"#,
+    );
+}

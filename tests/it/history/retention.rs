@@ -1,0 +1,109 @@
+//! What gives way when the versions of a bucket are full, and what is left after years.
+
+use crate::disk_full::disk;
+use crate::failing_disk::library;
+use crate::root::TestRoot;
+use crate::snapshots::{PLAIN, in_bucket};
+
+/// Run a script whose clock can be set with `day NUMBER`. The node keeps running meanwhile.
+fn run_with_clock(root: &TestRoot, script: &str) {
+    let clock = format!(
+        r#"export TZ=UTC LD_PRELOAD={} CLOCK_FILE=$PWD/clock
+        day() {{ truncate -s $(($1 * 86400 + ${{2:-0}} * 3600)) clock; }}
+        bytes() {{ wizefs bucket versions s --json | sed 's/.*"bytes":\([0-9]*\).*/\1/'; }}
+        "#,
+        library(root, "wrong_clock.c").display()
+    );
+    root.shell(&(clock + &in_bucket(PLAIN, script)));
+}
+
+fn run(script: &str) {
+    if let Some(root) = TestRoot::with_fuse() {
+        run_with_clock(&root, script);
+    }
+}
+
+// docs: VERSIONS#space
+#[test]
+fn three_years_on_a_small_disk_with_a_wrong_date_leave_each_month_and_the_last_save() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    let Some(()) = disk(&root.path(""), 400) else { return };
+    run_with_clock(
+        &root,
+        r#"mkdir m/photos m/docs trees; for n in 1 2 3 4 5 6; do noise 3M photo $n > m/photos/$n; done
+        for step in $(seq 0 109); do
+            day $((step * 10)); month=$(date +%Y-%m)
+            noise 50K $step a > m/docs/$((step % 3)); noise 350K $step b > m/docs/scratch
+            if [ $step = 50 ]; then wizefs sync; day 9000; echo 'wrong date' > m/docs/note; wizefs sync; day $((step * 10)) 1; fi
+            echo $step > m/docs/note; wizefs sync > /dev/null
+            (cd m; find . -type f | sort | xargs cksum) > trees/$month
+        done
+
+        wizefs bucket versions s 2>&1 | says 'dropped .* old versions'; [ $(ls trees | wc -l) -ge 36 ]
+        for month in $(ls trees); do
+            rm -rf tree; wizefs restore s --at $month --to tree; (cd tree; find . -type f | sort | xargs cksum) | cmp - trees/$month
+        done
+        noise 500K today > m/docs/0; wizefs sync; echo lost > m/docs/0; wizefs restore s/docs/0; noise 500K today | cmp - m/docs/0"#,
+    );
+}
+
+// docs: VERSIONS#space
+#[test]
+fn second_copies_of_photos_give_way_before_the_history_of_a_document() {
+    run(r#"wizefs bucket versions s --space 16M
+        for n in 1 2 3 4; do noise 500K $n > m/report; versions="${versions:-} $(take)"; done
+        day 100; for n in $(seq 12); do noise 2M photo $n > m/photo$n; wizefs sync; done
+        day 200; for n in $(seq 5 16); do noise 500K $n > m/report; versions="$versions $(take)"; done
+
+        n=0; for at in $versions; do n=$((n + 1)); wizefs get report s - --at $at | cmp - <(noise 500K $n); done
+        wizefs bucket versions s 2>&1 | says 'second copies of'
+        for n in $(seq 12); do wizefs get photo$n s - --at $at | cmp - <(noise 2M photo $n); done"#);
+}
+
+// docs: VERSIONS#space
+#[test]
+fn a_busy_file_takes_only_its_share_and_others_still_get_versions() {
+    run(r#"wizefs bucket versions s --space 8M
+        noise 200K 1 > m/report; first=$(take); noise 200K 2 > m/report; day 100
+        for n in $(seq 60); do noise 200K busy $n > m/database; wizefs sync > /dev/null; done
+        wizefs bucket versions s 2>&1 | says 'busy .*database'
+
+        noise 200K 3 > m/report; third=$(take); noise 200K 4 > m/report; wizefs sync
+        wizefs get report s - --at $first | cmp - <(noise 200K 1); wizefs get report s - --at $third | cmp - <(noise 200K 3)"#);
+}
+
+// docs: VERSIONS#space
+#[test]
+fn an_attack_that_writes_much_does_not_push_out_the_state_before_it() {
+    run(r#"wizefs bucket versions s --space 8M
+        for n in $(seq 20); do noise 200K $n > m/$n; done; day 100; good=$(take); cp -r m expected; day 101
+        for n in $(seq 20); do noise 1M junk $n > m/junk$n; wizefs sync; done
+        for round in 1 2 3; do for n in $(seq 20); do noise 200K $round $n > m/$n; wizefs sync > /dev/null; done; done
+        day 125; wizefs sync; wizefs restore s --at $good --to back; diff -r expected back"#);
+}
+
+// docs: VERSIONS#space
+#[test]
+fn a_shortage_of_the_disk_drops_nothing_if_it_is_brief_or_dropping_cannot_end_it() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    let Some(()) = disk(&root.path(""), 400) else { return };
+    run_with_clock(
+        &root,
+        r#"for n in $(seq 10); do noise 1M $n > m/f; wizefs sync; done; day 400; wizefs sync; before=$(bytes)
+        leave() { rm -f root/filler; fallocate -l $(($(df -B1 --output=avail root | tail -1) - ($1 << 20))) root/filler; }
+
+        leave 252; echo brief > m/g; wizefs sync; [ $(bytes) -ge $before ]
+        leave 150; day 401; echo hopeless > m/g; wizefs sync; day 402; wizefs sync; [ $(bytes) -ge $before ]
+        leave 252; day 403; wizefs sync 2>&1 | tee said; [ $(bytes) -lt $before ]
+        wizefs status 2>&1 | says 'dropped .* old version'; wizefs get g s - --at now | says hopeless"#,
+    );
+}
+
+// docs: VERSIONS#space
+#[test]
+fn the_first_overwritten_photos_do_not_push_out_the_copies_of_the_others() {
+    run(r#"wizefs bucket versions s --space 32M
+        for n in $(seq 20); do noise 1M $n > m/$n; done; day 100; good=$(take); cp -r m expected; day 101
+        for n in $(seq 20); do noise 1M encrypted $n > m/$n; wizefs sync > /dev/null; done
+        wizefs restore s --at $good --to back; diff -r expected back"#);
+}
