@@ -16,6 +16,8 @@ pub(crate) struct RestoreQuery {
     pub(crate) exact: bool,
     /// Restore only the deleted files, each as it was last. With `at`, only those that were deleted since.
     pub(crate) deleted: bool,
+    /// Leave lock files and temporary files as they are.
+    pub(crate) skip_temporary: bool,
     /// Also remove what was not there then.
     pub(crate) delete: bool,
     /// Restore only the paths that this account has changed, unless others have saved them since.

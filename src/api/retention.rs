@@ -47,11 +47,13 @@ pub(crate) struct DroppedIn {
     pub(crate) dropped: Dropped,
 }
 
-/// A complete tree in the thinned history.
+/// A tree in the thinned history.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct KeptSnapshot {
     /// The time of its last change, which is a WHEN for it.
     pub(crate) time: String,
     /// `month`, `day` or `hour`: the longest period that ends with it.
     pub(crate) period: String,
+    /// False if it lacks a file that was erased, dropped or never kept.
+    pub(crate) is_complete: bool,
 }

@@ -80,7 +80,7 @@ pub(crate) struct VersionsReply {
     /// The bytes that this machine keeps of other buckets of this name, which were deleted.
     #[serde(default)]
     pub(crate) deleted_bytes: u64,
-    /// The complete trees that are left of the thinned history, oldest first. Absent if there is none.
+    /// The trees that are left of the thinned history, oldest first. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) snapshots: Vec<super::KeptSnapshot>,
     /// The files that change so much that only some of their versions are kept. Absent if there is none.
@@ -300,7 +300,7 @@ pub(crate) struct PastEntries {
 #[serde(untagged)]
 pub(crate) enum Listing {
     /// With `at`.
-    Past(PastEntries),
+    Past(Box<PastEntries>),
     /// Without.
     Present(Entries),
 }
@@ -453,6 +453,8 @@ pub(crate) enum WhyKept {
     SameContent,
     /// It is the last good content of a foreign file.
     Repair,
+    /// It is a present file in the trash, or the backup of an editor.
+    Present,
 }
 
 /// `wizefs verify --versions`, for one bucket.

@@ -119,6 +119,7 @@ fn show_files(out: &Terminal, reply: &ContentsErased) -> Result<()> {
             None => format!("erase  {what}"),
             Some(WhyKept::OtherFile) => format!("stays  {what}, of the file that was moved to {other}"),
             Some(WhyKept::SameContent) => format!("stays  {what}, with the same content as {other}"),
+            Some(WhyKept::Present) => format!("stays  {what}, because this file still exists"),
             Some(WhyKept::Repair) => format!("stays  {what}, needed to repair {other}"),
         })?;
     }
@@ -159,6 +160,9 @@ fn forget_contents(context: &Context, args: &Args, typed: &OsStr) -> Result<()> 
     let reply = erasing(context, args, |client| ask(client, args.dry_run))?;
     if !is_listed && !out.json {
         show_files(out, &reply)?;
+    }
+    if reply.files.iter().any(|file| file.stays == Some(WhyKept::Present)) {
+        out.alert("contents stay in the trash or in backup files; delete those, and repeat this command");
     }
     if let Some(moved) = reply.files.iter().find(|file| file.stays == Some(WhyKept::OtherFile)) {
         let other = moved.because.as_deref().unwrap_or_default();

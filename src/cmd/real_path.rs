@@ -30,6 +30,12 @@ pub(super) fn target(context: &Context, typed: &OsStr) -> Result<Target> {
     let buckets: BucketsReply = context.with_node(|client| client.get("/v1/buckets"))?;
     let first = typed.as_bytes().split(|byte| *byte == b'/').next().unwrap_or_default();
     if buckets.list.buckets.iter().any(|bucket| bucket.origin.as_str().as_bytes() == first) {
+        if Path::new(OsStr::from_bytes(first)).exists() {
+            let name = escape(&String::from_utf8_lossy(first));
+            context
+                .out
+                .alert(&format!("{name} means the bucket of that name; write ./{name} for the one in this folder"));
+        }
         return parsed;
     }
 

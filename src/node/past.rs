@@ -12,7 +12,7 @@ mod listing;
 mod moment;
 mod proofs;
 pub(crate) mod restore;
-mod special_names;
+pub(crate) mod special_names;
 
 pub(crate) use diff::Diff;
 pub(in crate::node) use file_system::PastFs;
@@ -23,7 +23,7 @@ pub(crate) use proofs::PastProof;
 
 use super::files::ledger_paths::tree_path;
 use super::snapshots::{RightsAt, Snapshots};
-use super::versions::unwatched;
+use super::versions::{Versions, unwatched};
 use super::{Node, PastMounts, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
@@ -135,11 +135,18 @@ impl PastTree {
     /// # Errors
     /// The ledger cannot be read.
     pub(crate) fn for_folder(self, node: &Node, when: &str) -> Result<PastTree> {
-        if self.moment.has_existed || !matches!(When::parse(when)?, When::Time(_) | When::Now | When::Before(_)) {
+        if !matches!(When::parse(when)?, When::Time(_) | When::Now) {
             return Ok(self);
         }
+
         let snapshots = Snapshots::of(node, &self.id);
-        let Some(snapshot) = snapshots.stand_in(&snapshots.position(self.end)?)? else { return Ok(self) };
+        // Without its packs, a bucket has no thinned history.
+        let earlier = match Versions::of(node).kept_instead(&self.id, self.end).unwrap_or_default() {
+            Some(end) => snapshots.before(end)?,
+            None if self.moment.has_existed => None,
+            None => snapshots.stand_in(&snapshots.position(self.end)?)?,
+        };
+        let Some(snapshot) = earlier else { return Ok(self) };
 
         let mut tree = moment::locate(node, &self.name, &snapshot.txid.to_string(), &mut unwatched)?;
         tree.moment.is_earlier = true;
@@ -213,12 +220,22 @@ impl PastTree {
         let mut stored_path = self.path_then(self.stored_path(path)?);
         let mut entry = self.entry(node, &stored_path)?;
         if let Some(put_path) = self.put_path.as_ref().filter(|put_path| **put_path != stored_path)
+            && !(entry.as_ref().is_some_and(Entry::is_directory) && self.is_folder_at_last(node, &stored_path)?)
             && self.is_version_of(node, &stored_path)?
         {
             stored_path = put_path.clone();
             entry = self.entry(node, &stored_path)?;
         }
         entry.map(|entry| self.found(node, stored_path, entry)).transpose()
+    }
+
+    /// A path that was a folder then may mean a file now, whose version is wanted.
+    fn is_folder_at_last(&self, node: &Node, stored: &TreePath) -> Result<bool> {
+        if stored.is_root() {
+            return Ok(true);
+        }
+        let last = self.past.entries_of(&node.ledger, stored, 1).map_err(errors::ledger)?.pop();
+        Ok(last.is_none_or(|last| last.entry.is_directory()))
     }
 
     /// As [`PastTree::find`], where something must have been there.
@@ -366,7 +383,7 @@ pub(super) fn keys_of(node: &Node, name: &BucketName, id: &BucketId) -> Result<O
     })
 }
 
-fn stored_path(keys: Option<&BucketKeys>, path: &BucketPath) -> Result<TreePath> {
+pub(in crate::node) fn stored_path(keys: Option<&BucketKeys>, path: &BucketPath) -> Result<TreePath> {
     let Some(keys) = keys else { return tree_path(path) };
     tree_path(&keys.stored_path(path).map_err(|e| Error::new(Kind::BadPath, e.to_string()))?)
 }

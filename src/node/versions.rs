@@ -27,6 +27,7 @@ mod settings;
 mod sweep;
 mod tally;
 mod thinning;
+mod trusted_clock;
 mod undone;
 
 pub(crate) use hold::Holds;

@@ -137,13 +137,15 @@ async fn list(
         let (name, path) = target(&uri)?;
         Ok(match (&past.at, past.deleted) {
             (None, false) => api::Listing::Present(node.list_ordered(&name, &path, &query, order)?),
-            (None, true) if past.recursive => {
-                api::Listing::Past(tree_at(&node, &name, "now")?.list_deleted_files(&node, &path, &query, order)?)
-            }
+            (None, true) if past.recursive => api::Listing::Past(Box::new(
+                tree_at(&node, &name, "now")?.list_deleted_files(&node, &path, &query, order)?,
+            )),
             (None, true) => {
-                api::Listing::Past(tree_at(&node, &name, "now")?.list_deleted(&node, &path, &query, order)?)
+                api::Listing::Past(Box::new(tree_at(&node, &name, "now")?.list_deleted(&node, &path, &query, order)?))
             }
-            (Some(when), false) => api::Listing::Past(tree_at(&node, &name, when)?.list(&node, &path, &query, order)?),
+            (Some(when), false) => {
+                api::Listing::Past(Box::new(tree_at(&node, &name, when)?.list(&node, &path, &query, order)?))
+            }
             (Some(_), true) => return Err(Error::new(Kind::Usage, "deleted excludes at")),
         })
     })

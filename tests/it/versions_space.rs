@@ -89,7 +89,10 @@ fn age_drops_nothing_until_a_save_needs_the_room() {
     let waiting = [2, 3].map(|seed| Version::put(&root, &format!("docs/{seed}"), seed, 1_200_000));
     later(&root, 29, "sync --strict").expect(14);
     assert_eq!((old.get(&root), &state(&root, "docs")["not_kept"]), (0, &json!(2)));
+    // A jump of the clock counts when it has lasted for a day.
     later(&root, 31, "sync").expect(0);
+    assert_eq!(old.get(&root), 0);
+    later(&root, 32, "sync").expect(0);
     assert_eq!((old.get(&root), waiting.map(|version| version.is_kept(&root))), (14, [true, false]));
 }
 

@@ -913,7 +913,7 @@ var explained = (error, request2, awaitsStart) => {
   const failure = notice(error);
   return awaitsStart && failure.kind === "busy" ? new Failure("other-plan", failure.message) : failure;
 };
-var useRun = ({ bucket, path: path2, at, deleted }) => {
+var useRun = ({ bucket, path: path2, at, deleted, undoes }) => {
   const [run, setRun] = s({ isDry: true });
   const current = _(null);
   const stop = () => current.current?.abort();
@@ -926,7 +926,7 @@ var useRun = ({ bucket, path: path2, at, deleted }) => {
       if (current.current === own) setRun((old) => ({ ...old, ...news }));
     };
     setRun({ isDry });
-    const aim = deleted ? "deleted=true" : `${atQuery(at)}&delete=${removes}`;
+    const aim = deleted ? "deleted=true" : `${atQuery(at)}&delete=${removes}&skip_temporary=${!!undoes}`;
     const query = `${aim}&force=true&${isDry ? "dry_run=true" : `plan_id=${planId}`}`;
     let awaitsStart = !isDry;
     work(
@@ -947,7 +947,7 @@ var Restore = () => wanted.value && /* @__PURE__ */ a(Question, { what: wanted.v
 var Question = ({ what }) => {
   const isUndo = what.time === null;
   const { run, start: start2, stop } = useRun(what);
-  const [removes, setRemoves] = s(isUndo || !!what.undoes);
+  const [removes, setRemoves] = s(isUndo || what.undoes === "all");
   const [hasChanged, setChanged] = s(isUndo);
   y(() => start2(true, removes), [removes]);
   y(() => setChanged((old) => old || !!run.plan), [run.plan]);
@@ -987,7 +987,7 @@ var Working = ({ run: { progress, plan } }) => {
 };
 var Outcome = ({ result, name, what }) => {
   const isExact = !what.deleted && result.newer + (result.special ?? 0) === 0 && result.were_open.length === 0 && !result.moment.may_hide_files && !result.inexact && !result.foreign && !result.journals && !result.moment.snapshot?.lacks_metadata && !isMixed(result);
-  const success = !isExact ? t.restore.doneNearly : what.time === null ? t.restore.undone : t.restore.done(name);
+  const success = !isExact ? t.restore.doneNearly : what.time === null || what.undoes ? t.restore.undone : t.restore.done(name);
   return /* @__PURE__ */ a("div", { role: "status", children: [
     /* @__PURE__ */ a("p", { class: "big", children: result.skipped.length > 0 ? /* @__PURE__ */ a(Mark, { state: "bad", children: t.restore.notAll }) : /* @__PURE__ */ a(Mark, { state: "ok", children: success }) }),
     /* @__PURE__ */ a("p", { children: t.restore.counts(result.restored, result.removed) }),

@@ -638,6 +638,10 @@ var NewNote = ({ bucket, path, changes, done }) => {
 // src/screens/activity-rows.tsx
 var ROWS = 100;
 var MAX_NOTES = 3;
+var crosses = (folder, { op, path, from }) => {
+  const isInside = (it) => `${it}/`.startsWith(`${decode(folder)}/`);
+  return !!folder && op === "rename" && isInside(path) !== isInside(from);
+};
 var Clock = ({ line: line2 }) => /* @__PURE__ */ a("time", { dateTime: line2.time, title: exact(line2.time), children: clock(line2.time) });
 var peopleIn = ({ by = [] }) => {
   const people = new Set(by.map((actor) => personOf(actor, t.who)));
@@ -666,13 +670,14 @@ var transaction = ({ line: line2 }) => /* @__PURE__ */ a("li", { children: [
   ] })
 ] }, line2.txid);
 var UndoFromHere = ({ place, stories }) => {
-  const { bucket, folder, mayUndo } = place;
+  const { bucket, folder, mayUndo, lastCrossing } = place;
   const lines2 = stories.map((story) => oldestOf(story).line);
   const first = lines2.reduce((one, other) => (other.index ?? Infinity) <= (one.index ?? Infinity) ? other : one);
-  if (!mayUndo) return null;
+  if (!mayUndo || stories.some(({ kind, main }) => kind === "moved" && crosses(folder, main.line))) return null;
   const undo = () => {
     const next = link("activity", bucket, folder);
-    wanted.value = { bucket, path: folder, at: `${first.txid}^`, time: first.time, isFolder: true, next, undoes: true };
+    const undoes = lastCrossing >= (first.index ?? Infinity) ? "edits" : "all";
+    wanted.value = { bucket, path: folder, at: `${first.txid}^`, time: first.time, isFolder: true, next, undoes };
   };
   const label = t.past.ofVersion(words.activity.undo, local(first.time));
   return /* @__PURE__ */ a("button", { type: "button", class: "plain", "aria-label": label, onClick: undo, children: words.activity.undo });
@@ -2924,7 +2929,8 @@ var Activity = ({ bucket, folder }) => {
   const save = () => run(async () => saveAs(name, tableOf(madeBy(await read(), choice.person), t.who), "text/csv"));
   const stories = storiesOf(madeBy(data ?? [], choice.person));
   const count = countOf(stories);
-  const place = { bucket, folder, mayUndo: canRestore(useFolder(bucket).folder) };
+  const lastCrossing = data?.find(({ line: line2 }) => crosses(folder, line2))?.line.index ?? -1;
+  const place = { bucket, folder, mayUndo: canRestore(useFolder(bucket).folder), lastCrossing };
   const people = /* @__PURE__ */ new Set([choice.person, ...(data ?? []).flatMap((change2) => peopleOf(change2, t.who))]);
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("header", { class: "head", children: [
@@ -6958,7 +6964,11 @@ var Thinned = ({ kept: { bucket, dropped: dropped2, snapshots, busy } }) => /* @
   busy && /* @__PURE__ */ a("p", { children: t.keeping.busy(busy.map(({ path }) => safe(path ?? "")).join(", ")) }),
   snapshots && /* @__PURE__ */ a("details", { children: [
     /* @__PURE__ */ a("summary", { children: t.keeping.snapshots(snapshots.length) }),
-    /* @__PURE__ */ a("ul", { class: "names", children: snapshots.toReversed().map(({ time }) => /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a("a", { href: pastLink(bucket, time, ""), children: local(time) }) }, time)) })
+    /* @__PURE__ */ a("ul", { class: "names", children: snapshots.toReversed().map(({ time, is_complete }) => /* @__PURE__ */ a("li", { children: [
+      /* @__PURE__ */ a("a", { href: pastLink(bucket, time, ""), children: local(time) }),
+      " ",
+      !is_complete && /* @__PURE__ */ a(Mark, { state: "warn", children: t.keeping.lacksFiles })
+    ] }, time)) })
   ] })
 ] });
 var erasure = (kept, { mode, days, space }) => {

@@ -72,8 +72,8 @@ export type Wanted = {
   isFolder: boolean;
   /** The place to show when the question is closed after a change. */
   next: string;
-  /** Whether all changes after `at` are to be undone, so that newer files are removed. */
-  undoes?: boolean;
+  /** The changes after `at` are to be undone. With `all`, newer files are removed unless the person objects. */
+  undoes?: 'all' | 'edits';
   /** Restore these deleted files instead of a moment, or all of them if the list is empty. */
   deleted?: string[];
 };

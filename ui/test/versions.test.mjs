@@ -424,7 +424,7 @@ test('the activity shows a save once, folds a burst, and undoes from there', asy
 
   await button(save, /^Undo from here/).click();
   await says(page.getByRole('dialog'), 'all later changes in case');
-  await says(page.getByRole('dialog'), '8 files come back');
+  await says(page.getByRole('dialog'), '7 files come back');
   assert.deepEqual(await look(page, 'activity-undo'), []);
   await press(page, 'Undo');
   await press(page, 'Done');

@@ -156,7 +156,11 @@ fn show_thinning(out: &Terminal, reply: &VersionsReply) -> Result<()> {
     for (period, unit) in [("hour", "hourly snapshot"), ("day", "daily snapshot"), ("month", "monthly snapshot")] {
         let snapshots: Vec<&KeptSnapshot> = reply.snapshots.iter().filter(|it| it.period == period).collect();
         if let Some(oldest) = snapshots.first() {
-            out.line(&format!("thinned   {} since {}", count(snapshots.len() as u64, unit), out.time(&oldest.time)))?;
+            let all = format!("thinned   {} since {}", count(snapshots.len() as u64, unit), out.time(&oldest.time));
+            match snapshots.iter().filter(|it| !it.is_complete).count() {
+                0 => out.line(&all)?,
+                lacking => out.line(&format!("{all}; files are missing in {lacking} of them"))?,
+            }
         }
     }
 

@@ -59,7 +59,9 @@ impl<'a> Part<'a> {
     pub(super) fn has(&self, path: &TreePath) -> bool {
         let bytes = path.as_bytes();
         let mut ends = (0..=bytes.len()).filter(|end| bytes.get(*end).is_none_or(|byte| *byte == b'/'));
-        path.below(&self.top).is_some() || ends.any(|end| self.followed.contains_key(&bytes[..end]))
+        // Another file that has had the name of a single file does not belong to it.
+        let is_in_folder = self.export.top.entry.is_directory() && path.below(&self.top).is_some();
+        is_in_folder || ends.any(|end| self.followed.contains_key(&bytes[..end]))
     }
 
     /// Stop following what is below a folder, and return it. Each path begins with its slash.

@@ -1,6 +1,7 @@
 //! The deleted files of a whole tree, with those in the trash, and the last state of a deleted folder.
 
 use super::documents::Documents;
+use super::special_names::is_of_program;
 use super::{PastFound, PastTree};
 use crate::clock::{MINUTE, age};
 use crate::error::Result;
@@ -36,6 +37,8 @@ struct Search<'a> {
     top: &'a TreePath,
     /// The present paths of directories, with a name below each.
     directories: HashMap<DirectoryId, Option<TreePath>>,
+    /// For the folders of programs: the place of the first removal that has emptied each, if it is gone.
+    emptied_from: HashMap<TreePath, Option<u64>>,
     found: DeletedFiles,
 }
 
@@ -60,19 +63,21 @@ impl Search<'_> {
 
     /// Add the file that was last at the path `then`, at the position `end`. That path would be `now` today.
     fn add(&mut self, now: TreePath, (end, then): (u64, TreePath), is_in_trash: bool) -> Result<()> {
-        let (mut path, mut index) = (now, end);
-        if self.documents.is_in_trash(&then) && !self.documents.is_in_trash(self.top) {
-            // The trash's own notes have come from nowhere.
-            let Some((moved, before)) = self.documents.before_trash(end, &then)? else { return Ok(()) };
-            index = moved;
-            path = self.documents.path_now(moved, &before)?;
+        let mut path = now;
+        let mut index = end;
+        if self.documents.is_in_trash(&path) && !self.documents.is_in_trash(self.top) {
+            let Some(home) = self.documents.home(end, &then)? else { return Ok(()) };
+            path = home;
+            if self.documents.is_in_trash(&then) {
+                index = self.documents.trashing(end, &then)?.map_or(end, |trashing| trashing.index);
+            }
         }
 
         let is_known = self.found.files.get(&path).is_some_and(|known| known.index >= index);
         if is_known || path.below(self.top).is_none() {
             return Ok(());
         }
-        if self.documents.is_temporary(&path) {
+        if self.documents.is_temporary(&path) || self.is_discarded_by_program(&path, end)? {
             self.found.temporary += 1;
             return Ok(());
         }
@@ -84,6 +89,21 @@ impl Search<'_> {
             self.found.files.insert(path, Deleted { found, index, is_in_trash });
         }
         Ok(())
+    }
+
+    /// Whether git or the like has removed a file from its own folder. That would break if the file came back.
+    fn is_discarded_by_program(&mut self, path: &TreePath, end: u64) -> Result<bool> {
+        let mut folders = std::iter::successors(Some(path.clone()), |path| Some(path.split()?.0)).skip(1);
+        let Some(folder) = folders.find(|folder| is_of_program(self.documents.opened(folder).as_bytes())) else {
+            return Ok(false);
+        };
+
+        if !self.emptied_from.contains_key(&folder) {
+            let first = self.tree.first_removal_in(self.node, &folder)?.map(|(index, _)| index);
+            self.emptied_from.insert(folder.clone(), first);
+        }
+        // A folder that has gone into the trash has no removals.
+        Ok(end < self.tree.end && self.emptied_from[&folder].is_none_or(|first| end < first))
     }
 
     fn add_trash(&mut self) -> Result<()> {
@@ -115,8 +135,15 @@ impl PastTree {
     /// The ledger cannot be read.
     pub(crate) fn deleted_files(&self, node: &Node, top: &TreePath) -> Result<DeletedFiles> {
         let documents = self.documents(node);
-        let mut search =
-            Search { node, tree: self, documents, top, directories: HashMap::new(), found: DeletedFiles::default() };
+        let mut search = Search {
+            node,
+            tree: self,
+            documents,
+            top,
+            directories: HashMap::new(),
+            emptied_from: HashMap::new(),
+            found: DeletedFiles::default(),
+        };
         search.add_trash()?;
 
         let mut added = Ok(());
@@ -127,8 +154,8 @@ impl PastTree {
         visited.map_err(errors::ledger).and(added).map(|()| search.found)
     }
 
-    /// If the last entry at a stored path was a folder, which is gone: the first of the removals that emptied it.
-    pub(super) fn first_removal_in(&self, node: &Node, stored: &TreePath) -> Result<Option<TxId>> {
+    /// If the last entry at a stored path was a folder, which is gone: the first of the removals that emptied it, with its place.
+    pub(super) fn first_removal_in(&self, node: &Node, stored: &TreePath) -> Result<Option<(u64, TxId)>> {
         let last = self.past.entries_of(&node.ledger, stored, 1).map_err(errors::ledger)?.pop();
         let Some(last) = last.filter(|last| last.entry.is_directory() && last.until < self.past.end()) else {
             return Ok(None);
@@ -145,6 +172,6 @@ impl PastTree {
             }
             first = logged;
         }
-        Ok(Some(first.txid))
+        Ok(first.index.map(|index| (index, first.txid)))
     }
 }

@@ -70,10 +70,11 @@ impl Diff {
             return Err(Error::new(Kind::Usage, text).hint("choose two moments of the same bucket"));
         }
         let stored = old.stored_path(path)?;
+        let former = if new.entry(node, &stored)?.is_some() { old.former_path(node, path)? } else { None };
         let top = Pair {
-            old_path: tree_path(path)?,
+            old_path: tree_path(&former.as_ref().map_or_else(|| path.clone(), |former| old.opened_path(former)))?,
             new_path: tree_path(path)?,
-            old: old.entry(node, &stored)?,
+            old: old.entry(node, former.as_ref().unwrap_or(&stored))?,
             new: new.entry(node, &stored)?,
         };
         if top.old.is_none() && top.new.is_none() {
@@ -87,6 +88,11 @@ impl Diff {
     /// # Errors
     /// The ledger cannot be read.
     pub(crate) fn run(&self, node: &Node, report: &mut Report<'_>) -> Result<()> {
+        let Pair { old_path, new_path, old, .. } = &self.top;
+        if old_path != new_path && report(Some(self.moved(old_path, new_path, old.as_ref(), old.as_ref()))).is_break() {
+            return Ok(());
+        }
+
         let mut findings = Findings::default();
         let is_backwards = self.old.end > self.new.end;
         let between = self.old.end.min(self.new.end)..self.old.end.max(self.new.end);
@@ -158,11 +164,8 @@ impl Diff {
         }
         enter.push(pair.folders(old.and_then(Entry::directory_id), new.and_then(Entry::directory_id)));
         if let Some(((from, before), after)) = moved {
-            let (text, from_b64) = api::text_and_bytes(from.as_bytes());
             let is_saved = identity(before) != identity(after) && differs(before, after);
-            let line =
-                self.line(DiffChange::Moved, &pair.new_path, Some(before), Some(if is_saved { before } else { after }));
-            lines.push(api::DiffLine { from: Some(text), from_b64, ..line });
+            lines.push(self.moved(from, &pair.new_path, Some(before), Some(if is_saved { before } else { after })));
             lines.extend(is_saved.then(|| self.line(DiffChange::Changed, &pair.new_path, Some(before), Some(after))));
             enter.push(Folders { old_path: from.clone(), ..pair.folders(before.directory_id(), after.directory_id()) });
         }
@@ -170,6 +173,11 @@ impl Diff {
             folders.old != folders.new || folders.new.is_some_and(|id| findings.changed.contains(&id))
         });
         lines
+    }
+
+    fn moved(&self, from: &TreePath, to: &TreePath, old: Option<&Entry>, new: Option<&Entry>) -> api::DiffLine {
+        let (text, from_b64) = api::text_and_bytes(from.as_bytes());
+        api::DiffLine { from: Some(text), from_b64, ..self.line(DiffChange::Moved, to, old, new) }
     }
 
     fn line(&self, change: DiffChange, path: &TreePath, old: Option<&Entry>, new: Option<&Entry>) -> api::DiffLine {

@@ -6,7 +6,19 @@ use crate::error::Result;
 use crate::node::errors;
 use crate::node::files::ledger_paths::opened;
 use wizefs_fs::cipher::BucketKeys;
-use wizefs_ledger::{Entry, EventKind, FileBody, FileOp, Ledger, Past, TreePath};
+use wizefs_ledger::{Entry, EventKind, FileBody, FileOp, Ledger, Logged, Past, TreePath};
+
+/// A file is followed through this many changes in the trash, and through as many trashed folders.
+const MAX_STEPS: usize = 32;
+
+/// A move into the trash.
+pub(super) struct Trashing {
+    pub(super) index: u64,
+    /// The file or folder that was moved.
+    item: TreePath,
+    /// The path that was asked for, before that move.
+    before: TreePath,
+}
 
 /// All paths are the stored ones.
 #[derive(Clone, Copy)]
@@ -21,7 +33,7 @@ impl<'a> Documents<'a> {
         Documents { ledger, past, keys }
     }
 
-    fn opened(&self, stored: &TreePath) -> TreePath {
+    pub(super) fn opened(&self, stored: &TreePath) -> TreePath {
         self.keys.map_or_else(|| stored.clone(), |keys| opened(keys, stored))
     }
 
@@ -38,7 +50,7 @@ impl<'a> Documents<'a> {
     }
 
     /// What a path of the position `end` is called now that the folders above it may have other names.
-    pub(super) fn path_now(&self, end: u64, path: &TreePath) -> Result<TreePath> {
+    fn path_now(&self, end: u64, path: &TreePath) -> Result<TreePath> {
         let Some((above, name)) = path.split() else { return Ok(path.clone()) };
         let Some(directory) = self.entry(end, &above)?.as_ref().and_then(Entry::directory_id) else {
             return Ok(path.clone());
@@ -47,19 +59,62 @@ impl<'a> Documents<'a> {
         Ok(now.unwrap_or_else(|| path.clone()))
     }
 
-    /// For a path that is in the trash at `end`: the index of the move that has brought it there, and its path before.
-    pub(super) fn before_trash(&self, end: u64, path: &TreePath) -> Result<Option<(u64, TreePath)>> {
-        for item in std::iter::successors(Some(path.clone()), |path| Some(path.split()?.0)) {
-            let Some(entry) = self.entry(end, &item)? else { continue };
-            let Some(logged) = self.ledger.transaction(&entry.txid).map_err(errors::ledger)? else { continue };
+    /// For a path that is in the trash at `end`: the move that has brought it there. The trash's own notes have none.
+    pub(super) fn trashing(&self, mut end: u64, path: &TreePath) -> Result<Option<Trashing>> {
+        let mut path = path.clone();
 
-            if let Some(FileOp::Rename { from, to }) = logged.transaction.as_ref().and_then(|it| Some(&it.file()?.op))
-                && !self.is_in_trash(from)
+        for _ in 0..MAX_STEPS {
+            let Some(last) = self.last_change_along(end, &path)? else { return Ok(None) };
+            end = last.index.unwrap_or_default();
+            let op = last.transaction.as_ref().and_then(|transaction| Some(&transaction.file()?.op));
+
+            if let Some(FileOp::Rename { from, to }) = op
+                && let Some(before) = path.rebased(to, from)
             {
-                return Ok(logged.index.zip(path.rebased(to, from)));
+                if !self.is_in_trash(from) {
+                    return Ok(Some(Trashing { index: end, item: from.clone(), before }));
+                }
+                path = before;
+            } else if self.entry(end, &path)?.is_none() {
+                return Ok(None);
             }
         }
         Ok(None)
+    }
+
+    /// The last transaction before `end` that has set a path, or a folder above it.
+    fn last_change_along(&self, end: u64, path: &TreePath) -> Result<Option<Logged>> {
+        let mut last: Option<Logged> = None;
+        for item in std::iter::successors(Some(path.clone()), |path| Some(path.split()?.0)) {
+            let Some(entry) = self.entry(end, &item)? else { continue };
+            let logged = self.ledger.transaction(&entry.txid).map_err(errors::ledger)?;
+            if logged.as_ref().map(|it| it.index) > last.as_ref().map(|it| it.index) {
+                last = logged;
+            }
+        }
+        Ok(last)
+    }
+
+    /// Where its owner looks today for the file or folder that was at a path at `end`. That is never in the trash.
+    pub(super) fn home(&self, end: u64, path: &TreePath) -> Result<Option<TreePath>> {
+        self.home_within(MAX_STEPS, end, path)
+    }
+
+    fn home_within(&self, steps: usize, end: u64, path: &TreePath) -> Result<Option<TreePath>> {
+        let Some(steps) = steps.checked_sub(1) else { return Ok(None) };
+        if self.is_in_trash(path) {
+            let Some(Trashing { index, item, before }) = self.trashing(end, path)? else { return Ok(None) };
+            return Ok(self.home_within(steps, index, &item)?.and_then(|home| before.rebased(&item, &home)));
+        }
+
+        let now = self.path_now(end, path)?;
+        let Some((above, name)) = now.split().filter(|_| self.is_in_trash(&now)) else { return Ok(Some(now)) };
+
+        // A folder above it has gone into the trash since.
+        let Some(folder) = self.past.entries_of(self.ledger, &above, 1).map_err(errors::ledger)?.pop() else {
+            return Ok(None);
+        };
+        Ok(self.home_within(steps, folder.until, &folder.path)?.and_then(|home| home.join(name)))
     }
 
     /// Whether any transaction is about a path, or it is there now.
@@ -78,22 +133,18 @@ impl<'a> Documents<'a> {
             return Ok(None);
         };
 
-        let mut places: Vec<(u64, TreePath)> = vec![(end, path.clone())];
-        if self.is_in_trash(&path) {
-            places.extend(self.before_trash(end, &path)?);
-        }
-        // An editor has left its old file as a backup.
-        if self.is_temporary(&path) && last.kind == EventKind::Moved {
-            let before = self.past.document_path(self.ledger, last.index, document).map_err(errors::ledger)?;
-            places.extend(before.map(|path| (last.index, path)));
-        }
+        let now = self.path_now(end, &path)?;
+        let home = self.home(end, &path)?.unwrap_or_else(|| now.clone());
+        let mut places: Vec<TreePath> = vec![now, home.clone()];
 
-        for (end, place) in places {
-            if place.below(top).is_some() || self.path_now(end, &place)?.below(top).is_some() {
-                return Ok(None);
-            }
+        // An editor has left its old file as a backup.
+        if self.is_temporary(&path)
+            && last.kind == EventKind::Moved
+            && let Some(before) = self.past.document_path(self.ledger, last.index, document).map_err(errors::ledger)?
+        {
+            places.extend(self.home(last.index, &before)?);
         }
-        self.path_now(end, &path).map(Some)
+        Ok(Some(home).filter(|_| places.iter().all(|place| place.below(top).is_none())))
     }
 
     /// What a final change means to a person. `None` if it is about a folder and says it all.

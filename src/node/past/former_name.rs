@@ -25,13 +25,15 @@ impl PastTree {
             return Ok(None);
         };
 
-        if let Some(directory) = last.entry.directory_id() {
-            return self.past.directory_path(ledger, self.end, &directory).map_err(errors::ledger);
-        }
-        match self.past.document(ledger, last.until, &last.path).map_err(errors::ledger)? {
-            Some(document) => self.past.document_path(ledger, self.end, document).map_err(errors::ledger),
-            None => Ok(None),
-        }
+        let former = match last.entry.directory_id() {
+            Some(directory) => self.past.directory_path(ledger, self.end, &directory),
+            None => match self.past.document(ledger, last.until, &last.path).map_err(errors::ledger)? {
+                Some(document) => self.past.document_path(ledger, self.end, document),
+                None => Ok(None),
+            },
+        };
+        // What was in the trash counts as deleted.
+        Ok(former.map_err(errors::ledger)?.filter(|former| !self.documents(node).is_in_trash(former)))
     }
 
     /// The same tree, in which `path` and all below it are found under their former names.

@@ -9,6 +9,7 @@ mod compare;
 mod export;
 mod journals;
 mod links;
+mod moves;
 mod plan;
 mod recheck;
 mod steps;
@@ -207,24 +208,21 @@ impl Restore<'_> {
             return Ok(tree);
         }
 
-        // An undo removes a path that was not there, and must not find it under another name.
-        let follow =
-            |tree: PastTree| if query.delete && query.at.is_some() { Ok(tree) } else { tree.following(node, path) };
-        let tree = follow(tree)?;
+        let tree = tree.following(node, path)?;
         let is_folder = |tree: &PastTree| Ok(tree.find(node, path)?.is_some_and(|found| found.entry.is_directory()));
         if query.exact || query.at.is_none() || !is_folder(&tree)? {
             return Ok(tree);
         }
 
         // The folder may be newer than the snapshot.
-        let earlier = follow(PastTree { former: None, ..tree.clone() }.for_folder(node, &when)?)?;
+        let earlier = PastTree { former: None, ..tree.clone() }.for_folder(node, &when)?.following(node, path)?;
         is_folder(&earlier).map(|had_it| if had_it { earlier } else { tree })
     }
 
     fn default_moment(&self, progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>) -> Result<String> {
         // The versions of a deleted bucket need no present tree.
         if let Ok(now) = PastTree::at(self.node, self.name, "now", progress)
-            && let Some(first) = now.first_removal_in(self.node, &now.stored_path(self.path)?)?
+            && let Some((_, first)) = now.first_removal_in(self.node, &now.stored_path(self.path)?)?
         {
             return Ok(When::Before(first.to_string()).to_string());
         }
@@ -384,7 +382,9 @@ impl Job<'_> {
             let text = format!("only the owner can force this restore, because it destroys bytes: {}", lost.message);
             return Err(Error::new(Kind::Unauthorised, text));
         }
-        let problems = plan.skipped.iter().chain(&plan.lost).filter(|_| !self.query.force);
+        // Deleted files are independent of each other, and an old history always lacks some.
+        let skipped = plan.skipped.iter().filter(|_| !self.query.deleted);
+        let problems = skipped.chain(&plan.lost).filter(|_| !self.query.force);
         refuse(problems.map(|(path, error)| (self.shown(path), error.clone())).collect())
     }
 

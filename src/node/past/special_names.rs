@@ -1,7 +1,7 @@
 //! The names that programs give to lock files, temporary files and the trash. Lists fold those; the ledger has them all.
 
 /// The beginnings and ends of temporary names.
-const TEMPORARY: [(&str, &str); 22] = [
+const TEMPORARY: [(&str, &str); 25] = [
     // Microsoft Office
     ("~$", ""),
     ("~", ".tmp"),
@@ -20,6 +20,10 @@ const TEMPORARY: [(&str, &str); 22] = [
     // GNOME and KDE
     (".goutputstream-", ""),
     (".", ".kate-swp"),
+    // SQLite. A journal of another moment corrupts its database.
+    ("", "-journal"),
+    ("", "-wal"),
+    ("", "-shm"),
     // Browsers
     ("", ".crdownload"),
     // File servers and their clients
@@ -47,6 +51,17 @@ pub(crate) fn is_temporary(path: &[u8]) -> bool {
     let stem = name.strip_suffix(b".tmp").unwrap_or_default();
     let is_of_excel = stem.len() == 8 && stem.iter().all(|byte| matches!(byte, b'0'..=b'9' | b'A'..=b'F'));
     is_of_excel || TEMPORARY.iter().any(has_form) || TEMPORARY_NAMES.iter().any(|known| known.as_bytes() == name)
+}
+
+/// Whether a decrypted path is a folder that only its program may change.
+pub(super) fn is_of_program(path: &[u8]) -> bool {
+    matches!(path.rsplit(|byte| *byte == b'/').next(), Some(b".git" | b".hg" | b".svn" | b".jj"))
+}
+
+/// The names under which editors keep the text of a file beside it.
+pub(crate) fn companions(name: &[u8]) -> Vec<Vec<u8>> {
+    let forms = [(".", ".swp"), (".", ".swo"), (".", ".un~"), (".", ".kate-swp"), ("#", "#"), ("", "~")];
+    forms.iter().map(|(start, end)| [start.as_bytes(), name, end.as_bytes()].concat()).collect()
 }
 
 /// Whether a decrypted path is a trash at the top of its bucket, or is in one.

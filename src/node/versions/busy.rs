@@ -1,7 +1,7 @@
 //! Limits the share of a file that changes all the time, such as a database or a log.
 //!
-//! A kept version cannot go before its days are over. So once the packs are crowded, the passes keep no more versions of such a file,
-//! and the keeper stores one from time to time.
+//! A kept version cannot go before its days are over. So once the packs are crowded, the passes keep only one version of such a file
+//! from time to time. A file is known by the place at which it is written, because a rotated log is a new document each time.
 
 use super::job::Job;
 use super::room::percent;
@@ -10,8 +10,9 @@ use crate::clock::{DAY, HOUR, age};
 use crate::error::Result;
 use crate::node::errors;
 use borsh::{BorshDeserialize, BorshSerialize};
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{HashMap, HashSet};
 use wizefs_fs::BucketPath;
+use wizefs_ledger::state::DirectoryId;
 use wizefs_ledger::{EventKind, Past, Replaced, TreePath};
 
 /// Above this percentage of the capacity, the packs are crowded.
@@ -32,13 +33,16 @@ pub(super) struct Version {
     time_us: u64,
     pub(super) size: u64,
     pub(super) blake3: [u8; 32],
-    /// `None` if it was removed with its folder.
-    pub(super) document: Option<u64>,
+    /// `None` if its put is erased.
+    pub(super) place: Option<Place>,
 }
 
-/// A document whose versions take more than a share.
+/// The directory and the name under which a content was saved.
+pub(super) type Place = (DirectoryId, Vec<u8>);
+
+/// A file whose versions take more than a share.
 pub(super) struct Heavy {
-    pub(super) document: u64,
+    pub(super) place: Place,
     pub(super) is_frequent: bool,
     /// The bytes that its versions add to the oldest, and the number of those that add any.
     bytes: u64,
@@ -55,13 +59,14 @@ pub(super) struct BusyFiles {
 
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 struct BusyFile {
-    document: u64,
     /// As it is stored.
     path: Vec<u8>,
     /// When its last version was kept.
     kept_us: u64,
     /// The seconds between two kept versions. `None` if it gets none.
     interval: Option<u64>,
+    /// The end of the log when its next version became due. Until one after that is kept, the passes keep it again.
+    due_from: Option<u64>,
 }
 
 impl BusyFiles {
@@ -69,20 +74,18 @@ impl BusyFiles {
         self.files.iter().filter_map(|file| BucketPath::new(&file.path[..]).ok()).collect()
     }
 
+    /// The files whose contents must wait.
+    pub(super) fn declined(&self) -> HashSet<BucketPath> {
+        let waiting = self.files.iter().filter(|file| file.due_from.is_none());
+        waiting.filter_map(|file| BucketPath::new(&file.path[..]).ok()).collect()
+    }
+
     pub(super) fn has(&self, path: &TreePath) -> bool {
         self.files.iter().any(|file| file.path == path.as_bytes())
     }
 
-    /// Whether the content at a path must wait.
     pub(super) fn declines(&self, path: &TreePath) -> bool {
-        let is_due = |file: &BusyFile| file.interval.is_some_and(|it| age(api::now_us(), file.kept_us).as_secs() >= it);
-        self.files.iter().any(|file| file.path == path.as_bytes() && !is_due(file))
-    }
-
-    pub(super) fn note_kept(&mut self, path: &TreePath) {
-        for file in self.files.iter_mut().filter(|file| file.path == path.as_bytes()) {
-            file.kept_us = api::now_us();
-        }
+        self.files.iter().any(|file| file.path == path.as_bytes() && file.due_from.is_none())
     }
 }
 
@@ -96,27 +99,28 @@ fn is_frequent(versions: &[&Version], capacity: u64) -> bool {
     days.values().any(|(count, bytes)| *count >= MANY_VERSIONS || *count >= SEVERAL_VERSIONS && *bytes > capacity / 8)
 }
 
-/// The documents that take more than a share with these versions, which are in the order of the log.
+/// The files that take more than a share with these versions, which are in the order of the log.
 pub(super) fn find<'v>(
     job: &Job<'_>,
     versions: impl Iterator<Item = &'v Version>,
     capacity: u64,
 ) -> Result<Vec<Heavy>> {
-    let mut by_document: BTreeMap<u64, Vec<&Version>> = BTreeMap::new();
+    let mut by_place: HashMap<&Place, Vec<&Version>> = HashMap::new();
     for version in versions {
-        if let Some(document) = version.document {
-            by_document.entry(document).or_default().push(version);
+        if let Some(place) = &version.place {
+            by_place.entry(place).or_default().push(version);
         }
     }
 
     let share = percent(SHARE, capacity);
     let mut found: Vec<Heavy> = Vec::new();
-    for (document, versions) in by_document {
+    for (place, versions) in by_place {
         if versions.iter().map(|version| version.size).fold(0, u64::saturating_add) <= share {
             continue;
         }
 
-        let mut heavy = Heavy { document, is_frequent: is_frequent(&versions, capacity), bytes: 0, versions: 0 };
+        let mut heavy =
+            Heavy { place: place.clone(), is_frequent: is_frequent(&versions, capacity), bytes: 0, versions: 0 };
         let mut scale = job.repository.packs.scale();
         for (number, version) in versions.iter().enumerate() {
             let added = scale.add(version.size, &version.blake3).map_err(errors::fs)?;
@@ -132,9 +136,43 @@ pub(super) fn find<'v>(
 
 impl Job<'_> {
     pub(super) fn version(&self, past: &Past, row: &Replaced) -> Result<Version> {
-        let events = past.events_at(self.ledger, row.index).map_err(errors::ledger)?;
-        let document = events.iter().find(|event| event.kind != EventKind::Moved).map(|event| event.document);
-        Ok(Version { index: row.index, time_us: row.time_us, size: row.size, blake3: row.blake3, document })
+        let events = self.index_of(&row.put)?.map(|put| past.events_at(self.ledger, put));
+        let mut written = events.transpose().map_err(errors::ledger)?.and_then(|mut events| events.pop());
+
+        // A temporary name may be used for all documents of a folder.
+        if let Some(temporary) = written.take_if(|event| event.kind == EventKind::Temporary) {
+            written = past.last_event(self.ledger, temporary.document, row.index).map_err(errors::ledger)?;
+        }
+        let place = written.map(|event| (event.directory, event.name));
+        Ok(Version { index: row.index, time_us: row.time_us, size: row.size, blake3: row.blake3, place })
+    }
+
+    /// Let the passes keep the busy files whose next version is due, and stop them when one is kept.
+    pub(super) fn pace_busy_files(&self) -> Result<()> {
+        let mut retention = self.repository.retention();
+        let now_us = api::now_us();
+
+        for file in &mut retention.busy.files {
+            match file.due_from {
+                None if file.interval.is_some_and(|interval| age(now_us, file.kept_us).as_secs() >= interval) => {
+                    file.due_from = Some(self.ledger.size());
+                }
+                Some(due_from) if self.has_kept_put(&file.path, due_from)? => {
+                    file.kept_us = now_us;
+                    file.due_from = None;
+                }
+                _ => {}
+            }
+        }
+        self.repository.save_retention(self.ledger, &retention)
+    }
+
+    /// Whether the content at a stored path is kept, and was put from a position on.
+    fn has_kept_put(&self, path: &[u8], from: u64) -> Result<bool> {
+        let Ok(path) = TreePath::new(path) else { return Ok(false) };
+        let Some(entry) = self.ledger.entry(&self.bucket.id, &path).map_err(errors::ledger)? else { return Ok(false) };
+        let Some((size, blake3)) = entry.hashed() else { return Ok(false) };
+        Ok(self.is_kept(size, &blake3)? && self.index_of(&entry.content_txid())?.is_none_or(|index| index >= from))
     }
 
     /// Look for busy files again, if the packs have changed enough.
@@ -177,9 +215,9 @@ impl Job<'_> {
         })?;
 
         let mut files: Vec<BusyFile> = Vec::new();
-        for Heavy { document, is_frequent, bytes, versions } in find(self, versions.iter(), capacity)? {
+        for Heavy { place: (directory, name), is_frequent, bytes, versions } in find(self, versions.iter(), capacity)? {
             let is_too_heavy = bytes > percent(MAX_SHARE, capacity);
-            let path = past.document_path(self.ledger, past.end(), document).map_err(errors::ledger)?;
+            let path = past.path(self.ledger, past.end(), &directory, &name).map_err(errors::ledger)?;
             let Some(path) = path.filter(|_| is_frequent || is_too_heavy) else { continue };
 
             // A few large saves are somebody's work, to which the second copies of large files give way first.
@@ -190,14 +228,15 @@ impl Job<'_> {
             // At this pace, its versions take one share in the bucket's number of days.
             let affordable = (percent(SHARE, capacity) / (bytes / versions.max(1)).max(1)).max(1);
             let interval = (u64::from(settings.days) * DAY.as_secs() / affordable).clamp(HOUR.as_secs(), DAY.as_secs());
-            let earlier = known.files.iter().find(|file| file.document == document);
+            let earlier = known.files.iter().find(|file| file.path == path.as_bytes());
             files.push(BusyFile {
-                document,
                 path: path.as_bytes().to_vec(),
                 kept_us: earlier.map_or_else(api::now_us, |file| file.kept_us),
                 interval: (!is_too_heavy).then_some(interval),
+                due_from: earlier.and_then(|file| file.due_from).filter(|_| !is_too_heavy),
             });
         }
+        files.sort_by(|one, other| one.path.cmp(&other.path));
         Ok(files)
     }
 }

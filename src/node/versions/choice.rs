@@ -8,9 +8,12 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::past::documents::Documents;
+use crate::node::past::special_names::companions;
 use crate::node::{Node, errors, past};
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::ffi::OsStr;
 use std::ops::ControlFlow;
+use std::os::unix::ffi::OsStrExt;
 use wizefs_fs::BucketPath;
 use wizefs_ledger::{BucketId, EventKind, Past, Replaced, TreePath, TxId};
 
@@ -21,6 +24,8 @@ pub(super) struct Choice {
     pub(super) chosen: Vec<Replaced>,
     /// Those that were at the path, and belong to a document which is elsewhere now. Each has the path of that document.
     pub(super) of_others: Vec<(Replaced, TreePath)>,
+    /// The present files elsewhere that belong to it: in the trash, or the backups of editors. Each has its size.
+    pub(super) leftovers: BTreeMap<TreePath, u64>,
 }
 
 /// Where the ledger has `path`. Changes that programs have made so far become final first, because a content counts as replaced
@@ -62,7 +67,15 @@ impl Job<'_> {
         let mut indexes: BTreeSet<u64> = BTreeSet::new();
         for document in passed {
             self.advance(0, 0)?;
-            homes.insert(document, documents.home_outside(document, top)?);
+            let home = documents.home_outside(document, top)?;
+            if home.is_none()
+                && let Some(path) = past.document_path(self.ledger, past.end(), document).map_err(errors::ledger)?
+                && path.below(top).is_none()
+            {
+                self.add_leftover(past, path, &mut choice)?;
+            }
+
+            homes.insert(document, home);
             let events = past.events(self.ledger, document, end, usize::MAX).map_err(errors::ledger)?;
             indexes.extend(events.iter().filter(|event| event.kind != EventKind::Created).map(|event| event.index));
         }
@@ -87,6 +100,41 @@ impl Job<'_> {
             })?;
         }
         Ok(choice)
+    }
+
+    fn add_leftover(&self, past: &Past, path: TreePath, choice: &mut Choice) -> Result<()> {
+        let entry = past.entry(self.ledger, past.end(), &path).map_err(errors::ledger)?;
+        choice.leftovers.extend(entry.and_then(|entry| entry.hashed()).map(|(size, _)| (path, size)));
+        Ok(())
+    }
+
+    /// Add the swap files and backups in which editors have kept the text of the chosen documents.
+    pub(super) fn add_companions(&self, past: &Past, top: &TreePath, end: u64, choice: &mut Choice) -> Result<()> {
+        let keys = self.node.unlocked_keys(&self.bucket.id);
+        let documents = Documents::new(self.ledger, past, keys.as_deref());
+        let outside = choice.chosen.iter().map(|row| &row.path).filter(|path| path.below(top).is_none());
+        let names: BTreeSet<TreePath> = outside.chain([top]).cloned().collect();
+
+        for stored in names {
+            let opened = self.opened(&stored)?;
+            let is_taken =
+                stored != *top && past.entry(self.ledger, past.end(), &stored).map_err(errors::ledger)?.is_some();
+            let Some((folder, name)) = opened.split_last().filter(|_| !is_taken) else { continue };
+
+            for companion in companions(name.as_bytes()) {
+                // A name that is too long cannot have existed.
+                let Ok(path) = folder.join(OsStr::from_bytes(&companion)) else { continue };
+                let Ok(path) = past::stored_path(keys.as_deref(), &path) else { continue };
+                if documents.is_known(&path)? {
+                    choice.chosen.extend(self.choose(past, &path, end)?.chosen);
+                    self.add_leftover(past, path, choice)?;
+                }
+            }
+        }
+
+        choice.chosen.sort_by_key(|row| (row.index, row.put));
+        choice.chosen.dedup_by_key(|row| (row.index, row.put));
+        Ok(())
     }
 
     fn document_of_put(&self, past: &Past, put: &TxId) -> Result<Option<u64>> {

@@ -83,11 +83,12 @@ impl Job<'_> {
             return Ok(());
         }
         let settings = self.repository.settings();
+        let is_clock_wrong = self.clock().before_jump_us().is_some() && !self.clock().is_after_pause(api::now_us());
         if !is_home && !decides_itself && settings.mode != VersionsMode::Off {
             match settings.deleted_us {
                 _ if self.is_frozen()? => return Ok(()),
                 None => return self.repository.save_settings(Settings { deleted_us: Some(api::now_us()), ..settings }),
-                Some(deleted_us) if deleted_us >= settings.protected_since_us() => return Ok(()),
+                Some(deleted_us) if deleted_us >= settings.protected_since_us() || is_clock_wrong => return Ok(()),
                 Some(_) => {}
             }
         }

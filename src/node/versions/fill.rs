@@ -2,7 +2,7 @@
 
 use super::job::{Effort, Job};
 use super::room::{Needed, RETRY, SWEPT, percent};
-use super::second_copies::Origin;
+use super::second_copies::{Origin, Overwrites};
 use super::tally::{Class, Obstacle, Unkept, Update};
 use crate::error::{Kind, Result};
 use crate::node::errors;
@@ -143,7 +143,7 @@ impl Fill<'_> {
         }
 
         let past = self.past()?;
-        self.claim_of(row.class, self.job.origin(past, row.index, self.job.recent_from(past)?)?)
+        self.claim_of(row.class, self.job.origin(past, row.index, self.job.recent_from(past)?)?.0)
     }
 
     fn past(&self) -> Result<&Past> {
@@ -168,10 +168,15 @@ impl Fill<'_> {
     fn wait_for_room(&mut self, row: Unkept, claim: Claim, may_ask: bool) -> Result<()> {
         self.note_no_room(row.class)?;
         if claim.is_save() && may_ask && row.growth <= self.job.repository.capacity(false)? {
-            self.needed.add(row.growth.max(LEAST_ROOM), claim.origin);
+            let bytes = row.growth.max(LEAST_ROOM);
+            let capacity = self.job.repository.capacity(false)?;
+            self.needed.add(bytes, Overwrites::of(claim.origin, (row.size, bytes), capacity));
+
+            let put = self.job.ledger.transaction_at(row.index).map_err(errors::ledger)?;
+            self.needed.is_after_pause |= put.is_some_and(|put| self.job.clock().is_after_pause(put.time_us));
         }
 
-        let is_lasting = self.job.repository.retention().short_since_us.is_none() && !self.job.has_store();
+        let is_lasting = !self.job.is_shortage_new() && !self.job.has_store();
         if row.class == Class::Change && !claim.is_save() && is_lasting {
             return self.update.set(Unkept { class: Class::Unchanged, ..row });
         }
@@ -236,12 +241,7 @@ impl Fill<'_> {
             .and_then(|files| self.store_from(&files.open(&path, wanted).map_err(errors::fs)?, &row, claim));
         job.advance(1, 0)?;
         match stored {
-            Ok(None) => {
-                let mut retention = job.repository.retention();
-                retention.busy.note_kept(&row.path);
-                job.repository.save_retention(job.ledger, &retention)?;
-                self.update.remove(row.index).map(drop)
-            }
+            Ok(None) => self.update.remove(row.index).map(drop),
             Ok(Some(growth)) => self.wait_for_room(Unkept { growth, ..row }, claim, true),
             Err(error) if error.kind == Kind::NoSpace => self.note_no_room(row.class),
             Err(error) => {

@@ -86,6 +86,10 @@ impl Job<'_> {
             *versions += 1;
             *bytes += row.size;
         }
+
+        for (path, size) in &choice.leftovers {
+            plan.insert((Some((WhyKept::Present, path.clone())), path.clone()), (1, *size));
+        }
         Ok(plan)
     }
 
@@ -120,7 +124,7 @@ impl Job<'_> {
             let stays = reason.map(|(why, _)| why);
             match stays {
                 None => reply.erased += versions,
-                Some(WhyKept::OtherFile) => {}
+                Some(WhyKept::OtherFile | WhyKept::Present) => {}
                 Some(WhyKept::SameContent | WhyKept::Repair) => {
                     reply.staying += versions;
                     reply.content_stays = reply.content_stays.or_else(|| because.clone());
@@ -198,7 +202,9 @@ impl Versions<'_> {
         job.finish_erasure()?;
 
         let past = job.past()?;
-        let choice = job.choose(&past, &top, before.map_or(u64::MAX, |tree| tree.end).min(past.end()))?;
+        let end = before.map_or(u64::MAX, |tree| tree.end).min(past.end());
+        let mut choice = job.choose(&past, &top, end)?;
+        job.add_companions(&past, &top, end, &mut choice)?;
         let mut reply = job.describe(job.plan(&past, &choice)?, dry_run)?;
         reply.present = job.count_present(&past, &top)?;
         let bytes = repository.packs.bytes();

@@ -117,6 +117,7 @@ impl<'a> Job<'a> {
     }
 
     fn tend_in_order(&self, effort: Effort) -> Result<()> {
+        self.note_clock();
         self.expire()?;
         let settings = self.repository.settings();
         if settings.mode == VersionsMode::Off {
@@ -133,6 +134,7 @@ impl<'a> Job<'a> {
         }
         self.make_room(Needed::default(), effort)?;
         self.limit_busy_files()?;
+        self.pace_busy_files()?;
         let unkept = self.repository.tally().unkept;
         let needed = self.fill(effort)?;
         if needed.total > 0 && self.make_room(needed, effort)? {

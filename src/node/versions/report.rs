@@ -61,6 +61,7 @@ impl Job<'_> {
     }
 
     pub(super) fn reply(&self) -> Result<api::VersionsReply> {
+        self.check_checkpoints()?;
         let state = self.versions.state_of(self.repository)?;
         let present_bytes = match state.bytes {
             0 => 0,

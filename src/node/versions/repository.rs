@@ -78,7 +78,7 @@ impl Repository {
             open: Mutex::default(),
         };
         repository.apply_limit();
-        repository.packs.set_declined(repository.retention().busy.paths());
+        repository.packs.set_declined(repository.retention().busy.declined());
         Ok(repository)
     }
 
@@ -126,7 +126,7 @@ impl Repository {
         ledger.write_local(&[row]).map_err(errors::ledger)?;
 
         self.retention.lock().clone_from(retention);
-        self.packs.set_declined(retention.busy.paths());
+        self.packs.set_declined(retention.busy.declined());
         Ok(())
     }
 

@@ -3,6 +3,7 @@
 use super::repository::Repository;
 use super::rows;
 use super::thinning::{Checkpoint, Period};
+use super::trusted_clock::TrustedClock;
 use super::{Versions, busy};
 use crate::api::{self, time_of};
 use crate::clock::{WEEK, age};
@@ -16,8 +17,9 @@ use wizefs_ledger::{BucketId, Ledger};
 pub(super) struct Retention {
     /// The capacity of the packs while no other program crowds the disk.
     pub(super) usual_capacity: u64,
-    /// Since when they have less.
-    pub(super) short_since_us: Option<u64>,
+    /// If they have less: since when, and how much.
+    pub(super) shortage: Option<(u64, u64)>,
+    pub(super) clock: TrustedClock,
     pub(super) swept: Option<Swept>,
     /// Before this position, only the checkpoints are kept.
     pub(super) thinned_until: u64,
@@ -76,15 +78,16 @@ impl Repository {
             .map_err(errors::ledger)
     }
 
-    /// The complete snapshots of the thinned history, oldest first.
+    /// The snapshots of the thinned history, oldest first.
     pub(super) fn kept_snapshots(&self, ledger: &Ledger) -> Result<Vec<api::KeptSnapshot>> {
         let mut checkpoints = self.checkpoints(ledger)?;
-        checkpoints.retain(|checkpoint| checkpoint.is_complete);
+        checkpoints.retain(|checkpoint| checkpoint.is_complete || checkpoint.period == Period::Month);
         checkpoints.sort_by_key(|checkpoint| (checkpoint.end, checkpoint.period));
         checkpoints.dedup_by_key(|checkpoint| checkpoint.end);
 
         let describe = |checkpoint: Checkpoint| api::KeptSnapshot {
             time: time_of(checkpoint.time_us),
+            is_complete: checkpoint.is_complete,
             period: match checkpoint.period {
                 Period::Month => "month",
                 Period::Day => "day",
@@ -118,6 +121,13 @@ impl Versions<'_> {
         drops
     }
 
+    /// If a period of the thinned history has ended at this position: the earlier position that was kept for it.
+    pub(crate) fn kept_instead(&self, id: &BucketId, end: u64) -> Result<Option<u64>> {
+        let checkpoints = self.repository(id)?.checkpoints(&self.node.ledger)?;
+        let found = checkpoints.iter().find(|it| it.end == end && it.kept_end < end && it.is_complete);
+        Ok(found.map(|checkpoint| checkpoint.kept_end))
+    }
+
     /// If a position is in the thinned history: the times of the complete snapshots next to it.
     pub(crate) fn snapshots_near(&self, id: &BucketId, end: u64) -> Result<Vec<String>> {
         let repository = self.repository(id)?;
@@ -127,8 +137,8 @@ impl Versions<'_> {
         let mut checkpoints = repository.checkpoints(&self.node.ledger)?;
         checkpoints.retain(|checkpoint| checkpoint.is_complete);
 
-        let earlier = checkpoints.iter().filter(|it| it.end < end).max_by_key(|it| it.end);
-        let later = checkpoints.iter().filter(|it| it.end > end).min_by_key(|it| it.end);
+        let earlier = checkpoints.iter().filter(|it| it.end.max(it.kept_end) < end).max_by_key(|it| it.end);
+        let later = checkpoints.iter().filter(|it| it.end.min(it.kept_end) > end).min_by_key(|it| it.end);
         Ok(earlier.into_iter().chain(later).map(|checkpoint| time_of(checkpoint.time_us)).collect())
     }
 }

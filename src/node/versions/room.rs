@@ -6,7 +6,7 @@
 use super::job::{Effort, Job};
 use super::manifests::Marker;
 use super::retention::{Dropped, Swept};
-use super::second_copies::{Origin, SecondCopies};
+use super::second_copies::{Overwrites, SecondCopies};
 use super::thinning::OldVersions;
 use crate::api;
 use crate::clock::{HOUR, age};
@@ -22,8 +22,6 @@ const FULL: u64 = 90;
 pub(super) const SWEPT: u64 = 80;
 /// The monthly snapshots that fit into this percentage never go for room.
 const FOR_MONTHS: u64 = 25;
-/// Overwrites push out second copies only up to this percentage, because they may be the first half of an attack.
-const FOR_OVERWRITES: u64 = 10;
 /// The keeper tries again this long after a sweep could not make room.
 pub(super) const RETRY: Duration = HOUR;
 /// Nothing is dropped for a shortage of the disk that has not lasted this long.
@@ -39,30 +37,31 @@ pub(super) struct Needed {
     /// For the smallest one.
     least: u64,
     pub(super) total: u64,
-    /// The part of that for [`Origin::Overwrite`].
-    overwrites: u64,
+    /// The part of that which may be the first half of an attack.
+    overwrites: Overwrites,
+    /// Whether a save has been made after a pause of the machine, or after a jump of the clock that looks like one.
+    pub(super) is_after_pause: bool,
 }
 
 impl Needed {
-    pub(super) fn add(&mut self, bytes: u64, origin: Origin) {
+    pub(super) fn add(&mut self, bytes: u64, overwrites: Overwrites) {
         self.least = if self.total == 0 { bytes } else { self.least.min(bytes) };
         self.total = self.total.saturating_add(bytes);
-        if origin == Origin::Overwrite {
-            self.overwrites = self.overwrites.saturating_add(bytes);
-        }
+        self.overwrites = self.overwrites.and(overwrites);
     }
 
-    /// The bytes that the packs may have if second copies are among them. Overwrites have `overwritten` bytes there already.
-    fn limit_for_copies(self, capacity: u64, overwritten: u64) -> u64 {
-        let excess = overwritten.saturating_add(self.overwrites).saturating_sub(percent(FOR_OVERWRITES, capacity));
+    /// The bytes that the packs may have if second copies are among them. `excess` bytes must not push those out.
+    fn limit_for_copies(self, capacity: u64, excess: u64) -> u64 {
         let limit = percent(SWEPT, capacity).saturating_add(excess).saturating_sub(self.total);
-        limit.min(capacity.saturating_sub(self.total - self.overwrites))
+        let suspect = excess.min(self.overwrites.large.saturating_add(self.overwrites.small));
+        limit.min(capacity.saturating_sub(self.total.saturating_sub(suspect)))
     }
 
     /// The bytes that may stay, if `floor` must. `None` if no dropping ends the shortage.
     fn target(self, capacity: u64, floor: u64) -> Option<u64> {
-        let mut targets =
-            vec![percent(SWEPT, capacity).checked_sub(self.total), percent(FULL, capacity).checked_sub(self.total)];
+        // The clock may be wrong, so little goes after a pause.
+        let swept = percent(SWEPT, capacity).checked_sub(self.total).filter(|_| !self.is_after_pause);
+        let mut targets = vec![swept, percent(FULL, capacity).checked_sub(self.total)];
         if self.total > 0 {
             targets.extend([capacity.checked_sub(self.total), capacity.checked_sub(self.least)]);
         }
@@ -105,15 +104,21 @@ impl Job<'_> {
         let mut retention = self.repository.retention();
         let usual = retention.usual_capacity.min(self.repository.space());
 
-        let now_us = api::now_us();
-        let is_short = capacity < percent(95, usual);
-        if is_short && age(now_us, *retention.short_since_us.get_or_insert(now_us)) < PATIENCE {
-            return self.repository.save_retention(self.ledger, &retention).map(|()| None);
+        if capacity >= percent(95, usual) {
+            retention.shortage = None;
+            retention.usual_capacity = if capacity > percent(101, usual) { capacity } else { usual };
+            return self.repository.save_retention(self.ledger, &retention).map(|()| Some(capacity));
         }
 
-        retention.short_since_us = None;
-        retention.usual_capacity = if is_short || capacity > percent(101, usual) { capacity } else { usual };
-        self.repository.save_retention(self.ledger, &retention).map(|()| Some(capacity))
+        // While the free space changes, nobody knows whether dropping is needed, or would help.
+        let is_same = |(_, known): &(u64, u64)| known.abs_diff(capacity) <= capacity.max(*known) / 10;
+        retention.shortage = retention.shortage.filter(is_same).or(Some((api::now_us(), capacity)));
+        self.repository.save_retention(self.ledger, &retention)?;
+        Ok((!self.is_shortage_new()).then_some(capacity))
+    }
+
+    pub(super) fn is_shortage_new(&self) -> bool {
+        self.repository.retention().shortage.is_some_and(|(since_us, _)| age(api::now_us(), since_us) < PATIENCE)
     }
 
     /// Whether a sweep of packs that have not grown may end otherwise than the last one.
@@ -128,11 +133,11 @@ impl Job<'_> {
         }
 
         let is_too_early = self.repository.swept_in_vain.lock().is_some_and(|time| time.elapsed() < RETRY);
-        if is_too_early && matches!(effort, Effort::Background | Effort::Periodic) {
+        if is_too_early && !needed.is_after_pause && matches!(effort, Effort::Background | Effort::Periodic) {
             return Ok(false);
         }
         let past = self.past()?;
-        let protected_from = self.protected(&past)?.from;
+        let protected_from = self.protected(&past, needed.is_after_pause)?.from;
         let has_aged = self.first_replaced(&past, last.protected_from)?.is_some_and(|index| index < protected_from);
         Ok(has_aged || age(api::now_us(), last.time_us) >= crate::clock::DAY)
     }
@@ -143,7 +148,7 @@ impl Job<'_> {
         let before = self.repository.packs.bytes();
         let is_frozen = self.is_frozen()?;
         let needed = needed.filter(|_| !is_frozen);
-        let protected = self.protected(&past)?;
+        let protected = self.protected(&past, needed.is_some_and(|needed| needed.is_after_pause))?;
 
         self.mark_undone(&past, &mut |size, blake3| sweep.mark(size, blake3).map_err(errors::fs))?;
         let mut manifests = Marker::begin(self, &sweep)?;
@@ -151,11 +156,12 @@ impl Job<'_> {
         let mut copies = SecondCopies::mark_changed(self, &sweep, &past, capacity)?;
         let mut old = OldVersions::mark_protected(self, &sweep, &past, (&protected, capacity))?;
 
-        copies.mark_small()?;
+        copies.mark_small(old.deleted_bytes)?;
         let for_months = percent(FOR_MONTHS, before.max(capacity).min(self.repository.space()));
         old.mark_months(&mut manifests, sweep.marked_bytes() + for_months)?;
 
-        let limit = needed.unwrap_or_default().limit_for_copies(capacity, copies.overwritten);
+        let waiting = needed.unwrap_or_default();
+        let limit = waiting.limit_for_copies(capacity, copies.excess(waiting.overwrites));
         copies.mark_until(limit.saturating_sub(old.weight()?))?;
 
         let floor = sweep.marked_bytes();
@@ -196,6 +202,10 @@ impl Job<'_> {
         self.repository.save_retention(self.ledger, &retention)?;
         sweep.finish(target).map_err(errors::fs)?;
 
+        // A shortage with which the packs can live is the new normal.
+        if let Some(swept) = swept.filter(|swept| swept.floor <= percent(FULL, swept.capacity)) {
+            retention.usual_capacity = swept.capacity;
+        }
         retention.swept = swept.or(retention.swept);
         self.repository.save_retention(self.ledger, &retention)?;
         self.note_sweep(self.repository.tally().dropped.max(retention.thinned_until).min(past.end()))
@@ -208,17 +218,20 @@ mod tests {
 
     #[test]
     fn a_target_restores_as_much_of_the_reserve_as_it_can_and_is_none_if_that_helps_nobody() {
-        let waiting = Needed { least: 5, total: 15, overwrites: 0 };
+        let waiting = Needed { least: 5, total: 15, ..Needed::default() };
         let targets = |needed: Needed| [0, 70, 85, 95, 96].map(|floor| needed.target(100, floor));
         assert_eq!(targets(Needed::default()), [Some(80), Some(80), Some(90), None, None]);
         assert_eq!(targets(waiting), [Some(65), Some(75), Some(85), Some(95), None]);
-        assert_eq!(Needed { least: 101, total: 101, overwrites: 0 }.target(100, 0), None);
+        assert_eq!(Needed { least: 101, total: 101, ..Needed::default() }.target(100, 0), None);
     }
 
     #[test]
-    fn work_pushes_out_second_copies_and_overwrites_do_so_only_a_little() {
-        let limit = |total, overwrites, kept| Needed { least: 1, total, overwrites }.limit_for_copies(100, kept);
-        assert_eq!([limit(0, 0, 0), limit(40, 0, 0), limit(40, 40, 0)], [80, 40, 70]);
-        assert_eq!([limit(0, 0, 30), limit(40, 40, 50), limit(5, 0, 50)], [100, 100, 95]);
+    fn saves_push_out_second_copies_unless_they_look_like_an_attack() {
+        let limit = |total, large, excess| {
+            Needed { total, overwrites: Overwrites { large, small: 0 }, ..Needed::default() }
+                .limit_for_copies(100, excess)
+        };
+        assert_eq!([limit(0, 0, 0), limit(40, 0, 0), limit(40, 40, 40)], [80, 40, 80]);
+        assert_eq!([limit(0, 0, 30), limit(40, 40, 90), limit(5, 0, 50)], [100, 100, 95]);
     }
 }

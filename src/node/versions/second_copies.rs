@@ -14,10 +14,12 @@ use std::cmp::Reverse;
 use wizefs_fs::packs::Sweep;
 use wizefs_ledger::{Entry, EventKind, Past, TreePath};
 
-/// Old files that are not large keep their copies up to this percentage of the capacity,
-const FOR_OLD_FILES: u64 = 50;
-/// and the smallest new files up to this one.
+/// Files that are not large keep their copies up to this percentage of the capacity, the old ones first,
+const FOR_SMALL_FILES: u64 = 50;
+/// and the smallest new files of any size up to this one.
 const FOR_NEW_FILES: u64 = 12;
+/// Overwrites of small files may push out the copies of other small files up to this percentage.
+const FOR_OVERWRITES: u64 = 10;
 /// A large file has at least these bytes, and a hundredth of the capacity.
 const LARGE_BYTES: u64 = 1 << 20;
 /// A document with more events has been changed.
@@ -43,8 +45,7 @@ pub(super) struct SecondCopies<'a> {
     job: &'a Job<'a>,
     sweep: &'a Sweep<'a>,
     capacity: u64,
-    /// The bytes of the marked overwrites.
-    pub(super) overwritten: u64,
+    overwrites: Overwrites,
     /// Old ones by size, and then new ones in the order of the log. So what a program writes comes after all that was there.
     rest: Vec<SecondCopy>,
 }
@@ -62,6 +63,28 @@ pub(super) enum Origin {
     Work,
 }
 
+/// The bytes of contents that may be the first half of an attack, by the size of their files.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Overwrites {
+    pub(super) large: u64,
+    pub(super) small: u64,
+}
+
+impl Overwrites {
+    /// For a content of this size, which adds these bytes to the packs.
+    pub(super) fn of(origin: Origin, (size, bytes): (u64, u64), capacity: u64) -> Overwrites {
+        match origin {
+            Origin::Overwrite if is_large(size, capacity) => Overwrites { large: bytes, small: 0 },
+            Origin::Overwrite => Overwrites { large: 0, small: bytes },
+            _ => Overwrites::default(),
+        }
+    }
+
+    pub(super) fn and(self, other: Overwrites) -> Overwrites {
+        Overwrites { large: self.large.saturating_add(other.large), small: self.small.saturating_add(other.small) }
+    }
+}
+
 impl Job<'_> {
     /// The position from which a save is recent.
     pub(super) fn recent_from(&self, past: &Past) -> Result<u64> {
@@ -69,10 +92,10 @@ impl Job<'_> {
         self.position_at(past, self.repository.settings().protected_since_us().min(yesterday_us))
     }
 
-    /// The origin of the present content that has the put at this place.
-    pub(super) fn origin(&self, past: &Past, put: u64, recent_from: u64) -> Result<Origin> {
+    /// The origin of the present content that has the put at this place, and the place at which it was written.
+    pub(super) fn origin(&self, past: &Past, put: u64, recent_from: u64) -> Result<(Origin, u64)> {
         let Some(event) = past.events_at(self.ledger, put).map_err(errors::ledger)?.pop() else {
-            return Ok(Origin::First);
+            return Ok((Origin::First, put));
         };
         let events = past.events(self.ledger, event.document, past.end(), MAX_EVENTS).map_err(errors::ledger)?;
 
@@ -88,12 +111,14 @@ impl Job<'_> {
             }
         }
 
-        Ok(match saves.iter().filter(|save| **save >= recent_from).count() {
+        let origin = match saves.iter().filter(|save| **save >= recent_from).count() {
             0 if saves.is_empty() => Origin::First,
             0 => Origin::OldSave,
             1..SAVES_OF_WORK => Origin::Overwrite,
             _ => Origin::Work,
-        })
+        };
+        let written = events.iter().find(|event| matches!(event.kind, EventKind::Created | EventKind::Saved));
+        Ok((origin, written.map_or(put, |event| event.index)))
     }
 
     /// The bytes of the second copies of large files that have never been changed.
@@ -102,7 +127,7 @@ impl Job<'_> {
         self.each_present(past, past.end(), &mut |Present { entry, size, blake3, .. }| {
             if is_large(size, capacity) && self.is_kept(size, &blake3)? {
                 let index = self.index_of(&entry.content_txid())?.unwrap_or_default();
-                bytes += if self.origin(past, index, 0)? == Origin::First { size } else { 0 };
+                bytes += if self.origin(past, index, 0)?.0 == Origin::First { size } else { 0 };
             }
             Ok(())
         })?;
@@ -120,7 +145,7 @@ impl<'a> SecondCopies<'a> {
         let new_from = job.position_at(past, job.repository.settings().protected_since_us())?;
         let recent_from = job.recent_from(past)?;
         let mut rest: Vec<SecondCopy> = Vec::new();
-        let mut overwritten: u64 = 0;
+        let mut overwrites = Overwrites::default();
 
         job.each_present(past, past.end(), &mut |Present { path, entry, size, blake3 }| {
             for (size, blake3) in job.needed_for_repair(entry, path)? {
@@ -128,31 +153,47 @@ impl<'a> SecondCopies<'a> {
             }
 
             let index = job.index_of(&entry.content_txid())?.unwrap_or_default();
-            let origin = job.origin(past, index, recent_from)?;
+            let (origin, written) = job.origin(past, index, recent_from)?;
             if matches!(origin, Origin::Overwrite | Origin::Work) || is_foreign(entry) || job.is_key_file(path) {
                 let before = sweep.marked_bytes();
                 sweep.mark(size, &blake3).map_err(errors::fs)?;
-                overwritten += if origin == Origin::Work { 0 } else { sweep.marked_bytes().saturating_sub(before) };
+                let added = sweep.marked_bytes().saturating_sub(before);
+                overwrites = overwrites.and(Overwrites::of(origin, (size, added), capacity));
                 return Ok(());
             }
 
             let is_bulk = origin == Origin::First && is_large(size, capacity);
-            rest.push(SecondCopy { path: path.clone(), size, blake3, index, is_new: index >= new_from, is_bulk });
+            rest.push(SecondCopy { path: path.clone(), size, blake3, index, is_new: written >= new_from, is_bulk });
             Ok(())
         })?;
 
         rest.sort_by_key(|copy| (copy.is_new, if copy.is_new { copy.index } else { copy.size }));
-        Ok(SecondCopies { job, sweep, capacity, overwritten, rest })
+        Ok(SecondCopies { job, sweep, capacity, overwrites, rest })
     }
 
     /// Mark those that are worth more than old versions, because the next save of such a file would have no earlier version.
-    pub(super) fn mark_small(&mut self) -> Result<()> {
+    /// Documents with `deleted_bytes` were deleted recently.
+    pub(super) fn mark_small(&mut self, deleted_bytes: u64) -> Result<()> {
+        let limit = self.sweep.marked_bytes() + percent(FOR_SMALL_FILES, self.capacity);
+        self.mark(self.rest.iter().filter(|copy| !copy.is_new && !copy.is_bulk), limit)?;
+
+        let before = self.sweep.marked_bytes();
         let mut new: Vec<&SecondCopy> = self.rest.iter().filter(|copy| copy.is_new).collect();
         new.sort_by_key(|copy| (copy.size, Reverse(copy.index)));
-        self.mark(new, self.sweep.marked_bytes() + percent(FOR_NEW_FILES, self.capacity))?;
+        self.mark(new.iter().copied(), before + percent(FOR_NEW_FILES, self.capacity))?;
+        self.mark(new.into_iter().filter(|copy| !copy.is_bulk), limit)?;
 
-        let old = self.rest.iter().filter(|copy| !copy.is_new && !copy.is_bulk);
-        self.mark(old, self.sweep.marked_bytes() + percent(FOR_OLD_FILES, self.capacity))
+        // An attack can also write a new file, and delete the old one.
+        self.overwrites.large += self.sweep.marked_bytes().saturating_sub(before).min(deleted_bytes);
+        Ok(())
+    }
+
+    /// The bytes of the marked and the `waiting` overwrites that must not push out second copies, whose files may be overwritten next.
+    pub(super) fn excess(&self, waiting: Overwrites) -> u64 {
+        let Overwrites { large, small } = self.overwrites.and(waiting);
+        let is_kept = |copy: &&SecondCopy| copy.is_bulk && self.job.is_kept(copy.size, &copy.blake3).unwrap_or(false);
+        let bulk: u64 = self.rest.iter().filter(is_kept).map(|copy| copy.size).sum();
+        large.saturating_add(small.saturating_sub(bulk + percent(FOR_OVERWRITES, self.capacity)))
     }
 
     /// Mark more of them, while all marks have at most `target` bytes.

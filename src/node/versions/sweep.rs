@@ -5,6 +5,7 @@ use super::Holds;
 use super::job::{Job, Present};
 use super::settings::Source;
 use super::tally::{Update, content_put};
+use super::trusted_clock::TrustedClock;
 use crate::api::{self, VersionsMode};
 use crate::clock::DAY;
 use crate::error::Result;
@@ -42,7 +43,20 @@ impl Job<'_> {
         Ok(past.end_at_time(self.ledger, time_us).map_err(errors::ledger)?.unwrap_or(0))
     }
 
-    pub(super) fn protected(&self, past: &Past) -> Result<Protected> {
+    /// The clock, as far as it is believed.
+    pub(super) fn clock(&self) -> TrustedClock {
+        self.repository.retention().clock.after(api::now_us(), self.repository.settings().days)
+    }
+
+    pub(super) fn note_clock(&self) {
+        let mut retention = self.repository.retention();
+        retention.clock = self.clock();
+        // The next job notes it again, and an erasure must also work on a full disk.
+        drop(self.repository.save_retention(self.ledger, &retention));
+    }
+
+    /// After a jump of the clock, what was protected before stays so, unless `believes_jump`.
+    pub(super) fn protected(&self, past: &Past, believes_jump: bool) -> Result<Protected> {
         if self.is_frozen()? {
             return Ok(Protected { from: 0, times_us: 0..0 });
         }
@@ -56,7 +70,14 @@ impl Job<'_> {
         // A time in the future would protect a content for years. Its position decides then.
         let since_us = settings.protected_since_us();
         let times_us = since_us..api::now_us().saturating_add(DAY.as_secs() * 1_000_000);
-        Ok(Protected { from: self.position_at(past, since_us)?.min(needed_from), times_us })
+        let mut from = self.position_at(past, since_us)?.min(needed_from);
+
+        if let Some(then_us) = self.clock().before_jump_us().filter(|_| !believes_jump) {
+            let since_us = then_us.saturating_sub(u64::from(settings.days).saturating_mul(DAY.as_secs() * 1_000_000));
+            let end = past.end_at_time_as_of(self.ledger, since_us, then_us.max(api::now_us()));
+            from = from.min(end.map_err(errors::ledger)?.unwrap_or(0));
+        }
+        Ok(Protected { from, times_us })
     }
 
     /// What was replaced from this index on must stay in every mode, because a rescue would return to the snapshot there.
@@ -78,7 +99,7 @@ impl Job<'_> {
     pub(super) fn has_droppable(&self) -> Result<bool> {
         let past = self.past()?;
         match self.first_replaced(&past, self.repository.tally().dropped)? {
-            Some(index) => Ok(index < self.protected(&past)?.from),
+            Some(index) => Ok(index < self.protected(&past, false)?.from),
             None => Ok(false),
         }
     }

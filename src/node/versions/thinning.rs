@@ -13,10 +13,10 @@ use crate::node::errors;
 use borsh::{BorshDeserialize, BorshSerialize};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
-use std::collections::HashSet;
-use std::ops::RangeInclusive;
+use std::collections::{HashMap, HashSet};
+use std::ops::{Range, RangeInclusive};
 use wizefs_fs::packs::Sweep;
-use wizefs_ledger::Past;
+use wizefs_ledger::{EventKind, Past, Replaced};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub(super) enum Period {
@@ -31,8 +31,9 @@ pub(super) struct Checkpoint {
     pub(super) period: Period,
     /// The position after the last change of the period.
     pub(super) end: u64,
-    /// If files were being written then, the position of the snapshot that `restore` takes instead.
-    snapshot_end: u64,
+    /// The position that `restore` takes for it. That is a snapshot before, if files were being written or a content was not kept.
+    pub(super) kept_end: u64,
+    /// The time of that position.
     pub(super) time_us: u64,
     pub(super) is_complete: bool,
 }
@@ -62,8 +63,10 @@ pub(super) struct OldVersions<'a> {
     all: Vec<Old>,
     /// By period, and newest first.
     groups: Vec<Group>,
-    /// The lives of the versions since the last thinning that were never kept, or are erased.
-    gaps: Vec<RangeInclusive<u64>>,
+    /// The positions that lack a content already.
+    gaps: Gaps,
+    /// The protected bytes of deleted documents.
+    pub(super) deleted_bytes: u64,
 }
 
 impl Period {
@@ -81,31 +84,106 @@ impl Period {
 
 impl Checkpoint {
     fn positions(&self) -> [u64; 2] {
-        [self.end, self.snapshot_end]
+        [self.end, self.kept_end]
+    }
+}
+
+/// The lives of contents that are not kept, in order and without overlaps.
+#[derive(Default)]
+struct Gaps(Vec<RangeInclusive<u64>>);
+
+impl Gaps {
+    fn of(mut lives: Vec<RangeInclusive<u64>>) -> Gaps {
+        lives.sort_unstable_by_key(|life| *life.start());
+        let mut gaps: Vec<RangeInclusive<u64>> = Vec::new();
+        for life in lives {
+            match gaps.last_mut() {
+                Some(last) if life.start() <= last.end() => *last = *last.start()..=*life.end().max(last.end()),
+                _ => gaps.push(life),
+            }
+        }
+        Gaps(gaps)
+    }
+
+    fn around(&self, position: u64) -> Option<&RangeInclusive<u64>> {
+        self.0.get(self.0.partition_point(|gap| *gap.end() < position)).filter(|gap| gap.contains(&position))
     }
 }
 
 impl Job<'_> {
-    /// The checkpoints that the thinned history still has, and those after it that are not protected.
-    fn checkpoints(&self, past: &Past, thinned_until: u64, protected_from: u64) -> Result<Vec<Checkpoint>> {
+    /// Visit the replaced contents, each with the positions at which the tree had it. A `chmod` does not end such a life.
+    fn each_life(&self, past: &Past, mut visit: impl FnMut(Replaced, RangeInclusive<u64>) -> Result<()>) -> Result<()> {
+        let mut earlier_starts: HashMap<u64, u64> = HashMap::new();
+        self.each_replaced(past, 0..past.end(), &mut |row| {
+            let put = self.index_of(&row.put)?;
+            let start = put.map_or(0, |put| earlier_starts.remove(&put).unwrap_or(put + 1));
+            let life = start..=row.index;
+
+            match self.repeated_by(&row)? {
+                Some(next) => drop(earlier_starts.insert(next, start)),
+                None => visit(row, life)?,
+            }
+            Ok(())
+        })
+    }
+
+    /// An erasure, damage or the removal of a file without a second copy can take a content from a stored checkpoint.
+    pub(super) fn check_checkpoints(&self) -> Result<()> {
         let mut checkpoints = self.repository.checkpoints(self.ledger)?;
-        checkpoints.retain(|checkpoint| checkpoint.end < thinned_until);
+        if checkpoints.is_empty() {
+            return Ok(());
+        }
+
+        let mut lives: Vec<RangeInclusive<u64>> = Vec::new();
+        self.each_life(&self.past()?, |row, life| {
+            lives.extend((!self.is_kept(row.size, &row.blake3)?).then_some(life));
+            Ok(())
+        })?;
+
+        let gaps = Gaps::of(lives);
+        for checkpoint in &mut checkpoints {
+            checkpoint.is_complete = gaps.around(checkpoint.kept_end).is_none();
+        }
+        self.repository.save_checkpoints(self.ledger, &checkpoints)
+    }
+
+    /// The checkpoints that the thinned history still has, and those after it that are not protected.
+    fn checkpoints(&self, past: &Past, unthinned: Range<u64>, gaps: &Gaps) -> Result<Vec<Checkpoint>> {
+        let mut checkpoints = self.repository.checkpoints(self.ledger)?;
+        checkpoints.retain(|checkpoint| checkpoint.end < unthinned.start);
         let zone = TimeZone::system();
 
         for period in [Period::Month, Period::Day, Period::Hour] {
-            let ends = past.period_ends(self.ledger, thinned_until, &|time_us| period.start_us(&zone, time_us));
+            let ends = past.period_ends(self.ledger, unthinned.start, &|time_us| period.start_us(&zone, time_us));
             for (end, time_us) in ends.map_err(errors::ledger)? {
                 self.advance(0, 0)?;
                 let stand_in = self.snapshots().stand_in(&self.snapshots().position(end)?)?;
-                let snapshot_end = stand_in.map_or(end, |snapshot| snapshot.index + 1);
-                if snapshot_end <= protected_from {
-                    checkpoints.push(Checkpoint { period, end, snapshot_end, time_us, is_complete: true });
+                let kept_end = stand_in.map_or(end, |snapshot| snapshot.index + 1);
+
+                let whole = self.whole_snapshot_before(kept_end, period.start_us(&zone, time_us)..time_us, gaps)?;
+                let (kept_end, time_us) = whole.unwrap_or((kept_end, time_us));
+                if kept_end <= unthinned.end {
+                    checkpoints.push(Checkpoint { period, end, kept_end, time_us, is_complete: true });
                 }
             }
         }
 
         checkpoints.sort_by_key(|checkpoint| (checkpoint.period, std::cmp::Reverse(checkpoint.end)));
         Ok(checkpoints)
+    }
+
+    /// If a position lacks a content, as of a busy file: the end and the time of the last snapshot within these times that lacks none.
+    fn whole_snapshot_before(&self, mut end: u64, times_us: Range<u64>, gaps: &Gaps) -> Result<Option<(u64, u64)>> {
+        let mut found: Option<(u64, u64)> = None;
+        while let Some(gap) = gaps.around(end) {
+            let before = self.snapshots().before(gap.start().saturating_sub(1))?;
+            let Some(snapshot) = before.filter(|snapshot| times_us.contains(&snapshot.time_us)) else {
+                return Ok(None);
+            };
+            end = snapshot.index + 1;
+            found = Some((end, snapshot.time_us));
+        }
+        Ok(found)
     }
 }
 
@@ -119,22 +197,23 @@ impl<'a> OldVersions<'a> {
     ) -> Result<Self> {
         let thinned_until = job.repository.retention().thinned_until;
         let mut all: Vec<Old> = Vec::new();
-        let mut gaps: Vec<RangeInclusive<u64>> = Vec::new();
+        let mut lacking: Vec<RangeInclusive<u64>> = Vec::new();
+        let mut deleted_bytes: u64 = 0;
 
-        job.each_replaced(past, 0..past.end(), &mut |row| {
+        job.each_life(past, |row, life| {
             let is_kept = job.is_kept(row.size, &row.blake3)?;
             if is_kept && protected.has(&row) {
+                let events = past.events_at(job.ledger, row.index).map_err(errors::ledger)?;
+                if events.iter().all(|event| event.kind == EventKind::Removed) {
+                    deleted_bytes = deleted_bytes.saturating_add(row.size);
+                }
                 return sweep.mark(row.size, &row.blake3).map_err(errors::fs);
             }
-            if !is_kept && row.index < thinned_until {
-                return Ok(());
-            }
 
-            let life = job.index_of(&row.put)?.map_or(0, |put| put + 1)..=row.index;
             if is_kept && !job.is_forgotten(&row)? {
                 all.push(Old { version: job.version(past, &row)?, life, is_of_busy_file: false });
-            } else {
-                gaps.push(life);
+            } else if !is_kept {
+                lacking.push(life);
             }
             Ok(())
         })?;
@@ -142,13 +221,15 @@ impl<'a> OldVersions<'a> {
         let busy = busy::find(job, all.iter().map(|old| &old.version), capacity)?;
         for old in &mut all {
             old.is_of_busy_file =
-                busy.iter().any(|file| file.is_frequent && Some(file.document) == old.version.document);
+                busy.iter().any(|file| file.is_frequent && Some(&file.place) == old.version.place.as_ref());
         }
 
+        let gaps = Gaps::of(lacking);
         let group = |checkpoint| Group { checkpoint, versions: Vec::new(), is_marked: false };
-        let groups = job.checkpoints(past, thinned_until, protected.from)?.into_iter().map(group).collect();
+        let groups = job.checkpoints(past, thinned_until..protected.from, &gaps)?.into_iter().map(group).collect();
+        let protected_from = protected.from;
         let mut old =
-            OldVersions { job, sweep, capacity, protected_from: protected.from, thinned_until, all, groups, gaps };
+            OldVersions { job, sweep, capacity, protected_from, thinned_until, all, groups, gaps, deleted_bytes };
         old.assign();
         Ok(old)
     }
@@ -201,7 +282,8 @@ impl<'a> OldVersions<'a> {
         Ok(true)
     }
 
-    /// Mark the checkpoints of a period from the newest on, until one does not fit. `has` chooses the versions.
+    /// Mark the checkpoints of a period from the newest on, until one does not fit. A month that does not fit is only skipped. `has`
+    /// chooses the versions.
     fn mark_period(
         &mut self,
         manifests: &mut Marker<'_>,
@@ -209,16 +291,28 @@ impl<'a> OldVersions<'a> {
         target: u64,
         has: impl Fn(&Old) -> bool,
     ) -> Result<()> {
+        // Older checkpoints may need the versions of a skipped one.
+        let mut skipped: Vec<usize> = Vec::new();
+
         for number in 0..self.groups.len() {
             let group = &self.groups[number];
             if group.checkpoint.period != period {
                 continue;
             }
-
-            let is_full = self.sweep.marked_bytes() > target && !group.is_marked;
-            if is_full || !self.mark(group.versions.iter().map(|at| &self.all[*at]).filter(|old| has(old)), target)? {
+            if self.sweep.marked_bytes() > target && !group.is_marked {
                 break;
             }
+
+            skipped.retain(|at| *self.all[*at].life.start() <= group.checkpoint.end);
+            let versions = group.versions.iter().chain(&skipped).map(|at| &self.all[*at]).filter(|old| has(old));
+            if !self.mark(versions, target)? {
+                if period != Period::Month {
+                    break;
+                }
+                skipped.extend(&group.versions);
+                continue;
+            }
+
             for position in group.checkpoint.positions() {
                 manifests.mark_around(position)?;
             }
@@ -281,9 +375,9 @@ impl<'a> OldVersions<'a> {
         let Some(last) = lives.last().map(|life| *life.end()) else { return Ok(Dropped::default()) };
 
         let gaps = std::mem::take(&mut self.gaps);
-        self.note_incomplete(gaps);
+        self.note_incomplete(&gaps);
         let complete_months = self.complete_months();
-        self.note_incomplete(lives);
+        self.note_incomplete(&Gaps::of(lives));
         let months = complete_months - self.complete_months();
 
         let mut retention = self.job.repository.retention();
@@ -300,19 +394,9 @@ impl<'a> OldVersions<'a> {
         checkpoints.filter(|checkpoint| checkpoint.period == Period::Month && checkpoint.is_complete).count() as u64
     }
 
-    /// The checkpoints within these lives lack a content.
-    fn note_incomplete(&mut self, mut lives: Vec<RangeInclusive<u64>>) {
-        lives.sort_unstable_by_key(|life| *life.start());
-        let mut lives = lives.into_iter().peekable();
-        let mut covered_until: Option<u64> = None;
-
-        for (position, group) in self.positions(|_| true) {
-            while let Some(life) = lives.next_if(|life| *life.start() <= position) {
-                covered_until = covered_until.max(Some(*life.end()));
-            }
-            if covered_until >= Some(position) {
-                self.groups[group].checkpoint.is_complete = false;
-            }
+    fn note_incomplete(&mut self, gaps: &Gaps) {
+        for Group { checkpoint, .. } in &mut self.groups {
+            checkpoint.is_complete &= gaps.around(checkpoint.kept_end).is_none();
         }
     }
 }

@@ -36,3 +36,33 @@ fn a_package_has_trashed_contents_only_on_request() {
         wizefs export s with --trash; grep -r 'private diagnosis' with; wizefs verify with --export --policy key"#,
     );
 }
+
+// docs: VERSIONS#deleted-files
+#[test]
+fn a_trashed_folder_is_listed_at_its_place_also_after_the_trash_was_emptied() {
+    run_plain_and_encrypted(
+        r#"mkdir -p m/staff/ann; for name in early a b; do echo 1 $name > m/staff/ann/$name; done; first=$(take)
+        echo 2 > m/staff/ann/a; wizefs sync; rm m/staff/ann/early; trash m/staff/ann; mv m/staff m/people
+        listed() { [ "$(echo $(wizefs list s --deleted --recursive --json | grep -o '"path":"[^"]*"' | field path))" = "$*" ]; }
+        listed people/ann/{a,b,early}
+        wizefs forget --content s/people/ann --dry-run 2>&1 | says 'stays .*files/ann/b.*still exists'
+
+        wizefs restore s/people/ann/a --deleted; [ ! -e m/.Trash-1000/files/ann/a ]
+        wizefs restore s/people/ann/a; has m/people/ann/a '1 a'
+        mkdir m/.Trash-1000/expunged; mv m/.Trash-1000/files/ann m/.Trash-1000/expunged/7; wizefs sync; rm -r m/.Trash-1000/expunged/7
+        listed people/ann/{b,early}
+        wizefs forget --content s/people/ann -y; never 14 wizefs get staff/ann/b s - --at $first"#,
+    );
+}
+
+// docs: VERSIONS#deleted-files
+#[test]
+fn restoring_all_deleted_files_revives_no_litter_and_skips_what_is_erased() {
+    run(
+        PLAIN,
+        r#"mkdir -p m/{live,gone}/.git; for name in {live,gone}/.git/{HEAD,index.lock} db-journal erased wanted; do echo $name > m/$name; done
+        wizefs sync; rm m/{live,gone}/.git/index.lock m/{db-journal,erased,wanted}; echo x > m/gone/.git/config; wizefs sync; rm -r m/gone
+        wizefs forget --content s/erased -y; never 14 wizefs restore s --deleted
+        [ "$(cd m; echo $(find . -type f | LC_ALL=C sort))" = './gone/.git/HEAD ./gone/.git/config ./live/.git/HEAD ./wanted' ]"#,
+    );
+}

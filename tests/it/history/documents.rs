@@ -69,3 +69,45 @@ fn a_package_of_a_folder_has_the_notes_and_saves_from_before_a_rename() {
         grep -r "$(echo 1 | sha256sum | cut -c1-64)" package; grep -r 'Agreed by phone' package; never 1 grep -r unrelated package"#,
     );
 }
+
+// docs: VERSIONS#erasing
+#[test]
+fn forget_takes_the_swap_file_along_and_spares_the_deleted_files_of_a_renamed_folder() {
+    run_plain_and_encrypted(
+        r#"mkdir m/new; echo bob > m/new/contract; echo eve > m/eve; echo 'eve swapped' > m/.eve.swp; first=$(take)
+        rm m/new/contract m/eve m/.eve.swp; mv m/new m/bob; mkdir m/new; echo ann > m/new/letter; wizefs sync
+        wizefs forget --content s/new -y; wizefs get new/contract s - --at $first | says bob
+        wizefs forget --content s/eve -y; never 14 wizefs get .eve.swp s - --at $first"#,
+    );
+}
+
+#[test]
+fn a_restore_of_a_renamed_and_edited_document_continues_its_history() {
+    run_plain_and_encrypted(
+        r#"mkdir m/ann; echo 1 > m/ann/r; wizefs sync; echo 2 > m/ann/r; good=$(take); mv m/ann m/oops; echo 3 > m/oops/r; wizefs sync
+        wizefs diff s/oops/r $good | tee changes; grep 'moved .*ann/r -> oops/r' changes; grep changed changes
+        wizefs restore s/oops --at $good --delete --dry-run | never 1 grep remove
+
+        wizefs restore s --at $good --delete; has m/ann/r 2; [ ! -e m/oops ]
+        wizefs list s --deleted --recursive --json | says '"total":0'; wizefs versions s/ann/r | says oops/r"#,
+    );
+}
+
+#[test]
+fn a_long_encrypted_name_keeps_its_document() {
+    run(
+        ENCRYPTED,
+        r#"name=m/$(printf 'n%.0s' {1..200}); echo first > $name; first=$(take); word $name 2; vim $name 3; mv $name m/short
+        wizefs restore s/short --at $first; has m/short first"#,
+    );
+}
+
+#[test]
+fn a_package_of_one_file_says_nothing_of_another_that_had_its_name() {
+    run(
+        PLAIN,
+        r#"echo bob > m/scan; wizefs note s/scan 'His divorce'; mv m/scan m/divorce; wizefs sync; echo invoice > m/scan; word m/scan paid
+        wizefs export s/scan package; wizefs key > key; wizefs verify package --export --policy key
+        never 1 grep -ri divorce package; grep $(echo invoice | sha256sum | cut -c1-64) package/audit.csv"#,
+    );
+}

@@ -67,6 +67,8 @@ fn a_busy_file_takes_only_its_share_and_others_still_get_versions() {
         noise 200K 1 > m/report; first=$(take); noise 200K 2 > m/report; day 100
         for n in $(seq 60); do noise 200K busy $n > m/database; wizefs sync > /dev/null; done
         wizefs bucket versions s 2>&1 | says 'busy .*database'
+        day 102; wizefs sync; noise 200K due > m/database; due=$(take); noise 200K later > m/database
+        wizefs get database s - --at $due | cmp - <(noise 200K due)
 
         noise 200K 3 > m/report; third=$(take); noise 200K 4 > m/report; wizefs sync
         wizefs get report s - --at $first | cmp - <(noise 200K 1); wizefs get report s - --at $third | cmp - <(noise 200K 3)"#);
@@ -94,16 +96,34 @@ fn a_shortage_of_the_disk_drops_nothing_if_it_is_brief_or_dropping_cannot_end_it
 
         leave 252; echo brief > m/g; wizefs sync; [ $(bytes) -ge $before ]
         leave 150; day 401; echo hopeless > m/g; wizefs sync; day 402; wizefs sync; [ $(bytes) -ge $before ]
-        leave 252; day 403; wizefs sync 2>&1 | tee said; [ $(bytes) -lt $before ]
+        leave 252; day 403; wizefs sync; [ $(bytes) -ge $before ]; day 403 2; wizefs sync; [ $(bytes) -lt $before ]
         wizefs status 2>&1 | says 'dropped .* old version'; wizefs get g s - --at now | says hopeless"#,
     );
 }
 
 // docs: VERSIONS#space
 #[test]
-fn the_first_overwritten_photos_do_not_push_out_the_copies_of_the_others() {
-    run(r#"wizefs bucket versions s --space 32M
-        for n in $(seq 20); do noise 1M $n > m/$n; done; day 100; good=$(take); cp -r m expected; day 101
-        for n in $(seq 20); do noise 1M encrypted $n > m/$n; wizefs sync > /dev/null; done
-        wizefs restore s --at $good --to back; diff -r expected back"#);
+fn an_attack_pushes_out_no_photo_also_if_the_clock_is_wrong_afterwards() {
+    for attack in ["noise 1M bad $n > m/$n", "noise 1M bad $n > m/$n.locked; rm m/$n"] {
+        run(&format!(
+            r#"wizefs bucket versions s --space 16M
+            for n in $(seq 12); do noise 1M $n > m/$n; done; wizefs sync; day 100; good=$(take); cp -r m expected; day 101
+            for n in $(seq 12); do {attack}; wizefs sync > /dev/null; done
+            for wrong in 161 9000; do day $wrong; wizefs sync; day 101 1; wizefs sync; done
+            wizefs restore s --at $good --to back; diff -r expected back"#
+        ));
+    }
+}
+
+// docs: VERSIONS#space
+#[test]
+fn a_heavy_month_costs_no_older_one_and_an_erasure_shows_in_the_list() {
+    run(r#"wizefs bucket versions s --space 4M; months=
+        for n in 1 2 3; do day $((n * 31)); echo $n > m/note; echo $n > m/other$n; wizefs sync; months="$months $(date +%Y-%m)"; done
+        day 124; mkdir m/heavy; for n in $(seq 10); do noise 200K $n > m/heavy/$n; done; wizefs sync; day 155; rm -r m/heavy
+        for n in $(seq 20); do day $((200 + n * 2)); noise 100K a $n > m/a; noise 100K b $n > m/b; wizefs sync > /dev/null; done
+
+        n=0; for month in $months; do n=$((n + 1)); wizefs get note s - --at $month | says $n; done
+        wizefs bucket versions s --json | says '"is_complete":true'
+        wizefs forget --content s/note -y; wizefs bucket versions s 2>&1 | says 'files are missing in'"#);
 }

@@ -6,7 +6,7 @@ import type { LogEntry } from '../api-types.ts';
 import type { Change } from '../changes.ts';
 import { clock, exact, local, number, safe } from '../format.ts';
 import { wanted } from '../past.ts';
-import { pathOf } from '../path.ts';
+import { decode, pathOf } from '../path.ts';
 import { link } from '../route.ts';
 import { By, What } from '../sentence.tsx';
 import { type Story, burstsOf, oldestOf } from '../stories.ts';
@@ -19,7 +19,14 @@ const ROWS = 100;
 /** A burst shows this many of its notes while it is closed. */
 const MAX_NOTES = 3;
 
-export type Place = { bucket: string; folder: string; mayUndo: boolean };
+/** `lastCrossing` is the place in the log of the last move into the folder or out of it. */
+export type Place = { bucket: string; folder: string; mayUndo: boolean; lastCrossing: number };
+
+/** Whether a change has moved something between a folder and the outside. No restore of that folder takes it back. */
+export const crosses = (folder: string, { op, path, from }: LogEntry): boolean => {
+  const isInside = (it: string | null | undefined): boolean => `${it}/`.startsWith(`${decode(folder)}/`);
+  return !!folder && op === 'rename' && isInside(path) !== isInside(from);
+};
 
 const Clock = ({ line }: { line: LogEntry }): JSX.Element => (
   <time dateTime={line.time} title={exact(line.time)}>
@@ -65,14 +72,16 @@ const transaction = ({ line }: Change): JSX.Element => (
 
 /** Restores the folder to the moment before the first of these stories. The dialog shows what that would change. */
 const UndoFromHere = ({ place, stories }: { place: Place; stories: Story[] }): JSX.Element | null => {
-  const { bucket, folder, mayUndo } = place;
+  const { bucket, folder, mayUndo, lastCrossing } = place;
   const lines = stories.map((story) => oldestOf(story).line);
   const first = lines.reduce((one, other) => ((other.index ?? Infinity) <= (one.index ?? Infinity) ? other : one));
-  if (!mayUndo) return null;
+  if (!mayUndo || stories.some(({ kind, main }) => kind === 'moved' && crosses(folder, main.line))) return null;
 
   const undo = (): void => {
     const next = link('activity', bucket, folder);
-    wanted.value = { bucket, path: folder, at: `${first.txid}^`, time: first.time, isFolder: true, next, undoes: true };
+    // A file that was moved in would be removed, and not moved back.
+    const undoes = lastCrossing >= (first.index ?? Infinity) ? 'edits' : 'all';
+    wanted.value = { bucket, path: folder, at: `${first.txid}^`, time: first.time, isFolder: true, next, undoes };
   };
   const label = t.past.ofVersion(words.activity.undo, local(first.time));
   return (

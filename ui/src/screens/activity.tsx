@@ -14,7 +14,7 @@ import { type Story, storiesOf } from '../stories.ts';
 import { t } from '../texts.ts';
 import { words } from '../texts/files.ts';
 import { ActivityChart } from './activity-chart.tsx';
-import { type Place, rowsOf } from './activity-rows.tsx';
+import { type Place, crosses, rowsOf } from './activity-rows.tsx';
 import { Crumbs } from './files.tsx';
 import { Unlisted } from './list.tsx';
 
@@ -48,7 +48,8 @@ export const Activity = ({ bucket, folder }: { bucket: string; folder: string })
     run(async () => saveAs(name, tableOf(madeBy(await read(), choice.person), t.who), 'text/csv'));
   const stories = storiesOf(madeBy(data ?? [], choice.person));
   const count = countOf(stories);
-  const place: Place = { bucket, folder, mayUndo: canRestore(useFolder(bucket).folder) };
+  const lastCrossing = data?.find(({ line }) => crosses(folder, line))?.line.index ?? -1;
+  const place: Place = { bucket, folder, mayUndo: canRestore(useFolder(bucket).folder), lastCrossing };
   const people = new Set([choice.person, ...(data ?? []).flatMap((change) => peopleOf(change, t.who))]);
   return (
     <>

@@ -26,7 +26,7 @@ const explained = (error: unknown, request: AbortSignal, awaitsStart: boolean): 
   return awaitsStart && failure.kind === 'busy' ? new Failure('other-plan', failure.message) : failure;
 };
 
-const useRun = ({ bucket, path, at, deleted }: Wanted): Runner => {
+const useRun = ({ bucket, path, at, deleted, undoes }: Wanted): Runner => {
   const [run, setRun] = useState<Run>({ isDry: true });
   const current = useRef<AbortController | null>(null);
   const stop = (): void => current.current?.abort();
@@ -40,7 +40,7 @@ const useRun = ({ bucket, path, at, deleted }: Wanted): Runner => {
     };
     setRun({ isDry });
     // With force, the node lists what it skips. It follows only the plan that the person has agreed to.
-    const aim = deleted ? 'deleted=true' : `${atQuery(at)}&delete=${removes}`;
+    const aim = deleted ? 'deleted=true' : `${atQuery(at)}&delete=${removes}&skip_temporary=${!!undoes}`;
     const query = `${aim}&force=true&${isDry ? 'dry_run=true' : `plan_id=${planId}`}`;
     let awaitsStart = !isDry;
     work<Restored, Line>(
@@ -64,7 +64,7 @@ export const Restore = (): JSX.Element | null =>
 const Question = ({ what }: { what: Wanted }): JSX.Element => {
   const isUndo = what.time === null;
   const { run, start, stop } = useRun(what);
-  const [removes, setRemoves] = useState(isUndo || !!what.undoes);
+  const [removes, setRemoves] = useState(isUndo || what.undoes === 'all');
   const [hasChanged, setChanged] = useState(isUndo);
   useEffect(() => start(true, removes), [removes]);
   useEffect(() => setChanged((old) => old || !!run.plan), [run.plan]);
@@ -129,7 +129,11 @@ const Outcome = ({ result, name, what }: { result: Restored; name: string; what:
     !result.journals &&
     !result.moment.snapshot?.lacks_metadata &&
     !isMixed(result);
-  const success = !isExact ? t.restore.doneNearly : what.time === null ? t.restore.undone : t.restore.done(name);
+  const success = !isExact
+    ? t.restore.doneNearly
+    : what.time === null || what.undoes
+      ? t.restore.undone
+      : t.restore.done(name);
   return (
     <div role="status">
       <p class="big">

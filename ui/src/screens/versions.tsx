@@ -81,9 +81,10 @@ const Thinned = ({ kept: { bucket, dropped, snapshots, busy } }: { kept: Version
       <details>
         <summary>{t.keeping.snapshots(snapshots.length)}</summary>
         <ul class="names">
-          {snapshots.toReversed().map(({ time }) => (
+          {snapshots.toReversed().map(({ time, is_complete }) => (
             <li key={time}>
-              <a href={pastLink(bucket, time, '')}>{local(time)}</a>
+              <a href={pastLink(bucket, time, '')}>{local(time)}</a>{' '}
+              {!is_complete && <Mark state="warn">{t.keeping.lacksFiles}</Mark>}
             </li>
           ))}
         </ul>

@@ -142,7 +142,8 @@ export const keeping: typeof en.keeping = {
     `Zuletzt Platz geschaffen: ${time}. Verworfene alte Fassungen: ${versions.toLocaleString('de')}. Verworfene Zweitkopien unveränderter Dateien: ${copies.toLocaleString('de')}.`,
   lostMonths: (count) => `${count} ${one(count, 'monatlicher Snapshot ging', 'monatliche Snapshots gingen')} verloren.`,
   busy: (names) => `Diese Dateien ändern sich so oft, dass nur einige ihrer Fassungen aufbewahrt werden: ${names}`,
-  snapshots: (count) => `Vollständige Snapshots der älteren Geschichte (${count.toLocaleString('de')})`,
+  lacksFiles: 'Dateien fehlen',
+  snapshots: (count) => `Snapshots der älteren Geschichte (${count.toLocaleString('de')})`,
   problem: 'Nicht alle Inhalte sind aufbewahrt',
   problemText:
     'Änderungen werden weiter aufgezeichnet. Wenn Platz fehlt, erlauben Sie hier mehr, oder schaffen Sie Platz auf der Festplatte.',

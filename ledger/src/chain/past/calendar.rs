@@ -1,7 +1,7 @@
 //! From times to positions, also if the clock was wrong for a while.
 //!
 //! A *run* is a part of the log in which the clock did not go back. Where two runs overlap, one of them is wrong. A time in the
-//! future is not believed. Otherwise the earlier run is, unless the later one has lasted much longer. A change whose time is not
+//! future is not believed. Otherwise the earlier run is, unless the later one has changes on more days. A change whose time is not
 //! believed counts as made just before the next one whose time is.
 
 use std::ops::{ControlFlow, RangeInclusive};
@@ -14,8 +14,7 @@ use crate::chain::{Ledger, Result};
 
 /// Clocks of several machines differ by less, and so do the corrections of NTP.
 const TOLERANCE_US: u64 = 60_000_000;
-/// A later run must have lasted this much longer than the times that it contradicts.
-const LEAD_US: u64 = 86_400_000_000;
+const DAY_US: u64 = 86_400_000_000;
 /// Further jumps begin no run, so that another machine cannot make each question slow.
 const MAX_RUNS: usize = 256;
 
@@ -144,6 +143,32 @@ impl Times<'_> {
         Ok(calendar)
     }
 
+    /// Take the last day with changes from some runs. Returns false if they have none left.
+    fn take_day(&self, runs: &mut Vec<Run>) -> StoreResult<bool> {
+        let Some(last) = runs.pop() else { return Ok(false) };
+        if let Some(time_us) = last.last_us.checked_sub(DAY_US) {
+            runs.extend(self.until(last, time_us)?);
+        }
+        Ok(true)
+    }
+
+    /// Whether a run has changes on at least `lead` more days than some others. One wrong date counts as one day, however far off it is.
+    fn has_more_days(&self, run: Run, mut others: Vec<Run>, lead: usize) -> StoreResult<bool> {
+        let mut own: Vec<Run> = vec![run];
+        while self.take_day(&mut others)? {
+            if !self.take_day(&mut own)? {
+                return Ok(false);
+            }
+        }
+
+        for _ in 0..lead {
+            if !self.take_day(&mut own)? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
     /// Add a run that begins with a jump back.
     fn add_run(&self, calendar: &mut Calendar, run: Run, jump: ClockJump) -> StoreResult<()> {
         let high_us = calendar.last_us();
@@ -154,7 +179,12 @@ impl Times<'_> {
         };
 
         if let Some((overtaken, lagging)) = overtaken.zip(self.until(run, high_us)?) {
-            if lagging.last_us - lagging.first_us <= (high_us - overtaken.first_us).saturating_add(LEAD_US) {
+            let mut earlier: Vec<Run> = vec![overtaken];
+            earlier.extend(&calendar.believed[overlap + 1..]);
+
+            // A time before the whole history, such as 1970, is no evidence.
+            let lead = if run.first_us < calendar.believed[0].first_us { 2 } else { 1 };
+            if !self.has_more_days(lagging, earlier, lead)? {
                 let rest = self.after(run, high_us)?;
                 calendar.doubts.push((lagging.first_us..=lagging.last_us, jump));
                 calendar.doubts.push((high_us..=rest.map_or(u64::MAX, |rest| rest.first_us - 1), jump));
@@ -183,9 +213,14 @@ impl Past {
     /// The position after the bucket's transaction with the greatest time up to `time_us`; of equal times, the last one. None
     /// before its first transaction. Times that a wrong clock has given are skipped.
     pub fn end_at_time(&self, ledger: &Ledger, time_us: u64) -> Result<Option<u64>> {
+        self.end_at_time_as_of(ledger, time_us, crate::chain::now_us())
+    }
+
+    /// As [`Past::end_at_time`], if the right time now were `now_us`.
+    pub fn end_at_time_as_of(&self, ledger: &Ledger, time_us: u64, now_us: u64) -> Result<Option<u64>> {
         self.read(ledger, |rows| {
             let times = Times { rows, end: self.end };
-            for run in times.calendar(&self.runs, crate::chain::now_us())?.believed.iter().rev() {
+            for run in times.calendar(&self.runs, now_us)?.believed.iter().rev() {
                 if let Some((index, _)) = times.last(run, time_us)? {
                     return Ok(Some(index + 1));
                 }
@@ -202,13 +237,17 @@ impl Past {
     }
 
     /// The position after the last transaction of each period, with the time of that transaction, from the position `from` on and in
-    /// the order of the log. `start_of` gives the beginning of the period that has a time. Each jump of the clock ends a period too.
+    /// the order of the log. `start_of` gives the beginning of the period that has a time.
     pub fn period_ends(&self, ledger: &Ledger, from: u64, start_of: &dyn Fn(u64) -> u64) -> Result<Vec<(u64, u64)>> {
         let mut ends: Vec<(u64, u64)> = Vec::new();
         self.read(ledger, |rows| {
             let times = Times { rows, end: self.end };
-            for run in &self.runs.0 {
-                let mut until_us = Some(run.last_us);
+            for (number, run) in self.runs.0.iter().enumerate() {
+                // A period goes on if the clock has only jumped within it.
+                let last_start_us = start_of(run.last_us);
+                let goes_on = self.runs.0.get(number + 1).is_some_and(|next| start_of(next.first_us) == last_start_us);
+                let mut until_us = if goes_on { last_start_us.checked_sub(1) } else { Some(run.last_us) };
+
                 while let Some(time_us) = until_us
                     && let Some((index, time_us)) = times.last(run, time_us)?
                     && index + 1 >= from

@@ -6,7 +6,8 @@
 //! - if the old file was renamed to a backup, which is removed within that minute, as by Word and vim;
 //! - if the old file was removed at the moment of the save, as by git.
 //!
-//! A removed document also comes back with its last content. Any other file begins a new document.
+//! A removed document also comes back with its last content. Any other file begins a new document. A file that is renamed over another
+//! and then back was a mistake, and no save.
 
 use super::StoreResult;
 use super::documents::{Event, EventKind};
@@ -24,6 +25,8 @@ const INSTANT_US: u64 = 1_000_000;
 const MAX_YOUNG_EVENTS: usize = 256;
 /// A directory that is removed and made again this often still finds its former documents.
 const MAX_PREDECESSORS: usize = 4;
+/// A long encrypted name begins with a directory of its own, its *carrier*, whose name has this length and ends with `~`.
+const CARRIER_BYTES: usize = 251;
 
 /// The files that one change moves, and the entries that leave the tree with it.
 pub(super) struct Departures {
@@ -73,7 +76,8 @@ impl Replay<'_> {
             match sources.iter().find(|(found, _)| found.entry.content_txid() == entry.content_txid()) {
                 Some((from, document)) => {
                     self.note_former(from, *document);
-                    self.moved_in(event(step, *document, EventKind::Moved, name), step, replaced, leaf)?;
+                    let document = self.split_if_mistake(from, *document, name)?;
+                    self.moved_in(event(step, document, EventKind::Moved, name), step, replaced, leaf)?;
                 }
                 None => self.written(step, name, replaced, leaf)?,
             }
@@ -184,6 +188,38 @@ impl Replay<'_> {
         self.add_event(&moved)
     }
 
+    /// If a file goes back to the name from which it has replaced a document, make two documents again. Returns that of the file.
+    fn split_if_mistake(&mut self, from: &Found, document: u64, (directory, name): &Name) -> StoreResult<u64> {
+        let events = self.rows.events(document, u64::MAX, 2, |_| true)?;
+        let [save, written] = &events[..] else { return Ok(document) };
+        if save.kind != EventKind::Saved || written.kind != EventKind::Temporary || !written.is_at(directory, name) {
+            return Ok(document);
+        }
+
+        // The backup of a save has had another content.
+        let had = self.rows.child(written.index + 1, directory, name)?;
+        if had.is_none_or(|had| had.entry.content_txid() != from.entry.content_txid()) {
+            return Ok(document);
+        }
+
+        let is_own = |event: &Event| event.kind == EventKind::Temporary && event.is_at(directory, name);
+        let mut own = self.rows.events(document, save.index, MAX_YOUNG_EVENTS, |_| true)?;
+        own.truncate(own.iter().take_while(|event| is_own(event)).count());
+        let young = own.last().map_or(written.index, |first| first.index);
+        for event in own {
+            let kind = if event.index == young { EventKind::Created } else { EventKind::Saved };
+            self.rows.write(self.rows.event_key(document, event.index), None);
+            self.name_document(event.index, document, young)?;
+            self.rows.set(self.rows.event_key(young, event.index), &Event { document: young, kind, ..event });
+        }
+
+        let removal = Event { kind: EventKind::Removed, ..save.clone() };
+        self.rows.set(self.removal_key(&removal), &removal);
+        self.add_event(&removal)?;
+        self.add_event(&Event { document: young, kind: EventKind::Moved, ..save.clone() })?;
+        Ok(young)
+    }
+
     /// A file has come to a free name.
     fn arrived(&mut self, arrival: Event, leaf: &Leaf) -> StoreResult<()> {
         let former = self.former::<u64>(Tag::FormerDocument, &(arrival.directory, arrival.name.clone()))?;
@@ -205,14 +241,18 @@ impl Replay<'_> {
             return Ok(last.is_at(&arrival.directory, &arrival.name).then_some(EventKind::Saved));
         }
 
+        // `sync` ends a block, so what a script removes and writes on both sides of it stays apart.
+        let is_in_block = self.block_of(arrival.index)?.header.first_index <= last.index;
+        let latest_us = last.time_us.saturating_add(if is_in_block { INSTANT_US } else { 0 });
         let written_us = u64::try_from(leaf.mtime_ns / 1000).unwrap_or(0);
         let is_soon = arrival.time_us.abs_diff(last.time_us) <= SAVE_US;
+
         if let [removal, backup, before] = &events[..]
-            && is_backup(removal, backup, before)
-            && before.is_at(&arrival.directory, &arrival.name)
             && is_soon
+            && self.is_backup(removal, backup, before)?
+            && self.has_one_name(before, arrival)?
             // A put is recorded when its file has rested, so the removal of the backup may come first in the log.
-            && (written_us <= removal.time_us || removal.time_us.abs_diff(backup.time_us) <= INSTANT_US)
+            && written_us <= latest_us
         {
             self.make_temporary(&[removal, backup]);
             return Ok(Some(EventKind::Saved));
@@ -221,9 +261,6 @@ impl Replay<'_> {
             return Ok(None);
         }
 
-        // `sync` ends a block, so what a script removes and writes on both sides of it stays apart.
-        let is_in_block = self.block_of(arrival.index)?.header.first_index <= last.index;
-        let latest_us = last.time_us.saturating_add(if is_in_block { INSTANT_US } else { 0 });
         if is_soon && (last.time_us.saturating_sub(SAVE_US)..=latest_us).contains(&written_us) {
             self.make_temporary(&[last]);
             return Ok(Some(EventKind::Saved));
@@ -255,14 +292,20 @@ impl Replay<'_> {
     /// If the removed file was the backup of a save, its document goes on with the file that has its earlier name.
     fn end_backup(&mut self, removal: &Event) -> StoreResult<()> {
         let [backup, before] = &self.rows.last_events(removal.document, removal.index, 2)?[..] else { return Ok(()) };
-        if !is_backup(removal, backup, before) {
+        if !self.is_backup(removal, backup, before)? {
             return Ok(());
         }
 
-        let Some(successor) = self.child(&before.directory, &before.name)? else { return Ok(()) };
+        // A carrier goes and comes with its file.
+        let directory = match self.carrier(&before.directory)? {
+            Some((above, name)) => self.child(&above, &name)?.and_then(|carrier| carrier.entry.directory_id()),
+            None => Some(before.directory),
+        };
+        let Some(directory) = directory else { return Ok(()) };
+        let Some(successor) = self.child(&directory, &before.name)? else { return Ok(()) };
         let Some(document) = self.rows.document_of(&successor)? else { return Ok(()) };
         let Some(mut young) = self.events_if_young(document, removal.time_us)? else { return Ok(()) };
-        let Some(at) = young.iter().rposition(|event| event.is_at(&before.directory, &before.name)) else {
+        let Some(at) = young.iter().rposition(|event| event.is_at(&directory, &before.name)) else {
             return Ok(());
         };
 
@@ -303,11 +346,31 @@ impl Replay<'_> {
         }
         Ok(())
     }
-}
 
-/// Whether a document was renamed within its directory, and removed soon afterwards.
-fn is_backup(removal: &Event, backup: &Event, before: &Event) -> bool {
-    backup.kind == EventKind::Moved
-        && backup.directory == before.directory
-        && removal.time_us.abs_diff(backup.time_us) <= SAVE_US
+    /// Whether a document was renamed within its folder, and removed soon afterwards.
+    fn is_backup(&self, removal: &Event, backup: &Event, before: &Event) -> StoreResult<bool> {
+        if backup.kind != EventKind::Moved || removal.time_us.abs_diff(backup.time_us) > SAVE_US {
+            return Ok(false);
+        }
+        Ok(self.folder(&backup.directory)? == self.folder(&before.directory)?)
+    }
+
+    /// The place of a directory, if it is a carrier.
+    fn carrier(&self, directory: &DirectoryId) -> StoreResult<Option<Name>> {
+        let place = self.rows.last::<Name>(&self.rows.key(Tag::Place, &[&directory.0]), u64::MAX)?;
+        Ok(place.map(|(_, place)| place).filter(|(_, name)| name.len() == CARRIER_BYTES && name.ends_with(b"~")))
+    }
+
+    /// The directory in which its owner sees the files of this one.
+    fn folder(&self, directory: &DirectoryId) -> StoreResult<DirectoryId> {
+        Ok(self.carrier(directory)?.map_or(*directory, |(above, _)| above))
+    }
+
+    fn has_one_name(&self, one: &Event, other: &Event) -> StoreResult<bool> {
+        if one.name != other.name || one.directory == other.directory {
+            return Ok(one.name == other.name);
+        }
+        let carrier = self.carrier(&one.directory)?;
+        Ok(carrier.is_some() && carrier == self.carrier(&other.directory)?)
+    }
 }

@@ -8,6 +8,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
 use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
+use crate::node::past::special_names::is_temporary;
 use crate::node::past::{PastFound, PastTree, is_foreign};
 use crate::node::snapshots::{Rights, RightsAt};
 use crate::parallel::in_parallel;
@@ -133,6 +134,10 @@ impl Job<'_> {
             }
         }
         places.retain(|path, _| !is_key_file(&self.then, path));
+        // A folder that goes takes them along.
+        if self.query.skip_temporary && wanted.is_some() {
+            places.retain(|path, _| !is_temporary(self.opened(path).as_bytes()));
+        }
         Ok(places.into_iter().map(|(path, place)| Place { path, ..place }).collect())
     }
 

@@ -156,6 +156,7 @@ impl Job<'_> {
             planner.plan.skipped.push((it.path, Error::new(Kind::Failed, why)));
         }
         planner.check_replaced(meter)?;
+        self.move_documents(&mut planner.plan.steps)?;
         Ok(planner.plan)
     }
 }
@@ -338,8 +339,12 @@ impl Planner<'_> {
     }
 
     fn expect_delete(&self, why: &str) -> Result<()> {
-        let error =
-            || Error::new(Kind::NotAFile, why).hint("--delete removes what is newer, and --force skips this path");
+        let hint = if self.job.query.deleted {
+            "rename what is in its place"
+        } else {
+            "--delete removes what is newer, and --force skips this path"
+        };
+        let error = || Error::new(Kind::NotAFile, why).hint(hint);
         self.job.query.delete.then_some(()).ok_or_else(error)
     }
 

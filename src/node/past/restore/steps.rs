@@ -22,6 +22,8 @@ pub(super) enum Step {
     RecordRemoval(BucketPath),
     Remove(Observed),
     Move(Observed, BucketPath),
+    /// Moves a file to the path at which a later step replaces it.
+    MoveToReplace(Observed, BucketPath),
     Write(Box<Write>),
 }
 
@@ -32,6 +34,8 @@ pub(super) struct Write {
     pub(super) rights: Rights,
     /// What it replaces or changes, unless that is a folder.
     pub(super) present: Option<Observed>,
+    /// Whether it replaces the file of a [`Step::MoveToReplace`].
+    pub(super) follows_move: bool,
 }
 
 pub(super) enum What {
@@ -81,12 +85,12 @@ impl Steps {
 
 impl Step {
     pub(super) fn write(path: BucketPath, what: What, rights: Rights, present: Option<Observed>) -> Step {
-        Step::Write(Box::new(Write { path, what, rights, present }))
+        Step::Write(Box::new(Write { path, what, rights, present, follows_move: false }))
     }
 
     pub(super) fn path(&self) -> &BucketPath {
         match self {
-            Step::Remove(old) => &old.found().path,
+            Step::Remove(old) | Step::MoveToReplace(old, _) => &old.found().path,
             Step::RecordRemoval(path) | Step::Move(_, path) => path,
             Step::Write(write) => &write.path,
         }
@@ -103,7 +107,7 @@ impl Step {
         match self {
             Step::Write(write) => !matches!((&write.what, &write.present), (What::Folder | What::Metadata, None)),
             Step::Move(..) => true,
-            Step::Remove(_) | Step::RecordRemoval(_) => false,
+            Step::Remove(_) | Step::MoveToReplace(..) | Step::RecordRemoval(_) => false,
         }
     }
 
@@ -147,6 +151,7 @@ impl Job<'_> {
         match step {
             Step::RecordRemoval(_) => {}
             Step::Remove(old) if old.found().kind != FoundKind::Directory => result.removed += 1,
+            Step::MoveToReplace(..) => result.removed += 1,
             _ if step.restores_file() => result.restored += 1,
             _ => result.folders += u64::from(is_folder),
         }
@@ -210,13 +215,14 @@ impl Job<'_> {
         let taken = match step {
             Step::RecordRemoval(path) => self.files.record_removal(path),
             Step::Remove(old) => self.files.remove(old),
-            Step::Move(file, to) => self.files.rename(file, to),
+            Step::Move(file, to) | Step::MoveToReplace(file, to) => self.files.rename(file, to),
             Step::Write(write) => return self.write(write, steps, meter),
         };
         taken.map(|()| Applied::default()).map_err(errors::fs)
     }
 
-    fn write(&self, Write { path, what, rights, present }: &Write, steps: &Steps, meter: &Meter) -> Result<Applied> {
+    fn write(&self, step: &Write, steps: &Steps, meter: &Meter) -> Result<Applied> {
+        let Write { path, what, rights, present, follows_move } = step;
         let mut metadata = rights.metadata.clone();
         if let Some((folder, _)) = path.split_last().filter(|_| rights.inherits_owner) {
             let parent = self.files.metadata(&folder).map_err(errors::fs)?;
@@ -229,8 +235,8 @@ impl Job<'_> {
             mark = marks.mark(&wanted.entry)?;
         }
         let files = self.files.marked(mark);
-        let write =
-            |source: Source<'_>| files.write(path, source, &metadata, present.as_ref().into()).map_err(errors::fs);
+        let replacing = || if *follows_move { Replacing::Anything } else { present.as_ref().into() };
+        let write = |source: Source<'_>| files.write(path, source, &metadata, replacing()).map_err(errors::fs);
 
         let wanted = match what {
             What::Link(other, blake3) => return write(Source::Link(other, *blake3)),

@@ -45,3 +45,12 @@ fn a_wrong_date_that_has_passed_since_loses_against_a_long_history() {
     let hours = [10, 1000, 20, 500, 900, 1500];
     assert_eq!(answers(&hours, [25, 600, 1200]).map(|(last, _)| last), [Some(2), Some(3), Some(4)]);
 }
+
+#[test]
+fn one_wrong_date_counts_as_one_day_however_far_off_it_is() {
+    let in_the_past = [YEAR + 100, YEAR + 200, YEAR + 300, 0, YEAR + 299];
+    assert_eq!(answers(&in_the_past, [YEAR + 250])[0].0, Some(1));
+
+    let ahead = [10, 11, YEAR, 10, 100, 200, 300, YEAR + 100];
+    assert_eq!(answers(&ahead, [250])[0].0, Some(5));
+}

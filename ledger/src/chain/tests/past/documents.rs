@@ -12,7 +12,8 @@ pub(super) fn change_at(fixture: &mut Fixture, time_us: u64, ops: Vec<FileOp>, i
     let mut txids = Vec::new();
     for (mut op, time_us) in ops.into_iter().zip((time_us..).step_by(1000)) {
         if let FileOp::Put(put) = &mut op {
-            put.mtime_ns = (time_us * 1000).try_into().unwrap();
+            // A file is recorded a little after it was written.
+            put.mtime_ns = ((time_us - 1500) * 1000).try_into().unwrap();
         }
         let drafts = fixture.drafts(vec![op]).into_iter().map(|draft| Draft { time_us, ..draft }).collect();
         txids.extend(fixture.ledger.submit(&options().wallet, drafts, &[]).unwrap());
@@ -70,6 +71,15 @@ fn a_name_does_not_join_two_documents() {
 
     let downloads = [first(), vec![rename("doc", "filed"), put("doc", 3)]];
     assert_eq!((life_of("doc", &downloads), life_of("filed", &downloads)), (vec![Created], vec![Created, Moved]));
+}
+
+#[test]
+fn a_new_file_that_is_moved_over_a_document_and_back_is_its_own() {
+    let mistake = vec![put("scan", 2), rename("scan", "doc"), rename("doc", "scan")];
+    assert_eq!(
+        life_of("scan", &[vec![put("doc", 1)], mistake]),
+        [EventKind::Created, EventKind::Moved, EventKind::Moved]
+    );
 }
 
 #[test]
