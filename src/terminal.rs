@@ -4,6 +4,7 @@
 //! UTF-8. Colours follow `--color`, NO_COLOR, CLICOLOR_FORCE and TERM=dumb (crate anstream removes them).
 
 pub(crate) mod commands;
+mod dropped;
 pub mod interrupt;
 mod progress;
 pub mod stdin;

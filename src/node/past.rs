@@ -1,5 +1,6 @@
 //! A bucket as it was at one moment: its entries come from the ledger, and its contents from the packs.
 
+mod busy_files;
 mod children;
 mod content;
 mod deleted;
@@ -23,7 +24,7 @@ pub(crate) use proofs::PastProof;
 
 use super::files::ledger_paths::tree_path;
 use super::snapshots::{RightsAt, Snapshots};
-use super::versions::{Versions, unwatched};
+use super::versions::unwatched;
 use super::{Node, PastMounts, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
@@ -135,20 +136,16 @@ impl PastTree {
     /// # Errors
     /// The ledger cannot be read.
     pub(crate) fn for_folder(self, node: &Node, when: &str) -> Result<PastTree> {
-        if !matches!(When::parse(when)?, When::Time(_) | When::Now) {
+        if self.moment.has_existed || !matches!(When::parse(when)?, When::Time(_) | When::Now) {
             return Ok(self);
         }
-
         let snapshots = Snapshots::of(node, &self.id);
-        // Without its packs, a bucket has no thinned history.
-        let earlier = match Versions::of(node).kept_instead(&self.id, self.end).unwrap_or_default() {
-            Some(end) => snapshots.before(end)?,
-            None if self.moment.has_existed => None,
-            None => snapshots.stand_in(&snapshots.position(self.end)?)?,
-        };
-        let Some(snapshot) = earlier else { return Ok(self) };
+        let Some(snapshot) = snapshots.stand_in(&snapshots.position(self.end)?)? else { return Ok(self) };
+        self.back_to(node, &snapshot.txid)
+    }
 
-        let mut tree = moment::locate(node, &self.name, &snapshot.txid.to_string(), &mut unwatched)?;
+    fn back_to(self, node: &Node, snapshot: &wizefs_ledger::TxId) -> Result<PastTree> {
+        let mut tree = moment::locate(node, &self.name, &snapshot.to_string(), &mut unwatched)?;
         tree.moment.is_earlier = true;
         Ok(tree.with_keys(self.keys))
     }

@@ -1,6 +1,5 @@
 // Earlier versions are opened, proven and brought back, and a folder says what it keeps.
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
 import {
   chmodSync,
   closeSync,
@@ -463,6 +462,6 @@ test('chosen files come back from all subfolders and from the trash', async (t) 
 test('the settings say what was dropped for room', async (t) => {
   const node = withCase(t);
   node.run('bucket', 'versions', 'case', '--space', '2M', '--days', '0');
-  for (let save = 0; save < 12; save++) write(node, { 'a.bin': randomBytes(200_000) });
+  for (let save = 0; save < 12; save++) write(node, { 'a.bin': noise(200_000 + save) });
   await says(await visit(node, 'versions/case'), /Old versions dropped: [1-9]/);
 });

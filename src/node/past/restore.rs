@@ -215,7 +215,8 @@ impl Restore<'_> {
         }
 
         // The folder may be newer than the snapshot.
-        let earlier = PastTree { former: None, ..tree.clone() }.for_folder(node, &when)?.following(node, path)?;
+        let whole = tree.clone().with_busy_files(node, &when, path)?;
+        let earlier = PastTree { former: None, ..whole }.for_folder(node, &when)?.following(node, path)?;
         is_folder(&earlier).map(|had_it| if had_it { earlier } else { tree })
     }
 

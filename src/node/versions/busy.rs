@@ -25,6 +25,8 @@ const MAX_SHARE: u64 = 66;
 const MANY_VERSIONS: u64 = 24;
 /// or this many with more than an eighth of the capacity.
 const SEVERAL_VERSIONS: u64 = 3;
+/// The number of files of which a bucket remembers that they were busy.
+const MAX_REMEMBERED: usize = 32;
 
 /// A replaced content.
 pub(super) struct Version {
@@ -38,7 +40,7 @@ pub(super) struct Version {
 }
 
 /// The directory and the name under which a content was saved.
-pub(super) type Place = (DirectoryId, Vec<u8>);
+pub(crate) type Place = (DirectoryId, Vec<u8>);
 
 /// A file whose versions take more than a share.
 pub(super) struct Heavy {
@@ -59,6 +61,7 @@ pub(super) struct BusyFiles {
 
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 struct BusyFile {
+    place: Place,
     /// As it is stored.
     path: Vec<u8>,
     /// When its last version was kept.
@@ -195,6 +198,9 @@ impl Job<'_> {
         }
 
         let files = self.busy_files(&retention.busy, capacity)?;
+        retention.ever_busy.retain(|place| files.iter().all(|file| file.place != *place));
+        retention.ever_busy.splice(..0, files.iter().map(|file| file.place.clone()));
+        retention.ever_busy.truncate(MAX_REMEMBERED);
         retention.busy = BusyFiles { files, time_us: now_us, bytes };
         self.repository.save_retention(self.ledger, &retention)
     }
@@ -230,6 +236,7 @@ impl Job<'_> {
             let interval = (u64::from(settings.days) * DAY.as_secs() / affordable).clamp(HOUR.as_secs(), DAY.as_secs());
             let earlier = known.files.iter().find(|file| file.path == path.as_bytes());
             files.push(BusyFile {
+                place: (directory, name),
                 path: path.as_bytes().to_vec(),
                 kept_us: earlier.map_or_else(api::now_us, |file| file.kept_us),
                 interval: (!is_too_heavy).then_some(interval),

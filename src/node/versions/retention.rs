@@ -27,6 +27,7 @@ pub(super) struct Retention {
     dropped: Option<Dropped>,
     is_announced: bool,
     pub(super) busy: busy::BusyFiles,
+    pub(super) ever_busy: Vec<busy::Place>,
 }
 
 /// The last sweep of full packs.
@@ -121,11 +122,9 @@ impl Versions<'_> {
         drops
     }
 
-    /// If a period of the thinned history has ended at this position: the earlier position that was kept for it.
-    pub(crate) fn kept_instead(&self, id: &BucketId, end: u64) -> Result<Option<u64>> {
-        let checkpoints = self.repository(id)?.checkpoints(&self.node.ledger)?;
-        let found = checkpoints.iter().find(|it| it.end == end && it.kept_end < end && it.is_complete);
-        Ok(found.map(|checkpoint| checkpoint.kept_end))
+    /// The places of the files that have been busy, so that only some of their versions were kept.
+    pub(crate) fn ever_busy(&self, id: &BucketId) -> Result<Vec<busy::Place>> {
+        Ok(self.repository(id)?.retention().ever_busy)
     }
 
     /// If a position is in the thinned history: the times of the complete snapshots next to it.

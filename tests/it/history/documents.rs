@@ -106,7 +106,7 @@ fn a_long_encrypted_name_keeps_its_document() {
 fn a_package_of_one_file_says_nothing_of_another_that_had_its_name() {
     run(
         PLAIN,
-        r#"echo bob > m/scan; wizefs note s/scan 'His divorce'; mv m/scan m/divorce; wizefs sync; echo invoice > m/scan; word m/scan paid
+        r#"echo bob > m/scan; wizefs note s/scan 'His divorce'; mv m/scan m/divorce; wizefs sync; echo invoice > m/scan; wizefs sync; word m/scan paid
         wizefs export s/scan package; wizefs key > key; wizefs verify package --export --policy key
         never 1 grep -ri divorce package; grep $(echo invoice | sha256sum | cut -c1-64) package/audit.csv"#,
     );

@@ -67,7 +67,9 @@ fn a_busy_file_takes_only_its_share_and_others_still_get_versions() {
         noise 200K 1 > m/report; first=$(take); noise 200K 2 > m/report; day 100
         for n in $(seq 60); do noise 200K busy $n > m/database; wizefs sync > /dev/null; done
         wizefs bucket versions s 2>&1 | says 'busy .*database'
-        day 102; wizefs sync; noise 200K due > m/database; due=$(take); noise 200K later > m/database
+        day 102; wizefs sync; noise 200K due > m/database; due=$(take); echo 1 > m/note; wizefs sync
+        for n in 1 2 3; do noise 200K later $n > m/database; wizefs sync; moments="$(now) ${moments:-}"; done; set -- $moments
+        wizefs restore s --at $2 --to back 2>&1 | says snapshot; never 1 cmp back/database <(noise 200K later 2)
         wizefs get database s - --at $due | cmp - <(noise 200K due)
 
         noise 200K 3 > m/report; third=$(take); noise 200K 4 > m/report; wizefs sync
@@ -119,7 +121,7 @@ fn an_attack_pushes_out_no_photo_also_if_the_clock_is_wrong_afterwards() {
 #[test]
 fn a_heavy_month_costs_no_older_one_and_an_erasure_shows_in_the_list() {
     run(r#"wizefs bucket versions s --space 4M; months=
-        for n in 1 2 3; do day $((n * 31)); echo $n > m/note; echo $n > m/other$n; wizefs sync; months="$months $(date +%Y-%m)"; done
+        for n in 1 2 3; do day $((n * 31)); echo $n > m/note; wizefs sync; months="$months $(date +%Y-%m)"; done
         day 124; mkdir m/heavy; for n in $(seq 10); do noise 200K $n > m/heavy/$n; done; wizefs sync; day 155; rm -r m/heavy
         for n in $(seq 20); do day $((200 + n * 2)); noise 100K a $n > m/a; noise 100K b $n > m/b; wizefs sync > /dev/null; done
 
