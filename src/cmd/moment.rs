@@ -62,7 +62,7 @@ pub(super) fn query(moment: &Moment) -> String {
 pub(super) fn query_of_folder(when: &When, moment: &Moment) -> String {
     match when {
         When::Time(_) | When::Now if !moment.has_existed => segment(moment.time.as_bytes()),
-        When::Before(_) => segment(when.to_string().as_bytes()),
+        When::Time(_) => segment(when.to_string().as_bytes()),
         _ => query(moment),
     }
 }

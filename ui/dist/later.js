@@ -5990,7 +5990,7 @@ var Past = ({ bucket, at, path, isFile }) => {
   const now2 = link("folders", bucket, folder);
   const bringAllBack = () => {
     if (!moment) return;
-    const when = moment.has_existed ? moment.at : moment.time;
+    const when = moment.has_existed && (!asked || moment.clock_jump) ? moment.at : moment.time;
     wanted.value = { bucket, path: folder, at: when, time: moment.time, isFolder: true, next: now2 };
   };
   return /* @__PURE__ */ a($, { children: [

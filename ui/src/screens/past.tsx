@@ -33,7 +33,7 @@ export const Past = ({ bucket, at, path, isFile }: Props): JSX.Element => {
   const bringAllBack = (): void => {
     if (!moment) return;
     // Only a time lets the node choose the snapshot before.
-    const when = moment.has_existed ? moment.at : moment.time;
+    const when = moment.has_existed && (!asked || moment.clock_jump) ? moment.at : moment.time;
     wanted.value = { bucket, path: folder, at: when, time: moment.time, isFolder: true, next: now };
   };
   return (
