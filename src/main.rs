@@ -155,7 +155,7 @@ mod tests {
             assert_eq!(message(&error.to_string()), expect, "{given:?}");
         }
         check(&["create"], "the following required arguments were not provided: <ORIGIN>");
-        check(&["get"], "the following required arguments were not provided: <FILE>, <ORIGIN>");
+        check(&["remove"], "the following required arguments were not provided: <FILE>, <ORIGIN>");
         check(&["nosuch"], "unrecognized subcommand 'nosuch'");
     }
 }
