@@ -63,6 +63,16 @@ pub(crate) struct VersionsState {
     pub(crate) dropped: Option<super::Dropped>,
 }
 
+impl VersionsState {
+    /// Say if a hold leaves little room for new contents.
+    pub(crate) fn hold_warning(&self, name: &BucketName) -> Option<String> {
+        let is_full = self.bytes.saturating_sub(self.only_offsite) > self.space / 10 * 9;
+        (self.hold.is_some() && is_full).then(|| {
+            format!("the versions of {name} are nearly full, and a hold drops nothing, so new contents may not be kept: raise --space")
+        })
+    }
+}
+
 /// `wizefs bucket versions`.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct VersionsReply {
@@ -201,7 +211,7 @@ pub(crate) struct Moment {
     /// The snapshot with this tree, or else the last one before. Absent if there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) snapshot: Option<super::Snapshot>,
-    /// Whether this is the snapshot before the time that was asked for, because files were being written then.
+    /// Whether this is a snapshot before the time that was asked for, because files were being written then, or a busy file got no version.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_earlier: bool,
     /// Whether `time` means this moment only with its fraction of a second. Absent if not.

@@ -70,7 +70,7 @@ pub(super) fn query_of_folder(when: &When, moment: &Moment) -> String {
 /// Say that a folder is that of an earlier snapshot, or that it may never have existed.
 pub(super) fn warn_if_mixed(out: &Terminal, moment: &Moment) {
     if moment.is_earlier {
-        out.warn(&format!("files were being written at that time, so this is the snapshot of {}", local_time(moment)));
+        out.warn(&format!("files were changing at that time, so this is the snapshot of {}", local_time(moment)));
     } else if !moment.has_existed {
         let instead = moment.snapshot.as_ref().map(|it| format!("; the snapshot before it is {}", it.short()));
         out.alert(&format!(

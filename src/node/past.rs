@@ -1,6 +1,5 @@
 //! A bucket as it was at one moment: its entries come from the ledger, and its contents from the packs.
 
-mod busy_files;
 mod children;
 mod content;
 mod deleted;
@@ -14,6 +13,7 @@ mod moment;
 mod proofs;
 pub(crate) mod restore;
 pub(crate) mod special_names;
+mod whole_tree;
 
 pub(crate) use diff::Diff;
 pub(in crate::node) use file_system::PastFs;
@@ -24,7 +24,6 @@ pub(crate) use proofs::PastProof;
 
 use super::files::ledger_paths::tree_path;
 use super::snapshots::{RightsAt, Snapshots};
-use super::versions::unwatched;
 use super::{Node, PastMounts, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
@@ -59,7 +58,8 @@ pub(crate) struct PastTree {
     pub(crate) keys: Option<Arc<BucketKeys>>,
     /// If WHEN was a put in this bucket: its stored path.
     put_path: Option<TreePath>,
-    /// If a restore follows a file or folder through its renames.
+    /// Whether a path that did not exist means its file or folder under an earlier name, and that name.
+    follows_renames: bool,
     former: Option<former_name::FormerName>,
 }
 
@@ -129,41 +129,6 @@ impl PastTree {
             }
             located => located,
         }
-    }
-
-    /// What WHEN means for a folder. If it is a time at which files were being written, that is the snapshot before.
-    ///
-    /// # Errors
-    /// The ledger cannot be read.
-    pub(crate) fn for_folder(self, node: &Node, when: &str) -> Result<PastTree> {
-        if self.moment.has_existed || !matches!(When::parse(when)?, When::Time(_) | When::Now) {
-            return Ok(self);
-        }
-        let snapshots = Snapshots::of(node, &self.id);
-        let Some(snapshot) = snapshots.stand_in(&snapshots.position(self.end)?)? else { return Ok(self) };
-        self.back_to(node, &snapshot.txid)
-    }
-
-    fn back_to(self, node: &Node, snapshot: &wizefs_ledger::TxId) -> Result<PastTree> {
-        let mut tree = moment::locate(node, &self.name, &snapshot.to_string(), &mut unwatched)?;
-        tree.moment.is_earlier = true;
-        Ok(tree.with_keys(self.keys))
-    }
-
-    /// As [`PastTree::for_folder`], unless `path` was a file.
-    ///
-    /// # Errors
-    /// As [`PastTree::find`].
-    pub(crate) fn for_path(self, node: &Node, when: &str, path: &BucketPath) -> Result<PastTree> {
-        let is_folder = self.find(node, path)?.is_some_and(|found| found.entry.is_directory());
-        if !is_folder {
-            return Ok(self);
-        }
-
-        // The folder may be newer than the snapshot.
-        let earlier = self.clone().for_folder(node, when)?;
-        let had_it = earlier.find(node, path)?.is_some_and(|found| found.entry.is_directory());
-        Ok(if had_it { earlier } else { self })
     }
 
     /// The rights of its entries.

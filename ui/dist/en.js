@@ -315,7 +315,7 @@ var restore = {
   lostText: "Copy these files out of the folder first. If the folder keeps no versions or has no room for them, change that under Versions.",
   giveUp: "Give up these contents for good",
   wereOpen: (count) => `${files(count)} ${one(count, "was", "were")} being written then, and ${one(count, "gets", "get")} an earlier or unfinished content.`,
-  earlier: "Files were being written at that time, so the snapshot before it is used.",
+  earlier: "Files were changing at that time, so an earlier snapshot is used.",
   mixed: "There is no snapshot of this moment, so files that were open may be inconsistent.",
   foreign: "These files were changed outside wizefs or damaged. They keep that mark.",
   inexact: (count) => `Check the owner and the permissions of ${entries(count)}. They cannot be restored exactly.`,

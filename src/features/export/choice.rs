@@ -98,7 +98,7 @@ struct Reader<'a> {
 
 impl Reader<'_> {
     fn read(&mut self, logged: &Logged, transaction: &Transaction) -> Result<()> {
-        // A note has the path of its own time, and the part knows only now what was there.
+        // A note names the path of its own time. So check it when the backward reading has reached that position.
         while let Some((note, is_in_part)) = self.notes.get_mut(self.judged_notes)
             && (note.record.is_none() || note.logged.index > logged.index)
         {

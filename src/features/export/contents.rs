@@ -71,7 +71,7 @@ impl Export {
         let moment = &self.then.moment;
         let mut warnings: Vec<String> = Vec::new();
         if moment.is_earlier {
-            warnings.push(format!("files were being written then, so this is the snapshot of {}", moment.time));
+            warnings.push(format!("files were changing then, so this is the snapshot of {}", moment.time));
         } else if !moment.has_existed && Snapshots::of(&self.node, &self.then.id).latest()?.is_some() {
             warnings.push("this is not a snapshot, so files that were open may be inconsistent".to_owned());
         }

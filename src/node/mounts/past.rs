@@ -123,7 +123,8 @@ impl<'n> PastMounts<'n> {
         if request.in_place {
             return Err(Error::new(Kind::Usage, "the past cannot be mounted in place").hint("omit --in-place"));
         }
-        let tree = PastTree::stored_at(self.node, name, when, &mut unwatched)?.for_folder(self.node, when)?;
+        let tree = PastTree::stored_at(self.node, name, when, &mut unwatched)?;
+        let tree = tree.for_path(self.node, when, &wizefs_fs::BucketPath::default())?;
         let _one_at_a_time = self.node.lifecycle.lock();
         if self.node.is_stopping() {
             return Err(Error::new(Kind::Stopping, "the node is stopping"));

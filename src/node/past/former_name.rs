@@ -40,7 +40,7 @@ impl PastTree {
     pub(super) fn following(self, node: &Node, path: &BucketPath) -> Result<PastTree> {
         let asked = self.stored_path(path)?;
         let former = self.former_path(node, path)?.map(|then| FormerName { asked, then });
-        Ok(PastTree { former, ..self })
+        Ok(PastTree { follows_renames: true, former, ..self })
     }
 
     /// Where this tree has a stored path that a user has asked for.

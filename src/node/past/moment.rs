@@ -285,8 +285,17 @@ impl Search<'_, '_> {
         let last_us = second * 1_000_000 + 999_999;
         moment.needs_fraction = last_us >= api::now_us() || !self.reads_back(&past, last_us, end)?;
 
-        let name = self.name.clone();
-        Ok(PastTree { name, id: past.bucket(), past, end, moment, keys: None, put_path: None, former: None })
+        Ok(PastTree {
+            name: self.name.clone(),
+            id: past.bucket(),
+            past,
+            end,
+            moment,
+            keys: None,
+            put_path: None,
+            follows_renames: false,
+            former: None,
+        })
     }
 
     /// The index of the bucket's last transaction before a position that is after its creation.

@@ -209,15 +209,7 @@ impl Restore<'_> {
         }
 
         let tree = tree.following(node, path)?;
-        let is_folder = |tree: &PastTree| Ok(tree.find(node, path)?.is_some_and(|found| found.entry.is_directory()));
-        if query.exact || query.at.is_none() || !is_folder(&tree)? {
-            return Ok(tree);
-        }
-
-        // The folder may be newer than the snapshot.
-        let whole = tree.clone().with_busy_files(node, &when, path)?;
-        let earlier = PastTree { former: None, ..whole }.for_folder(node, &when)?.following(node, path)?;
-        is_folder(&earlier).map(|had_it| if had_it { earlier } else { tree })
+        if query.exact || query.at.is_none() { Ok(tree) } else { tree.for_path(node, &when, path) }
     }
 
     fn default_moment(&self, progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>) -> Result<String> {

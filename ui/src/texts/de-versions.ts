@@ -96,7 +96,7 @@ export const restore: typeof en.restore = {
   giveUp: 'Diese Inhalte für immer aufgeben',
   wereOpen: (count) =>
     `${files(count)} ${one(count, 'wurde', 'wurden')} damals gerade geschrieben und ${one(count, 'bekommt', 'bekommen')} einen früheren oder unfertigen Inhalt.`,
-  earlier: 'Zu dieser Zeit wurden Dateien geschrieben, deshalb gilt der Snapshot davor.',
+  earlier: 'Zu dieser Zeit wurden Dateien geändert, deshalb gilt ein früherer Snapshot.',
   mixed: 'Von diesem Zeitpunkt gibt es keinen Snapshot. Dateien, die geöffnet waren, passen vielleicht nicht zusammen.',
   foreign: 'Diese Dateien wurden außerhalb von wizefs geändert oder beschädigt. Sie bleiben so markiert.',
   inexact: (count) => `Für ${entries(count)} lassen sich Eigentümer und Rechte nicht genau wiederherstellen.`,

@@ -92,7 +92,7 @@ export const restore = {
   giveUp: 'Give up these contents for good',
   wereOpen: (count: number) =>
     `${files(count)} ${one(count, 'was', 'were')} being written then, and ${one(count, 'gets', 'get')} an earlier or unfinished content.`,
-  earlier: 'Files were being written at that time, so the snapshot before it is used.',
+  earlier: 'Files were changing at that time, so an earlier snapshot is used.',
   mixed: 'There is no snapshot of this moment, so files that were open may be inconsistent.',
   foreign: 'These files were changed outside wizefs or damaged. They keep that mark.',
   inexact: (count: number) =>

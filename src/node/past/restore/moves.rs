@@ -58,6 +58,7 @@ impl Job<'_> {
 
     /// The file that a step writes, if its name is free.
     fn arriving<'s>(&self, step: &'s Step) -> Result<Option<&'s PastFound>> {
+        // If the path cannot be inspected, the ordinary step runs and reports the error.
         let is_free = self.stored.inspect(step.path()).is_ok_and(|found| found.is_none())
             && self.now.entry(self.node, &tree_path(step.path())?)?.is_none();
         Ok(step.leaf().filter(|_| is_free))
