@@ -104,7 +104,10 @@ impl Args {
 /// # Errors
 /// As `Node::mount` and `server::run`; [`Kind::Background`] if the node dies without a message.
 pub fn run(context: &Context, args: &Args) -> Result<u8> {
-    let bucket = BucketName::new(&args.origin)?;
+    let bucket = match args.at {
+        Some(_) => super::real_path::bucket(context, &args.origin)?,
+        None => BucketName::new(&args.origin)?,
+    };
     let when = args.at.as_deref().map(When::parse).transpose()?;
     let passphrase = passphrase(context, args, &bucket)?;
     let request = MountRequest {

@@ -1,6 +1,6 @@
 //! `wizefs put`.
 
-use super::{Context, complete, standing};
+use super::{Context, complete, real_path, standing};
 use crate::api::{Stored, Warned};
 use crate::client::{segment, segments};
 use crate::error::{Error, Kind, Result};
@@ -50,7 +50,12 @@ impl Args {
 /// # Errors
 /// [`Kind::FileMissing`] and the like for FILE; as `Node::put`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
-    let target = Target::parse(&args.target)?;
+    // Inside a mount, a mistyped bucket must not become the name of a new file.
+    let target = if real_path::is_real(&args.target) {
+        real_path::target(context, &args.target)?
+    } else {
+        Target::parse(&args.target)?
+    };
     let stdin = args.is_stdin();
     let path = destination(&target, &args.file, stdin)?;
     let metadata = if stdin { None } else { Some(metadata_of(&args.file)?) };

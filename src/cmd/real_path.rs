@@ -51,6 +51,23 @@ pub(super) fn target(context: &Context, typed: &OsStr) -> Result<Target> {
     Ok(Target { bucket, folder: path.is_root() || typed.as_bytes().ends_with(b"/"), path })
 }
 
+/// Read `ORIGIN`, or the path of a bucket's mount.
+///
+/// # Errors
+/// As [`BucketName::new`] and [`target`]; [`Kind::Usage`] for a path below the top of a bucket.
+pub(super) fn bucket(context: &Context, typed: &str) -> Result<BucketName> {
+    if !is_real(OsStr::new(typed)) {
+        return BucketName::new(typed);
+    }
+
+    let Target { bucket, path, .. } = target(context, OsStr::new(typed))?;
+    if !path.is_root() {
+        let text = format!("{} is only a part of {bucket}, and this command takes a whole bucket", escape(typed));
+        return Err(Error::new(Kind::Usage, text).hint(format!("write {bucket} instead")));
+    }
+    Ok(bucket)
+}
+
 /// The innermost bucket that has an absolute path, and the path in it.
 fn find(buckets: &BucketsReply, path: &Path) -> Option<(BucketName, PathBuf)> {
     let mounts = buckets.list.buckets.iter().filter_map(|it| Some((&it.origin, it.mountpoint.clone()?)));

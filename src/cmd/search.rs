@@ -5,7 +5,6 @@ use super::complete;
 use crate::api::{Match, Matches, V};
 use crate::client::segment;
 use crate::error::{Kind, Result};
-use crate::name::BucketName;
 use crate::terminal::{Table, Terminal, short, size};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
@@ -39,7 +38,7 @@ pub struct Args {
 /// # Errors
 /// As `Node::search`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
-    let bucket = args.origin.as_deref().map(BucketName::new).transpose()?;
+    let bucket = args.origin.as_deref().map(|typed| super::real_path::bucket(context, typed)).transpose()?;
     let bucket = bucket.map_or_else(String::new, |name| format!("&bucket={}", segment(name.as_str().as_bytes())));
     let uri = format!("/v1/search?pattern={}{bucket}&loose={}", segment(args.pattern.as_bytes()), args.loose);
     let out = context.out;

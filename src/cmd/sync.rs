@@ -4,7 +4,6 @@ use super::{Context, complete};
 use crate::api::{OffsiteStatus, ShardStatus, Snapshot, SyncReply};
 use crate::client::segment;
 use crate::error::Result;
-use crate::name::BucketName;
 use crate::terminal::count;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
@@ -57,7 +56,7 @@ struct Printed<'r> {
 /// As `Node::sync`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     let began = Timestamp::now();
-    let bucket = args.origin.as_deref().map(BucketName::new).transpose()?;
+    let bucket = args.origin.as_deref().map(|typed| super::real_path::bucket(context, typed)).transpose()?;
     let scope =
         bucket.as_ref().map_or_else(String::new, |name| format!("/buckets/{}", segment(name.as_str().as_bytes())));
     let copies = args.copies.map_or_else(String::new, |copies| format!("&copies={copies}"));

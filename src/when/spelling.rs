@@ -49,12 +49,20 @@ fn is_number(word: &str, most_digits: usize) -> bool {
     (1..=most_digits).contains(&word.len()) && word.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// A date that begins with its year, so that the order of month and day is certain.
+/// A date in numbers, if the order of month and day is certain: the year comes first, or only one order gives a date.
 fn numeric_date(word: &str) -> Option<Date> {
     let parts: Vec<&str> = word.split(['-', '/', '.']).collect();
-    let [year, month, day] = parts[..] else { return None };
-    let is_date = year.len() == 4 && is_number(year, 4) && is_number(month, 2) && is_number(day, 2);
-    Date::new(year.parse().ok()?, month.parse().ok()?, day.parse().ok()?).ok().filter(|_| is_date)
+    let [first, second, third] = parts[..] else { return None };
+    let date = |year: &str, month: &str, day: &str| {
+        let is_date = year.len() == 4 && is_number(year, 4) && is_number(month, 2) && is_number(day, 2);
+        Date::new(year.parse().ok()?, month.parse().ok()?, day.parse().ok()?).ok().filter(|_| is_date)
+    };
+
+    match (date(third, first, second), date(third, second, first)) {
+        (Some(one), Some(other)) => (one == other).then_some(one),
+        (Some(only), None) | (None, Some(only)) => Some(only),
+        (None, None) => date(first, second, third),
+    }
 }
 
 impl<'a> Words<'a> {
@@ -149,6 +157,7 @@ fn offset(word: &str, civil: DateTime, zone: &TimeZone) -> Option<String> {
 
 /// The same date or time in ISO 8601, with the same precision. `None` if the text, which is in lower case, is not understood.
 pub(super) fn to_iso(text: &str, now: &Zoned) -> Option<String> {
+    let text = text.replace("a.m.", "am").replace("p.m.", "pm");
     let mut words = Words::default();
     let mut rest = text.split([' ', '\t', ',', '\u{202f}']).filter(|word| !word.is_empty()).peekable();
     while let Some(word) = rest.next() {

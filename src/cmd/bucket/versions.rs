@@ -2,7 +2,7 @@
 
 use crate::api::{HoldReply, HoldRequest, KeptSnapshot, VersionsMode, VersionsReply, VersionsRequest, VersionsState};
 use crate::client::segment;
-use crate::cmd::{Context, complete, confirm_erasure, parse_size};
+use crate::cmd::{Context, complete, confirm_erasure, parse_size, real_path};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::terminal::{Measure, Progress, Terminal, count, size};
@@ -68,7 +68,7 @@ fn uri(name: &BucketName, what: &str) -> String {
 
 /// Show the settings, or change them first. Fails if a change leaves contents that should be kept and are not.
 pub(super) fn versions(context: &Context, args: &VersionsArgs) -> Result<()> {
-    let name = BucketName::new(&args.origin)?;
+    let name = real_path::bucket(context, &args.origin)?;
     let (uri, out) = (uri(&name, "versions"), &context.out);
     let request = VersionsRequest { mode: args.mode, days: args.days, space: args.space, deleted: args.deleted };
     let is_change = args.mode.is_some() || args.days.is_some() || args.space.is_some();
@@ -96,6 +96,9 @@ pub(super) fn versions(context: &Context, args: &VersionsArgs) -> Result<()> {
         _ if out.json => out.document(&reply)?,
         true => out.done(&format!("versions of each deleted {name} are {}", promise(&reply.state))),
         false => show(out, &reply)?,
+    }
+    if let Some(warning) = reply.state.hold_warning(&name).filter(|_| args.space.is_some()) {
+        out.alert(&warning);
     }
     match reply.state.problem {
         Some(problem) if is_change && reply.state.not_kept > 0 => {
@@ -175,7 +178,7 @@ fn show_thinning(out: &Terminal, reply: &VersionsReply) -> Result<()> {
 
 /// Begin or end a hold, and show it.
 pub(super) fn hold(context: &Context, args: &HoldArgs) -> Result<()> {
-    let name = BucketName::new(&args.origin)?;
+    let name = real_path::bucket(context, &args.origin)?;
     let out = &context.out;
     let reply: HoldReply = context.with_node(|client| match &args.reason {
         Some(reason) => client.call(Method::PUT, &uri(&name, "hold"), Some(&HoldRequest { reason: reason.clone() })),

@@ -73,6 +73,7 @@ struct BusyFile {
 }
 
 impl BusyFiles {
+    /// They come from the ledger, so each is a valid path.
     pub(super) fn paths(&self) -> HashSet<BucketPath> {
         self.files.iter().filter_map(|file| BucketPath::new(&file.path[..]).ok()).collect()
     }
@@ -215,7 +216,7 @@ impl Job<'_> {
         let past = self.past()?;
         let settings = self.repository.settings();
         let mut versions: Vec<Version> = Vec::new();
-        self.each_replaced(&past, self.position_at(&past, settings.protected_since_us())?..past.end(), &mut |row| {
+        self.each_replaced(&past, self.first_of_days(&past, settings.days)?..past.end(), &mut |row| {
             versions.push(self.version(&past, &row)?);
             Ok(())
         })?;

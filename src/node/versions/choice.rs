@@ -122,7 +122,7 @@ impl Job<'_> {
             let Some((folder, name)) = opened.split_last().filter(|_| !is_taken) else { continue };
 
             for companion in companions(name.as_bytes()) {
-                // A name that is too long cannot have existed.
+                // These fail only for a name that is too long, which cannot have existed.
                 let Ok(path) = folder.join(OsStr::from_bytes(&companion)) else { continue };
                 let Ok(path) = past::stored_path(keys.as_deref(), &path) else { continue };
                 if documents.is_known(&path)? {

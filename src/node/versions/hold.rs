@@ -69,9 +69,16 @@ impl<'n> Holds<'n> {
         Cluster::of(self.node).try_for_newest();
         let id = self.bucket(name)?;
         let hold = self.get(&id)?;
-        let is_in_vain = hold.is_some() && Versions::of(self.node).mode(&id) == api::VersionsMode::Off;
-        let warning =
-            is_in_vain.then(|| format!("this machine keeps no versions of {name}: wizefs bucket versions {name} on"));
+
+        let versions = Versions::of(self.node);
+        let warning = match hold {
+            None => None,
+            Some(_) if versions.mode(&id) == api::VersionsMode::Off => {
+                Some(format!("this machine keeps no versions of {name}: wizefs bucket versions {name} on"))
+            }
+            // `status` reports packs that cannot be opened, and they must not hide the hold.
+            Some(_) => versions.state(name).ok().and_then(|state| state.hold_warning(name)),
+        };
         Ok(api::HoldReply { v: api::V, bucket: name.clone(), hold, warning })
     }
 

@@ -85,7 +85,7 @@ impl Job<'_> {
         let is_due = if is_full {
             bytes > tally.swept_bytes + capacity / 32 || self.may_find_room(capacity, needed, effort)?
         } else {
-            // The beginning of a first file that did not fit must not take the room of the others.
+            // The pieces of a file that was stored only in part must not block other files.
             tally.unkept > 0 && bytes > percent(FULL / 2, capacity) && bytes > tally.swept_bytes + capacity / 10
         };
         if bytes == 0 || !is_due {
@@ -110,7 +110,7 @@ impl Job<'_> {
             return self.repository.save_retention(self.ledger, &retention).map(|()| Some(capacity));
         }
 
-        // While the free space changes, nobody knows whether dropping is needed, or would help.
+        // Wait until the free space is steady, because dropping may be unnecessary or useless before that.
         let is_same = |(_, known): &(u64, u64)| known.abs_diff(capacity) <= capacity.max(*known) / 10;
         retention.shortage = retention.shortage.filter(is_same).or(Some((api::now_us(), capacity)));
         self.repository.save_retention(self.ledger, &retention)?;
@@ -161,7 +161,7 @@ impl Job<'_> {
         old.mark_months(&mut manifests, sweep.marked_bytes() + for_months)?;
 
         let waiting = needed.unwrap_or_default();
-        let limit = waiting.limit_for_copies(capacity, copies.excess(waiting.overwrites));
+        let limit = waiting.limit_for_copies(capacity, copies.excess(&past, waiting.overwrites)?);
         copies.mark_until(limit.saturating_sub(old.weight()?))?;
 
         let floor = sweep.marked_bytes();
@@ -202,7 +202,7 @@ impl Job<'_> {
         self.repository.save_retention(self.ledger, &retention)?;
         sweep.finish(target).map_err(errors::fs)?;
 
-        // A shortage with which the packs can live is the new normal.
+        // If the packs fit into the reduced capacity, it becomes the usual one.
         if let Some(swept) = swept.filter(|swept| swept.floor <= percent(FULL, swept.capacity)) {
             retention.usual_capacity = swept.capacity;
         }

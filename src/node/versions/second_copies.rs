@@ -3,8 +3,7 @@
 use super::job::{Job, Present};
 use super::room::percent;
 use super::tally::{Class, Unkept, Update};
-use crate::api;
-use crate::clock::{DAY, HOUR};
+use crate::clock::HOUR;
 use crate::error::Result;
 use crate::node::chain::marks::is_foreign;
 use crate::node::errors;
@@ -88,8 +87,7 @@ impl Overwrites {
 impl Job<'_> {
     /// The position from which a save is recent.
     pub(super) fn recent_from(&self, past: &Past) -> Result<u64> {
-        let yesterday_us = api::now_us().saturating_sub(DAY.as_secs() * 1_000_000);
-        self.position_at(past, self.repository.settings().protected_since_us().min(yesterday_us))
+        self.first_of_days(past, self.repository.settings().days.max(1))
     }
 
     /// The origin of the present content that has the put at this place, and the place at which it was written.
@@ -142,7 +140,7 @@ fn is_large(size: u64, capacity: u64) -> bool {
 impl<'a> SecondCopies<'a> {
     /// Mark the contents of recent saves, and those that a repair needs. Returns the others.
     pub(super) fn mark_changed(job: &'a Job<'a>, sweep: &'a Sweep<'a>, past: &Past, capacity: u64) -> Result<Self> {
-        let new_from = job.position_at(past, job.repository.settings().protected_since_us())?;
+        let new_from = job.first_of_days(past, job.repository.settings().days)?;
         let recent_from = job.recent_from(past)?;
         let mut rest: Vec<SecondCopy> = Vec::new();
         let mut overwrites = Overwrites::default();
@@ -189,11 +187,10 @@ impl<'a> SecondCopies<'a> {
     }
 
     /// The bytes of the marked and the `waiting` overwrites that must not push out second copies, whose files may be overwritten next.
-    pub(super) fn excess(&self, waiting: Overwrites) -> u64 {
+    pub(super) fn excess(&self, past: &Past, waiting: Overwrites) -> Result<u64> {
         let Overwrites { large, small } = self.overwrites.and(waiting);
-        let is_kept = |copy: &&SecondCopy| copy.is_bulk && self.job.is_kept(copy.size, &copy.blake3).unwrap_or(false);
-        let bulk: u64 = self.rest.iter().filter(is_kept).map(|copy| copy.size).sum();
-        large.saturating_add(small.saturating_sub(bulk + percent(FOR_OVERWRITES, self.capacity)))
+        let allowed = self.job.bulk_bytes(past, self.capacity)? + percent(FOR_OVERWRITES, self.capacity);
+        Ok(large.saturating_add(small.saturating_sub(allowed)))
     }
 
     /// Mark more of them, while all marks have at most `target` bytes.
@@ -265,7 +262,7 @@ impl<'a> SecondCopies<'a> {
     }
 }
 
-/// Whether the bucket's file has every byte of the content. One that cannot be read has not.
+/// Whether the bucket's file has every byte of the content. A read error means no, so that the copy stays.
 fn is_intact(files: &StoredFiles, copy: &SecondCopy) -> bool {
     let Ok(path) = crate::name::bucket_path(copy.path.as_bytes()) else { return false };
     files.open(&path, Wanted { size: copy.size, blake3: copy.blake3 }).and_then(|content| content.check()).is_ok()

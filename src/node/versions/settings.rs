@@ -81,8 +81,12 @@ impl Settings {
 
     /// What has left the tree at this time or later is protected.
     pub(super) fn protected_since_us(&self) -> u64 {
-        now_us().saturating_sub(u64::from(self.days).saturating_mul(DAY_US))
+        days_before(now_us(), self.days)
     }
+}
+
+pub(super) fn days_before(time_us: u64, days: u32) -> u64 {
+    time_us.saturating_sub(u64::from(days).saturating_mul(DAY_US))
 }
 
 /// Refuse to keep what wizefs promises to remove.

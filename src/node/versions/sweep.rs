@@ -3,7 +3,7 @@
 
 use super::Holds;
 use super::job::{Job, Present};
-use super::settings::Source;
+use super::settings::{Source, days_before};
 use super::tally::{Update, content_put};
 use super::trusted_clock::TrustedClock;
 use crate::api::{self, VersionsMode};
@@ -43,6 +43,16 @@ impl Job<'_> {
         Ok(past.end_at_time(self.ledger, time_us).map_err(errors::ledger)?.unwrap_or(0))
     }
 
+    /// The position of the first change of the last `days`. After a jump of the clock, the days before the jump count too.
+    pub(super) fn first_of_days(&self, past: &Past, days: u32) -> Result<u64> {
+        let now_us = api::now_us();
+        let from = self.position_at(past, days_before(now_us, days))?;
+        let Some(then_us) = self.clock().before_jump_us() else { return Ok(from) };
+
+        let before_jump = past.end_at_time_as_of(self.ledger, days_before(then_us, days), then_us.max(now_us));
+        Ok(from.min(before_jump.map_err(errors::ledger)?.unwrap_or(0)))
+    }
+
     /// The clock, as far as it is believed.
     pub(super) fn clock(&self) -> TrustedClock {
         self.repository.retention().clock.after(api::now_us(), self.repository.settings().days)
@@ -70,14 +80,9 @@ impl Job<'_> {
         // A time in the future would protect a content for years. Its position decides then.
         let since_us = settings.protected_since_us();
         let times_us = since_us..api::now_us().saturating_add(DAY.as_secs() * 1_000_000);
-        let mut from = self.position_at(past, since_us)?.min(needed_from);
-
-        if let Some(then_us) = self.clock().before_jump_us().filter(|_| !believes_jump) {
-            let since_us = then_us.saturating_sub(u64::from(settings.days).saturating_mul(DAY.as_secs() * 1_000_000));
-            let end = past.end_at_time_as_of(self.ledger, since_us, then_us.max(api::now_us()));
-            from = from.min(end.map_err(errors::ledger)?.unwrap_or(0));
-        }
-        Ok(Protected { from, times_us })
+        let from =
+            if believes_jump { self.position_at(past, since_us)? } else { self.first_of_days(past, settings.days)? };
+        Ok(Protected { from: from.min(needed_from), times_us })
     }
 
     /// What was replaced from this index on must stay in every mode, because a rescue would return to the snapshot there.

@@ -1,6 +1,7 @@
 //! Keeps the saves that a rescue or a takeover has undone, also in a bucket that keeps only present contents. No user has replaced them.
 
 use super::job::Job;
+use super::settings::days_before;
 use super::{Versions, rows};
 use crate::api::now_us;
 use crate::error::Result;
@@ -25,7 +26,8 @@ impl Job<'_> {
     fn undone(&self) -> Result<Rollbacks> {
         let mut all: Rollbacks =
             rows::get(self.ledger, &rows::key(&self.bucket.id, rows::UNDONE, &[]))?.unwrap_or_default();
-        let since_us = self.repository.settings().protected_since_us();
+        let trusted_us = now_us().min(self.clock().before_jump_us().unwrap_or(u64::MAX));
+        let since_us = days_before(trusted_us, self.repository.settings().days);
         all.retain(|(time_us, _)| *time_us >= since_us);
         Ok(all)
     }

@@ -11,6 +11,8 @@ fn commands_take_real_paths_inside_a_mount() {
         wizefs get ./report --at $first $top/got; has $top/got 1
         wizefs restore ./report --at $first; has report 1
         rm report; wizefs list .. --deleted | says d/report; wizefs restore ../d/report; has report 1
+        wizefs sync ..; wizefs search report .. | says d/report; wizefs bucket versions $top/m | says 'at least'
+        echo put | wizefs put - ./new; has new put; never 2 wizefs bucket versions . off -y 2> $top/said; grep 'whole bucket' $top/said
         never 6 wizefs versions $top/pass 2> $top/said; grep -i 'mount' $top/said"#,
     );
 }

@@ -67,9 +67,10 @@ fn a_busy_file_takes_only_its_share_and_others_still_get_versions() {
         noise 200K 1 > m/report; first=$(take); noise 200K 2 > m/report; day 100
         for n in $(seq 60); do noise 200K busy $n > m/database; wizefs sync > /dev/null; done
         wizefs bucket versions s 2>&1 | says 'busy .*database'
-        day 102; wizefs sync; noise 200K due > m/database; due=$(take); echo 1 > m/note; wizefs sync
+        mkdir past; day 102; wizefs sync; noise 200K due > m/database; due=$(take); echo 1 > m/note; wizefs sync
         for n in 1 2 3; do noise 200K later $n > m/database; wizefs sync; moments="$(now) ${moments:-}"; done; set -- $moments
         wizefs restore s --at $2 --to back 2>&1 | says snapshot; never 1 cmp back/database <(noise 200K later 2)
+        wizefs export s package --at $2; wizefs mount s --at $2 $PWD/past; cmp back/database past/database; cmp back/database package/data/database
         wizefs get database s - --at $due | cmp - <(noise 200K due)
 
         noise 200K 3 > m/report; third=$(take); noise 200K 4 > m/report; wizefs sync
@@ -128,4 +129,11 @@ fn a_heavy_month_costs_no_older_one_and_an_erasure_shows_in_the_list() {
         n=0; for month in $months; do n=$((n + 1)); wizefs get note s - --at $month | says $n; done
         wizefs bucket versions s --json | says '"is_complete":true'
         wizefs forget --content s/note -y; wizefs bucket versions s 2>&1 | says 'files are missing in'"#);
+}
+
+// docs: VERSIONS#holds
+#[test]
+fn a_hold_warns_if_it_leaves_no_room() {
+    run(r#"noise 1M > m/f; wizefs sync; wizefs bucket hold s case > said 2>&1; never 1 grep full said
+        wizefs bucket versions s --space 1M 2>&1 | says 'nearly full'; wizefs bucket hold s 2>&1 | says 'nearly full'"#);
 }
