@@ -286,7 +286,7 @@ def million(program: str) -> None:
             return took
 
         print(f"\n| {size:,} transactions | seconds |\n|---|--:|")
-        print(f"| the first `get --at`, which completes the index | {get(0):.3f} |")
+        print(f"| the first `get --at` | {get(0):.3f} |")
         for name, work in [("get --at", get), ("mount --at", mount)]:
             times = [work(version) for version in range(10)]
             print(f"| `{name}`: median and slowest of 10 | {statistics.median(times):.3f}, {max(times):.3f} |")

@@ -210,7 +210,7 @@ impl Node {
                 ControlFlow::Break(())
             }
         };
-        match self.present_by_index(pattern, id)? {
+        match by_hash::present_by_index(self, pattern, id)? {
             Some(found) => drop(found.iter().try_for_each(|(path, entry)| visit(path, entry))),
             None => self.ledger.entries(id, &mut visit).map_err(errors::ledger)?,
         }
@@ -315,7 +315,7 @@ impl Node {
     ) -> Result<()> {
         let mut found: Vec<Logged> = Vec::new();
         for id in buckets {
-            found.extend(self.changes_by_hash((pattern, hash), id)?);
+            found.extend(by_hash::changes_by_hash(self, (pattern, hash), id)?);
         }
         found.retain(|logged| (pending || logged.index.is_some()) && !shown.contains(&logged.txid));
         found.sort_by_key(|logged| logged.index.unwrap_or(u64::MAX));

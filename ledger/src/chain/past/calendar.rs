@@ -182,7 +182,7 @@ impl Times<'_> {
             let mut earlier: Vec<Run> = vec![overtaken];
             earlier.extend(&calendar.believed[overlap + 1..]);
 
-            // A time before the whole history, such as 1970, is no evidence.
+            // A clock that was reset to before the whole history, such as to 1970, needs one more day to be trusted.
             let lead = if run.first_us < calendar.believed[0].first_us { 2 } else { 1 };
             if !self.has_more_days(lagging, earlier, lead)? {
                 let rest = self.after(run, high_us)?;
@@ -243,10 +243,11 @@ impl Past {
         self.read(ledger, |rows| {
             let times = Times { rows, end: self.end };
             for (number, run) in self.runs.0.iter().enumerate() {
-                // A period goes on if the clock has only jumped within it.
+                // A period continues if the clock has only jumped within it.
                 let last_start_us = start_of(run.last_us);
-                let goes_on = self.runs.0.get(number + 1).is_some_and(|next| start_of(next.first_us) == last_start_us);
-                let mut until_us = if goes_on { last_start_us.checked_sub(1) } else { Some(run.last_us) };
+                let continues =
+                    self.runs.0.get(number + 1).is_some_and(|next| start_of(next.first_us) == last_start_us);
+                let mut until_us = if continues { last_start_us.checked_sub(1) } else { Some(run.last_us) };
 
                 while let Some(time_us) = until_us
                     && let Some((index, time_us)) = times.last(run, time_us)?

@@ -93,7 +93,7 @@ impl Replay<'_> {
         Ok(())
     }
 
-    /// An erasure hides what has become of a file. Its document goes on with the next file of this name, or of the name `to`.
+    /// An erasure hides what has become of a file. Its document continues with the next file of this name, or of the name `to`.
     pub(super) fn lose_sight(&mut self, found: &Found, moved: Option<(&Step, &TreePath)>) -> StoreResult<()> {
         let Some(document) = self.rows.document_of(found)? else { return Ok(()) };
         self.note_former(found, document);
@@ -289,14 +289,14 @@ impl Replay<'_> {
         if is_named { self.end_backup(&removal) } else { Ok(()) }
     }
 
-    /// If the removed file was the backup of a save, its document goes on with the file that has its earlier name.
+    /// If the removed file was the backup of a save, its document continues with the file that has its earlier name.
     fn end_backup(&mut self, removal: &Event) -> StoreResult<()> {
         let [backup, before] = &self.rows.last_events(removal.document, removal.index, 2)?[..] else { return Ok(()) };
         if !self.is_backup(removal, backup, before)? {
             return Ok(());
         }
 
-        // A carrier goes and comes with its file.
+        // The directory of a long encrypted name is removed and created with its file.
         let directory = match self.carrier(&before.directory)? {
             Some((above, name)) => self.child(&above, &name)?.and_then(|carrier| carrier.entry.directory_id()),
             None => Some(before.directory),

@@ -7,82 +7,79 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use wizefs_ledger::{BucketId, Entry, FileOp, History, Logged, Order, Past, TreePath};
 
-impl Node {
-    /// `None` for a deleted bucket, which keeps no index, and if there is no room for one.
-    fn index_of(&self, id: &BucketId) -> Result<Option<Past>> {
-        if self.ledger.bucket(id).map_err(errors::ledger)?.is_none_or(|bucket| bucket.record.closed) {
-            return Ok(None);
-        }
-        let go_on = &mut |_| if self.is_stopping() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
-        Ok(self.ledger.past(id, go_on).ok().flatten())
+/// `None` for a deleted bucket, which keeps no index, and if there is no room for one.
+fn index_of(node: &Node, id: &BucketId) -> Result<Option<Past>> {
+    if node.ledger.bucket(id).map_err(errors::ledger)?.is_none_or(|bucket| bucket.record.closed) {
+        return Ok(None);
     }
+    let progress = &mut |_| if node.is_stopping() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
+    // Without the index, the search reads the log.
+    Ok(node.ledger.past(id, progress).ok().flatten())
+}
 
-    /// The changes of a bucket whose id or content has a hash that begins with these digits.
-    pub(super) fn changes_by_hash(&self, (pattern, hash): (&Pattern, &str), id: &BucketId) -> Result<Vec<Logged>> {
-        let keys = self.unlocked_keys(id);
-        let is_wanted = |logged: &Logged| {
-            let change = logged.transaction.as_ref().and_then(|it| it.file()).filter(|change| change.bucket == *id);
-            change.is_some_and(|change| {
-                let content = match &change.op {
-                    FileOp::Put(put) | FileOp::Accept(put) => Some((&put.content, change.is_sealed)),
-                    _ => None,
-                };
-                pattern.is_hash_of(keys.as_deref(), &logged.txid, content)
-            })
-        };
-
-        let mut found: Vec<Logged> = Vec::new();
-        let mut unread = 0;
-        if let Some(past) = self.index_of(id)? {
-            for index in past.puts_with_hash(&self.ledger, hash).map_err(errors::ledger)? {
-                found.extend(self.ledger.transaction_at(index).map_err(errors::ledger)?);
-            }
-            found.extend(self.ledger.search_transactions(hash).map_err(errors::ledger)?);
-            found.retain(is_wanted);
-
-            // The ledger has only commitments to the SHA-256 of encrypted files, and each of those must be computed.
-            let may_be_committed = keys.is_some() && hash.len() == 64 && found.is_empty();
-            unread = if may_be_committed { 0 } else { past.end() };
-        }
-
-        let visited =
-            self.ledger.visit_history(&History::Bucket(*id), Order::OldestFirst, Some(unread), &mut |logged| {
-                found.extend(logged.filter(is_wanted));
-                if self.is_stopping() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-            });
-        visited.map_err(errors::ledger)?;
-
-        let mut seen = std::collections::HashSet::new();
-        found.retain(|logged| seen.insert(logged.txid));
-        Ok(found)
-    }
-
-    /// The present entries that may match. `None` if all must be read, because the pattern may be in a name.
-    pub(super) fn present_by_index(
-        &self,
-        pattern: &Pattern,
-        id: &BucketId,
-    ) -> Result<Option<BTreeMap<TreePath, Entry>>> {
-        let Some(hash) = &pattern.hash else { return Ok(None) };
-        let has_hidden_names = self.is_encrypted(id)? || past::has_pending(self, id);
-        let index = self.index_of(id)?.filter(|past| !has_hidden_names && !past.may_have_hex_name(hash.len()));
-        let Some(past) = index else { return Ok(None) };
-
-        let mut found: BTreeMap<TreePath, Entry> = BTreeMap::new();
-        for logged in self.changes_by_hash((pattern, hash), id)? {
-            // Any folder may be known by a transaction.
-            let (Some(index), false) = (logged.index, logged.txid.to_string().starts_with(hash)) else {
-                return Ok(None);
+/// The changes of a bucket whose id or content has a hash that begins with these digits.
+pub(super) fn changes_by_hash(node: &Node, (pattern, hash): (&Pattern, &str), id: &BucketId) -> Result<Vec<Logged>> {
+    let keys = node.unlocked_keys(id);
+    let is_wanted = |logged: &Logged| {
+        let change = logged.transaction.as_ref().and_then(|it| it.file()).filter(|change| change.bucket == *id);
+        change.is_some_and(|change| {
+            let content = match &change.op {
+                FileOp::Put(put) | FileOp::Accept(put) => Some((&put.content, change.is_sealed)),
+                _ => None,
             };
-            for event in past.events_at(&self.ledger, index).map_err(errors::ledger)? {
-                if let Some(path) =
-                    past.document_path(&self.ledger, past.end(), event.document).map_err(errors::ledger)?
-                    && let Some(entry) = self.ledger.entry(id, &path).map_err(errors::ledger)?
-                {
-                    found.insert(path, entry);
-                }
+            pattern.is_hash_of(keys.as_deref(), &logged.txid, content)
+        })
+    };
+
+    let mut found: Vec<Logged> = Vec::new();
+    let mut unread = 0;
+    if let Some(past) = index_of(node, id)? {
+        for index in past.puts_with_hash(&node.ledger, hash).map_err(errors::ledger)? {
+            found.extend(node.ledger.transaction_at(index).map_err(errors::ledger)?);
+        }
+        found.extend(node.ledger.search_transactions(hash).map_err(errors::ledger)?);
+        found.retain(is_wanted);
+
+        // The ledger has only commitments to the SHA-256 of encrypted files, and each of those must be computed.
+        let may_be_committed = keys.is_some() && hash.len() == 64 && found.is_empty();
+        unread = if may_be_committed { 0 } else { past.end() };
+    }
+
+    let visited = node.ledger.visit_history(&History::Bucket(*id), Order::OldestFirst, Some(unread), &mut |logged| {
+        found.extend(logged.filter(is_wanted));
+        if node.is_stopping() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    });
+    visited.map_err(errors::ledger)?;
+
+    let mut seen = std::collections::HashSet::new();
+    found.retain(|logged| seen.insert(logged.txid));
+    Ok(found)
+}
+
+/// The present entries that may match. `None` if all must be read, because the pattern may be in a name.
+pub(super) fn present_by_index(
+    node: &Node,
+    pattern: &Pattern,
+    id: &BucketId,
+) -> Result<Option<BTreeMap<TreePath, Entry>>> {
+    let Some(hash) = &pattern.hash else { return Ok(None) };
+    let has_hidden_names = node.is_encrypted(id)? || past::has_pending(node, id);
+    let index = index_of(node, id)?.filter(|past| !has_hidden_names && !past.may_have_hex_name(hash.len()));
+    let Some(past) = index else { return Ok(None) };
+
+    let mut found: BTreeMap<TreePath, Entry> = BTreeMap::new();
+    for logged in changes_by_hash(node, (pattern, hash), id)? {
+        // Any folder may be known by a transaction.
+        let (Some(index), false) = (logged.index, logged.txid.to_string().starts_with(hash)) else {
+            return Ok(None);
+        };
+        for event in past.events_at(&node.ledger, index).map_err(errors::ledger)? {
+            if let Some(path) = past.document_path(&node.ledger, past.end(), event.document).map_err(errors::ledger)?
+                && let Some(entry) = node.ledger.entry(id, &path).map_err(errors::ledger)?
+            {
+                found.insert(path, entry);
             }
         }
-        Ok(Some(found))
     }
+    Ok(Some(found))
 }
