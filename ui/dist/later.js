@@ -260,6 +260,12 @@ var absorb = (story, change2) => {
   story.changes.push(change2);
   return true;
 };
+var takeEndOfEarlier = (story) => {
+  const last2 = oldestOf(story);
+  const isRemoval = last2.line.op === "remove" && kindOf(last2) === "temporary";
+  const isOfBackup = last2 !== story.main && last2.line.path !== story.main.line.path;
+  return isRemoval && isOfBackup ? story.changes.splice(-1) : [];
+};
 var storiesOf = (changes) => {
   const stories = [];
   const oldest = /* @__PURE__ */ new Map();
@@ -267,7 +273,8 @@ var storiesOf = (changes) => {
     const document2 = change2.line.event?.document ?? null;
     const newer = document2 === null ? void 0 : oldest.get(document2);
     if (newer && absorb(newer, change2)) continue;
-    const story = { kind: kindOf(change2), main: change2, changes: [change2] };
+    const end3 = newer ? takeEndOfEarlier(newer) : [];
+    const story = { kind: kindOf(change2), main: change2, changes: [...end3, change2] };
     stories.push(story);
     if (document2 !== null) oldest.set(document2, story);
   }

@@ -62,6 +62,14 @@ const absorb = (story: Story, change: Change): boolean => {
   return true;
 };
 
+/** A save may end with the removal of its backup, which the next save has absorbed. Take that back from its story. */
+const takeEndOfEarlier = (story: Story): Change[] => {
+  const last = oldestOf(story);
+  const isRemoval = last.line.op === 'remove' && kindOf(last) === 'temporary';
+  const isOfBackup = last !== story.main && last.line.path !== story.main.line.path;
+  return isRemoval && isOfBackup ? story.changes.splice(-1) : [];
+};
+
 /** Both lists are newest first. Each change is in exactly one story. */
 export const storiesOf = (changes: Change[]): Story[] => {
   const stories: Story[] = [];
@@ -72,7 +80,8 @@ export const storiesOf = (changes: Change[]): Story[] => {
     const newer = document === null ? undefined : oldest.get(document);
     if (newer && absorb(newer, change)) continue;
 
-    const story: Story = { kind: kindOf(change), main: change, changes: [change] };
+    const end = newer ? takeEndOfEarlier(newer) : [];
+    const story: Story = { kind: kindOf(change), main: change, changes: [...end, change] };
     stories.push(story);
     if (document !== null) oldest.set(document, story);
   }

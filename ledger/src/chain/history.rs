@@ -295,7 +295,7 @@ impl Timeline<'_> {
         };
         match width {
             _ if is_directory => self.of_directory(bucket, path, step),
-            Width::Names => self.of_file(bucket, path, step),
+            Width::Names => self.of_file(bucket, path, width, step),
             Width::Documents | Width::Versions => self.of_documents(bucket, path, step),
         }
     }
@@ -303,7 +303,7 @@ impl Timeline<'_> {
     /// Whether the last thing at a path was a directory. Renames do not say what they move, so this looks before them.
     fn was_directory(&mut self, bucket: &BucketId, path: &TreePath) -> Result<bool> {
         let mut was_directory = false;
-        self.of_file(bucket, path, &mut |_, logged| {
+        self.of_file(bucket, path, Width::Names, &mut |_, logged| {
             let file = logged.as_ref().and_then(|logged| logged.transaction.as_ref()?.file());
             let Some(file) = file.filter(|file| file.op.moves().is_empty()) else { return ControlFlow::Continue(()) };
             was_directory = matches!(file.op, FileOp::Mkdir { .. } | FileOp::Rmdir { .. });
@@ -313,7 +313,14 @@ impl Timeline<'_> {
     }
 
     /// The history of the present or former file at a path, newest first.
-    fn of_file(&mut self, bucket: &BucketId, path: &TreePath, step: &mut Step<'_>) -> Result<()> {
+    fn of_file(&mut self, bucket: &BucketId, path: &TreePath, width: Width, step: &mut Step<'_>) -> Result<()> {
+        // An earlier folder that only shared a former name, such as "New folder", has other documents.
+        let is_of_namesake = |trail: &TreePath, op: &FileOp| {
+            let (target, other) = op.paths();
+            let is_named = target == trail || other == Some(trail);
+            width != Width::Names && trail != path && !is_named && op.takes_away(trail)
+        };
+
         // Sorted by the position where each trail continues. From there back, only its path matters.
         let mut trails: BTreeMap<u64, Trails> = BTreeMap::new();
         let (mut before, mut moved) = (self.end(), Trails::from([(path.clone(), true)]));
@@ -331,6 +338,7 @@ impl Timeline<'_> {
             match transaction.and_then(Transaction::file).filter(|file| file.bucket == *bucket) {
                 Some(file) => {
                     for (path, whole) in here {
+                        let whole = whole && !is_of_namesake(&path, &file.op);
                         ours |= walk_back(path, whole, &file.op, file.prior.is_none(), &mut moved);
                     }
                 }

@@ -22,6 +22,7 @@ mod lookup;
 mod replay;
 mod rows;
 mod search;
+mod succession;
 
 pub use calendar::ClockJump;
 pub(super) use catch_up::Indexes;

@@ -175,9 +175,9 @@ impl Choice {
         let mut reader = Reader { export, choice: Choice::default(), part, notes, judged_notes: 0, later_change: None };
         reader.read_all()?;
 
-        let Reader { mut choice, notes, .. } = reader;
+        let Reader { mut choice, notes, part, .. } = reader;
         let end = choice.count_erased(export)?;
-        choice.add_notes(export, notes, end)?;
+        choice.add_notes(export, part.as_ref(), notes, end)?;
         choice.add_statements(export)?;
         choice.sizes.insert(export.node.ledger().size());
         Ok(choice)
@@ -216,12 +216,20 @@ impl Choice {
     }
 
     /// Add the notes that were made before the folder changed again. Each comes with whether its path was in the part.
-    fn add_notes(&mut self, export: &Export, notes: Vec<(Note, bool)>, end: u64) -> Result<()> {
+    fn add_notes(
+        &mut self,
+        export: &Export,
+        part: Option<&Part<'_>>,
+        notes: Vec<(Note, bool)>,
+        end: u64,
+    ) -> Result<()> {
         for (Note { number, logged, record }, is_in_part) in notes {
             if logged.index.is_some_and(|index| index < end) {
                 self.note = self.note.max(number);
             }
-            let is_wanted = is_in_part || record.is_some_and(|record| self.changes.contains(&record.change));
+            let is_own =
+                |change: u64| self.changes.contains(&change) && part.is_none_or(|part| !part.is_departure(change));
+            let is_wanted = is_in_part || record.is_some_and(|record| is_own(record.change));
             if is_wanted && number <= self.note {
                 self.add(export, &logged)?;
             }

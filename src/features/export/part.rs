@@ -1,7 +1,7 @@
 //! Finds the changes that lead to a part of a bucket. They are read from the newest to the oldest.
 //!
 //! What was moved into the part is followed back to its creation, and each document through its saves. Other files that had the same
-//! name stay out.
+//! name stay out, and so does the earlier history of what has only passed through.
 
 use super::Export;
 use crate::error::Result;
@@ -15,6 +15,11 @@ pub(super) struct Part<'a> {
     top: TreePath,
     /// Where the followed entries are, each with the change that set it or moved it there.
     followed: BTreeMap<Vec<u8>, TxId>,
+    /// The paths in the part whose entries are moved out of it later, and the numbers of those moves.
+    passing: HashSet<TreePath>,
+    departures: HashSet<u64>,
+    /// Whether the reading has come to an earlier folder of this name that was renamed, and so lives on elsewhere.
+    is_before_folder: bool,
     /// The places of the older changes that may be needed, and the paths for which they were looked up.
     candidates: BTreeSet<u64>,
     searched: HashSet<TreePath>,
@@ -25,6 +30,11 @@ pub(super) struct Part<'a> {
     later_steps: Vec<u64>,
 }
 
+/// A path and the folders above it, the innermost first.
+fn above(path: &TreePath) -> impl Iterator<Item = TreePath> + use<> {
+    std::iter::successors(Some(path.clone()), |path| Some(path.split()?.0))
+}
+
 impl<'a> Part<'a> {
     pub(super) fn new(export: &'a Export) -> Result<Part<'a>> {
         let top = export.top.stored_path.clone();
@@ -33,6 +43,9 @@ impl<'a> Part<'a> {
             export,
             followed: BTreeMap::from([(top.as_bytes().to_vec(), export.top.entry.txid)]),
             top,
+            passing: HashSet::new(),
+            departures: HashSet::new(),
+            is_before_folder: false,
             candidates,
             searched: HashSet::new(),
             documents: HashSet::new(),
@@ -57,11 +70,39 @@ impl<'a> Part<'a> {
 
     /// Whether `path` is in the part, or in something that is followed.
     pub(super) fn has(&self, path: &TreePath) -> bool {
-        let bytes = path.as_bytes();
-        let mut ends = (0..=bytes.len()).filter(|end| bytes.get(*end).is_none_or(|byte| *byte == b'/'));
         // Another file that has had the name of a single file does not belong to it.
-        let is_in_folder = self.export.top.entry.is_directory() && path.below(&self.top).is_some();
-        is_in_folder || ends.any(|end| self.followed.contains_key(&bytes[..end]))
+        let is_folder = self.export.top.entry.is_directory() && !self.is_before_folder;
+        is_folder && path.below(&self.top).is_some() || above(path).any(|above| self.is_followed(&above))
+    }
+
+    fn is_followed(&self, path: &TreePath) -> bool {
+        self.followed.contains_key(path.as_bytes())
+    }
+
+    /// As [`Part::has`], and what is there does not leave the part later.
+    fn keeps(&self, path: &TreePath) -> bool {
+        match above(path).find(|above| self.is_followed(above) || self.passing.contains(above)) {
+            Some(nearest) => self.is_followed(&nearest),
+            None => self.has(path),
+        }
+    }
+
+    /// Whether a change has moved something out of the part. A note about it was made elsewhere.
+    pub(super) fn is_departure(&self, change: u64) -> bool {
+        self.departures.contains(&change)
+    }
+
+    /// Note what a change takes out of the part. Call this before the followed entries step back over it.
+    fn note_departure(&mut self, change: &FileBody) -> Option<TreePath> {
+        let FileOp::Rename { from, to } = &change.op else { return None };
+        if self.top.below(from).is_some() && !self.top.rebased(from, to).is_some_and(|then| self.has(&then)) {
+            self.is_before_folder = true;
+        }
+
+        if self.has(from) && !self.has(to) {
+            self.departures.insert(change.change);
+        }
+        (self.has(from) && !self.keeps(to)).then(|| from.clone())
     }
 
     /// Stop following what is below a folder, and return it. Each path begins with its slash.
@@ -74,11 +115,18 @@ impl<'a> Part<'a> {
     /// Take the next older change, and say whether the part needs it.
     pub(super) fn needs(&mut self, logged: &Logged, change: &FileBody) -> Result<bool> {
         let index = logged.index.unwrap_or_default();
-        if self.has(change.op.paths().0) {
+        let target = change.op.paths().0;
+        if self.keeps(target) {
             self.add_documents(index)?;
         }
 
+        let leaving = self.note_departure(change);
         let (is_needed, earlier) = self.step_back(&logged.txid, change);
+        if change.prior.is_none() {
+            self.passing.remove(target);
+        }
+        self.passing.extend(leaving);
+
         for path in earlier.iter().filter_map(|(path, _)| TreePath::new(&path[..]).ok()) {
             if path.below(&self.top).is_none() && self.searched.insert(path.clone()) {
                 let near = self.export.then.past.transactions_near(self.export.node.ledger(), &path);
@@ -116,7 +164,7 @@ impl<'a> Part<'a> {
         let mut earlier = Vec::new();
         // The entry that moved is `source`, and in an exchange also `prior`.
         for ((to, from), moved) in change.op.moves().into_iter().zip([change.source, change.prior]) {
-            earlier.extend(moved.filter(|_| self.has(to)).map(|moved| (from.as_bytes().to_vec(), moved)));
+            earlier.extend(moved.filter(|_| self.keeps(to)).map(|moved| (from.as_bytes().to_vec(), moved)));
             for (rest, set_by) in self.take_below(to) {
                 earlier.push(([from.as_bytes(), &rest].concat(), set_by));
                 is_needed = true;
@@ -124,7 +172,7 @@ impl<'a> Part<'a> {
         }
         for path in [Some(path), other].into_iter().flatten() {
             // This change has set the entry at its path, or has implied the folders above it.
-            for above in std::iter::successors(Some(path.clone()), |path| path.split().map(|(folder, _)| folder)) {
+            for above in above(path) {
                 if self.followed.get(above.as_bytes()) != Some(txid) {
                     continue;
                 }

@@ -39,6 +39,8 @@ struct Search<'a> {
     directories: HashMap<DirectoryId, Option<TreePath>>,
     /// For the folders of programs: the place of the first removal that has emptied each, if it is gone.
     emptied_from: HashMap<TreePath, Option<u64>>,
+    /// The deleted journals by their paths, each with that of its database.
+    journals: BTreeMap<TreePath, (TreePath, Deleted)>,
     found: DeletedFiles,
 }
 
@@ -55,6 +57,11 @@ impl Search<'_> {
             return Ok(());
         }
 
+        if self.documents.is_temporary(&now)?
+            && let Some((end, then)) = self.documents.before_backup(removal)?
+        {
+            return self.add(self.documents.path_now(end, &then)?, (end, then), false);
+        }
         match past.path(ledger, removal.index, &removal.directory, &removal.name).map_err(errors::ledger)? {
             Some(then) => self.add(now, (removal.index, then), false),
             None => Ok(()),
@@ -73,11 +80,13 @@ impl Search<'_> {
             }
         }
 
-        let is_known = self.found.files.get(&path).is_some_and(|known| known.index >= index);
+        let known = self.found.files.get(&path).or(self.journals.get(&path).map(|(_, journal)| journal));
+        let is_known = known.is_some_and(|known| known.index >= index);
         if is_known || path.below(self.top).is_none() {
             return Ok(());
         }
-        if self.documents.is_temporary(&path) || self.is_discarded_by_program(&path, end)? {
+        let database = self.documents.database_of(&path)?;
+        if database.is_none() && self.documents.is_temporary(&path)? || self.is_discarded_by_program(&path, end)? {
             self.found.temporary += 1;
             return Ok(());
         }
@@ -85,8 +94,35 @@ impl Search<'_> {
         if self.tree.entry(self.node, &path)?.is_none()
             && let Some(entry) = self.tree.past.entry(&self.node.ledger, end, &then).map_err(errors::ledger)?
         {
-            let found = self.tree.found_at(self.node, end, then, entry)?;
-            self.found.files.insert(path, Deleted { found, index, is_in_trash });
+            let deleted = Deleted { found: self.tree.found_at(self.node, end, then, entry)?, index, is_in_trash };
+            match database {
+                Some(database) => drop(self.journals.insert(path, (database, deleted))),
+                None => drop(self.found.files.insert(path, deleted)),
+            }
+        }
+        Ok(())
+    }
+
+    /// A journal that was deleted together with its database has the last commits. Any other one would corrupt it.
+    fn add_journals(&mut self) -> Result<()> {
+        let ledger = &self.node.ledger;
+        let time_at = |index: u64| -> Result<u64> {
+            Ok(ledger.transaction_at(index).map_err(errors::ledger)?.map_or(0, |logged| logged.time_us))
+        };
+
+        for (path, (database, journal)) in std::mem::take(&mut self.journals) {
+            let mut is_together = false;
+            if let Some(database) = self.found.files.get(&database) {
+                let put = self.node.logged(&database.found.entry.content_txid())?.and_then(|put| put.index);
+                let is_soon = age(time_at(database.index)?, time_at(journal.index)?) <= MINUTE;
+                is_together = is_soon && put.is_some_and(|put| put < journal.index);
+            }
+
+            if is_together {
+                self.found.files.insert(path, journal);
+            } else {
+                self.found.temporary += 1;
+            }
         }
         Ok(())
     }
@@ -142,6 +178,7 @@ impl PastTree {
             top,
             directories: HashMap::new(),
             emptied_from: HashMap::new(),
+            journals: BTreeMap::new(),
             found: DeletedFiles::default(),
         };
         search.add_trash()?;
@@ -151,7 +188,27 @@ impl PastTree {
             added = search.add_removal(&removal);
             if added.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
-        visited.map_err(errors::ledger).and(added).map(|()| search.found)
+        visited.map_err(errors::ledger).and(added)?;
+
+        search.add_journals()?;
+        Ok(search.found)
+    }
+
+    /// The folders that were in a deleted one before it was emptied, by the stored paths that they would have now.
+    pub(super) fn deleted_folders(&self, node: &Node, stored: &TreePath) -> Result<Vec<(TreePath, PastFound)>> {
+        let Some((end, _)) = self.first_removal_in(node, stored)? else { return Ok(Vec::new()) };
+        let last = self.past.entries_of(&node.ledger, stored, 1).map_err(errors::ledger)?.pop();
+        let Some(top) = last.map(|last| last.path) else { return Ok(Vec::new()) };
+
+        let mut folders: Vec<(TreePath, PastFound)> = Vec::new();
+        let walked = self.past.walk(&node.ledger, end, &top, &mut |path, entry| {
+            if let Some(now) = path.rebased(&top, stored).filter(|_| entry.is_directory()) {
+                folders
+                    .push((now, PastFound { stored_path: path.clone(), entry: entry.clone(), was_open: false, end }));
+            }
+            ControlFlow::Continue(())
+        });
+        walked.map(|()| folders).map_err(errors::ledger)
     }
 
     /// If the last entry at a stored path was a folder, which is gone: the first of the removals that emptied it, with its place.
@@ -166,7 +223,11 @@ impl PastTree {
         for index in earlier.range(..last.until).rev() {
             let Some(logged) = node.ledger.transaction_at(*index).map_err(errors::ledger)? else { break };
             let op = logged.transaction.as_ref().and_then(|transaction| Some(&transaction.file()?.op));
-            let is_removal = matches!(op, Some(FileOp::Remove { path } | FileOp::Rmdir { path }) if *path != last.path);
+            let is_removal = match op {
+                Some(FileOp::Remove { path } | FileOp::Rmdir { path }) => *path != last.path,
+                Some(FileOp::Rename { from, to }) => *from != last.path && self.documents(node).is_in_trash(to),
+                _ => false,
+            };
             if !is_removal || age(first.time_us, logged.time_us) > MINUTE {
                 break;
             }

@@ -1,15 +1,18 @@
 //! Where documents are and were, as their owner sees it: one in the trash counts as deleted from the place that it came from.
 
-use super::special_names::{is_in_trash, is_temporary};
+use super::special_names::{VIM_PROBE, database_of, is_in_trash, is_temporary, last_name};
 use crate::api::{self, EventKind as Shown};
 use crate::error::Result;
 use crate::node::errors;
 use crate::node::files::ledger_paths::opened;
-use wizefs_fs::cipher::BucketKeys;
-use wizefs_ledger::{Entry, EventKind, FileBody, FileOp, Ledger, Logged, Past, TreePath};
+use wizefs_fs::BucketPath;
+use wizefs_fs::cipher::{BucketKeys, opened_size};
+use wizefs_ledger::{Entry, Event, EventKind, FileBody, FileOp, Ledger, Logged, Past, TreePath};
 
 /// A file is followed through this many changes in the trash, and through as many trashed folders.
 const MAX_STEPS: usize = 32;
+/// This many of the last entries of a name are searched for a restored copy.
+const MAX_ENTRIES: usize = 1000;
 
 /// A move into the trash.
 pub(super) struct Trashing {
@@ -41,8 +44,72 @@ impl<'a> Documents<'a> {
         is_in_trash(self.opened(stored).as_bytes())
     }
 
-    pub(super) fn is_temporary(&self, stored: &TreePath) -> bool {
-        is_temporary(self.opened(stored).as_bytes())
+    /// Whether the file at a path is, or last was, a lock file, a temporary file or a journal. A folder is none.
+    pub(in crate::node) fn is_temporary(&self, stored: &TreePath) -> Result<bool> {
+        let opened = self.opened(stored);
+        let is_probe = last_name(opened.as_bytes()) == VIM_PROBE;
+        if !is_probe && !is_temporary(opened.as_bytes()) && self.database_of(stored)?.is_none() {
+            return Ok(false);
+        }
+
+        Ok(match self.past.entries_of(self.ledger, stored, 1).map_err(errors::ledger)?.pop() {
+            Some(last) if last.entry.is_directory() => false,
+            Some(last) if is_probe => self.is_empty(&last.entry),
+            _ => true,
+        })
+    }
+
+    fn is_empty(&self, entry: &Entry) -> bool {
+        let size = entry.leaf().and_then(|leaf| leaf.content.file()).map_or(0, |(size, _)| size);
+        self.keys.and_then(|_| opened_size(size)).unwrap_or(size) == 0
+    }
+
+    /// If a path has the name of a journal, and there has been a file for it: the path of that database.
+    pub(super) fn database_of(&self, stored: &TreePath) -> Result<Option<TreePath>> {
+        let opened = self.opened(stored);
+        // These fail only for a name that no file can have.
+        let Some(Ok(database)) = database_of(opened.as_bytes()).map(BucketPath::new) else { return Ok(None) };
+        let Ok(database) = super::stored_path(self.keys, &database) else { return Ok(None) };
+
+        let last = self.past.entries_of(self.ledger, &database, 1).map_err(errors::ledger)?.pop();
+        Ok(last.is_some_and(|last| !last.entry.is_directory()).then_some(database))
+    }
+
+    /// If a removed document had only been renamed to a temporary name, and no file has taken its place: the position and the path
+    /// at which it last had its own name.
+    pub(super) fn before_backup(&self, removal: &Event) -> Result<Option<(u64, TreePath)>> {
+        let rename = self.past.last_event(self.ledger, removal.document, removal.index).map_err(errors::ledger)?;
+        let Some(rename) = rename.filter(|event| event.kind == EventKind::Moved) else { return Ok(None) };
+        let path = self.past.document_path(self.ledger, rename.index, removal.document).map_err(errors::ledger)?;
+        let Some(path) = path else { return Ok(None) };
+
+        let now = self.path_now(rename.index, &path)?;
+        let last = self.past.entries_of(self.ledger, &now, 1).map_err(errors::ledger)?.pop();
+        let is_left_empty = last.is_some_and(|last| last.until == rename.index);
+        Ok((is_left_empty && !self.is_temporary(&now)?).then_some((rename.index, path)))
+    }
+
+    /// If a file has left a name, and the next one there began with the same content, as after a restore: the position of the last
+    /// such move, and the document that has inherited the versions before it.
+    pub(crate) fn heir(&self, document: u64, events: &[Event]) -> Result<Option<(u64, u64)>> {
+        for rename in events.iter().filter(|event| event.kind == EventKind::Moved) {
+            let path = self.past.document_path(self.ledger, rename.index, document).map_err(errors::ledger)?;
+            let Some(path) = path else { continue };
+            let held = self.past.entries_of(self.ledger, &self.path_now(rename.index, &path)?, MAX_ENTRIES);
+            let held = held.map_err(errors::ledger)?;
+
+            let pair = held.windows(2).find(|pair| pair[1].until == rename.index);
+            let Some([next, left]) = pair else { continue };
+            if self.is_empty(&left.entry) || left.entry.hashed().is_none() || next.entry.hashed() != left.entry.hashed()
+            {
+                continue;
+            }
+            let heir = self.past.document(self.ledger, next.until, &next.path).map_err(errors::ledger)?;
+            if let Some(heir) = heir.filter(|heir| *heir != document) {
+                return Ok(Some((rename.index, heir)));
+            }
+        }
+        Ok(None)
     }
 
     fn entry(&self, end: u64, path: &TreePath) -> Result<Option<Entry>> {
@@ -50,7 +117,7 @@ impl<'a> Documents<'a> {
     }
 
     /// What a path of the position `end` is called now that the folders above it may have other names.
-    fn path_now(&self, end: u64, path: &TreePath) -> Result<TreePath> {
+    pub(super) fn path_now(&self, end: u64, path: &TreePath) -> Result<TreePath> {
         let Some((above, name)) = path.split() else { return Ok(path.clone()) };
         let Some(directory) = self.entry(end, &above)?.as_ref().and_then(Entry::directory_id) else {
             return Ok(path.clone());
@@ -133,12 +200,12 @@ impl<'a> Documents<'a> {
             return Ok(None);
         };
 
-        let now = self.path_now(end, &path)?;
-        let home = self.home(end, &path)?.unwrap_or_else(|| now.clone());
-        let mut places: Vec<TreePath> = vec![now, home.clone()];
+        let now_path = self.path_now(end, &path)?;
+        let home = self.home(end, &path)?.unwrap_or_else(|| now_path.clone());
+        let mut places: Vec<TreePath> = vec![now_path.clone(), home.clone()];
 
         // An editor has left its old file as a backup.
-        if self.is_temporary(&path)
+        if self.is_temporary(&now_path)?
             && last.kind == EventKind::Moved
             && let Some(before) = self.past.document_path(self.ledger, last.index, document).map_err(errors::ledger)?
         {
@@ -154,11 +221,16 @@ impl<'a> Documents<'a> {
         let event = events.first();
 
         let (path, from) = change.op.paths();
-        let is_hidden = |path: &TreePath| self.is_in_trash(path) || self.is_temporary(path);
+        let is_hidden = |path: &TreePath| -> Result<bool> { Ok(self.is_in_trash(path) || self.is_temporary(path)?) };
+        let was_hidden = from.map(is_hidden).transpose()?;
         let kind = match event.map(|event| event.kind) {
-            _ if self.is_in_trash(path) && from.is_some_and(|from| !is_hidden(from)) => Shown::Trashed,
-            _ if is_hidden(path) => Shown::Temporary,
-            Some(EventKind::Moved) if from.is_some_and(is_hidden) => Shown::Created,
+            _ if self.is_in_trash(path) && was_hidden == Some(false) => Shown::Trashed,
+            _ if self.is_in_trash(path) => Shown::Temporary,
+            _ if self.is_temporary(path)? => match event {
+                Some(last) if last.kind == EventKind::Removed && self.before_backup(last)?.is_some() => Shown::Deleted,
+                _ => Shown::Temporary,
+            },
+            Some(EventKind::Moved) if was_hidden == Some(true) => Shown::Created,
             Some(EventKind::Created) => Shown::Created,
             Some(EventKind::Saved) => Shown::Saved,
             Some(EventKind::Touched) => Shown::Touched,

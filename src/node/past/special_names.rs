@@ -1,7 +1,7 @@
 //! The names that programs give to lock files, temporary files and the trash. Lists fold those; the ledger has them all.
 
 /// The beginnings and ends of temporary names.
-const TEMPORARY: [(&str, &str); 25] = [
+const TEMPORARY: [(&str, &str); 22] = [
     // Microsoft Office
     ("~$", ""),
     ("~", ".tmp"),
@@ -20,10 +20,6 @@ const TEMPORARY: [(&str, &str); 25] = [
     // GNOME and KDE
     (".goutputstream-", ""),
     (".", ".kate-swp"),
-    // SQLite. A journal of another moment corrupts its database.
-    ("", "-journal"),
-    ("", "-wal"),
-    ("", "-shm"),
     // Browsers
     ("", ".crdownload"),
     // File servers and their clients
@@ -35,14 +31,26 @@ const TEMPORARY: [(&str, &str); 25] = [
     (".wizefs-", ""),
     (".~", ".tmp"),
 ];
-/// vim tests with the first whether it can write into a folder.
-const TEMPORARY_NAMES: [&str; 3] = ["4913", ".DS_Store", "Thumbs.db"];
+const TEMPORARY_NAMES: [&str; 2] = [".DS_Store", "Thumbs.db"];
+/// With an empty file of this name, vim tests whether it can write into a folder.
+pub(super) const VIM_PROBE: &[u8] = b"4913";
+/// SQLite adds these to the name of a database. A journal of another moment corrupts that.
+const JOURNAL_SUFFIXES: [&[u8]; 3] = [b"-journal", b"-wal", b"-shm"];
 /// The trashes of the freedesktop.org specification, macOS, Samba and Windows.
 const TRASHES: [&str; 4] = [".Trash", ".Trashes", ".recycle", "$RECYCLE.BIN"];
 
-/// Whether the last name of a decrypted path is that of a lock file or a temporary file.
-pub(crate) fn is_temporary(path: &[u8]) -> bool {
-    let name = path.rsplit(|byte| *byte == b'/').next().unwrap_or_default();
+pub(super) fn last_name(path: &[u8]) -> &[u8] {
+    path.rsplit(|byte| *byte == b'/').next().unwrap_or_default()
+}
+
+/// The path of the database, if a decrypted path may be that of its journal.
+pub(super) fn database_of(path: &[u8]) -> Option<&[u8]> {
+    JOURNAL_SUFFIXES.iter().find_map(|suffix| path.strip_suffix(*suffix))
+}
+
+/// Whether the last name of a decrypted path is enough to know a lock file or a temporary file.
+pub(super) fn is_temporary(path: &[u8]) -> bool {
+    let name = last_name(path);
     let has_form = |(start, end): &(&str, &str)| {
         name.len() > start.len() + end.len() && name.starts_with(start.as_bytes()) && name.ends_with(end.as_bytes())
     };
@@ -54,8 +62,8 @@ pub(crate) fn is_temporary(path: &[u8]) -> bool {
 }
 
 /// Whether a decrypted path is a folder that only its program may change.
-pub(super) fn is_of_program(path: &[u8]) -> bool {
-    matches!(path.rsplit(|byte| *byte == b'/').next(), Some(b".git" | b".hg" | b".svn" | b".jj"))
+pub(crate) fn is_of_program(path: &[u8]) -> bool {
+    matches!(last_name(path), b".git" | b".hg" | b".svn" | b".jj")
 }
 
 /// The names under which editors keep the text of a file beside it.
@@ -78,12 +86,10 @@ mod tests {
 
     #[test]
     fn the_litter_of_programs_is_known_and_documents_are_not() {
-        for name in
-            ["a/~$port.docx", "~WRD0001.tmp", ".~lock.a.odt#", "lu41x2.tmp", ".a.swp", "a~", "4913", "0A1B2C3D.tmp"]
-        {
+        for name in ["a/~$port.docx", "~WRD0001.tmp", ".~lock.a.odt#", "lu41x2.tmp", ".a.swp", "a~", "0A1B2C3D.tmp"] {
             assert!(is_temporary(name.as_bytes()), "{name}");
         }
-        for name in ["report.docx", "~", "~$a/b", "notes.tmp", "lunch.odt", "49130", "#1", ".profile"] {
+        for name in ["report.docx", "~", "~$a/b", "notes.tmp", "lunch.odt", "lab-journal", "#1", ".profile"] {
             assert!(!is_temporary(name.as_bytes()), "{name}");
         }
     }

@@ -1,6 +1,7 @@
 //! Which versions a path means when they are erased: all of the documents that are at it or below it, or were removed there.
 //!
-//! A document that has only passed through keeps its versions.
+//! A document that has only passed through keeps its versions. If one was moved away and restored at its old path, the versions
+//! before the move belong to the restored file.
 
 use super::job::Job;
 use crate::api::{self, WhyKept};
@@ -12,7 +13,7 @@ use crate::node::past::special_names::companions;
 use crate::node::{Node, errors, past};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::ffi::OsStr;
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, RangeInclusive};
 use std::os::unix::ffi::OsStrExt;
 use wizefs_fs::BucketPath;
 use wizefs_ledger::{BucketId, EventKind, Past, Replaced, TreePath, TxId};
@@ -26,6 +27,8 @@ pub(super) struct Choice {
     pub(super) of_others: Vec<(Replaced, TreePath)>,
     /// The present files elsewhere that belong to it: in the trash, or the backups of editors. Each has its size.
     pub(super) leftovers: BTreeMap<TreePath, u64>,
+    /// The documents that belong to it.
+    documents: HashSet<u64>,
 }
 
 /// Where the ledger has `path`. Changes that programs have made so far become final first, because a content counts as replaced
@@ -64,6 +67,7 @@ impl Job<'_> {
         }
 
         let mut homes: HashMap<u64, Option<TreePath>> = HashMap::new();
+        let mut heirs: HashMap<u64, (u64, Option<TreePath>)> = HashMap::new();
         let mut indexes: BTreeSet<u64> = BTreeSet::new();
         for document in passed {
             self.advance(0, 0)?;
@@ -75,9 +79,14 @@ impl Job<'_> {
                 self.add_leftover(past, path, &mut choice)?;
             }
 
+            choice.documents.extend(home.is_none().then_some(document));
             homes.insert(document, home);
-            let events = past.events(self.ledger, document, end, usize::MAX).map_err(errors::ledger)?;
-            indexes.extend(events.iter().filter(|event| event.kind != EventKind::Created).map(|event| event.index));
+            let events = past.events(self.ledger, document, past.end(), usize::MAX).map_err(errors::ledger)?;
+            if let Some((until, heir)) = documents.heir(document, &events)? {
+                heirs.insert(document, (until, documents.home_outside(heir, top)?));
+            }
+            let replacing = events.iter().filter(|event| event.kind != EventKind::Created && event.index < end);
+            indexes.extend(replacing.map(|event| event.index));
         }
         // An erasure hides what has replaced a content.
         if past.has_erasures() {
@@ -90,7 +99,12 @@ impl Job<'_> {
         for index in indexes {
             self.each_replaced(past, index..index + 1, &mut |row| {
                 let was_there = row.path.below(top).is_some();
-                match self.document_of_put(past, &row.put)?.and_then(|document| homes.get(&document)) {
+                let document = self.document_of_put(past, &row.put)?;
+                let home = match document.and_then(|document| heirs.get(&document)) {
+                    Some((until, home)) if row.index < *until => Some(home),
+                    _ => document.and_then(|document| homes.get(&document)),
+                };
+                match home {
                     Some(Some(elsewhere)) => choice.of_others.push((row, elsewhere.clone())),
                     Some(None) => choice.chosen.push(row),
                     None if was_there => choice.chosen.push(row),
@@ -112,28 +126,91 @@ impl Job<'_> {
     pub(super) fn add_companions(&self, past: &Past, top: &TreePath, end: u64, choice: &mut Choice) -> Result<()> {
         let keys = self.node.unlocked_keys(&self.bucket.id);
         let documents = Documents::new(self.ledger, past, keys.as_deref());
-        let outside = choice.chosen.iter().map(|row| &row.path).filter(|path| path.below(top).is_none());
-        let names: BTreeSet<TreePath> = outside.chain([top]).cloned().collect();
 
-        for stored in names {
-            let opened = self.opened(&stored)?;
-            let is_taken =
-                stored != *top && past.entry(self.ledger, past.end(), &stored).map_err(errors::ledger)?.is_some();
-            let Some((folder, name)) = opened.split_last().filter(|_| !is_taken) else { continue };
+        for stored in self.names_outside(past, &documents, top, choice)? {
+            let Some((folder, name)) =
+                self.opened(&stored)?.split_last().map(|(folder, name)| (folder, name.to_owned()))
+            else {
+                continue;
+            };
 
             for companion in companions(name.as_bytes()) {
                 // These fail only for a name that is too long, which cannot have existed.
                 let Ok(path) = folder.join(OsStr::from_bytes(&companion)) else { continue };
                 let Ok(path) = past::stored_path(keys.as_deref(), &path) else { continue };
                 if documents.is_known(&path)? {
-                    choice.chosen.extend(self.choose(past, &path, end)?.chosen);
-                    self.add_leftover(past, path, choice)?;
+                    let times = if stored == *top { None } else { Some(self.tenures(past, &stored, choice)?) };
+                    self.add_companion(past, (path, end), times.as_deref(), choice)?;
                 }
             }
         }
 
         choice.chosen.sort_by_key(|row| (row.index, row.put));
         choice.chosen.dedup_by_key(|row| (row.index, row.put));
+        Ok(())
+    }
+
+    /// `top`, and the paths outside it that the chosen documents have had.
+    fn names_outside(
+        &self,
+        past: &Past,
+        documents: &Documents<'_>,
+        top: &TreePath,
+        choice: &Choice,
+    ) -> Result<BTreeSet<TreePath>> {
+        let mut names = BTreeSet::from([top.clone()]);
+        for document in &choice.documents {
+            let mut events = past.events(self.ledger, *document, past.end(), usize::MAX).map_err(errors::ledger)?;
+            events.retain(|event| event.kind != EventKind::Temporary);
+            events.dedup_by(|one, other| (one.directory, &one.name) == (other.directory, &other.name));
+
+            for event in events {
+                let path = past.path(self.ledger, past.end(), &event.directory, &event.name).map_err(errors::ledger)?;
+                names.extend(path.filter(|path| path.below(top).is_none() && !documents.is_in_trash(path)));
+            }
+        }
+        Ok(names)
+    }
+
+    /// The parts of the log in which a name was that of a chosen document. Each begins when the name became free, because an editor
+    /// writes its swap file before the first save.
+    fn tenures(&self, past: &Past, path: &TreePath, choice: &Choice) -> Result<Vec<RangeInclusive<u64>>> {
+        let mut tenures: Vec<RangeInclusive<u64>> = Vec::new();
+        let mut start = 0;
+        for held in past.entries_of(self.ledger, path, usize::MAX).map_err(errors::ledger)?.into_iter().rev() {
+            let document = past.document(self.ledger, held.until, &held.path).map_err(errors::ledger)?;
+            if document.is_some_and(|document| choice.documents.contains(&document)) {
+                tenures.push(start..=held.until);
+            }
+            start = held.until + 1;
+        }
+        Ok(tenures)
+    }
+
+    /// Add the files at `path` that were written in one of these parts of the log, or all of them.
+    fn add_companion(
+        &self,
+        past: &Past,
+        (path, end): (TreePath, u64),
+        times: Option<&[RangeInclusive<u64>]>,
+        choice: &mut Choice,
+    ) -> Result<()> {
+        let belongs = |document: Option<u64>| -> Result<bool> {
+            let Some(times) = times else { return Ok(true) };
+            let Some(document) = document else { return Ok(false) };
+            let events = past.events(self.ledger, document, past.end(), usize::MAX).map_err(errors::ledger)?;
+            let mut writes = events.iter().filter(|event| event.kind != EventKind::Removed);
+            Ok(writes.any(|event| times.iter().any(|time| time.contains(&event.index))))
+        };
+
+        for row in self.choose(past, &path, end)?.chosen {
+            if belongs(self.document_of_put(past, &row.put)?)? {
+                choice.chosen.push(row);
+            }
+        }
+        if belongs(past.document(self.ledger, past.end(), &path).map_err(errors::ledger)?)? {
+            self.add_leftover(past, path, choice)?;
+        }
         Ok(())
     }
 

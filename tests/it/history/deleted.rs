@@ -60,9 +60,29 @@ fn a_trashed_folder_is_listed_at_its_place_also_after_the_trash_was_emptied() {
 fn restoring_all_deleted_files_revives_no_litter_and_skips_what_is_erased() {
     run(
         PLAIN,
-        r#"mkdir -p m/{live,gone}/.git; for name in {live,gone}/.git/{HEAD,index.lock} db-journal erased wanted; do echo $name > m/$name; done
+        r#"mkdir -p m/{live,gone}/.git; for name in {live,gone}/.git/{HEAD,index.lock} db db-journal erased wanted; do echo $name > m/$name; done
         wizefs sync; rm m/{live,gone}/.git/index.lock m/{db-journal,erased,wanted}; echo x > m/gone/.git/config; wizefs sync; rm -r m/gone
         wizefs forget --content s/erased -y; never 14 wizefs restore s --deleted
-        [ "$(cd m; echo $(find . -type f | LC_ALL=C sort))" = './gone/.git/HEAD ./gone/.git/config ./live/.git/HEAD ./wanted' ]"#,
+        [ "$(cd m; echo $(find . -type f | LC_ALL=C sort))" = './db ./gone/.git/HEAD ./gone/.git/config ./live/.git/HEAD ./wanted' ]"#,
+    );
+}
+
+// docs: VERSIONS#deleted-files
+#[test]
+fn a_name_alone_makes_no_document_temporary_and_a_folder_comes_back_with_all_that_it_needs() {
+    run_plain_and_encrypted(
+        r#"mkdir -p m/p/{empty,old~}; for name in lab-journal 4913 old~/a brief db db-journal; do echo $name > m/p/$name; done; wizefs sync
+        rm m/p/db-journal; echo committed > m/p/db; echo commits > m/p/db-wal; wizefs sync; cp -r m/p expected
+        mv m/p/brief m/p/~WRL0001.tmp; wizefs sync; rm -r m/p; wizefs restore s --deleted; diff -r expected m/p"#,
+    );
+}
+
+// docs: VERSIONS#deleted-files
+#[test]
+fn a_file_or_folder_comes_back_from_the_trash_with_its_history() {
+    run_plain_and_encrypted(
+        r#"mkdir m/d; echo 1 > m/d/a; echo 1 > m/f; wizefs sync; trash m/d/a; trash m/d; wizefs restore s/d; has m/d/a 1
+        echo 2 > m/f; wizefs sync; mv m/f m/.Trash-1000/files/f.2; wizefs sync; rm -r m/.Trash-1000/files/*
+        wizefs restore s/f --deleted; mv m/f m/g; wizefs restore s/g; has m/g 1; wizefs list s --deleted --recursive --json | never 1 grep '"f"' "#,
     );
 }

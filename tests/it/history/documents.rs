@@ -111,3 +111,48 @@ fn a_package_of_one_file_says_nothing_of_another_that_had_its_name() {
         never 1 grep -ri divorce package; grep $(echo invoice | sha256sum | cut -c1-64) package/audit.csv"#,
     );
 }
+
+// docs: VERSIONS#erasing
+#[test]
+fn a_restored_file_or_folder_takes_its_history_back_from_where_it_was_misfiled() {
+    run_plain_and_encrypted(
+        r#"mkdir m/{ann,bob,eve}; for name in ann/contract bob/kept bob/will; do echo draft $name > m/$name; done; first=$(take)
+        echo signed > m/ann/contract; rm m/bob/will; good=$(take)
+        mv m/bob m/eve/; wizefs sync; wizefs restore s --at $good --delete; wizefs list s/bob --deleted | says will
+        mv m/ann/contract m/eve/; wizefs sync; wizefs restore s/ann --at $good
+
+        rm -r m/eve; wizefs forget --content s/eve -y
+        for name in ann/contract bob/will; do wizefs get $name s - --at $first | says draft; done
+        mv m/bob m/robert; wizefs forget --content s/ann -y; wizefs forget --content s/robert -y
+        for name in ann/contract bob/will; do never 14 wizefs get $name s - --at $first; done"#,
+    );
+}
+
+// docs: VERSIONS#erasing
+#[test]
+fn forget_takes_the_swap_file_of_an_earlier_name_only_from_the_time_of_its_document() {
+    run_plain_and_encrypted(
+        r#"mkdir m/{ann,bob,drafts}
+        for name in ann bob; do
+            echo typed $name > m/drafts/.new.swp; typed="${typed:-} $(take)"; echo $name > m/drafts/new; rm m/drafts/.new.swp; wizefs sync
+            mv m/drafts/new m/$name/; wizefs sync
+        done
+        wizefs forget --content s/ann -y; set -- $typed
+        never 14 wizefs get drafts/.new.swp s - --at $1; wizefs get drafts/.new.swp s - --at $2 | says bob"#,
+    );
+}
+
+#[test]
+fn a_folder_has_nothing_of_another_that_had_its_name_or_has_passed_through() {
+    run(
+        PLAIN,
+        r#"for name in bob ann; do mkdir m/new; echo $name > m/new/contract; wizefs sync; mv m/new m/$name; wizefs sync; done
+        never 11 wizefs restore s/ann/contract; [ $(wizefs versions s/ann/contract --json | wc -l) = 1 ]
+
+        echo 1 > m/bob/divorce; wizefs note s/bob/divorce 'A secret'; mv m/bob m/ann/; wizefs sync; mv m/ann/bob m/; wizefs sync
+        echo 2 > m/ann/scan; wizefs sync; mv m/ann/scan m/bob/; wizefs note s/bob/scan 'Another secret'
+        mv m/bob m/robert; mkdir m/bob; echo 3 > m/bob/lease; wizefs key > key
+        for name in ann bob; do wizefs export s/$name $name; wizefs verify $name --export --policy key; done
+        never 1 grep -rE 'divorce|secret' ann bob"#,
+    );
+}

@@ -111,6 +111,21 @@ fn the_remedy_leaves_the_later_work_of_a_colleague() {
 }
 
 #[test]
+fn an_undo_removes_neither_a_file_that_cannot_go_back_nor_one_that_a_colleague_has_moved_there() {
+    let Some(_) = TestRoot::with_fuse() else { return };
+    Office::new().shell(
+        r#"wizefs user record on; wizefs stop; address=$(wizefs node --listen 127.0.0.1:0 --json | field rest)
+        token=$(wizefs user add ann --json | field token); as_ann() { wizefs sync; curl -fsS -H "Authorization: Bearer $token" "$@"; }
+        wizefs mount docs; cd root/mnt/docs; files=http://$address/v1/buckets/docs/files
+        for path in scan new/contract; do as_ann -X PUT -d $path $files/$path; done; before=$(date +%FT%T.%6N%:z)
+
+        mv scan deed; mkdir smith; echo junk > smith/contract; wizefs sync; rm -r smith
+        as_ann -X PUT -d next $files/scan; as_ann -X MOVE -H 'Destination: /dav/docs/smith' http://$address/dav/docs/new
+        wizefs restore docs --at $before --by $(id -un) --delete; test $(cat deed scan smith/contract) = scannextnew/contract"#,
+    );
+}
+
+#[test]
 fn the_remedy_restores_a_repository_that_was_deleted_first() {
     let Some(_) = TestRoot::with_fuse() else { return };
     let office = Office::new();

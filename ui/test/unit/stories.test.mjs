@@ -44,3 +44,12 @@ test('a program that creates and deletes in turn makes one burst', () => {
   const turns = Array.from({ length: 40 }, (_, at) => [at, 'ann', at % 2 ? 'deleted' : 'created', at]);
   assert.deepEqual(rowsOf(turns), [40]);
 });
+
+test('the removal of a backup belongs to the save before it', () => {
+  const word = ['temporary', 'temporary', 'saved', 'temporary'].map((kind) => [1, 'ann', kind, 1]);
+  const changes = changesOf(...word, ...word);
+  for (const [at, { line }] of changes.entries()) {
+    Object.assign(line, at % 4 === 0 ? { op: 'remove', path: 'backup' } : { path: 'report' });
+  }
+  assert.deepEqual(told(changes), ['saved 4', 'saved 4']);
+});

@@ -109,7 +109,7 @@ impl Timeline<'_> {
             Err(error) => {
                 // Users need the versions of a file most when the disk is full.
                 tracing::warn!(%error, "a history lacks the saves under earlier names");
-                return self.of_file(bucket, path, step);
+                return self.of_file(bucket, path, Width::Documents, step);
             }
         };
 
@@ -120,7 +120,7 @@ impl Timeline<'_> {
         }
 
         let mut outcome = Ok(ControlFlow::Continue(()));
-        self.of_file(bucket, path, &mut |at, logged| {
+        self.of_file(bucket, path, Width::Documents, &mut |at, logged| {
             outcome = lineage.visit(at, logged);
             *outcome.as_ref().unwrap_or(&ControlFlow::Break(()))
         })?;

@@ -132,16 +132,26 @@ impl Rows<'_> {
         Ok(last.iter().any(has_set_it).then_some(former))
     }
 
-    /// The path of a name at `end`. A directory that was removed before counts where it was last.
+    /// The path of a name at `end`. A directory that was removed before counts where it was last, or where its successor is.
     fn path(&self, end: u64, directory: &DirectoryId, name: &[u8]) -> StoreResult<Option<TreePath>> {
         /// No path has more components.
         const MAX_DEPTH: usize = 8_192;
 
         let mut names: Vec<Vec<u8>> = vec![name.to_vec()];
         let mut directory = *directory;
+        let mut steps = 0;
         while directory != self.bucket {
+            steps += 1;
+            if steps > MAX_DEPTH {
+                return Ok(None);
+            }
+            if let Some(successor) = self.successor(&directory, end)? {
+                directory = successor;
+                continue;
+            }
+
             let place = self.last::<(DirectoryId, Vec<u8>)>(&self.key(Tag::Place, &[&directory.0]), end)?;
-            let Some((_, (parent, name))) = place.filter(|_| names.len() < MAX_DEPTH) else { return Ok(None) };
+            let Some((_, (parent, name))) = place else { return Ok(None) };
             names.push(name);
             directory = parent;
         }
@@ -282,10 +292,13 @@ impl Past {
             let mut entered: HashSet<DirectoryId> = HashSet::new();
             let mut documents: BTreeSet<u64> = BTreeSet::new();
             while let Some(found) = left.pop() {
-                match found.entry.directory_id() {
-                    Some(id) if entered.insert(id) => left.extend(rows.all_entries(&id)?),
-                    Some(_) => {}
-                    None => documents.extend(rows.document_of(&found)?),
+                let mut next = found.entry.directory_id();
+                if next.is_none() {
+                    documents.extend(rows.document_of(&found)?);
+                }
+                while let Some(id) = next.filter(|id| entered.insert(*id)) {
+                    left.extend(rows.all_entries(&id)?);
+                    next = rows.inherited(&id)?;
                 }
             }
             Ok(documents)

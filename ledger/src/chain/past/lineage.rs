@@ -6,6 +6,9 @@
 //! - if the old file was renamed to a backup, which is removed within that minute, as by Word and vim;
 //! - if the old file was removed at the moment of the save, as by git.
 //!
+//! A file that is moved in from another folder is no save, unless it has a temporary name or comes from a subfolder, as with rsync's
+//! `--temp-dir` and `--delay-updates`.
+//!
 //! A removed document also comes back with its last content. Any other file begins a new document. A file that is renamed over another
 //! and then back was a mistake, and no save.
 
@@ -18,7 +21,7 @@ use crate::state::{DirectoryId, Entry, Leaf};
 use crate::transaction::Evidence;
 
 /// The longest time that a save takes.
-const SAVE_US: u64 = 60_000_000;
+pub(super) const SAVE_US: u64 = 60_000_000;
 /// The longest time between two system calls of one save.
 const INSTANT_US: u64 = 1_000_000;
 /// A temporary file has fewer events.
@@ -77,7 +80,8 @@ impl Replay<'_> {
                 Some((from, document)) => {
                     self.note_former(from, *document);
                     let document = self.split_if_mistake(from, *document, name)?;
-                    self.moved_in(event(step, document, EventKind::Moved, name), step, replaced, leaf)?;
+                    self.note_handover(step, from.directory, name.0)?;
+                    self.moved_in(event(step, document, EventKind::Moved, name), (step, from), replaced, leaf)?;
                 }
                 None => self.written(step, name, replaced, leaf)?,
             }
@@ -86,7 +90,10 @@ impl Replay<'_> {
         let is_single = left.len() == 1;
         for found in left {
             match found.entry.directory_id() {
-                Some(id) => self.rows.set(self.rows.key(Tag::FormerDirectory, &[&found.directory.0, &found.name]), &id),
+                Some(id) => {
+                    self.rows.set(self.rows.key(Tag::FormerDirectory, &[&found.directory.0, &found.name]), &id);
+                    self.end_handover(step, &id)?;
+                }
                 None => self.removed(step, &found, is_single)?,
             }
         }
@@ -175,10 +182,20 @@ impl Replay<'_> {
         self.add_event(&Event { is_finished, ..event(step, self.document_or_new(step, &old)?, kind, name) })
     }
 
-    fn moved_in(&mut self, moved: Event, step: &Step, replaced: Option<Found>, leaf: &Leaf) -> StoreResult<()> {
-        let Some(old) = replaced else { return self.arrived(moved, leaf) };
+    fn moved_in(
+        &mut self,
+        moved: Event,
+        (step, from): (&Step, &Found),
+        replaced: Option<Found>,
+        leaf: &Leaf,
+    ) -> StoreResult<()> {
+        let is_near = self.is_near(&from.directory, &moved.directory)?;
+        let Some(old) = replaced else {
+            return if is_near { self.arrived(moved, leaf) } else { self.add_event(&moved) };
+        };
 
-        if let Some(document) = self.rows.document_of(&old)?
+        if (is_near || from.name != moved.name)
+            && let Some(document) = self.rows.document_of(&old)?
             && let Some(young) = self.events_if_young(moved.document, moved.time_us)?
         {
             return self.join(young, Event { kind: EventKind::Saved, ..moved }, document);
@@ -257,17 +274,18 @@ impl Replay<'_> {
             self.make_temporary(&[removal, backup]);
             return Ok(Some(EventKind::Saved));
         }
-        if last.name != arrival.name {
-            return Ok(None);
-        }
 
-        if is_soon && (last.time_us.saturating_sub(SAVE_US)..=latest_us).contains(&written_us) {
+        let has_its_name = last.name == arrival.name;
+        if has_its_name && is_soon && (last.time_us.saturating_sub(SAVE_US)..=latest_us).contains(&written_us) {
             self.make_temporary(&[last]);
             return Ok(Some(EventKind::Saved));
         }
 
         let removed = self.rows.child(last.index, &last.directory, &last.name)?;
-        if removed.is_some_and(|removed| removed.entry.leaf().is_some_and(|old| old.content == leaf.content)) {
+        let is_same =
+            removed.is_some_and(|removed| removed.entry.leaf().is_some_and(|old| old.content == leaf.content));
+        // A trash may have given it another name.
+        if is_same && (has_its_name || leaf.content.file().is_some_and(|(size, _)| size > 0)) {
             self.rows.write(self.removal_key(last), None);
             return Ok(Some(EventKind::Created));
         }
@@ -355,10 +373,28 @@ impl Replay<'_> {
         Ok(self.folder(&backup.directory)? == self.folder(&before.directory)?)
     }
 
+    fn place(&self, directory: &DirectoryId) -> StoreResult<Option<Name>> {
+        let row = self.rows.last::<Name>(&self.rows.key(Tag::Place, &[&directory.0]), u64::MAX)?;
+        Ok(row.map(|(_, place)| place))
+    }
+
+    /// Whether a move stays in its folder, or goes to the one above.
+    fn is_near(&self, from: &DirectoryId, to: &DirectoryId) -> StoreResult<bool> {
+        if from == to {
+            return Ok(true);
+        }
+
+        let from = self.folder(from)?;
+        let to = self.folder(to)?;
+        match self.place(&from)? {
+            Some((above, _)) if from != to => Ok(self.folder(&above)? == to),
+            _ => Ok(from == to),
+        }
+    }
+
     /// The place of a directory, if it is a carrier.
     fn carrier(&self, directory: &DirectoryId) -> StoreResult<Option<Name>> {
-        let place = self.rows.last::<Name>(&self.rows.key(Tag::Place, &[&directory.0]), u64::MAX)?;
-        Ok(place.map(|(_, place)| place).filter(|(_, name)| name.len() == CARRIER_BYTES && name.ends_with(b"~")))
+        Ok(self.place(directory)?.filter(|(_, name)| name.len() == CARRIER_BYTES && name.ends_with(b"~")))
     }
 
     /// The directory in which its owner sees the files of this one.

@@ -13,6 +13,8 @@
 //! n | document | !index              an event of a document
 //! o | directory                      the removed directory whose name it has taken
 //! p | directory | !index             its parent and its name
+//! q | directory                      the directory at its former place that has last received one of its files
+//! s | directory                      the directory that has taken over from it, and the index of its removal
 //! t | run | !time | !index           a transaction of the bucket
 //! u | directory | last index         the first index of a batch with changes below it
 //! v | index                          a change that a former home has stated too late
@@ -53,6 +55,8 @@ pub(super) enum Tag {
     Event = b'n',
     Predecessor = b'o',
     Place = b'p',
+    Handover = b'q',
+    Successor = b's',
     Time = b't',
     Changes = b'u',
     TooLate = b'v',

@@ -36,7 +36,7 @@ impl Footprint {
         let mut names = vec![account.to_owned()];
         names.extend(node.attribution.own_name().map(|machine| format!("{account}@{machine}")));
 
-        let mut replay = Replay { node, names, now, records: Records::default(), found: Footprint::default() };
+        let mut replay = Replay::new(node, names, now, Footprint::default());
         let mut result = Ok(());
 
         let visited =
@@ -52,6 +52,7 @@ impl Footprint {
                 Error::new(Kind::NotFound, format!("no change of {} since then is recorded for {account}", now.name));
             return Err(error.hint(format!("wizefs log {} shows the accounts", now.name)));
         }
+        replay.spare_moved()?;
         replay.add_folders()?;
         Ok(replay.found)
     }
@@ -79,8 +80,11 @@ impl Footprint {
             found.wanted.extend(files.into_iter().map(|(path, file)| (path.as_bytes().to_vec(), Some(file.found))));
         }
 
-        let mut replay = Replay { node, names: Vec::new(), now, records: Records::default(), found };
+        let mut replay = Replay::new(node, Vec::new(), now, found);
         replay.add_folders()?;
+        if chosen.is_empty() {
+            replay.add_empty_folders(&now.stored_path(top)?)?;
+        }
         Ok(replay.found)
     }
 
@@ -104,9 +108,15 @@ struct Replay<'a> {
     now: &'a PastTree,
     records: Records,
     found: Footprint,
+    /// The files that do not come back, because others have taken their paths.
+    displaced: Vec<PastFound>,
 }
 
-impl Replay<'_> {
+impl<'a> Replay<'a> {
+    fn new(node: &'a Node, names: Vec<String>, now: &'a PastTree, found: Footprint) -> Replay<'a> {
+        Replay { node, names, now, records: Records::default(), found, displaced: Vec::new() }
+    }
+
     fn add(&mut self, logged: &Logged) -> Result<()> {
         let body = logged.transaction.as_ref().and_then(|transaction| transaction.file());
         let (Some(body), Some(index)) = (body, logged.index.filter(|index| *index < self.now.end)) else {
@@ -128,7 +138,7 @@ impl Replay<'_> {
         }
         match &body.op {
             FileOp::Put(put) | FileOp::Accept(put) if !accounts.is_empty() => self.add_save(put, index)?,
-            FileOp::Rename { from, to } => self.follow(from, to),
+            FileOp::Rename { from, to } => self.follow(from, to, index)?,
             FileOp::Remove { path } => {
                 // An editor moves the old file aside, and deletes it. It must not come back under that name.
                 let known = self.found.wanted.get(path.as_bytes()).and_then(Option::as_ref);
@@ -200,13 +210,33 @@ impl Replay<'_> {
     }
 
     fn leave(&mut self, path: &[u8]) {
-        self.found.of_others.extend(self.found.wanted.remove_entry(path).map(|(path, _)| path));
+        if let Some((path, wanted)) = self.found.wanted.remove_entry(path) {
+            self.found.of_others.insert(path);
+            self.displaced.extend(wanted);
+        }
+    }
+
+    /// A document that the account has moved stays where it is, if it cannot go back.
+    fn spare_moved(&mut self) -> Result<()> {
+        let (ledger, past) = (&self.node.ledger, &self.now.past);
+        while let Some(file) = self.displaced.pop() {
+            if let Some(document) = past.document(ledger, file.end, &file.stored_path).map_err(errors::ledger)?
+                && let Some(path) = past.document_path(ledger, self.now.end, document).map_err(errors::ledger)?
+            {
+                self.leave(path.as_bytes());
+            }
+        }
+        Ok(())
     }
 
     /// Another account has renamed something. The files are restored under their new names.
-    fn follow(&mut self, from: &TreePath, to: &TreePath) {
-        if !self.found.wanted.contains_key(from.as_bytes()) {
-            self.leave(to.as_bytes());
+    fn follow(&mut self, from: &TreePath, to: &TreePath, index: u64) -> Result<()> {
+        let targets = self.found.below(to.as_bytes()).map(|(path, _)| path).chain([to.as_bytes()]);
+        for target in targets.map(<[u8]>::to_vec).collect::<Vec<Vec<u8>>>() {
+            let source = moved(&target, to, from);
+            if !self.found.wanted.contains_key(&source) && self.before(&source, index)?.is_some() {
+                self.leave(&target);
+            }
         }
 
         let below = self.found.below(from.as_bytes()).map(|(path, _)| path);
@@ -219,6 +249,27 @@ impl Replay<'_> {
                 self.found.wanted.insert(new, wanted);
             }
         }
+        Ok(())
+    }
+
+    /// A deleted folder comes back with its empty subfolders. A repository does not open without them.
+    fn add_empty_folders(&mut self, top: &TreePath) -> Result<()> {
+        let mut gone: Vec<TreePath> = Vec::new();
+        for (bytes, wanted) in &self.found.wanted {
+            let path = path_of(bytes)?;
+            let is_folder = wanted.as_ref().is_some_and(|wanted| wanted.entry.is_directory());
+            let is_covered = gone.last().is_some_and(|folder| path.below(folder).is_some());
+            if is_folder && !is_covered && path.below(top).is_some() && self.before(bytes, self.now.end)?.is_none() {
+                gone.push(path);
+            }
+        }
+
+        for folder in gone {
+            for (path, found) in self.now.deleted_folders(self.node, &folder)? {
+                self.found.wanted.entry(path.as_bytes().to_vec()).or_insert(Some(found));
+            }
+        }
+        Ok(())
     }
 
     /// Add the folders that lead to the paths, and keep new folders in which something stays. The deepest come first.

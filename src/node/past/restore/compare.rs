@@ -8,7 +8,6 @@ use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
 use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
-use crate::node::past::special_names::is_temporary;
 use crate::node::past::{PastFound, PastTree, is_foreign};
 use crate::node::snapshots::{Rights, RightsAt};
 use crate::parallel::in_parallel;
@@ -136,7 +135,12 @@ impl Job<'_> {
         places.retain(|path, _| !is_key_file(&self.then, path));
         // A folder that goes takes them along.
         if self.query.skip_temporary && wanted.is_some() {
-            places.retain(|path, _| !is_temporary(self.opened(path).as_bytes()));
+            let documents = self.now.documents(self.node);
+            for path in places.keys().cloned().collect::<Vec<BucketPath>>() {
+                if documents.is_temporary(&tree_path(&path)?)? {
+                    places.remove(&path);
+                }
+            }
         }
         Ok(places.into_iter().map(|(path, place)| Place { path, ..place }).collect())
     }

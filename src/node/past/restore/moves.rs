@@ -16,7 +16,14 @@ impl Job<'_> {
         if self.query.deleted {
             return self.move_out_of_trash(steps);
         }
+        self.move_edited(steps)?;
 
+        // The index recognises a folder that goes back only if no file is deleted after its moves.
+        steps.remove_files.sort_by_key(|step| !matches!(step, Step::Remove(_)));
+        Ok(())
+    }
+
+    fn move_edited(&self, steps: &mut Steps) -> Result<()> {
         let mut removed: HashMap<u64, usize> = HashMap::new();
         for (at, step) in steps.remove_files.iter().enumerate() {
             if let Step::Remove(file) = step {

@@ -91,6 +91,38 @@ fn a_document_comes_back_with_its_content_also_in_a_new_folder() {
 }
 
 #[test]
+fn a_move_from_another_folder_is_a_save_only_as_rsync_makes_it() {
+    use EventKind::{Created, Moved, Saved};
+    let life = |from: &str| life_of("a/doc", &[vec![put("a/doc", 1)], vec![put(from, 2), rename(from, "a/doc")]]);
+    assert_eq!(
+        [life("b/doc"), life("b/doc.tmp"), life("a/tmp/doc")],
+        [[Created, Moved], [Created, Saved], [Created, Saved]]
+    );
+
+    let trashed =
+        vec![mkdir("t", 0o700), rename("a/doc", "t/doc"), remove("t/doc"), put("b/doc", 1), rename("b/doc", "t/doc")];
+    assert_eq!(life_of("t/doc", &[vec![put("a/doc", 1)], trashed]), [Created, Moved]);
+}
+
+#[test]
+fn a_folder_that_is_moved_back_file_by_file_keeps_its_deleted_files() {
+    let place_of_deleted = |last_steps: Vec<FileOp>| {
+        let mut fixture = Fixture::new();
+        let first = vec![put("b/sub/kept", 1), put("b/other", 2), put("b/gone", 3), remove("b/gone"), rename("b", "c")];
+        let removal = change_at(&mut fixture, START, first, false)[3];
+        let rmdirs = ["c/sub", "c"].map(|name| FileOp::Rmdir { path: path(name) }).to_vec();
+        let made = vec![mkdir("b", 0o755), mkdir("b/sub", 0o755), rename("c/sub/kept", "b/sub/kept")];
+        change_at(&mut fixture, START + HOUR, [made, last_steps, rmdirs].concat(), false);
+
+        let (ledger, past) = (&fixture.ledger, past_of(&fixture.ledger, &fixture.bucket));
+        let event = past.events_at(ledger, removal).unwrap().remove(0);
+        past.path(ledger, past.end(), &event.directory, &event.name).unwrap().unwrap()
+    };
+    assert_eq!(place_of_deleted(vec![rename("c/other", "elsewhere")]), path("b/gone"));
+    assert_eq!(place_of_deleted(vec![remove("c/other")]), path("c/gone"));
+}
+
+#[test]
 fn only_documents_that_are_gone_count_as_removed() {
     let mut fixture = Fixture::new();
     change_at(&mut fixture, START, ["word", "git", "back", "gone"].map(|name| put(name, 1)).to_vec(), false);
