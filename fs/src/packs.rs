@@ -236,14 +236,19 @@ impl Packs {
         self.state.lock().has_short_packs = are_short;
     }
 
-    /// Name the files whose new contents the passes shall not store.
+    /// Name the files whose new contents the passes shall not store. A folder stands for the files directly in it.
     pub fn set_declined(&self, paths: HashSet<BucketPath>) {
         *self.declined.write() = paths;
     }
 
     /// Whether a file is one of those. Its path is looked up only if there are any.
     pub fn declines(&self, path: &dyn Fn() -> Option<BucketPath>) -> bool {
-        !self.declined.read().is_empty() && path().is_some_and(|path| self.declined.read().contains(&path))
+        if self.declined.read().is_empty() {
+            return false;
+        }
+        let Some(path) = path() else { return false };
+        let declined = self.declined.read();
+        declined.contains(&path) || path.split_last().is_some_and(|(folder, _)| declined.contains(&folder))
     }
 
     /// What [`Packs::set_keeps_replaced`] has said.

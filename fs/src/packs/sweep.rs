@@ -9,6 +9,7 @@ use super::{Packs, State};
 use crate::error::{FsError, FsResult};
 use parking_lot::MutexGuard;
 use rustix::io::Errno;
+use std::cell::Cell;
 use std::collections::{HashMap, HashSet};
 use std::ops::ControlFlow;
 
@@ -64,6 +65,7 @@ impl State {
 /// A sweep in progress. If it is dropped, nothing is removed.
 pub struct Sweep<'a> {
     pub(super) packs: &'a Packs,
+    chosen: Cell<u64>,
     _sweeping: MutexGuard<'a, ()>,
 }
 
@@ -108,7 +110,7 @@ impl Packs {
     /// # Errors
     /// The index cannot be read.
     pub fn sweep(&self, purpose: Purpose) -> FsResult<Sweep<'_>> {
-        let sweep = Sweep { packs: self, _sweeping: self.sweeping.lock() };
+        let sweep = Sweep { packs: self, chosen: Cell::new(0), _sweeping: self.sweeping.lock() };
         if purpose == Purpose::Erasure {
             self.find_packs()?;
         }
@@ -124,11 +126,20 @@ impl Packs {
     /// Mark a record and all below it. A list that has a mark is skipped, because versions of a large file share most lists. So
     /// whoever walks here must have finished before rows are removed.
     pub(super) fn mark_all(&self, top: Entry) -> FsResult<()> {
+        self.mark_and_weigh(top).map(drop)
+    }
+
+    /// Returns the bytes of the new marks.
+    fn mark_and_weigh(&self, top: Entry) -> FsResult<u64> {
         let _no_removal = self.marking.read_recursive();
+        let mut bytes = 0;
         let mark = &mut |_: &Entry, location: &Location| {
-            Ok(ControlFlow::Continue(self.state.lock().mark(location) && location.kind == Kind::List))
+            let is_new = self.state.lock().mark(location);
+            bytes += if is_new { u64::from(location.length) } else { 0 };
+            Ok(ControlFlow::Continue(is_new && location.kind == Kind::List))
         };
-        self.walk(top, mark).map(drop).inspect_err(|_| self.state.lock().marks = None)
+        self.walk(top, mark).inspect_err(|_| self.state.lock().marks = None)?;
+        Ok(bytes)
     }
 }
 
@@ -138,7 +149,23 @@ impl Sweep<'_> {
     /// # Errors
     /// The index cannot be read.
     pub fn mark(&self, size: u64, blake3: &[u8; 32]) -> FsResult<()> {
+        let bytes = self.packs.mark_and_weigh(Entry { id: *blake3, size })?;
+        self.chosen.set(self.chosen.get() + bytes);
+        Ok(())
+    }
+
+    /// Keep a content whose change is not final yet.
+    ///
+    /// # Errors
+    /// The index cannot be read.
+    pub fn mark_pending(&self, size: u64, blake3: &[u8; 32]) -> FsResult<()> {
         self.packs.mark_all(Entry { id: *blake3, size })
+    }
+
+    /// The bytes that [`Sweep::mark`] has added. Pending contents and running passes do not count, because their worth is not known
+    /// yet, and nothing may be dropped for them.
+    pub fn chosen_bytes(&self) -> u64 {
+        self.chosen.get()
     }
 
     /// The bytes that [`Sweep::mark`] would add. `None` if the content is not kept.

@@ -171,7 +171,7 @@ fn show_thinning(out: &Terminal, reply: &VersionsReply) -> Result<()> {
         out.line(&format!("last      {dropped} ({})", out.time(&dropped.time)))?;
     }
     for path in &reply.busy {
-        out.line(&format!("busy      {}: at most one version an hour is kept", path.text()))?;
+        out.line(&format!("busy      {}/{}: only some versions are kept", reply.bucket, path.text()))?;
     }
     Ok(())
 }

@@ -9,12 +9,10 @@ use crate::node::{Node, Recorded, errors};
 use std::ops::ControlFlow;
 use wizefs_fs::error::FsResult;
 use wizefs_fs::{BucketPath, Verified};
-use wizefs_ledger::{Entry, History, Logged, Order, TreePath};
+use wizefs_ledger::{Entry, TreePath};
 
-/// A file is followed through this many moves to its present path.
-const MOST_MOVES: usize = 16;
-/// This many of the last transactions at a path are searched for a move.
-const MOST_STEPS: usize = 64;
+/// This many of the last puts of a content are searched for a present file.
+const MOST_PUTS: usize = 64;
 
 impl PastTree {
     /// Whether [`PastTree::open_stored`] would find the bytes of a file. Links and folders need none.
@@ -147,7 +145,7 @@ impl PastTree {
             // The error stands without this hint.
             let near = Versions::of(node).snapshots_near(&self.id, self.end).unwrap_or_default();
             if near.is_empty() {
-                return error;
+                return error.without_hint();
             }
             return error.hint(format!("this part of the history is thinned; try --at {}", near.join(" or --at ")));
         }
@@ -171,43 +169,45 @@ impl PastTree {
         format!("{}/{}", self.name, self.opened_path(&found.stored_path))
     }
 
-    /// The stored path at which the ledger has this content now, if the file has stayed or was only moved.
+    /// A stored path at which the ledger has this content now.
     fn present_path(&self, node: &Node, found: &PastFound) -> Result<Option<TreePath>> {
-        if !self.is_here(node) {
-            return Ok(None);
+        let ledger = &node.ledger;
+        let Some((_, blake3)) = found.entry.hashed().filter(|_| self.is_here(node)) else { return Ok(None) };
+        let has_it = |path: &TreePath| -> Result<bool> {
+            let present = ledger.entry(&self.id, path).map_err(errors::ledger)?;
+            Ok(present.as_ref().and_then(Entry::hashed) == found.entry.hashed())
+        };
+        if has_it(&found.stored_path)? {
+            return Ok(Some(found.stored_path.clone()));
         }
-        let mut path = found.stored_path.clone();
-        let mut since = self.end;
-        for _ in 0..MOST_MOVES {
-            let present = node.ledger.entry(&self.id, &path).map_err(errors::ledger)?;
-            if present.as_ref().and_then(Entry::hashed) == found.entry.hashed() {
+
+        // A mount of the past outlives the index that it began with.
+        let now = ledger.past(&self.id, &mut |_| ControlFlow::Continue(())).map_err(errors::ledger)?;
+        let Some(now) = now else { return Ok(None) };
+        let own = node.logged(&found.entry.content_txid())?.and_then(|put| put.index);
+        let puts = now.puts_with_hash(ledger, &api::hex(&blake3)).map_err(errors::ledger)?;
+
+        for index in own.into_iter().chain(puts.into_iter().rev().take(MOST_PUTS)) {
+            let Some(event) = now.events_at(ledger, index).map_err(errors::ledger)?.pop() else { continue };
+            let Some(path) = now.document_path(ledger, now.end(), event.document).map_err(errors::ledger)? else {
+                continue;
+            };
+            let path = self.after_pending_moves(node, path);
+            if has_it(&path)? {
                 return Ok(Some(path));
             }
-            let Some(moved) = self.next_move(node, &path, since)? else { break };
-            (since, path) = moved;
         }
         Ok(None)
     }
 
-    /// The first move away from a path since a position: the position after it, and the new path.
-    fn next_move(&self, node: &Node, path: &TreePath, since: u64) -> Result<Option<(u64, TreePath)>> {
-        let moved = |logged: &Logged| {
-            let index = logged.index.filter(|index| *index >= since)?;
-            let moves = logged.transaction.as_ref()?.file()?.op.moves();
-            let (to, rest) = moves.into_iter().find_map(|(to, from)| Some((to, path.below(from)?)))?;
-            Some((index + 1, if rest.is_empty() { to.clone() } else { to.join(rest)? }))
-        };
-        // The history of a file lacks the moves of folders above it.
-        let mut first = node.ledger.last_change(&self.id, path).map_err(errors::ledger)?.as_ref().and_then(moved);
-        let mut steps = 0;
-        let mut look = |logged: Option<Logged>| {
-            first = logged.as_ref().and_then(moved).or(first.take());
-            steps += 1;
-            let is_older = logged.is_some_and(|logged| logged.index.is_some_and(|index| index < since));
-            if is_older || steps == MOST_STEPS { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-        };
-        let history = History::Path(self.id, path.clone());
-        node.ledger.visit_history(&history, Order::NewestFirst, None, &mut look).map_err(errors::ledger)?;
-        Ok(first)
+    /// The index has only the final changes.
+    fn after_pending_moves(&self, node: &Node, mut path: TreePath) -> TreePath {
+        for (_, _, transaction) in node.ledger.pending_from(0) {
+            let Some(change) = transaction.file().filter(|change| change.bucket == self.id) else { continue };
+            if let Some(moved) = change.op.moves().into_iter().find_map(|(to, from)| path.rebased(from, to)) {
+                path = moved;
+            }
+        }
+        path
     }
 }

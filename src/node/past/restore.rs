@@ -516,7 +516,9 @@ fn refuse(problems: Vec<(String, Error)>) -> Result<()> {
 /// Why the content of a file cannot be read on this machine.
 fn unavailable(node: &Node, then: &PastTree, wanted: &PastFound) -> Result<Option<Error>> {
     Ok(match content_of(&wanted.entry) {
-        _ if is_unhashed(&wanted.entry) => Some(Error::new(Kind::NOT_KEPT, "only its size was recorded then")),
+        _ if is_unhashed(&wanted.entry) => {
+            Some(Error::new(Kind::NOT_KEPT, "only its size was recorded then").without_hint())
+        }
         Some(Content::File { .. }) if !then.has_content(node, wanted)? => {
             Some(then.lacking(node, "its content of that moment"))
         }

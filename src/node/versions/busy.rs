@@ -2,9 +2,13 @@
 //!
 //! A kept version cannot go before its days are over. So once the packs are crowded, the passes keep only one version of such a file
 //! from time to time. A file is known by the place at which it is written, because a rotated log is a new document each time.
+//!
+//! The files of one folder that live less than a day count together, as a place without a name. If they are busy, a new file there is
+//! kept only when it is a day old.
 
 use super::job::Job;
 use super::room::percent;
+use super::tally::Unkept;
 use crate::api::{self, VersionsMode};
 use crate::clock::{DAY, HOUR, age};
 use crate::error::Result;
@@ -13,7 +17,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::{HashMap, HashSet};
 use wizefs_fs::BucketPath;
 use wizefs_ledger::state::DirectoryId;
-use wizefs_ledger::{EventKind, Past, Replaced, TreePath};
+use wizefs_ledger::{Event, EventKind, Past, Replaced, TreePath};
 
 /// Above this percentage of the capacity, the packs are crowded.
 const CROWDED: u64 = 70;
@@ -39,7 +43,7 @@ pub(super) struct Version {
     pub(super) place: Option<Place>,
 }
 
-/// The directory and the name under which a content was saved.
+/// The directory and the name under which a content was saved. The name is empty for the short-lived files of that directory.
 pub(crate) type Place = (DirectoryId, Vec<u8>);
 
 /// A file whose versions take more than a share.
@@ -85,10 +89,15 @@ impl BusyFiles {
     }
 
     pub(super) fn has(&self, path: &TreePath) -> bool {
-        self.files.iter().any(|file| file.path == path.as_bytes())
+        self.files.iter().any(|file| file.path == path.as_bytes()) || self.has_folder_of(path)
     }
 
-    pub(super) fn declines(&self, path: &TreePath) -> bool {
+    fn has_folder_of(&self, path: &TreePath) -> bool {
+        let Some((folder, _)) = path.split() else { return false };
+        self.files.iter().any(|file| file.place.1.is_empty() && file.path == folder.as_bytes())
+    }
+
+    fn declines(&self, path: &TreePath) -> bool {
         self.files.iter().any(|file| file.path == path.as_bytes() && file.due_from.is_none())
     }
 }
@@ -147,8 +156,31 @@ impl Job<'_> {
         if let Some(temporary) = written.take_if(|event| event.kind == EventKind::Temporary) {
             written = past.last_event(self.ledger, temporary.document, row.index).map_err(errors::ledger)?;
         }
-        let place = written.map(|event| (event.directory, event.name));
+
+        let place = match written {
+            Some(event) if self.is_scratch(past, &event, row)? => Some((event.directory, Vec::new())),
+            written => written.map(|event| (event.directory, event.name)),
+        };
         Ok(Version { index: row.index, time_us: row.time_us, size: row.size, blake3: row.blake3, place })
+    }
+
+    /// Whether a content is that of a new file which was deleted within a day.
+    fn is_scratch(&self, past: &Past, written: &Event, row: &Replaced) -> Result<bool> {
+        if written.kind != EventKind::Created || age(row.time_us, written.time_us) >= DAY {
+            return Ok(false);
+        }
+        let ending = past.events_at(self.ledger, row.index).map_err(errors::ledger)?;
+        Ok(ending.iter().all(|event| event.kind == EventKind::Removed))
+    }
+
+    /// Whether a present content is not stored yet, because its file or folder is busy.
+    pub(super) fn must_wait(&self, row: &Unkept, is_save: bool) -> Result<bool> {
+        let busy = self.repository.retention().busy;
+        if is_save || !busy.has_folder_of(&row.path) {
+            return Ok(busy.declines(&row.path));
+        }
+        let put = self.ledger.transaction_at(row.index).map_err(errors::ledger)?;
+        Ok(put.is_some_and(|put| age(api::now_us(), put.time_us) < DAY))
     }
 
     /// Let the passes keep the busy files whose next version is due, and stop them when one is kept.
@@ -224,8 +256,12 @@ impl Job<'_> {
         let mut files: Vec<BusyFile> = Vec::new();
         for Heavy { place: (directory, name), is_frequent, bytes, versions } in find(self, versions.iter(), capacity)? {
             let is_too_heavy = bytes > percent(MAX_SHARE, capacity);
-            let path = past.path(self.ledger, past.end(), &directory, &name).map_err(errors::ledger)?;
-            let Some(path) = path.filter(|_| is_frequent || is_too_heavy) else { continue };
+            let path = if name.is_empty() {
+                past.directory_path(self.ledger, past.end(), &directory)
+            } else {
+                past.path(self.ledger, past.end(), &directory, &name)
+            };
+            let Some(path) = path.map_err(errors::ledger)?.filter(|_| is_frequent || is_too_heavy) else { continue };
 
             // A few large saves are somebody's work, to which the second copies of large files give way first.
             if !is_too_heavy && versions < MANY_VERSIONS && self.has_bulk_to_drop(&past, capacity)? {
@@ -235,13 +271,14 @@ impl Job<'_> {
             // At this pace, its versions take one share in the bucket's number of days.
             let affordable = (percent(SHARE, capacity) / (bytes / versions.max(1)).max(1)).max(1);
             let interval = (u64::from(settings.days) * DAY.as_secs() / affordable).clamp(HOUR.as_secs(), DAY.as_secs());
+            let is_paced = !is_too_heavy && !name.is_empty();
             let earlier = known.files.iter().find(|file| file.path == path.as_bytes());
             files.push(BusyFile {
                 place: (directory, name),
                 path: path.as_bytes().to_vec(),
                 kept_us: earlier.map_or_else(api::now_us, |file| file.kept_us),
-                interval: (!is_too_heavy).then_some(interval),
-                due_from: earlier.and_then(|file| file.due_from).filter(|_| !is_too_heavy),
+                interval: is_paced.then_some(interval),
+                due_from: earlier.and_then(|file| file.due_from).filter(|_| is_paced),
             });
         }
         files.sort_by(|one, other| one.path.cmp(&other.path));

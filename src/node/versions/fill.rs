@@ -173,7 +173,9 @@ impl Fill<'_> {
             self.needed.add(bytes, Overwrites::of(claim.origin, (row.size, bytes), capacity));
 
             let put = self.job.ledger.transaction_at(row.index).map_err(errors::ledger)?;
-            self.needed.is_after_pause |= put.is_some_and(|put| self.job.clock().is_after_pause(put.time_us));
+            let clock = self.job.clock();
+            let has_paused = clock.is_after_pause(self.job.repository.opened_us);
+            self.needed.is_after_pause |= has_paused && put.is_some_and(|put| clock.is_after_pause(put.time_us));
         }
 
         let is_lasting = !self.job.is_shortage_new() && !self.job.has_store();
@@ -189,12 +191,12 @@ impl Fill<'_> {
         if job.is_kept(row.size, &row.blake3)? {
             return self.update.remove(row.index).map(drop);
         }
-        if job.repository.retention().busy.declines(&row.path) {
+        let claim = self.claim(&row)?;
+        if job.must_wait(&row, claim.is_save())? {
             self.update.tally.obstacle = Obstacle::Busy;
             return Ok(());
         }
 
-        let claim = self.claim(&row)?;
         let needed = if job.repository.packs.has_store() { LEAST_ROOM } else { row.growth.max(LEAST_ROOM) };
         let is_measured = row.growth > 0 || !claim.is_save();
         if needed > claim.room && is_measured {

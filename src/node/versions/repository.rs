@@ -48,6 +48,8 @@ pub(super) struct Repository {
     pub(super) unreadable: Mutex<BTreeSet<u64>>,
     /// When a sweep last found that a content would not fit, even without all old versions.
     pub(super) swept_in_vain: Mutex<Option<Instant>>,
+    /// The clock when it was opened. A later jump is no pause of the machine.
+    pub(super) opened_us: u64,
     /// Why the last job failed.
     pub(super) failure: Mutex<Option<String>>,
     open: Mutex<VecDeque<([u8; 32], Verified)>>,
@@ -74,6 +76,7 @@ impl Repository {
             copied: AtomicU64::default(),
             unreadable: Mutex::default(),
             swept_in_vain: Mutex::default(),
+            opened_us: crate::api::now_us(),
             failure: Mutex::default(),
             open: Mutex::default(),
         };

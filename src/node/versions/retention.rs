@@ -6,7 +6,6 @@ use super::thinning::{Checkpoint, Period};
 use super::trusted_clock::TrustedClock;
 use super::{Versions, busy};
 use crate::api::{self, time_of};
-use crate::clock::{WEEK, age};
 use crate::error::Result;
 use crate::name::BucketName;
 use crate::node::errors;
@@ -50,10 +49,10 @@ pub(super) struct Dropped {
 }
 
 impl Retention {
-    /// Drops add up until `sync` has reported them, or a week has passed without one.
+    /// Drops add up until `sync` has reported them.
     pub(super) fn add_drop(&mut self, mut new: Dropped) {
         new.time_us = api::now_us();
-        if let Some(earlier) = self.dropped.filter(|it| !self.is_announced && age(new.time_us, it.time_us) < WEEK) {
+        if let Some(earlier) = self.dropped.filter(|_| !self.is_announced) {
             new.versions += earlier.versions;
             new.months += earlier.months;
             new.second_copies += earlier.second_copies;
@@ -124,13 +123,16 @@ impl Versions<'_> {
 
     /// The places of the files that have been busy, so that only some of their versions were kept.
     pub(crate) fn ever_busy(&self, id: &BucketId) -> Result<Vec<busy::Place>> {
-        Ok(self.repository(id)?.retention().ever_busy)
+        let mut places = self.repository(id)?.retention().ever_busy;
+        places.retain(|(_, name)| !name.is_empty());
+        Ok(places)
     }
 
     /// If a position is in the thinned history: the times of the complete snapshots next to it.
     pub(crate) fn snapshots_near(&self, id: &BucketId, end: u64) -> Result<Vec<String>> {
         let repository = self.repository(id)?;
-        if end >= repository.retention().thinned_until {
+        let thinned_until = repository.retention().thinned_until;
+        if end >= thinned_until {
             return Ok(Vec::new());
         }
         let mut checkpoints = repository.checkpoints(&self.node.ledger)?;
@@ -138,6 +140,12 @@ impl Versions<'_> {
 
         let earlier = checkpoints.iter().filter(|it| it.end.max(it.kept_end) < end).max_by_key(|it| it.end);
         let later = checkpoints.iter().filter(|it| it.end.min(it.kept_end) > end).min_by_key(|it| it.end);
-        Ok(earlier.into_iter().chain(later).map(|checkpoint| time_of(checkpoint.time_us)).collect())
+        let mut times: Vec<String> = earlier.into_iter().chain(later).map(|it| time_of(it.time_us)).collect();
+
+        if later.is_none() {
+            let last = self.node.ledger.transaction_at(thinned_until - 1).map_err(errors::ledger)?;
+            times.extend(last.map(|last| time_of(last.time_us)));
+        }
+        Ok(times)
     }
 }

@@ -9,7 +9,7 @@ use super::retention::{Dropped, Swept};
 use super::second_copies::{Overwrites, SecondCopies};
 use super::thinning::OldVersions;
 use crate::api;
-use crate::clock::{HOUR, age};
+use crate::clock::{DAY, HOUR, age};
 use crate::error::Result;
 use crate::node::errors;
 use std::time::{Duration, Instant};
@@ -139,7 +139,17 @@ impl Job<'_> {
         let past = self.past()?;
         let protected_from = self.protected(&past, needed.is_after_pause)?.from;
         let has_aged = self.first_replaced(&past, last.protected_from)?.is_some_and(|index| index < protected_from);
-        Ok(has_aged || age(api::now_us(), last.time_us) >= crate::clock::DAY)
+        Ok(has_aged || age(api::now_us(), last.time_us) >= DAY)
+    }
+
+    /// The bytes of the months that do not go. They shrink with the disk only for a save that waits, and only after a day.
+    fn for_months(&self, capacity: u64, waiting: Needed) -> u64 {
+        let retention = self.repository.retention();
+        let usual = match retention.shortage {
+            Some((since_us, _)) if waiting.total == 0 || age(api::now_us(), since_us) < DAY => retention.usual_capacity,
+            _ => self.repository.packs.bytes().max(capacity),
+        };
+        percent(FOR_MONTHS, usual.min(self.repository.space()))
     }
 
     /// Without `needed`, there is no shortage, and only the pieces that belong to no version go.
@@ -157,15 +167,18 @@ impl Job<'_> {
         let mut old = OldVersions::mark_protected(self, &sweep, &past, (&protected, capacity))?;
 
         copies.mark_small(old.deleted_bytes)?;
-        let for_months = percent(FOR_MONTHS, before.max(capacity).min(self.repository.space()));
-        old.mark_months(&mut manifests, sweep.marked_bytes() + for_months)?;
-
         let waiting = needed.unwrap_or_default();
+        old.mark_months(&mut manifests, sweep.chosen_bytes() + self.for_months(capacity, waiting))?;
+
         let limit = waiting.limit_for_copies(capacity, copies.excess(&past, waiting.overwrites)?);
         copies.mark_until(limit.saturating_sub(old.weight()?))?;
 
-        let floor = sweep.marked_bytes();
-        let target = needed.and_then(|needed| needed.target(capacity, floor));
+        let floor = sweep.chosen_bytes();
+        let mut scale = self.repository.packs.scale();
+        let all = floor + old.whole_weight(&mut scale)? + copies.weight(&mut scale)?;
+        // The packs may only be full of the pieces of a file that did not fit.
+        let room = percent(FULL, capacity).checked_sub(waiting.total).filter(|room| all <= *room);
+        let target = needed.filter(|_| room.is_none()).and_then(|needed| needed.target(capacity, floor));
         old.mark_rest(&mut manifests, target.unwrap_or(u64::MAX))?;
         copies.mark_until(target.unwrap_or(u64::MAX))?;
         let second_copies = copies.give_up_rest()?;
@@ -176,6 +189,7 @@ impl Job<'_> {
         }
         let dropped = Dropped { second_copies, ..old.give_up_rest()? };
         let swept = Swept { time_us: api::now_us(), capacity, floor, protected_from: protected.from };
+        let target = target.or(room);
         self.finish_sweep(sweep, &past, dropped, (target.unwrap_or(percent(FULL, capacity)), needed.map(|_| swept)))?;
 
         let after = self.repository.packs.bytes();

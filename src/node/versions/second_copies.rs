@@ -8,9 +8,10 @@ use crate::error::Result;
 use crate::node::chain::marks::is_foreign;
 use crate::node::errors;
 use crate::node::files::stored::StoredFiles;
+use crate::node::past::special_names::is_of_program;
 use crate::peer::Wanted;
 use std::cmp::Reverse;
-use wizefs_fs::packs::Sweep;
+use wizefs_fs::packs::{Scale, Sweep};
 use wizefs_ledger::{Entry, EventKind, Past, TreePath};
 
 /// Files that are not large keep their copies up to this percentage of the capacity, the old ones first,
@@ -35,8 +36,10 @@ struct SecondCopy {
     index: u64,
     /// Whether that is within the bucket's number of days.
     is_new: bool,
-    /// Whether it is large, and its document has never been changed.
+    /// Whether it is large, and nothing suggests that it will change.
     is_bulk: bool,
+    /// Whether its document has never been changed, and is not a repository's.
+    is_first: bool,
 }
 
 /// The present contents that have no mark yet.
@@ -45,7 +48,7 @@ pub(super) struct SecondCopies<'a> {
     sweep: &'a Sweep<'a>,
     capacity: u64,
     overwrites: Overwrites,
-    /// Old ones by size, and then new ones in the order of the log. So what a program writes comes after all that was there.
+    /// Old ones by size, those of changed documents first, and then new ones in the order of the log. So what a program writes comes after all that was there.
     rest: Vec<SecondCopy>,
 }
 
@@ -119,11 +122,16 @@ impl Job<'_> {
         Ok((origin, written.map_or(put, |event| event.index)))
     }
 
+    /// Whether git or the like owns a file. It replaces its packs by itself, and each snapshot of the repository needs them.
+    fn is_in_repository(&self, stored: &TreePath) -> Result<bool> {
+        Ok(self.opened(stored)?.as_bytes().split(|byte| *byte == b'/').any(is_of_program))
+    }
+
     /// The bytes of the second copies of large files that have never been changed.
     pub(super) fn bulk_bytes(&self, past: &Past, capacity: u64) -> Result<u64> {
         let mut bytes: u64 = 0;
-        self.each_present(past, past.end(), &mut |Present { entry, size, blake3, .. }| {
-            if is_large(size, capacity) && self.is_kept(size, &blake3)? {
+        self.each_present(past, past.end(), &mut |Present { path, entry, size, blake3 }| {
+            if is_large(size, capacity) && self.is_kept(size, &blake3)? && !self.is_in_repository(path)? {
                 let index = self.index_of(&entry.content_txid())?.unwrap_or_default();
                 bytes += if self.origin(past, index, 0)?.0 == Origin::First { size } else { 0 };
             }
@@ -153,36 +161,47 @@ impl<'a> SecondCopies<'a> {
             let index = job.index_of(&entry.content_txid())?.unwrap_or_default();
             let (origin, written) = job.origin(past, index, recent_from)?;
             if matches!(origin, Origin::Overwrite | Origin::Work) || is_foreign(entry) || job.is_key_file(path) {
-                let before = sweep.marked_bytes();
+                let before = sweep.chosen_bytes();
                 sweep.mark(size, &blake3).map_err(errors::fs)?;
-                let added = sweep.marked_bytes().saturating_sub(before);
+                let added = sweep.chosen_bytes().saturating_sub(before);
                 overwrites = overwrites.and(Overwrites::of(origin, (size, added), capacity));
                 return Ok(());
             }
 
-            let is_bulk = origin == Origin::First && is_large(size, capacity);
-            rest.push(SecondCopy { path: path.clone(), size, blake3, index, is_new: written >= new_from, is_bulk });
+            let is_first = origin == Origin::First && !job.is_in_repository(path)?;
+            let is_bulk = is_first && is_large(size, capacity);
+            rest.push(SecondCopy {
+                path: path.clone(),
+                size,
+                blake3,
+                index,
+                is_new: written >= new_from,
+                is_bulk,
+                is_first,
+            });
             Ok(())
         })?;
 
-        rest.sort_by_key(|copy| (copy.is_new, if copy.is_new { copy.index } else { copy.size }));
+        rest.sort_by_key(
+            |copy| if copy.is_new { (true, false, copy.index) } else { (false, copy.is_first, copy.size) },
+        );
         Ok(SecondCopies { job, sweep, capacity, overwrites, rest })
     }
 
     /// Mark those that are worth more than old versions, because the next save of such a file would have no earlier version.
     /// Documents with `deleted_bytes` were deleted recently.
     pub(super) fn mark_small(&mut self, deleted_bytes: u64) -> Result<()> {
-        let limit = self.sweep.marked_bytes() + percent(FOR_SMALL_FILES, self.capacity);
+        let limit = self.sweep.chosen_bytes() + percent(FOR_SMALL_FILES, self.capacity);
         self.mark(self.rest.iter().filter(|copy| !copy.is_new && !copy.is_bulk), limit)?;
 
-        let before = self.sweep.marked_bytes();
+        let before = self.sweep.chosen_bytes();
         let mut new: Vec<&SecondCopy> = self.rest.iter().filter(|copy| copy.is_new).collect();
         new.sort_by_key(|copy| (copy.size, Reverse(copy.index)));
         self.mark(new.iter().copied(), before + percent(FOR_NEW_FILES, self.capacity))?;
         self.mark(new.into_iter().filter(|copy| !copy.is_bulk), limit)?;
 
         // An attack can also write a new file, and delete the old one.
-        self.overwrites.large += self.sweep.marked_bytes().saturating_sub(before).min(deleted_bytes);
+        self.overwrites.large += self.sweep.chosen_bytes().saturating_sub(before).min(deleted_bytes);
         Ok(())
     }
 
@@ -191,6 +210,15 @@ impl<'a> SecondCopies<'a> {
         let Overwrites { large, small } = self.overwrites.and(waiting);
         let allowed = self.job.bulk_bytes(past, self.capacity)? + percent(FOR_OVERWRITES, self.capacity);
         Ok(large.saturating_add(small.saturating_sub(allowed)))
+    }
+
+    /// The bytes of the unmarked ones.
+    pub(super) fn weight(&self, scale: &mut Scale<'_>) -> Result<u64> {
+        let mut bytes = 0;
+        for copy in &self.rest {
+            bytes += scale.add(copy.size, &copy.blake3).map_err(errors::fs)?;
+        }
+        Ok(bytes)
     }
 
     /// Mark more of them, while all marks have at most `target` bytes.
@@ -202,7 +230,7 @@ impl<'a> SecondCopies<'a> {
         for copy in copies {
             self.job.advance(0, 0)?;
             match self.sweep.cost(copy.size, &copy.blake3).map_err(errors::fs)? {
-                Some(cost) if self.sweep.marked_bytes() + cost > target => {}
+                Some(cost) if self.sweep.chosen_bytes() + cost > target => {}
                 Some(_) => self.sweep.mark(copy.size, &copy.blake3).map_err(errors::fs)?,
                 None => {}
             }

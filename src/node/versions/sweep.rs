@@ -120,7 +120,7 @@ impl Job<'_> {
             if transaction.file().is_some_and(|file| file.bucket == self.bucket.id)
                 && let Some(((size, blake3), _)) = content_put(&transaction)
             {
-                sweep.mark(size, &blake3).map_err(errors::fs)?;
+                sweep.mark_pending(size, &blake3).map_err(errors::fs)?;
             }
         }
         Ok((sweep, self.past()?))

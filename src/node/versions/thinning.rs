@@ -15,7 +15,7 @@ use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 use std::collections::{HashMap, HashSet};
 use std::ops::{Range, RangeInclusive};
-use wizefs_fs::packs::Sweep;
+use wizefs_fs::packs::{Scale, Sweep};
 use wizefs_ledger::{EventKind, Past, Replaced};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
@@ -162,7 +162,9 @@ impl Job<'_> {
 
                 let whole = self.whole_snapshot_before(kept_end, period.start_us(&zone, time_us)..time_us, gaps)?;
                 let (kept_end, time_us) = whole.unwrap_or((kept_end, time_us));
-                if kept_end <= unthinned.end {
+                let is_empty =
+                    past.children(self.ledger, kept_end, &self.bucket.id, b"", 1).map_err(errors::ledger)?.is_empty();
+                if kept_end <= unthinned.end && !is_empty {
                     checkpoints.push(Checkpoint { period, end, kept_end, time_us, is_complete: true });
                 }
             }
@@ -218,10 +220,12 @@ impl<'a> OldVersions<'a> {
             Ok(())
         })?;
 
-        let busy = busy::find(job, all.iter().map(|old| &old.version), capacity)?;
+        // The old versions of a busy file may be few, because they have gone first.
+        let mut busy = job.repository.retention().ever_busy;
+        let heavy = busy::find(job, all.iter().map(|old| &old.version), capacity)?;
+        busy.extend(heavy.into_iter().filter(|file| file.is_frequent).map(|file| file.place));
         for old in &mut all {
-            old.is_of_busy_file =
-                busy.iter().any(|file| file.is_frequent && Some(&file.place) == old.version.place.as_ref());
+            old.is_of_busy_file = old.version.place.as_ref().is_some_and(|place| busy.contains(place));
         }
 
         let gaps = Gaps::of(lacking);
@@ -260,20 +264,20 @@ impl<'a> OldVersions<'a> {
         self.cost(self.all.iter().filter(|old| !old.is_of_busy_file))
     }
 
+    /// The bytes of all unmarked versions.
+    pub(super) fn whole_weight(&self, scale: &mut Scale<'_>) -> Result<u64> {
+        weigh(scale, self.all.iter())
+    }
+
     fn cost<'o>(&self, versions: impl Iterator<Item = &'o Old>) -> Result<u64> {
-        let mut scale = self.job.repository.packs.scale();
-        let mut bytes = 0;
-        for Old { version, .. } in versions {
-            bytes += scale.add(version.size, &version.blake3).map_err(errors::fs)?;
-        }
-        Ok(bytes)
+        weigh(&mut self.job.repository.packs.scale(), versions)
     }
 
     /// Mark all of these versions, if all marks have at most `target` bytes then. Returns whether they are marked.
     fn mark<'o>(&self, versions: impl Iterator<Item = &'o Old> + Clone, target: u64) -> Result<bool> {
         self.job.advance(0, 0)?;
         let cost = self.cost(versions.clone())?;
-        if cost > 0 && self.sweep.marked_bytes() + cost > target {
+        if cost > 0 && self.sweep.chosen_bytes() + cost > target {
             return Ok(false);
         }
         for Old { version, .. } in versions {
@@ -299,7 +303,7 @@ impl<'a> OldVersions<'a> {
             if group.checkpoint.period != period {
                 continue;
             }
-            if self.sweep.marked_bytes() > target && !group.is_marked {
+            if self.sweep.chosen_bytes() > target && !group.is_marked {
                 break;
             }
 
@@ -350,13 +354,13 @@ impl<'a> OldVersions<'a> {
                 break;
             }
             let start = old.version.index.max(self.thinned_until);
-            if start < described_from && self.sweep.marked_bytes() <= target {
+            if start < described_from && self.sweep.chosen_bytes() <= target {
                 manifests.mark_range(start..described_from)?;
                 described_from = start;
             }
         }
 
-        if is_whole && self.sweep.marked_bytes() <= target {
+        if is_whole && self.sweep.chosen_bytes() <= target {
             manifests.mark_range(self.thinned_until..described_from)?;
         }
         Ok(())
@@ -399,6 +403,14 @@ impl<'a> OldVersions<'a> {
             checkpoint.is_complete &= gaps.around(checkpoint.kept_end).is_none();
         }
     }
+}
+
+fn weigh<'o>(scale: &mut Scale<'_>, versions: impl Iterator<Item = &'o Old>) -> Result<u64> {
+    let mut bytes = 0;
+    for Old { version, .. } in versions {
+        bytes += scale.add(version.size, &version.blake3).map_err(errors::fs)?;
+    }
+    Ok(bytes)
 }
 
 /// The positions within a life.

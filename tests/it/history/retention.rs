@@ -137,3 +137,58 @@ fn a_hold_warns_if_it_leaves_no_room() {
     run(r#"noise 1M > m/f; wizefs sync; wizefs bucket hold s case > said 2>&1; never 1 grep full said
         wizefs bucket versions s --space 1M 2>&1 | says 'nearly full'; wizefs bucket hold s 2>&1 | says 'nearly full'"#);
 }
+
+// docs: VERSIONS#space
+#[test]
+fn a_resting_document_and_the_pack_of_a_repository_keep_their_copies_before_untouched_files() {
+    run(r#"wizefs bucket versions s --space 16M; mkdir m/.git; noise 2M pack > m/.git/pack
+        for n in $(seq 80); do noise 100K $n > m/$n; done; for n in 1 2; do noise 400K thesis $n > m/thesis; good=$(take); done
+        for n in $(seq 16); do day $((10 + n * 7)); noise 400K slides $n > m/slides; wizefs sync > /dev/null; done
+
+        wizefs bucket versions s 2>&1 | says 'dropped'; rm m/thesis m/.git/pack; wizefs sync
+        wizefs get thesis s - --at $good | cmp - <(noise 400K thesis 2); wizefs get .git/pack s - --at $good | cmp - <(noise 2M pack)"#);
+}
+
+// docs: VERSIONS#space
+#[test]
+fn short_lived_files_of_changing_names_leave_room_for_saves_in_their_folder() {
+    run(r#"wizefs bucket versions s --space 8M; noise 300K 0 > m/thesis
+        for n in $(seq 40); do noise 250K step $n > m/step$n; rm -f m/step$((n - 1)); wizefs sync > /dev/null; done
+        for n in 1 2 3 4; do day $n; noise 300K $n > m/thesis; wizefs sync; done
+        echo lost > m/thesis; wizefs restore s/thesis; noise 300K 4 | cmp - m/thesis; wizefs versions s/step40 | says yes"#);
+}
+
+// docs: VERSIONS#space
+#[test]
+fn a_nearly_full_space_drops_nothing_for_a_wrong_year_or_a_file_that_cannot_fit() {
+    run(r#"wizefs bucket versions s --space 8M; noise 250K > m/0; first=$(take)
+        for n in $(seq 28); do noise 250K $n > m/$((n % 9)); wizefs sync > /dev/null; done
+        day 100; wizefs sync; day 101 1; noise 20M huge > m/huge; wizefs sync; wizefs get 0 s - --at $first | cmp - <(noise 250K)"#);
+    run(r#"wizefs bucket versions s --space 8M; noise 250K > m/0; first=$(take)
+        for n in $(seq 31); do noise 250K $n > m/$((n % 9)); wizefs sync > /dev/null; done
+        day 365; noise 500K late > m/1; wizefs sync; day 0 1; wizefs get 0 s - --at $first | cmp - <(noise 250K)"#);
+}
+
+// docs: VERSIONS#space
+#[test]
+fn a_tight_disk_takes_no_month_while_no_save_waits() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    let Some(()) = disk(&root.path(""), 400) else { return };
+    run_with_clock(
+        &root,
+        r#"for n in $(seq 10); do day $((n * 31)); noise 1M $n > m/f; versions="${versions:-} $(take)"; done; day 500; wizefs sync; day 501 1
+        fallocate -l $(($(df -B1 --output=avail root | tail -1) - (251 << 20))) root/filler
+        for hour in 2 4 40; do day 501 $hour; wizefs sync; done
+        n=0; for at in $versions; do n=$((n + 1)); wizefs get f s - --at $at | cmp - <(noise 1M $n); done"#,
+    );
+}
+
+// docs: VERSIONS#reading-the-past
+#[test]
+fn a_content_without_a_copy_is_read_from_any_present_file_that_has_it() {
+    run(
+        r#"wizefs bucket versions s off -y; mkdir -p m/{a/raw,b,c}; for name in a/raw b c; do echo $name > m/$name/f; done; wizefs sync; first=$(now); cp -r m expected
+        mv m/a/raw m/a/2026; mv m/a m/data; mv m/b m/old; mkdir m/b; echo new > m/b/f; cp -r m/c m/d; rm -r m/c; wizefs sync
+        wizefs restore s --at $first --to back; diff -r expected back"#,
+    );
+}
