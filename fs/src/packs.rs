@@ -72,6 +72,8 @@ pub struct Packs {
 struct State {
     /// The most bytes that new contents may bring the packs to. `None` if none are wanted.
     limit: Option<u64>,
+    /// The bytes below that limit which no pass may take.
+    reserve: u64,
     packs: BTreeMap<PackKey, Pack>,
     /// The sum of their lengths.
     bytes: u64,
@@ -229,6 +231,11 @@ impl Packs {
     /// Say whether the sweeps leave replaced contents.
     pub fn set_keeps_replaced(&self, keeps_replaced: bool) {
         self.keeps_replaced.store(keeps_replaced, Ordering::Release);
+    }
+
+    /// Leave these bytes below the limit to [`Packs::store`], whose caller knows what a content is worth.
+    pub fn set_reserve(&self, bytes: u64) {
+        self.state.lock().reserve = bytes;
     }
 
     /// Close packs at 1 MiB, so that an erasure rewrites and uploads little.

@@ -99,7 +99,13 @@ impl Packs {
 
     /// A writer for a pass that hashes a content, unless none are wanted.
     pub fn content_writer(self: &Arc<Self>) -> Option<Arc<dyn ContentWriter>> {
-        Some(Arc::new(Pass(Mutex::new(Stage::Writing(self.writer(u64::MAX)?)))))
+        // With a store, packs leave the disk instead of filling it.
+        let has_store = self.has_store();
+        let state = self.state.lock();
+        let limit = if has_store || state.reserve == 0 { u64::MAX } else { state.limit?.saturating_sub(state.reserve) };
+        drop(state);
+
+        Some(Arc::new(Pass(Mutex::new(Stage::Writing(self.writer(limit)?)))))
     }
 
     /// Keep a content, while the packs have at most `limit` bytes. A transaction must name it already.

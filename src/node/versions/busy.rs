@@ -23,8 +23,9 @@ use wizefs_ledger::{Event, EventKind, Past, Replaced, TreePath};
 const CROWDED: u64 = 70;
 /// The percentage that the versions of a frequently saved file may take then,
 const SHARE: u64 = 25;
-/// and that of any file.
+/// and that of any file, once the packs have more than `NEARLY_FULL`.
 const MAX_SHARE: u64 = 66;
+const NEARLY_FULL: u64 = 85;
 /// A file is saved frequently if it has this many versions on one day,
 const MANY_VERSIONS: u64 = 24;
 /// or this many with more than an eighth of the capacity.
@@ -50,6 +51,8 @@ pub(crate) type Place = (DirectoryId, Vec<u8>);
 pub(super) struct Heavy {
     pub(super) place: Place,
     pub(super) is_frequent: bool,
+    /// When the last of them was replaced.
+    last_us: u64,
     /// The bytes that its versions add to the oldest, and the number of those that add any.
     bytes: u64,
     versions: u64,
@@ -132,8 +135,14 @@ pub(super) fn find<'v>(
             continue;
         }
 
-        let mut heavy =
-            Heavy { place: place.clone(), is_frequent: is_frequent(&versions, capacity), bytes: 0, versions: 0 };
+        let last_us = versions.last().map_or(0, |version| version.time_us);
+        let mut heavy = Heavy {
+            place: place.clone(),
+            is_frequent: is_frequent(&versions, capacity),
+            last_us,
+            bytes: 0,
+            versions: 0,
+        };
         let mut scale = job.repository.packs.scale();
         for (number, version) in versions.iter().enumerate() {
             let added = scale.add(version.size, &version.blake3).map_err(errors::fs)?;
@@ -173,10 +182,10 @@ impl Job<'_> {
         Ok(ending.iter().all(|event| event.kind == EventKind::Removed))
     }
 
-    /// Whether a present content is not stored yet, because its file or folder is busy.
-    pub(super) fn must_wait(&self, row: &Unkept, is_save: bool) -> Result<bool> {
+    /// Whether a present content is not stored yet, because its file or folder is busy. A save or a small file `is_document`.
+    pub(super) fn must_wait(&self, row: &Unkept, is_document: bool) -> Result<bool> {
         let busy = self.repository.retention().busy;
-        if is_save || !busy.has_folder_of(&row.path) {
+        if is_document || !busy.has_folder_of(&row.path) {
             return Ok(busy.declines(&row.path));
         }
         let put = self.ledger.transaction_at(row.index).map_err(errors::ledger)?;
@@ -240,7 +249,7 @@ impl Job<'_> {
 
     /// Whether the packs would not be crowded without the second copies of large unchanged files.
     fn has_bulk_to_drop(&self, past: &Past, capacity: u64) -> Result<bool> {
-        let rest = self.repository.packs.bytes().saturating_sub(self.bulk_bytes(past, capacity)?);
+        let rest = self.repository.packs.bytes().saturating_sub(self.bulk_bytes(past)?);
         Ok(rest <= percent(CROWDED, capacity))
     }
 
@@ -254,7 +263,9 @@ impl Job<'_> {
         })?;
 
         let mut files: Vec<BusyFile> = Vec::new();
-        for Heavy { place: (directory, name), is_frequent, bytes, versions } in find(self, versions.iter(), capacity)? {
+        for Heavy { place: (directory, name), is_frequent, last_us, bytes, versions } in
+            find(self, versions.iter(), capacity)?
+        {
             let is_too_heavy = bytes > percent(MAX_SHARE, capacity);
             let path = if name.is_empty() {
                 past.directory_path(self.ledger, past.end(), &directory)
@@ -263,6 +274,10 @@ impl Job<'_> {
             };
             let Some(path) = path.map_err(errors::ledger)?.filter(|_| is_frequent || is_too_heavy) else { continue };
 
+            // One clear-out must not leave a folder busy for a month.
+            if name.is_empty() && age(api::now_us(), last_us) >= 2 * DAY {
+                continue;
+            }
             // A few large saves are somebody's work, to which the second copies of large files give way first.
             if !is_too_heavy && versions < MANY_VERSIONS && self.has_bulk_to_drop(&past, capacity)? {
                 continue;
@@ -271,7 +286,8 @@ impl Job<'_> {
             // At this pace, its versions take one share in the bucket's number of days.
             let affordable = (percent(SHARE, capacity) / (bytes / versions.max(1)).max(1)).max(1);
             let interval = (u64::from(settings.days) * DAY.as_secs() / affordable).clamp(HOUR.as_secs(), DAY.as_secs());
-            let is_paced = !is_too_heavy && !name.is_empty();
+            let is_stopped = is_too_heavy && self.repository.packs.bytes() > percent(NEARLY_FULL, capacity);
+            let is_paced = !is_stopped && !name.is_empty();
             let earlier = known.files.iter().find(|file| file.path == path.as_bytes());
             files.push(BusyFile {
                 place: (directory, name),

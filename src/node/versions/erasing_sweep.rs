@@ -69,7 +69,7 @@ impl Job<'_> {
         }
         sweep.finish(u64::MAX).map_err(errors::fs)?;
         self.repository.close_contents();
-        self.note_sweep(oldest.max(self.repository.retention().thinned_until))?;
+        self.note_sweep(oldest.max(self.repository.retention().thinned_until), 0)?;
 
         let counted = Counted { end: past.end(), first, last_lacking, manifests, taken: Instant::now(), erasures: 0 };
         *self.repository.counted.lock() = Some(counted);

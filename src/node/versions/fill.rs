@@ -1,7 +1,7 @@
 //! Stores present contents that are not kept: those of an older bucket, those from a time without room, and damaged ones.
 
 use super::job::{Effort, Job};
-use super::room::{Needed, RETRY, SWEPT, percent};
+use super::room::{LARGE_BYTES, Needed, RESERVE, RETRY, SWEPT, percent};
 use super::second_copies::{Origin, Overwrites};
 use super::tally::{Class, Obstacle, Unkept, Update};
 use crate::error::{Kind, Result};
@@ -18,6 +18,8 @@ use wizefs_ledger::Past;
 const LEAST_ROOM: u64 = 4096;
 /// The percentage of the capacity up to which a new file is stored that has missed its pass. A sweep leaves a little less.
 const FOR_NEW_FILES: u64 = SWEPT + 5;
+/// That for the small ones among the files that a bucket has at its beginning.
+const FOR_SMALL_FIRST_FILES: u64 = 65;
 /// The tree is searched once for this many contents that were moved.
 const MOVED_AT_ONCE: usize = 50_000;
 
@@ -45,6 +47,8 @@ struct Fill<'a> {
     /// The room that changes need.
     needed: Needed,
     past: OnceCell<Past>,
+    /// A small content has fewer bytes.
+    small_bytes: u64,
 }
 
 impl Job<'_> {
@@ -59,6 +63,7 @@ impl Job<'_> {
             moved: HashMap::new(),
             needed: Needed::default(),
             past: OnceCell::new(),
+            small_bytes: LARGE_BYTES.min(self.repository.space() / 100),
         };
         if fill.update.tally.unkept == 0 {
             return Ok(fill.needed);
@@ -66,8 +71,13 @@ impl Job<'_> {
         if matches!(effort, Effort::Changes | Effort::All) {
             self.repository.unreadable.lock().clear();
         }
-        let filled =
-            [Class::Initial, Class::Change, Class::Unchanged].into_iter().try_for_each(|class| fill.class(class));
+
+        // Large files must not take the room of the small ones that come after them in the log.
+        let filled = [true, false].into_iter().try_for_each(|is_small| {
+            [Class::Initial, Class::Change, Class::Unchanged]
+                .into_iter()
+                .try_for_each(|class| fill.class(class, is_small))
+        });
         fill.update.write().and(filled).map(|()| fill.needed)
     }
 
@@ -95,24 +105,26 @@ impl Claim {
 }
 
 impl Fill<'_> {
-    fn class(&mut self, class: Class) -> Result<()> {
+    /// Store the small contents of a class, or its other ones.
+    fn class(&mut self, class: Class, is_small: bool) -> Result<()> {
         let mut from = 0;
         loop {
-            let page = self.update.page(class, from)?;
+            let mut page = self.update.page(class, from)?;
             let Some(last) = page.last() else { return self.find_moved() };
             from = last.index + 1;
 
             // Those that were tried before may be many, so they are not looked at after each block.
             let is_tried =
                 self.effort == Effort::Background && self.obstacle != Obstacle::None && !self.waits_for_store();
-            let room = self.claim_of(class, Origin::First)?.room;
+            let room = self.claim_of(class, Origin::First, is_small)?.room;
             if class != Class::Change && (self.effort == Effort::Changes || is_tried || room < LEAST_ROOM) {
-                if page.iter().any(|row| row.size > room) || room < LEAST_ROOM {
+                if !is_small && (page.iter().any(|row| row.size > room) || room < LEAST_ROOM) {
                     self.note_no_room(class)?;
                 }
                 return self.find_moved();
             }
 
+            page.retain(|row| self.is_small(row) == is_small);
             page.into_iter().try_for_each(|row| self.one(row))?;
             if self.moved.len() >= MOVED_AT_ONCE {
                 self.find_moved()?;
@@ -125,25 +137,37 @@ impl Fill<'_> {
         self.job.repository.packs.has_store() && self.obstacle != Obstacle::Unreadable
     }
 
-    fn claim_of(&self, class: Class, origin: Origin) -> Result<Claim> {
+    fn is_small(&self, row: &Unkept) -> bool {
+        row.size < self.small_bytes
+    }
+
+    fn claim_of(&self, class: Class, origin: Origin, is_small: bool) -> Result<Claim> {
         let repository = self.job.repository;
         let is_initial = class == Class::Initial;
-        let limit = match class {
-            _ if is_initial || origin != Origin::First || self.job.has_store() => repository.limit(is_initial),
-            Class::Unchanged => percent(SWEPT, repository.capacity(false)?),
-            _ => percent(FOR_NEW_FILES, repository.capacity(false)?),
+        let capacity = repository.capacity(false)?;
+        let without_reserve = repository.space() - percent(RESERVE, repository.space());
+
+        let limit = match (class, origin) {
+            _ if self.job.has_store() => repository.limit(is_initial),
+            (Class::Initial, _) if is_small => percent(FOR_SMALL_FIRST_FILES, repository.space()),
+            (Class::Initial, _) => repository.limit(true),
+            (Class::Unchanged, _) => percent(SWEPT, capacity),
+            (Class::Change, Origin::First) if is_small => without_reserve,
+            (Class::Change, Origin::First) => percent(FOR_NEW_FILES, capacity),
+            (Class::Change, Origin::Overwrite) if !is_small => without_reserve,
+            (Class::Change, _) => repository.space(),
         };
-        let room = self.job.room(is_initial)?.min(limit.saturating_sub(repository.packs.spread().unsent));
+        let room = limit.min(capacity).saturating_sub(repository.packs.spread().unsent);
         Ok(Claim { limit, room, origin })
     }
 
     fn claim(&self, row: &Unkept) -> Result<Claim> {
-        if row.class != Class::Change || self.job.has_store() {
-            return self.claim_of(row.class, Origin::First);
+        let mut origin = Origin::First;
+        if row.class == Class::Change && !self.job.has_store() {
+            let past = self.past()?;
+            origin = self.job.origin(past, row.index, self.job.recent_from(past)?)?.0;
         }
-
-        let past = self.past()?;
-        self.claim_of(row.class, self.job.origin(past, row.index, self.job.recent_from(past)?)?.0)
+        self.claim_of(row.class, origin, self.is_small(row))
     }
 
     fn past(&self) -> Result<&Past> {
@@ -167,10 +191,11 @@ impl Fill<'_> {
     /// A save asks for room. A new file waits until there is some, unless the shortage is that of the disk or may end by itself.
     fn wait_for_room(&mut self, row: Unkept, claim: Claim, may_ask: bool) -> Result<()> {
         self.note_no_room(row.class)?;
-        if claim.is_save() && may_ask && row.growth <= self.job.repository.capacity(false)? {
+        if claim.is_save() && may_ask && row.growth <= claim.limit.min(self.job.repository.capacity(false)?) {
             let bytes = row.growth.max(LEAST_ROOM);
             let capacity = self.job.repository.capacity(false)?;
-            self.needed.add(bytes, Overwrites::of(claim.origin, (row.size, bytes), capacity));
+            self.needed.add(bytes, Overwrites::of(claim.origin, row.size, bytes));
+            self.needed.barred = self.needed.barred.max(capacity.saturating_sub(claim.limit));
 
             let put = self.job.ledger.transaction_at(row.index).map_err(errors::ledger)?;
             let clock = self.job.clock();
@@ -178,7 +203,9 @@ impl Fill<'_> {
             self.needed.is_after_pause |= has_paused && put.is_some_and(|put| clock.is_after_pause(put.time_us));
         }
 
-        let is_lasting = !self.job.is_shortage_new() && !self.job.has_store();
+        // The next sweep may make room for a small file.
+        let is_sweep_due = self.is_small(&row) && self.job.has_grown(self.job.repository.capacity(false)?);
+        let is_lasting = !self.job.is_shortage_new() && !self.job.has_store() && !is_sweep_due;
         if row.class == Class::Change && !claim.is_save() && is_lasting {
             return self.update.set(Unkept { class: Class::Unchanged, ..row });
         }
@@ -192,7 +219,7 @@ impl Fill<'_> {
             return self.update.remove(row.index).map(drop);
         }
         let claim = self.claim(&row)?;
-        if job.must_wait(&row, claim.is_save())? {
+        if job.must_wait(&row, claim.is_save() || self.is_small(&row))? {
             self.update.tally.obstacle = Obstacle::Busy;
             return Ok(());
         }

@@ -68,6 +68,16 @@ impl Job<'_> {
             _ => self.mark_present()?.marked_bytes(),
         };
         let since = state.complete_since.map(|height| self.ledger.block(height)).transpose().map_err(errors::ledger)?;
+        let since_us = match since.flatten() {
+            // After a date in the future, each block repeats it.
+            Some(block) if block.header.time_us > api::now_us() => {
+                let last =
+                    self.ledger.transaction_at(block.header.log_size.saturating_sub(1)).map_err(errors::ledger)?;
+                last.map(|last| last.time_us)
+            }
+            block => block.map(|block| block.header.time_us),
+        };
+
         let others = self.versions.deleted(&self.name)?.into_iter().filter(|id| *id != self.bucket.id);
         let deleted_bytes =
             others.filter_map(|id| self.versions.repository(&id).ok()).map(|other| other.packs.bytes()).sum();
@@ -75,7 +85,7 @@ impl Job<'_> {
             v: api::V,
             bucket: self.name.clone(),
             replaced_bytes: state.bytes.saturating_sub(present_bytes),
-            complete_since_time: since.flatten().map(|block| api::time_of(block.header.time_us)),
+            complete_since_time: since_us.map(api::time_of),
             deleted_bytes,
             snapshots: self.repository.kept_snapshots(self.ledger)?,
             busy: self.busy_paths()?,

@@ -3,6 +3,7 @@
 use super::erasing_sweep::Counted;
 use super::remote;
 use super::retention::Retention;
+use super::room::{RESERVE, percent};
 use super::rows::{self, Index};
 use super::settings::{Settings, Source};
 use super::tally::Tally;
@@ -162,7 +163,9 @@ impl Repository {
         self.packs.set_keeps_replaced(self.settings().mode == VersionsMode::On);
         self.packs.set_short_packs(self.settings().mode == VersionsMode::Present);
         let is_on = self.settings().mode != VersionsMode::Off;
-        self.packs.set_limit(is_on.then(|| self.limit(self.tally().is_initial)));
+        let is_initial = self.tally().is_initial;
+        self.packs.set_limit(is_on.then(|| self.limit(is_initial)));
+        self.packs.set_reserve(if is_initial { 0 } else { percent(RESERVE, self.space()) });
     }
 
     /// Wait until no job runs. The keeper gives way.

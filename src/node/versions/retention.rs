@@ -82,6 +82,8 @@ impl Repository {
     pub(super) fn kept_snapshots(&self, ledger: &Ledger) -> Result<Vec<api::KeptSnapshot>> {
         let mut checkpoints = self.checkpoints(ledger)?;
         checkpoints.retain(|checkpoint| checkpoint.is_complete || checkpoint.period == Period::Month);
+        // No WHEN means a time that a wrong clock has given.
+        checkpoints.retain(|checkpoint| checkpoint.time_us <= api::now_us());
         checkpoints.sort_by_key(|checkpoint| (checkpoint.end, checkpoint.period));
         checkpoints.dedup_by_key(|checkpoint| checkpoint.end);
 

@@ -20,6 +20,10 @@ use wizefs_ledger::Past;
 const FULL: u64 = 90;
 /// and drops contents until they have this one.
 pub(super) const SWEPT: u64 = 80;
+/// This last percentage of the space is for the saves of small files, and of those that somebody is working on.
+pub(super) const RESERVE: u64 = 5;
+/// A large file has at least these bytes.
+pub(super) const LARGE_BYTES: u64 = 1 << 20;
 /// The monthly snapshots that fit into this percentage never go for room.
 const FOR_MONTHS: u64 = 25;
 /// The keeper tries again this long after a sweep could not make room.
@@ -37,6 +41,8 @@ pub(super) struct Needed {
     /// For the smallest one.
     least: u64,
     pub(super) total: u64,
+    /// The bytes at the end of the capacity that one of them may not use.
+    pub(super) barred: u64,
     /// The part of that which may be the first half of an attack.
     overwrites: Overwrites,
     /// Whether a save has been made after a pause of the machine, or after a jump of the clock that looks like one.
@@ -57,13 +63,19 @@ impl Needed {
         limit.min(capacity.saturating_sub(self.total.saturating_sub(suspect)))
     }
 
+    /// The most bytes beside which all of them fit.
+    fn most_beside(self, capacity: u64) -> u64 {
+        capacity.saturating_sub(self.barred).saturating_sub(self.total)
+    }
+
     /// The bytes that may stay, if `floor` must. `None` if no dropping ends the shortage.
     fn target(self, capacity: u64, floor: u64) -> Option<u64> {
         // The clock may be wrong, so little goes after a pause.
         let swept = percent(SWEPT, capacity).checked_sub(self.total).filter(|_| !self.is_after_pause);
         let mut targets = vec![swept, percent(FULL, capacity).checked_sub(self.total)];
         if self.total > 0 {
-            targets.extend([capacity.checked_sub(self.total), capacity.checked_sub(self.least)]);
+            let usable = capacity.saturating_sub(self.barred);
+            targets.extend([usable.checked_sub(self.total), usable.checked_sub(self.least)]);
         }
         targets.into_iter().flatten().find(|target| *target >= floor)
     }
@@ -83,7 +95,7 @@ impl Job<'_> {
         let tally = self.repository.tally();
         let is_full = bytes.saturating_add(needed.total) > percent(FULL, capacity);
         let is_due = if is_full {
-            bytes > tally.swept_bytes + capacity / 32 || self.may_find_room(capacity, needed, effort)?
+            self.has_grown(capacity) || self.may_find_room(capacity, needed, effort)?
         } else {
             // The pieces of a file that was stored only in part must not block other files.
             tally.unkept > 0 && bytes > percent(FULL / 2, capacity) && bytes > tally.swept_bytes + capacity / 10
@@ -92,6 +104,11 @@ impl Job<'_> {
             return Ok(false);
         }
         self.sweep_for_room(capacity, is_full.then_some(needed))
+    }
+
+    /// Whether the packs have enough contents that no sweep has judged.
+    pub(super) fn has_grown(&self, capacity: u64) -> bool {
+        self.repository.packs.bytes() > self.repository.tally().swept_bytes + capacity / 32
     }
 
     pub(super) fn has_store(&self) -> bool {
@@ -144,12 +161,13 @@ impl Job<'_> {
 
     /// The bytes of the months that do not go. They shrink with the disk only for a save that waits, and only after a day.
     fn for_months(&self, capacity: u64, waiting: Needed) -> u64 {
-        let retention = self.repository.retention();
-        let usual = match retention.shortage {
-            Some((since_us, _)) if waiting.total == 0 || age(api::now_us(), since_us) < DAY => retention.usual_capacity,
-            _ => self.repository.packs.bytes().max(capacity),
-        };
-        percent(FOR_MONTHS, usual.min(self.repository.space()))
+        let space = self.repository.space();
+        let is_brief =
+            self.repository.retention().shortage.is_some_and(|(since_us, _)| age(api::now_us(), since_us) < DAY);
+        if waiting.total == 0 || is_brief {
+            return percent(FOR_MONTHS, space);
+        }
+        percent(FOR_MONTHS, self.repository.packs.bytes().max(capacity).min(space))
     }
 
     /// Without `needed`, there is no shortage, and only the pieces that belong to no version go.
@@ -179,6 +197,8 @@ impl Job<'_> {
         // The packs may only be full of the pieces of a file that did not fit.
         let room = percent(FULL, capacity).checked_sub(waiting.total).filter(|room| all <= *room);
         let target = needed.filter(|_| room.is_none()).and_then(|needed| needed.target(capacity, floor));
+        // History must not pay for the copies that stay because of overwrites.
+        let target = target.map(|target| target.max(limit.min(waiting.most_beside(capacity))));
         old.mark_rest(&mut manifests, target.unwrap_or(u64::MAX))?;
         copies.mark_until(target.unwrap_or(u64::MAX))?;
         let second_copies = copies.give_up_rest()?;
@@ -214,6 +234,7 @@ impl Job<'_> {
             retention.add_drop(dropped);
         }
         self.repository.save_retention(self.ledger, &retention)?;
+        let unjudged = sweep.marked_bytes().saturating_sub(sweep.chosen_bytes());
         sweep.finish(target).map_err(errors::fs)?;
 
         // If the packs fit into the reduced capacity, it becomes the usual one.
@@ -222,7 +243,7 @@ impl Job<'_> {
         }
         retention.swept = swept.or(retention.swept);
         self.repository.save_retention(self.ledger, &retention)?;
-        self.note_sweep(self.repository.tally().dropped.max(retention.thinned_until).min(past.end()))
+        self.note_sweep(self.repository.tally().dropped.max(retention.thinned_until).min(past.end()), unjudged)
     }
 }
 

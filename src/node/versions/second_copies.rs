@@ -1,7 +1,7 @@
 //! Decides which present contents stay in full packs. The bucket has them too, so most of them are worth less than a replaced one.
 
 use super::job::{Job, Present};
-use super::room::percent;
+use super::room::{LARGE_BYTES, percent};
 use super::tally::{Class, Unkept, Update};
 use crate::clock::HOUR;
 use crate::error::Result;
@@ -20,8 +20,8 @@ const FOR_SMALL_FILES: u64 = 50;
 const FOR_NEW_FILES: u64 = 12;
 /// Overwrites of small files may push out the copies of other small files up to this percentage.
 const FOR_OVERWRITES: u64 = 10;
-/// A large file has at least these bytes, and a hundredth of the capacity.
-const LARGE_BYTES: u64 = 1 << 20;
+/// Those of large files may push out copies only up to this one.
+const FOR_LARGE_OVERWRITES: u64 = 2;
 /// A document with more events has been changed.
 const MAX_EVENTS: usize = 32;
 /// Somebody is working on a document that has this many recent saves.
@@ -36,10 +36,18 @@ struct SecondCopy {
     index: u64,
     /// Whether that is within the bucket's number of days.
     is_new: bool,
-    /// Whether it is large, and nothing suggests that it will change.
-    is_bulk: bool,
-    /// Whether its document has never been changed, and is not a repository's.
-    is_first: bool,
+    rank: Rank,
+}
+
+/// The most valuable copies come first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    /// Of a small document that has been changed, or of a file in a repository.
+    Changed,
+    Small,
+    LargeChanged,
+    /// Of a large file that has never been changed.
+    Bulk,
 }
 
 /// The present contents that have no mark yet.
@@ -48,7 +56,7 @@ pub(super) struct SecondCopies<'a> {
     sweep: &'a Sweep<'a>,
     capacity: u64,
     overwrites: Overwrites,
-    /// Old ones by size, those of changed documents first, and then new ones in the order of the log. So what a program writes comes after all that was there.
+    /// Old ones by rank and size, and then new ones in the order of the log. So what a program writes comes after all that was there.
     rest: Vec<SecondCopy>,
 }
 
@@ -74,9 +82,9 @@ pub(super) struct Overwrites {
 
 impl Overwrites {
     /// For a content of this size, which adds these bytes to the packs.
-    pub(super) fn of(origin: Origin, (size, bytes): (u64, u64), capacity: u64) -> Overwrites {
+    pub(super) fn of(origin: Origin, size: u64, bytes: u64) -> Overwrites {
         match origin {
-            Origin::Overwrite if is_large(size, capacity) => Overwrites { large: bytes, small: 0 },
+            Origin::Overwrite if is_large(size) => Overwrites { large: bytes, small: 0 },
             Origin::Overwrite => Overwrites { large: 0, small: bytes },
             _ => Overwrites::default(),
         }
@@ -128,10 +136,10 @@ impl Job<'_> {
     }
 
     /// The bytes of the second copies of large files that have never been changed.
-    pub(super) fn bulk_bytes(&self, past: &Past, capacity: u64) -> Result<u64> {
+    pub(super) fn bulk_bytes(&self, past: &Past) -> Result<u64> {
         let mut bytes: u64 = 0;
         self.each_present(past, past.end(), &mut |Present { path, entry, size, blake3 }| {
-            if is_large(size, capacity) && self.is_kept(size, &blake3)? && !self.is_in_repository(path)? {
+            if is_large(size) && self.is_kept(size, &blake3)? && !self.is_in_repository(path)? {
                 let index = self.index_of(&entry.content_txid())?.unwrap_or_default();
                 bytes += if self.origin(past, index, 0)?.0 == Origin::First { size } else { 0 };
             }
@@ -141,8 +149,8 @@ impl Job<'_> {
     }
 }
 
-fn is_large(size: u64, capacity: u64) -> bool {
-    size >= LARGE_BYTES.max(capacity / 100)
+fn is_large(size: u64) -> bool {
+    size >= LARGE_BYTES
 }
 
 impl<'a> SecondCopies<'a> {
@@ -164,26 +172,23 @@ impl<'a> SecondCopies<'a> {
                 let before = sweep.chosen_bytes();
                 sweep.mark(size, &blake3).map_err(errors::fs)?;
                 let added = sweep.chosen_bytes().saturating_sub(before);
-                overwrites = overwrites.and(Overwrites::of(origin, (size, added), capacity));
+                overwrites = overwrites.and(Overwrites::of(origin, size, added));
                 return Ok(());
             }
 
-            let is_first = origin == Origin::First && !job.is_in_repository(path)?;
-            let is_bulk = is_first && is_large(size, capacity);
-            rest.push(SecondCopy {
-                path: path.clone(),
-                size,
-                blake3,
-                index,
-                is_new: written >= new_from,
-                is_bulk,
-                is_first,
-            });
+            let rank = match (origin, is_large(size)) {
+                _ if job.is_in_repository(path)? => Rank::Changed,
+                (Origin::First, true) => Rank::Bulk,
+                (Origin::First, false) => Rank::Small,
+                (_, true) => Rank::LargeChanged,
+                (_, false) => Rank::Changed,
+            };
+            rest.push(SecondCopy { path: path.clone(), size, blake3, index, is_new: written >= new_from, rank });
             Ok(())
         })?;
 
         rest.sort_by_key(
-            |copy| if copy.is_new { (true, false, copy.index) } else { (false, copy.is_first, copy.size) },
+            |copy| if copy.is_new { (true, Rank::Bulk, copy.index) } else { (false, copy.rank, copy.size) },
         );
         Ok(SecondCopies { job, sweep, capacity, overwrites, rest })
     }
@@ -192,13 +197,13 @@ impl<'a> SecondCopies<'a> {
     /// Documents with `deleted_bytes` were deleted recently.
     pub(super) fn mark_small(&mut self, deleted_bytes: u64) -> Result<()> {
         let limit = self.sweep.chosen_bytes() + percent(FOR_SMALL_FILES, self.capacity);
-        self.mark(self.rest.iter().filter(|copy| !copy.is_new && !copy.is_bulk), limit)?;
+        self.mark(self.rest.iter().filter(|copy| !copy.is_new && copy.rank != Rank::Bulk), limit)?;
 
         let before = self.sweep.chosen_bytes();
         let mut new: Vec<&SecondCopy> = self.rest.iter().filter(|copy| copy.is_new).collect();
         new.sort_by_key(|copy| (copy.size, Reverse(copy.index)));
         self.mark(new.iter().copied(), before + percent(FOR_NEW_FILES, self.capacity))?;
-        self.mark(new.into_iter().filter(|copy| !copy.is_bulk), limit)?;
+        self.mark(new.into_iter().filter(|copy| copy.rank != Rank::Bulk), limit)?;
 
         // An attack can also write a new file, and delete the old one.
         self.overwrites.large += self.sweep.chosen_bytes().saturating_sub(before).min(deleted_bytes);
@@ -208,7 +213,8 @@ impl<'a> SecondCopies<'a> {
     /// The bytes of the marked and the `waiting` overwrites that must not push out second copies, whose files may be overwritten next.
     pub(super) fn excess(&self, past: &Past, waiting: Overwrites) -> Result<u64> {
         let Overwrites { large, small } = self.overwrites.and(waiting);
-        let allowed = self.job.bulk_bytes(past, self.capacity)? + percent(FOR_OVERWRITES, self.capacity);
+        let allowed = self.job.bulk_bytes(past)? + percent(FOR_OVERWRITES, self.capacity);
+        let large = large.saturating_sub(percent(FOR_LARGE_OVERWRITES, self.capacity));
         Ok(large.saturating_add(small.saturating_sub(allowed)))
     }
 

@@ -162,11 +162,12 @@ impl Job<'_> {
         Ok(good.iter().chain(&vouched).filter_map(Entry::hashed).collect())
     }
 
-    /// Note that a sweep has ended, which has kept all that was replaced from the position `dropped` on.
-    pub(super) fn note_sweep(&self, dropped: u64) -> Result<()> {
+    /// Note that a sweep has ended, which has kept all that was replaced from the position `dropped` on. Contents with `unjudged`
+    /// bytes were not final yet, and are left to the next one.
+    pub(super) fn note_sweep(&self, dropped: u64, unjudged: u64) -> Result<()> {
         let mut update = Update::new(self);
         update.tally.dropped = dropped;
-        update.tally.swept_bytes = self.repository.packs.bytes();
+        update.tally.swept_bytes = self.repository.packs.bytes().saturating_sub(unjudged);
         update.write().and_then(|()| self.count())
     }
 }

@@ -7,6 +7,7 @@ use super::busy::{self, Version};
 use super::job::Job;
 use super::manifests::Marker;
 use super::retention::Dropped;
+use super::room::LARGE_BYTES;
 use super::sweep::Protected;
 use crate::error::Result;
 use crate::node::errors;
@@ -327,8 +328,9 @@ impl<'a> OldVersions<'a> {
 
     /// A large file that was deleted long ago must not cost the months in which it was there.
     pub(super) fn mark_months(&mut self, manifests: &mut Marker<'_>, target: u64) -> Result<()> {
-        let large = self.capacity / 8;
-        self.mark_period(manifests, Period::Month, target, |old| old.version.size < large && !old.is_of_busy_file)?;
+        for limit in [LARGE_BYTES.min(self.capacity / 8), self.capacity / 8] {
+            self.mark_period(manifests, Period::Month, target, |old| old.version.size < limit && !old.is_of_busy_file)?;
+        }
         self.mark_period(manifests, Period::Month, target, |_| true)
     }
 

@@ -23,7 +23,7 @@ struct Jump {
 }
 
 impl TrustedClock {
-    /// The state after a reading. A jump forward has lasted after a day, and one back when the versions before it have had their `days`.
+    /// The state after a reading. A jump that may be a pause has lasted after a day, and any other one when the versions before it have had their `days`.
     pub(super) fn after(self, now_us: u64, days: u32) -> TrustedClock {
         let mut trusted_us = self.seen_us;
 
@@ -31,7 +31,8 @@ impl TrustedClock {
             let is_forward = jump.to_us > jump.from_us;
             let is_back_in_time = now_us < jump.from_us && age(now_us, jump.from_us) >= JUMP;
             let has_gone_back = now_us < jump.to_us && age(now_us, jump.to_us) >= JUMP;
-            let patience = if is_forward { DAY } else { DAY * days.saturating_add(1) };
+            let may_be_pause = is_forward && age(jump.to_us, jump.from_us) <= LONGEST_PAUSE;
+            let patience = if may_be_pause { DAY } else { DAY * days.saturating_add(1) };
 
             if !is_back_in_time && (has_gone_back || !is_forward) {
                 // It was corrected.
@@ -85,6 +86,12 @@ mod tests {
             [doubt(&[100, 160, 100]), doubt(&[100, 160, 130]), doubt(&[100, 160, 190])],
             [None, Some(100), Some(160)]
         );
+    }
+
+    #[test]
+    fn a_jump_of_many_years_counts_only_when_the_days_have_passed() {
+        assert_eq!(doubt(&[100, 9000, 9001, 9002, 9003]), Some(100));
+        assert_eq!(doubt(&Vec::from_iter([100].into_iter().chain(9000..9032))), None);
     }
 
     #[test]

@@ -192,3 +192,16 @@ fn a_content_without_a_copy_is_read_from_any_present_file_that_has_it() {
         wizefs restore s --at $first --to back; diff -r expected back"#,
     );
 }
+
+// docs: VERSIONS#space
+#[test]
+fn small_files_get_copies_and_versions_beside_photos_also_under_a_hold() {
+    run(r#"wizefs bucket versions s --space 16M
+        for n in $(seq 20); do noise 1100K $n > m/photo$n; done; for n in $(seq 20); do noise 100K $n > m/contract$n; done; good=$(take)
+        wizefs sync; for n in $(seq 20); do echo spoilt > m/contract$n; done; wizefs sync
+        for n in $(seq 20); do wizefs get contract$n s - --at $good | cmp - <(noise 100K $n); done
+
+        wizefs bucket hold s case; for n in $(seq 21 26); do noise 1100K $n > m/photo$n; done; wizefs sync
+        for n in 1 2 3; do noise 100K held $n > m/contract1; good=$(take); done
+        echo spoilt > m/contract1; wizefs sync; wizefs get contract1 s - --at $good | cmp - <(noise 100K held 3)"#);
+}
