@@ -18,6 +18,8 @@ pub(crate) struct RestoreQuery {
     pub(crate) deleted: bool,
     /// Leave lock files and temporary files as they are.
     pub(crate) skip_temporary: bool,
+    /// Restore the present file or folder from its name of that moment, even if another one had this path then.
+    pub(crate) follow: bool,
     /// Also remove what was not there then.
     pub(crate) delete: bool,
     /// Restore only the paths that this account has changed, unless others have saved them since.
@@ -117,6 +119,9 @@ pub(crate) struct Restored {
     /// The path that the file or folder had then, if that was another one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) former_path: Option<WirePath>,
+    /// If the path was that of another file or folder then: where the present one was. Absent if not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) other_path: Option<WirePath>,
     /// The block to restore, with `delete`, to undo this. Null if nothing was changed.
     pub(crate) undo: Option<u64>,
     /// The path to restore for that. It is a folder above the restored path, if that had to be made.

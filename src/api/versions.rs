@@ -459,6 +459,8 @@ pub(crate) struct ErasedFile {
 pub(crate) enum WhyKept {
     /// It belongs to a document that was moved elsewhere.
     OtherFile,
+    /// It belongs to a deleted folder, into whose place the present one was moved.
+    EarlierFolder,
     /// Another file or version has the same bytes.
     SameContent,
     /// It is the last good content of a foreign file.

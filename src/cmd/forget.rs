@@ -118,6 +118,7 @@ fn show_files(out: &Terminal, reply: &ContentsErased) -> Result<()> {
         out.line(&match stays {
             None => format!("erase  {what}"),
             Some(WhyKept::OtherFile) => format!("stays  {what}, of the file that was moved to {other}"),
+            Some(WhyKept::EarlierFolder) => format!("stays  {what}, of a deleted folder that had the same name"),
             Some(WhyKept::SameContent) => format!("stays  {what}, with the same content as {other}"),
             Some(WhyKept::Present) => format!("stays  {what}, because this file still exists"),
             Some(WhyKept::Repair) => format!("stays  {what}, needed to repair {other}"),
@@ -163,6 +164,9 @@ fn forget_contents(context: &Context, args: &Args, typed: &OsStr) -> Result<()> 
     }
     if reply.files.iter().any(|file| file.stays == Some(WhyKept::Present)) {
         out.alert("contents stay in the trash or in backup files; delete those, and repeat this command");
+    }
+    if reply.files.iter().any(|file| file.stays == Some(WhyKept::EarlierFolder)) {
+        out.alert("versions of a deleted folder of the same name stay; to erase them, rename the present folder for a moment, and repeat this command");
     }
     if let Some(moved) = reply.files.iter().find(|file| file.stays == Some(WhyKept::OtherFile)) {
         let other = moved.because.as_deref().unwrap_or_default();

@@ -225,6 +225,13 @@ fn warn_of_limits(out: &Terminal, result: &Restored) {
     if result.is_folder && result.undo_by.is_none() {
         moment::warn_if_mixed(out, &result.moment);
     }
+    if let Some(other) = &result.other_path {
+        out.alert(&format!(
+            "this path had another file or folder then; today's was called {}/{}",
+            result.bucket,
+            other.text()
+        ));
+    }
     if let Some(former) = &result.former_path {
         out.warn(&format!("it was called {}/{} then", result.bucket, former.text()));
     }

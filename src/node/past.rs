@@ -58,8 +58,8 @@ pub(crate) struct PastTree {
     pub(crate) keys: Option<Arc<BucketKeys>>,
     /// If WHEN was a put in this bucket: its stored path.
     put_path: Option<TreePath>,
-    /// Whether a path that did not exist means its file or folder under an earlier name, and that name.
-    follows_renames: bool,
+    follow: former_name::Follow,
+    /// If a path is followed through its renames: its name at this moment.
     former: Option<former_name::FormerName>,
 }
 

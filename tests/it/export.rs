@@ -196,7 +196,7 @@ fn the_past_is_exported_with_its_contents_and_an_erased_last_change_is_counted()
 fn a_content_that_cannot_be_had_fails_the_export_unless_it_may_be_partial() {
     let root = quick_root();
     root.shell(
-        "wizefs create docs --versions off; wizefs witness list --policy >keys; seq 99999 >a; wizefs put a docs; wizefs put a docs/b >then
+        "wizefs create docs --versions off; wizefs witness list --policy >keys; seq 99999 >a; wizefs put a docs; echo >>a; wizefs put a docs/b >then
         wizefs put keys docs/a; wizefs export docs whole; printf X | dd of=root/buckets/docs/data/b bs=1 seek=400000 conv=notrunc",
     );
     let then = fs::read_to_string(root.outside().join("then")).unwrap();

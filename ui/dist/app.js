@@ -926,7 +926,7 @@ var useRun = ({ bucket, path: path2, at, deleted, undoes }) => {
       if (current.current === own) setRun((old) => ({ ...old, ...news }));
     };
     setRun({ isDry });
-    const aim = deleted ? "deleted=true" : `${atQuery(at)}&delete=${removes}&skip_temporary=${!!undoes}`;
+    const aim = deleted ? "deleted=true" : `${atQuery(at)}&delete=${removes}&skip_temporary=${!!undoes}&follow=${!!undoes}`;
     const query = `${aim}&force=true&${isDry ? "dry_run=true" : `plan_id=${planId}`}`;
     let awaitsStart = !isDry;
     work(

@@ -645,9 +645,11 @@ var NewNote = ({ bucket, path, changes, done }) => {
 // src/screens/activity-rows.tsx
 var ROWS = 100;
 var MAX_NOTES = 3;
+var above = (it) => `${it}`.replace(/[^/]*$/, "");
 var crosses = (folder, { op, path, from }) => {
   const isInside = (it) => `${it}/`.startsWith(`${decode(folder)}/`);
-  return !!folder && op === "rename" && isInside(path) !== isInside(from);
+  if (!folder || op !== "rename" || isInside(path) && isInside(from)) return false;
+  return isInside(path) || isInside(from) || above(path) !== above(from);
 };
 var Clock = ({ line: line2 }) => /* @__PURE__ */ a("time", { dateTime: line2.time, title: exact(line2.time), children: clock(line2.time) });
 var peopleIn = ({ by = [] }) => {
@@ -2847,8 +2849,8 @@ var Crumbs = ({ bucket, folder, title, linkTo: linkTo3 }) => {
   return /* @__PURE__ */ a("nav", { "aria-label": t.path, class: "crumbs", children: [
     /* @__PURE__ */ a("a", { href: link("folders"), children: t.folders }),
     (title ? names : names.slice(0, -1)).map((name, at) => {
-      const above = steps.slice(0, at).join("/");
-      return /* @__PURE__ */ a("a", { href: linkTo3?.(above) ?? link("folders", bucket, above), children: name }, above);
+      const above2 = steps.slice(0, at).join("/");
+      return /* @__PURE__ */ a("a", { href: linkTo3?.(above2) ?? link("folders", bucket, above2), children: name }, above2);
     }),
     /* @__PURE__ */ a(Title, { children: title ?? names.at(-1) }, folder)
   ] });
@@ -5618,7 +5620,7 @@ var DeletedList = ({ bucket, folder, picked }) => {
   const ticked = [...selection.paths.keys()];
   const isAll = !view.filter && [0, total].includes(ticked.length);
   return /* @__PURE__ */ a("section", { class: "drop", "aria-label": t.files0, children: [
-    /* @__PURE__ */ a("div", { class: "tools", hidden: total === 0 && !view.filter, children: [
+    /* @__PURE__ */ a("div", { class: "tools row", hidden: total === 0 && !view.filter, children: [
       /* @__PURE__ */ a(Filter, { view }),
       mayRestore && (isAll || ticked.length > 0) && /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => restore(isAll ? [] : ticked), children: isAll ? t.past.restoreAll : t.past.restoreSelected(number(ticked.length)) })
     ] }),
@@ -6001,7 +6003,7 @@ var Past = ({ bucket, at, path, isFile }) => {
     wanted.value = { bucket, path: folder, at: when, time: moment.time, isFolder: true, next: now2 };
   };
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a(Crumbs, { bucket, folder, linkTo: (above) => pastLink(bucket, at, above) }) }),
+    /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a(Crumbs, { bucket, folder, linkTo: (above2) => pastLink(bucket, at, above2) }) }),
     /* @__PURE__ */ a("section", { class: "banner", "aria-label": t.past.asItWas, children: [
       moment && /* @__PURE__ */ a(YouSee, { time: time ?? moment.time, moment }),
       !moment && !failure && /* @__PURE__ */ a(Mark, { state: "busy", children: read > 0 ? t.past.reading(number(read)) : t.loading }),
@@ -6968,7 +6970,7 @@ var Summary2 = ({ kept }) => {
 var Thinned = ({ kept: { bucket, dropped: dropped2, snapshots, busy } }) => /* @__PURE__ */ a($, { children: [
   dropped2 && /* @__PURE__ */ a("p", { children: t.keeping.dropped(local(dropped2.time), dropped2.versions, dropped2.second_copies) }),
   !!dropped2?.months && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.keeping.lostMonths(dropped2.months) }) }),
-  busy && /* @__PURE__ */ a("p", { children: t.keeping.busy(busy.map(({ path }) => safe(path ?? "")).join(", ")) }),
+  busy && /* @__PURE__ */ a("p", { children: t.keeping.busy(busy.map(({ path }) => safe(path || bucket)).join(", ")) }),
   snapshots && /* @__PURE__ */ a("details", { children: [
     /* @__PURE__ */ a("summary", { children: t.keeping.snapshots(snapshots.length) }),
     /* @__PURE__ */ a("ul", { class: "names", children: snapshots.toReversed().map(({ time, is_complete }) => /* @__PURE__ */ a("li", { children: [

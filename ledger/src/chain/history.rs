@@ -314,11 +314,12 @@ impl Timeline<'_> {
 
     /// The history of the present or former file at a path, newest first.
     fn of_file(&mut self, bucket: &BucketId, path: &TreePath, width: Width, step: &mut Step<'_>) -> Result<()> {
-        // An earlier folder that only shared a former name, such as "New folder", has other documents.
+        // A folder has other documents if it only shared a former name, such as "New folder", or if this one was moved into its place.
         let is_of_namesake = |trail: &TreePath, op: &FileOp| {
             let (target, other) = op.paths();
             let is_named = target == trail || other == Some(trail);
-            width != Width::Names && trail != path && !is_named && op.takes_away(trail)
+            let is_moved_in = op.moves().into_iter().any(|(to, _)| trail.below(to).is_some());
+            width != Width::Names && !is_named && (is_moved_in || trail != path && op.takes_away(trail))
         };
 
         // Sorted by the position where each trail continues. From there back, only its path matters.
@@ -338,8 +339,12 @@ impl Timeline<'_> {
             match transaction.and_then(Transaction::file).filter(|file| file.bucket == *bucket) {
                 Some(file) => {
                     for (path, whole) in here {
-                        let whole = whole && !is_of_namesake(&path, &file.op);
-                        ours |= walk_back(path, whole, &file.op, file.prior.is_none(), &mut moved);
+                        if !is_of_namesake(&path, &file.op) {
+                            ours |= walk_back(path, whole, &file.op, file.prior.is_none(), &mut moved);
+                            continue;
+                        }
+                        let earlier = file.op.moves().into_iter().find_map(|(to, from)| path.rebased(to, from));
+                        earlier.into_iter().for_each(|earlier| join(&mut moved, earlier, whole));
                     }
                 }
                 // Its effect on the paths is unknown because it is erased, but it named them.

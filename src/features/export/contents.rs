@@ -66,10 +66,16 @@ impl Export {
         }
     }
 
-    /// Say if programs were writing at the moment of the export.
+    /// Say if programs were writing at the moment of the export, or if its path meant something else then.
     pub(super) fn warn_of_writers(&self) -> Result<Vec<String>> {
         let moment = &self.then.moment;
         let mut warnings: Vec<String> = Vec::new();
+        if let Some(other) = self.then.other_path(&self.node, &self.then.opened_path(&self.top.stored_path))? {
+            warnings.push(format!(
+                "this path had another file or folder then; today's was called {}/{other}",
+                self.then.name
+            ));
+        }
         if moment.is_earlier {
             warnings.push(format!("files were changing then, so this is the snapshot of {}", moment.time));
         } else if !moment.has_existed && Snapshots::of(&self.node, &self.then.id).latest()?.is_some() {

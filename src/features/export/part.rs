@@ -1,7 +1,7 @@
 //! Finds the changes that lead to a part of a bucket. They are read from the newest to the oldest.
 //!
 //! What was moved into the part is followed back to its creation, and each document through its saves. Other files that had the same
-//! name stay out, and so does the earlier history of what has only passed through.
+//! name stay out, and so does the earlier history of what has only passed through or was deleted.
 
 use super::Export;
 use crate::error::Result;
@@ -15,10 +15,11 @@ pub(super) struct Part<'a> {
     top: TreePath,
     /// Where the followed entries are, each with the change that set it or moved it there.
     followed: BTreeMap<Vec<u8>, TxId>,
-    /// The paths in the part whose entries are moved out of it later, and the numbers of those moves.
+    /// The paths in the part whose entries are deleted or moved out of it later.
     passing: HashSet<TreePath>,
+    /// The numbers of those moves.
     departures: HashSet<u64>,
-    /// Whether the reading has come to an earlier folder of this name that was renamed, and so lives on elsewhere.
+    /// Whether the reading has come to a time at which another folder may have had this name.
     is_before_folder: bool,
     /// The places of the older changes that may be needed, and the paths for which they were looked up.
     candidates: BTreeSet<u64>,
@@ -94,7 +95,11 @@ impl<'a> Part<'a> {
 
     /// Note what a change takes out of the part. Call this before the followed entries step back over it.
     fn note_departure(&mut self, change: &FileBody) -> Option<TreePath> {
-        let FileOp::Rename { from, to } = &change.op else { return None };
+        let (from, to) = match &change.op {
+            FileOp::Rename { from, to } => (from, to),
+            FileOp::Remove { path } | FileOp::Rmdir { path } => return self.has(path).then(|| path.clone()),
+            _ => return None,
+        };
         if self.top.below(from).is_some() && !self.top.rebased(from, to).is_some_and(|then| self.has(&then)) {
             self.is_before_folder = true;
         }
@@ -122,9 +127,7 @@ impl<'a> Part<'a> {
 
         let leaving = self.note_departure(change);
         let (is_needed, earlier) = self.step_back(&logged.txid, change);
-        if change.prior.is_none() {
-            self.passing.remove(target);
-        }
+        self.step_passing_back(index, change)?;
         self.passing.extend(leaving);
 
         for path in earlier.iter().filter_map(|(path, _)| TreePath::new(&path[..]).ok()) {
@@ -135,6 +138,26 @@ impl<'a> Part<'a> {
         }
         self.followed.extend(earlier);
         Ok(is_needed || self.events.contains(&index))
+    }
+
+    /// Give the passing entries their paths from before a change.
+    fn step_passing_back(&mut self, index: u64, change: &FileBody) -> Result<()> {
+        if change.prior.is_none() {
+            self.passing.remove(change.op.paths().0);
+        }
+
+        for (to, from) in change.op.moves() {
+            self.is_before_folder |= self.top.below(to).is_some();
+            self.passing.remove(from);
+            let moved =
+                self.export.then.past.entry(self.export.node.ledger(), index + 1, to).map_err(errors::ledger)?;
+            if moved.is_some_and(|entry| entry.is_directory()) {
+                // What is below `from` now has come there after this move.
+                let earlier = self.passing.drain().filter(|path| path.below(from).is_none());
+                self.passing = earlier.map(|path| path.rebased(to, from).unwrap_or(path)).collect();
+            }
+        }
+        Ok(())
     }
 
     /// Add the earlier events of the documents that a change in the part is about.

@@ -11,8 +11,8 @@ use wizefs_ledger::{Entry, Event, EventKind, FileBody, FileOp, Ledger, Logged, P
 
 /// A file is followed through this many changes in the trash, and through as many trashed folders.
 const MAX_STEPS: usize = 32;
-/// This many of the last entries of a name are searched for a restored copy.
-const MAX_ENTRIES: usize = 1000;
+/// This many later puts of a content are searched for a restored copy.
+const MAX_COPIES: usize = 16;
 
 /// A move into the trash.
 pub(super) struct Trashing {
@@ -89,27 +89,54 @@ impl<'a> Documents<'a> {
         Ok((is_left_empty && !self.is_temporary(&now)?).then_some((rename.index, path)))
     }
 
-    /// If a file has left a name, and the next one there began with the same content, as after a restore: the position of the last
-    /// such move, and the document that has inherited the versions before it.
+    /// If a restore has copied one of a document's contents back to a path that it has left: the index of the last such put, and the
+    /// new document. That inherits the versions up to this one. `events` are newest first.
     pub(crate) fn heir(&self, document: u64, events: &[Event]) -> Result<Option<(u64, u64)>> {
-        for rename in events.iter().filter(|event| event.kind == EventKind::Moved) {
-            let path = self.past.document_path(self.ledger, rename.index, document).map_err(errors::ledger)?;
-            let Some(path) = path else { continue };
-            let held = self.past.entries_of(self.ledger, &self.path_now(rename.index, &path)?, MAX_ENTRIES);
-            let held = held.map_err(errors::ledger)?;
+        let (ledger, past) = (self.ledger, self.past);
+        for event in events {
+            let logged = ledger.transaction_at(event.index).map_err(errors::ledger)?;
+            let put = logged.as_ref().and_then(|logged| super::put_in(&past.bucket(), logged));
+            let Some((1.., Some(blake3))) = put.and_then(|put| put.content.file()) else { continue };
 
-            let pair = held.windows(2).find(|pair| pair[1].until == rename.index);
-            let Some([next, left]) = pair else { continue };
-            if self.is_empty(&left.entry) || left.entry.hashed().is_none() || next.entry.hashed() != left.entry.hashed()
-            {
-                continue;
-            }
-            let heir = self.past.document(self.ledger, next.until, &next.path).map_err(errors::ledger)?;
-            if let Some(heir) = heir.filter(|heir| *heir != document) {
-                return Ok(Some((rename.index, heir)));
+            let puts = past.puts_with_hash(ledger, &api::hex(&blake3)).map_err(errors::ledger)?;
+            for index in puts.range(event.index + 1..).take(MAX_COPIES) {
+                let Some(copy) = past.events_at(ledger, *index).map_err(errors::ledger)?.pop() else { continue };
+                if copy.document != document && self.has_had_place(document, events, &copy)? {
+                    return Ok(Some((event.index, copy.document)));
+                }
             }
         }
         Ok(None)
+    }
+
+    /// Whether a document with these events was at the place of another one's first event before.
+    fn has_had_place(&self, document: u64, events: &[Event], other: &Event) -> Result<bool> {
+        let first = self.past.events(self.ledger, other.document, u64::MAX, usize::MAX).map_err(errors::ledger)?;
+        let Some(first) = first.into_iter().rfind(|event| event.kind != EventKind::Temporary) else { return Ok(false) };
+        if first.index < other.index || events.iter().all(|event| event.name != first.name) {
+            return Ok(false);
+        }
+
+        let path =
+            self.past.path(self.ledger, self.past.end(), &first.directory, &first.name).map_err(errors::ledger)?;
+        let Some(path) = path else { return Ok(false) };
+        let then =
+            self.past.path(self.ledger, first.index + 1, &first.directory, &first.name).map_err(errors::ledger)?;
+        for path in then.into_iter().chain([path]) {
+            if self.past.documents_ever_at(self.ledger, &path).map_err(errors::ledger)?.contains(&document) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// If the folder of the file that was at a path at `end` is removed, and another one has been moved into its place: that place.
+    pub(super) fn namesake(&self, end: u64, path: &TreePath) -> Result<Option<TreePath>> {
+        let Some((above, _)) = path.split() else { return Ok(None) };
+        match self.entry(end, &above)?.as_ref().and_then(Entry::directory_id) {
+            Some(directory) => self.past.namesake(self.ledger, &directory).map_err(errors::ledger),
+            None => Ok(None),
+        }
     }
 
     fn entry(&self, end: u64, path: &TreePath) -> Result<Option<Entry>> {

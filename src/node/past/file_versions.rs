@@ -1,5 +1,6 @@
 //! The versions of a file: its puts, through renames and after its removal.
 
+use super::documents::Documents;
 use super::{keys_of, moment, put_in, stored_path};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
@@ -79,8 +80,12 @@ pub(super) fn visit_versions(
 
     // Without room for the index, the versions come in the order of the log.
     if is_by_name && let Ok(Some(past)) = node.ledger.past(&id, &mut |_| ControlFlow::Continue(())) {
+        let documents = Documents::new(&node.ledger, &past, None);
         for held in past.entries_of(&node.ledger, &stored, MAX_BY_NAME).map_err(errors::ledger)? {
-            if !held.entry.is_directory() && step(node.logged(&held.entry.content_txid())?).is_break() {
+            // Another folder may have had this path.
+            let is_here = documents.path_now(held.until, &held.path)? == stored
+                && documents.namesake(held.until, &held.path)?.is_none();
+            if is_here && !held.entry.is_directory() && step(node.logged(&held.entry.content_txid())?).is_break() {
                 return outcome.map(drop);
             }
         }

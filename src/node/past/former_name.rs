@@ -13,15 +13,33 @@ pub(super) struct FormerName {
     then: TreePath,
 }
 
+/// When a path means its present file or folder under an earlier name.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Follow {
+    Never,
+    IfMissing,
+    Always,
+}
+
 impl PastTree {
     /// If nothing was at `path`: the stored path that its present or last file or folder had at this moment.
     pub(super) fn former_path(&self, node: &Node, path: &BucketPath) -> Result<Option<TreePath>> {
-        let ledger = &node.ledger;
-        if self.find(node, path)?.is_some() {
+        if self.find(node, path)?.is_some() { Ok(None) } else { self.earlier_path(node, path) }
+    }
+
+    /// If this tree takes `path` for another file or folder than today's: where that was at this moment.
+    pub(crate) fn other_path(&self, node: &Node, path: &BucketPath) -> Result<Option<BucketPath>> {
+        if self.former.is_some() || self.put_path.is_some() || self.find(node, path)?.is_none() {
             return Ok(None);
         }
-        let Some(last) = self.past.entries_of(ledger, &self.stored_path(path)?, 1).map_err(errors::ledger)?.pop()
-        else {
+        Ok(self.earlier_path(node, path)?.map(|earlier| self.opened_path(&earlier)))
+    }
+
+    /// The stored path that the present or last file or folder of `path` had at this moment, if that was another one.
+    fn earlier_path(&self, node: &Node, path: &BucketPath) -> Result<Option<TreePath>> {
+        let ledger = &node.ledger;
+        let asked = self.stored_path(path)?;
+        let Some(last) = self.past.entries_of(ledger, &asked, 1).map_err(errors::ledger)?.pop() else {
             return Ok(None);
         };
 
@@ -33,14 +51,20 @@ impl PastTree {
             },
         };
         // What was in the trash counts as deleted.
-        Ok(former.map_err(errors::ledger)?.filter(|former| !self.documents(node).is_in_trash(former)))
+        Ok(former
+            .map_err(errors::ledger)?
+            .filter(|former| *former != asked && !self.documents(node).is_in_trash(former)))
     }
 
     /// The same tree, in which `path` and all below it are found under their former names.
-    pub(super) fn following(self, node: &Node, path: &BucketPath) -> Result<PastTree> {
+    pub(super) fn following(self, node: &Node, path: &BucketPath, follow: Follow) -> Result<PastTree> {
         let asked = self.stored_path(path)?;
-        let former = self.former_path(node, path)?.map(|then| FormerName { asked, then });
-        Ok(PastTree { follows_renames: true, former, ..self })
+        let then = match follow {
+            Follow::Never => None,
+            Follow::IfMissing => self.former_path(node, path)?,
+            Follow::Always => self.earlier_path(node, path)?,
+        };
+        Ok(PastTree { follow, former: then.map(|then| FormerName { asked, then }), ..self })
     }
 
     /// Where this tree has a stored path that a user has asked for.

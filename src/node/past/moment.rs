@@ -293,7 +293,7 @@ impl Search<'_, '_> {
             moment,
             keys: None,
             put_path: None,
-            follows_renames: false,
+            follow: super::former_name::Follow::Never,
             former: None,
         })
     }

@@ -18,6 +18,7 @@ mod workers;
 pub(crate) use export::Export;
 
 use super::file_versions::visit_versions;
+use super::former_name::Follow;
 use super::{PastFound, PastTree, is_unhashed};
 use crate::api::{self, RestoreLine};
 use crate::error::{Error, Kind, Result};
@@ -208,7 +209,7 @@ impl Restore<'_> {
             return Ok(tree);
         }
 
-        let tree = tree.following(node, path)?;
+        let tree = tree.following(node, path, if query.follow { Follow::Always } else { Follow::IfMissing })?;
         if query.exact || query.at.is_none() { Ok(tree) } else { tree.for_path(node, &when, path) }
     }
 
@@ -225,6 +226,9 @@ impl Restore<'_> {
     /// Say whether the path was a folder, a file in the middle of a save, or a database with a journal.
     fn describe_top(&self, then: &PastTree, now: Option<&PastTree>, result: &mut api::Restored) -> Result<()> {
         result.former_path = then.former_name().map(|path| (&path).into());
+        if self.query.at.is_some() && self.query.by.is_none() && !self.query.deleted {
+            result.other_path = then.other_path(self.node, self.path)?.map(|path| (&path).into());
+        }
         if let Some(top) = then.find(self.node, self.path)?.filter(|_| !self.query.deleted) {
             result.is_folder = top.entry.is_directory();
             if !result.is_folder {
@@ -312,7 +316,15 @@ impl Job<'_> {
     /// Make the plan for `path`, or refuse. Also returns the highest path that the plan changes.
     fn plan_for(&self, path: &BucketPath, meter: &Meter) -> Result<(Plan, BucketPath)> {
         let stored = self.then.stored_path(path)?;
-        let Some(wanted) = self.wanted_at(path)? else { return Ok((Plan::default(), path.clone())) };
+        let mut left_out: Vec<(BucketPath, Error)> = Vec::new();
+        for stored in self.footprint.iter().flat_map(|footprint| &footprint.of_namesakes) {
+            let why = "it was in a deleted folder of the same name; restore it by its own path if it belongs here";
+            left_out.push((crate::name::bucket_path(stored.as_bytes())?, Error::new(Kind::FileExists, why)));
+        }
+
+        let Some(wanted) = self.wanted_at(path)? else {
+            return Ok((Plan { skipped: left_out, ..Plan::default() }, path.clone()));
+        };
         let wanted = wanted.map(|found| self.then.with_last_attributes(self.node, path, found)).transpose()?;
         let place = self.place(stored.as_bytes(), wanted)?;
         let mut missing = Vec::new();
@@ -337,7 +349,8 @@ impl Job<'_> {
             missing.into_iter().filter_map(|place| self.examine(place, None, meter)).collect();
         differences.iter_mut().for_each(|folder| folder.specials.clear());
         differences.extend(self.compare(top, meter)?);
-        let plan = self.plan(differences, path.is_root(), meter)?;
+        let mut plan = self.plan(differences, path.is_root(), meter)?;
+        plan.skipped.extend(left_out);
         self.refuse_unless_forced(&plan)?;
         Ok((plan, highest))
     }
@@ -476,6 +489,7 @@ fn empty_result(then: &PastTree, query: &api::RestoreQuery) -> api::Restored {
         other_access: Vec::new(),
         is_folder: false,
         former_path: None,
+        other_path: None,
         undo: None,
         undo_by: query.by.as_ref().and_then(|_| crate::who::describe(&crate::acting::client()).pop()?.account()),
         undo_path: (&BucketPath::ROOT).into(),

@@ -32,9 +32,7 @@ impl PastTree {
         let mut earlier = moment::locate(node, &self.name, &snapshot.to_string(), &mut unwatched)?;
         earlier.moment.is_earlier = true;
         earlier.keys.clone_from(&self.keys);
-        if self.follows_renames {
-            earlier = earlier.following(node, path)?;
-        }
+        let earlier = earlier.following(node, path, self.follow)?;
 
         // The folder may be newer than the snapshot.
         Ok(if earlier.folder(node, path)?.is_some() { earlier } else { self })

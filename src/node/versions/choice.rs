@@ -25,10 +25,24 @@ pub(super) struct Choice {
     pub(super) chosen: Vec<Replaced>,
     /// Those that were at the path, and belong to a document which is elsewhere now. Each has the path of that document.
     pub(super) of_others: Vec<(Replaced, TreePath)>,
+    /// Those of a deleted folder into whose place another one was moved.
+    pub(super) of_namesakes: Vec<Replaced>,
     /// The present files elsewhere that belong to it: in the trash, or the backups of editors. Each has its size.
     pub(super) leftovers: BTreeMap<TreePath, u64>,
     /// The documents that belong to it.
     documents: HashSet<u64>,
+}
+
+/// Whom the versions of some documents belong to. A home is a path outside the chosen one.
+#[derive(Default)]
+struct Owners {
+    homes: HashMap<u64, Option<TreePath>>,
+    /// The index of the last put that a restored file has inherited, and the home of that file.
+    heirs: HashMap<u64, (u64, Option<TreePath>)>,
+    /// The documents of a deleted folder that only had the same path.
+    namesakes: HashSet<u64>,
+    /// The changes that may have replaced a version.
+    indexes: BTreeSet<u64>,
 }
 
 /// Where the ledger has `path`. Changes that programs have made so far become final first, because a content counts as replaced
@@ -66,28 +80,13 @@ impl Job<'_> {
             return Err(Error::new(Kind::FileMissing, text).hint(format!("wizefs log {} shows the paths", self.name)));
         }
 
-        let mut homes: HashMap<u64, Option<TreePath>> = HashMap::new();
-        let mut heirs: HashMap<u64, (u64, Option<TreePath>)> = HashMap::new();
-        let mut indexes: BTreeSet<u64> = BTreeSet::new();
+        let mut owners = Owners::default();
         for document in passed {
             self.advance(0, 0)?;
-            let home = documents.home_outside(document, top)?;
-            if home.is_none()
-                && let Some(path) = past.document_path(self.ledger, past.end(), document).map_err(errors::ledger)?
-                && path.below(top).is_none()
-            {
-                self.add_leftover(past, path, &mut choice)?;
-            }
-
-            choice.documents.extend(home.is_none().then_some(document));
-            homes.insert(document, home);
-            let events = past.events(self.ledger, document, past.end(), usize::MAX).map_err(errors::ledger)?;
-            if let Some((until, heir)) = documents.heir(document, &events)? {
-                heirs.insert(document, (until, documents.home_outside(heir, top)?));
-            }
-            let replacing = events.iter().filter(|event| event.kind != EventKind::Created && event.index < end);
-            indexes.extend(replacing.map(|event| event.index));
+            self.add_document((past, &documents), (top, end), document, &mut owners, &mut choice)?;
         }
+        let Owners { homes, heirs, namesakes, mut indexes } = owners;
+
         // An erasure hides what has replaced a content.
         if past.has_erasures() {
             self.each_replaced(past, 0..end, &mut |row| {
@@ -101,7 +100,11 @@ impl Job<'_> {
                 let was_there = row.path.below(top).is_some();
                 let document = self.document_of_put(past, &row.put)?;
                 let home = match document.and_then(|document| heirs.get(&document)) {
-                    Some((until, home)) if row.index < *until => Some(home),
+                    Some((until, home)) if self.index_of(&row.put)? <= Some(*until) => Some(home),
+                    _ if document.is_some_and(|document| namesakes.contains(&document)) => {
+                        choice.of_namesakes.push(row);
+                        return Ok(());
+                    }
                     _ => document.and_then(|document| homes.get(&document)),
                 };
                 match home {
@@ -114,6 +117,44 @@ impl Job<'_> {
             })?;
         }
         Ok(choice)
+    }
+
+    /// Find out whom the versions of a document belong to, which has been at or below `top`.
+    fn add_document(
+        &self,
+        (past, documents): (&Past, &Documents<'_>),
+        (top, end): (&TreePath, u64),
+        document: u64,
+        owners: &mut Owners,
+        choice: &mut Choice,
+    ) -> Result<()> {
+        let events = past.events(self.ledger, document, past.end(), usize::MAX).map_err(errors::ledger)?;
+        let replacing = events.iter().filter(|event| event.kind != EventKind::Created && event.index < end);
+        owners.indexes.extend(replacing.map(|event| event.index));
+        if let Some((until, heir)) = documents.heir(document, &events)? {
+            owners.heirs.insert(document, (until, documents.home_outside(heir, top)?));
+        }
+
+        if let Some(home) = documents.home_outside(document, top)? {
+            owners.homes.insert(document, Some(home));
+            return Ok(());
+        }
+        if let Some(last) = events.first().filter(|last| last.kind == EventKind::Removed)
+            && past
+                .namesake(self.ledger, &last.directory)
+                .map_err(errors::ledger)?
+                .is_some_and(|place| top.below(&place).is_some())
+        {
+            owners.namesakes.insert(document);
+            return Ok(());
+        }
+
+        owners.homes.insert(document, None);
+        choice.documents.insert(document);
+        match past.document_path(self.ledger, past.end(), document).map_err(errors::ledger)? {
+            Some(path) if path.below(top).is_none() => self.add_leftover(past, path, choice),
+            _ => Ok(()),
+        }
     }
 
     fn add_leftover(&self, past: &Past, path: TreePath, choice: &mut Choice) -> Result<()> {

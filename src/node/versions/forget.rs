@@ -87,6 +87,14 @@ impl Job<'_> {
             *bytes += row.size;
         }
 
+        for row in &choice.of_namesakes {
+            if row.size > 0 && self.is_kept(row.size, &row.blake3)? {
+                let path = self.name_of_version(past, row)?;
+                let (versions, bytes) = plan.entry((Some((WhyKept::EarlierFolder, path.clone())), path)).or_default();
+                *versions += 1;
+                *bytes += row.size;
+            }
+        }
         for (path, size) in &choice.leftovers {
             plan.insert((Some((WhyKept::Present, path.clone())), path.clone()), (1, *size));
         }
@@ -124,7 +132,7 @@ impl Job<'_> {
             let stays = reason.map(|(why, _)| why);
             match stays {
                 None => reply.erased += versions,
-                Some(WhyKept::OtherFile | WhyKept::Present) => {}
+                Some(WhyKept::OtherFile | WhyKept::EarlierFolder | WhyKept::Present) => {}
                 Some(WhyKept::SameContent | WhyKept::Repair) => {
                     reply.staying += versions;
                     reply.content_stays = reply.content_stays.or_else(|| because.clone());

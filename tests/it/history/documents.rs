@@ -156,3 +156,35 @@ fn a_folder_has_nothing_of_another_that_had_its_name_or_has_passed_through() {
         never 1 grep -rE 'divorce|secret' ann bob"#,
     );
 }
+
+// docs: VERSIONS#deleted-files
+#[test]
+fn a_folder_that_is_moved_into_the_place_of_another_gets_nothing_of_it() {
+    run_plain_and_encrypted(
+        r#"for class in 7 8 9; do mkdir -p m/$class/max; echo $class > m/$class/max/report; echo $class > m/$class/max/only$class; done; first=$(take)
+        rm m/7/max/only7; rm -r m/9; mv m/8 m/9; mv m/7 m/8; wizefs sync; wizefs versions s/8/max/only7
+
+        never 11 wizefs restore s/8/max/report; never 11 wizefs restore s/9 --deleted; [ ! -e m/9/max/only9 ]
+        wizefs restore s/8 --at $first --dry-run 2>&1 | says 'was called s/7'; wizefs export s/8 past --at $first 2>&1 | says 'was called s/7'
+        wizefs export s/9 package; never 1 grep -r only9 package
+        curl -fsS --unix-socket root/node.sock -X POST "http://localhost/v1/buckets/s/restore/8?at=$first&follow=true"; has m/8/max/only7 7
+
+        wizefs forget --content s/9/max -y | says 'stays .*only9.*same name'; wizefs get 9/max/only9 s - --at $first | says 9
+        mv m/9 m/aside; wizefs forget --content s/9/max -y; never 14 wizefs get 9/max/only9 s - --at $first"#,
+    );
+}
+
+// docs: VERSIONS#erasing
+#[test]
+fn a_restored_folder_has_the_versions_and_the_deleted_files_of_the_lost_one() {
+    run_plain_and_encrypted(
+        r#"mkdir m/{ben,cat,dan}; for name in ben/kept ben/medical cat/own dan/report; do echo 1 $name > m/$name; done; first=$(take)
+        echo 2 > m/dan/report; rm m/ben/medical; echo 2 > m/ben/kept; echo > m/other; wizefs sync; rm -r m/ben; wizefs restore s/ben; mv m/ben m/benjamin
+        wizefs list s/benjamin --deleted | says medical; wizefs forget --content s/benjamin -y; never 14 wizefs get ben/medical s - --at $first
+
+        mv m/dan m/cat/; wizefs sync; wizefs restore s/dan; rm -r m/cat/dan; wizefs forget --content s/cat -y
+        wizefs get dan/report s - --at $first | says 1; wizefs export s/cat package; never 1 grep -r ,dan/report package
+
+        mv m/other m/renamed; echo saved > m/renamed; wizefs sync; wizefs restore s/other"#,
+    );
+}

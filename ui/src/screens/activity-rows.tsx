@@ -22,10 +22,15 @@ const MAX_NOTES = 3;
 /** `lastCrossing` is the place in the log of the last move into the folder or out of it. */
 export type Place = { bucket: string; folder: string; mayUndo: boolean; lastCrossing: number };
 
-/** Whether a change has moved something between a folder and the outside. No restore of that folder takes it back. */
+const above = (it: string | null | undefined): string => `${it}`.replace(/[^/]*$/, '');
+
+/** Whether a change may have moved something between a folder and the outside. No restore of that folder takes it back. */
 export const crosses = (folder: string, { op, path, from }: LogEntry): boolean => {
   const isInside = (it: string | null | undefined): boolean => `${it}/`.startsWith(`${decode(folder)}/`);
-  return !!folder && op === 'rename' && isInside(path) !== isInside(from);
+  if (!folder || op !== 'rename' || (isInside(path) && isInside(from))) return false;
+
+  // The folder may have had another name then, so only a rename in place is known to stay inside.
+  return isInside(path) || isInside(from) || above(path) !== above(from);
 };
 
 const Clock = ({ line }: { line: LogEntry }): JSX.Element => (

@@ -58,7 +58,7 @@ const DeletedList = ({ bucket, folder, picked }: Props): JSX.Element => {
   const isAll = !view.filter && [0, total].includes(ticked.length);
   return (
     <section class="drop" aria-label={t.files0}>
-      <div class="tools" hidden={total === 0 && !view.filter}>
+      <div class="tools row" hidden={total === 0 && !view.filter}>
         <Filter view={view} />
         {mayRestore && (isAll || ticked.length > 0) && (
           <button type="button" class="main" onClick={() => restore(isAll ? [] : ticked)}>

@@ -40,7 +40,9 @@ const useRun = ({ bucket, path, at, deleted, undoes }: Wanted): Runner => {
     };
     setRun({ isDry });
     // With force, the node lists what it skips. It follows only the plan that the person has agreed to.
-    const aim = deleted ? 'deleted=true' : `${atQuery(at)}&delete=${removes}&skip_temporary=${!!undoes}`;
+    const aim = deleted
+      ? 'deleted=true'
+      : `${atQuery(at)}&delete=${removes}&skip_temporary=${!!undoes}&follow=${!!undoes}`;
     const query = `${aim}&force=true&${isDry ? 'dry_run=true' : `plan_id=${planId}`}`;
     let awaitsStart = !isDry;
     work<Restored, Line>(

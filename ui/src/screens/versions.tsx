@@ -76,7 +76,7 @@ const Thinned = ({ kept: { bucket, dropped, snapshots, busy } }: { kept: Version
         <Mark state="warn">{t.keeping.lostMonths(dropped.months)}</Mark>
       </p>
     )}
-    {busy && <p>{t.keeping.busy(busy.map(({ path }) => safe(path ?? '')).join(', '))}</p>}
+    {busy && <p>{t.keeping.busy(busy.map(({ path }) => safe(path || bucket)).join(', '))}</p>}
     {snapshots && (
       <details>
         <summary>{t.keeping.snapshots(snapshots.length)}</summary>

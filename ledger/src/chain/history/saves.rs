@@ -113,7 +113,13 @@ impl Timeline<'_> {
             }
         };
 
-        let present = past.document(ledger, self.size, path)?;
+        let mut present = past.document(ledger, self.size, path)?;
+        // No transaction has this path if the file was deleted before its folder was renamed.
+        if present.is_none()
+            && let Some(last) = past.entries_of(ledger, path, 1)?.pop().filter(|last| last.path != *path)
+        {
+            present = past.document(ledger, last.until, &last.path)?;
+        }
         let mut lineage = Lineage { ledger, past, known: HashSet::new(), next: BTreeSet::new(), step };
         if let Some(document) = present {
             lineage.queue(document, self.size)?;

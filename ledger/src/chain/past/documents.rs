@@ -63,6 +63,9 @@ pub struct Held {
     pub path: TreePath,
 }
 
+/// The directories from below the root down to one of them, each with its name.
+type Ancestry = Vec<(DirectoryId, Vec<u8>)>;
+
 impl Event {
     pub(super) fn is_at(&self, directory: &DirectoryId, name: &[u8]) -> bool {
         self.directory == *directory && self.name == name
@@ -132,18 +135,17 @@ impl Rows<'_> {
         Ok(last.iter().any(has_set_it).then_some(former))
     }
 
-    /// The path of a name at `end`. A directory that was removed before counts where it was last, or where its successor is.
-    fn path(&self, end: u64, directory: &DirectoryId, name: &[u8]) -> StoreResult<Option<TreePath>> {
+    /// The way to a directory at `end`. One that was removed before counts where it was last, or as its successor.
+    pub(super) fn ancestry(&self, end: u64, directory: &DirectoryId) -> StoreResult<Option<Ancestry>> {
         /// No path has more components.
         const MAX_DEPTH: usize = 8_192;
 
-        let mut names: Vec<Vec<u8>> = vec![name.to_vec()];
+        let mut ancestry: Ancestry = Vec::new();
         let mut directory = *directory;
-        let mut steps = 0;
-        while directory != self.bucket {
-            steps += 1;
-            if steps > MAX_DEPTH {
-                return Ok(None);
+        for _ in 0..=MAX_DEPTH {
+            if directory == self.bucket {
+                ancestry.reverse();
+                return Ok(Some(ancestry));
             }
             if let Some(successor) = self.successor(&directory, end)? {
                 directory = successor;
@@ -151,12 +153,17 @@ impl Rows<'_> {
             }
 
             let place = self.last::<(DirectoryId, Vec<u8>)>(&self.key(Tag::Place, &[&directory.0]), end)?;
-            let Some((_, (parent, name))) = place else { return Ok(None) };
-            names.push(name);
+            let Some((_, (parent, name))) = place else { break };
+            ancestry.push((directory, name));
             directory = parent;
         }
+        Ok(None)
+    }
 
-        names.reverse();
+    /// The path of a name at `end`.
+    fn path(&self, end: u64, directory: &DirectoryId, name: &[u8]) -> StoreResult<Option<TreePath>> {
+        let Some(ancestry) = self.ancestry(end, directory)? else { return Ok(None) };
+        let names: Vec<&[u8]> = ancestry.iter().map(|(_, name)| &name[..]).chain([name]).collect();
         // A move of a directory can make a path too long.
         Ok(TreePath::new(names.join(&b'/')).ok())
     }
@@ -186,6 +193,13 @@ impl Rows<'_> {
                     directories.extend(found.entry.directory_id().filter(|id| !directories.contains(id)));
                     if directories.len() < most { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
                 })?;
+            }
+
+            let mut next = 0;
+            while let Some(directory) = directories.get(next).filter(|_| directories.len() < most) {
+                let inherited = self.inherited(directory)?;
+                directories.extend(inherited.filter(|id| !directories.contains(id)));
+                next += 1;
             }
         }
         Ok(directories)

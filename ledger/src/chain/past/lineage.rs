@@ -275,21 +275,28 @@ impl Replay<'_> {
             return Ok(Some(EventKind::Saved));
         }
 
+        let removed = self.rows.child(last.index, &last.directory, &last.name)?;
+        let same = removed.as_ref().and_then(|removed| removed.entry.leaf()).filter(|old| old.content == leaf.content);
+        // A restore keeps the time, and the copy of a template does not.
+        let is_restored = same.is_some_and(|old| old.mtime_ns == leaf.mtime_ns);
         let has_its_name = last.name == arrival.name;
-        if has_its_name && is_soon && (last.time_us.saturating_sub(SAVE_US)..=latest_us).contains(&written_us) {
+
+        let is_written_then = (last.time_us.saturating_sub(SAVE_US)..=latest_us).contains(&written_us);
+        if has_its_name && is_soon && is_written_then && !is_restored {
             self.make_temporary(&[last]);
             return Ok(Some(EventKind::Saved));
         }
 
-        let removed = self.rows.child(last.index, &last.directory, &last.name)?;
-        let is_same =
-            removed.is_some_and(|removed| removed.entry.leaf().is_some_and(|old| old.content == leaf.content));
         // A trash may have given it another name.
-        if is_same && (has_its_name || leaf.content.file().is_some_and(|(size, _)| size > 0)) {
-            self.rows.write(self.removal_key(last), None);
-            return Ok(Some(EventKind::Created));
+        let has_bytes = leaf.content.file().is_some_and(|(size, _)| size > 0);
+        if same.is_none() || !has_its_name && !has_bytes {
+            return Ok(None);
         }
-        Ok(None)
+        if is_restored {
+            self.note_restored(arrival.index, last.directory, arrival.directory)?;
+        }
+        self.rows.write(self.removal_key(last), None);
+        Ok(Some(EventKind::Created))
     }
 
     /// `is_named` is false for the files in a directory that is removed as a whole, because there may be millions.
@@ -373,7 +380,7 @@ impl Replay<'_> {
         Ok(self.folder(&backup.directory)? == self.folder(&before.directory)?)
     }
 
-    fn place(&self, directory: &DirectoryId) -> StoreResult<Option<Name>> {
+    pub(super) fn place(&self, directory: &DirectoryId) -> StoreResult<Option<Name>> {
         let row = self.rows.last::<Name>(&self.rows.key(Tag::Place, &[&directory.0]), u64::MAX)?;
         Ok(row.map(|(_, place)| place))
     }

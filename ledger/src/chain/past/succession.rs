@@ -1,14 +1,17 @@
 //! Recognises a folder that was moved back file by file, as by a restore. The new directory then inherits the deleted files of the old one.
 //!
 //! That needs three signs: the new directory is at a former place of the old one, it has received a file from there, and the old one
-//! is removed soon afterwards, before any other file is deleted.
+//! is removed soon afterwards, before any other file is deleted. A removed directory also has a successor if one of its files is
+//! restored there. A directory that was moved into its place with files of its own is only a *namesake*.
 
 use std::ops::ControlFlow;
 
-use super::StoreResult;
 use super::lineage::SAVE_US;
 use super::replay::{Name, Replay, Step};
 use super::rows::{Rows, Tag, split_index};
+use super::{Past, StoreResult};
+use crate::chain::{Ledger, Result};
+use crate::codec::TreePath;
 use crate::state::{DirectoryId, stored};
 
 /// The directory that has received a file, and the log index and time of that move.
@@ -29,6 +32,21 @@ impl Rows<'_> {
         Ok((self.successor(&earlier, u64::MAX)? == Some(*directory)).then_some(earlier))
     }
 
+    /// Whether a directory had entries when it came to its present place. A file manager renames a new folder while that is empty.
+    fn has_moved_with_files(&self, directory: &DirectoryId) -> StoreResult<bool> {
+        let mut present: Option<Name> = None;
+        let mut arrival = 0;
+        self.scan(&self.key(Tag::Place, &[&directory.0]), b"", |key, value| {
+            let place: Name = stored(value)?;
+            if *present.get_or_insert_with(|| place.clone()) != place {
+                return Ok(ControlFlow::Break(()));
+            }
+            arrival = split_index(key)?.1;
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(!self.children(arrival, directory, b"", 1)?.is_empty())
+    }
+
     /// All places that a directory has had, newest first.
     fn places(&self, directory: &DirectoryId) -> StoreResult<Vec<Name>> {
         let mut places: Vec<Name> = Vec::new();
@@ -40,7 +58,41 @@ impl Rows<'_> {
     }
 }
 
+impl Past {
+    /// If a directory, or one above it, is removed, and a namesake has its path today: that path.
+    pub fn namesake(&self, ledger: &Ledger, directory: &DirectoryId) -> Result<Option<TreePath>> {
+        self.read(ledger, |rows| {
+            let mut present = self.bucket;
+            let mut path = TreePath::root();
+
+            for (own, name) in rows.ancestry(self.end, directory)?.unwrap_or_default() {
+                let next = rows.child(self.end, &present, &name)?.and_then(|found| found.entry.directory_id());
+                let Some((next, below)) = next.zip(path.join(&name)) else { return Ok(None) };
+                if next != own && rows.has_moved_with_files(&next)? {
+                    return Ok(Some(below));
+                }
+                present = next;
+                path = below;
+            }
+            Ok(None)
+        })
+    }
+}
+
 impl Replay<'_> {
+    /// A deleted file has come back into the directory `new`, which was made in the place of `old`.
+    pub(super) fn note_restored(&mut self, index: u64, mut old: DirectoryId, mut new: DirectoryId) -> StoreResult<()> {
+        while self.rows.get(&self.rows.key(Tag::Predecessor, &[&new.0]))? == Some(old)
+            && self.rows.successor(&old, u64::MAX)?.is_none()
+        {
+            self.rows.set(self.rows.key(Tag::Successor, &[&old.0]), &(new, index));
+            let Some((old_place, new_place)) = self.place(&old)?.zip(self.place(&new)?) else { break };
+            old = old_place.0;
+            new = new_place.0;
+        }
+        Ok(())
+    }
+
     /// A file has moved from one directory to another.
     pub(super) fn note_handover(&mut self, step: &Step, mut old: DirectoryId, mut new: DirectoryId) -> StoreResult<()> {
         let mut pairs: Vec<(DirectoryId, DirectoryId)> = Vec::new();

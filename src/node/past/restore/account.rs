@@ -3,6 +3,7 @@
 
 use super::content_of;
 use crate::error::{Error, Kind, Result};
+use crate::node::past::deleted::Deleted;
 use crate::node::past::{PastFound, PastTree};
 use crate::node::{Node, errors};
 use crate::who::Records;
@@ -18,6 +19,8 @@ pub(super) struct Footprint {
     pub(super) wanted: BTreeMap<Vec<u8>, Option<PastFound>>,
     /// The paths of the account that stay, because others have saved them since.
     pub(super) of_others: BTreeSet<Vec<u8>>,
+    /// The deleted files that stay away, because their folder is not the one that has its path today.
+    pub(super) of_namesakes: Vec<TreePath>,
 }
 
 fn path_of(bytes: &[u8]) -> Result<TreePath> {
@@ -64,7 +67,8 @@ impl Footprint {
         (top, chosen): (&BucketPath, &[BucketPath]),
         since: u64,
     ) -> Result<Footprint> {
-        let mut files = now.deleted_files(node, &now.stored_path(top)?)?.files;
+        let stored_top = now.stored_path(top)?;
+        let mut files = now.deleted_files(node, &stored_top)?.files;
         files.retain(|_, file| file.index >= since);
         let mut found = Footprint::default();
 
@@ -76,14 +80,18 @@ impl Footprint {
             };
             found.wanted.insert(stored.as_bytes().to_vec(), Some(file.found.clone()));
         }
-        if chosen.is_empty() {
-            found.wanted.extend(files.into_iter().map(|(path, file)| (path.as_bytes().to_vec(), Some(file.found))));
+        for (path, Deleted { found: file, .. }) in files.into_iter().filter(|_| chosen.is_empty()) {
+            if path != stored_top && now.documents(node).namesake(file.end, &file.stored_path)?.is_some() {
+                found.of_namesakes.push(path);
+            } else {
+                found.wanted.insert(path.as_bytes().to_vec(), Some(file));
+            }
         }
 
         let mut replay = Replay::new(node, Vec::new(), now, found);
         replay.add_folders()?;
         if chosen.is_empty() {
-            replay.add_empty_folders(&now.stored_path(top)?)?;
+            replay.add_empty_folders(&stored_top)?;
         }
         Ok(replay.found)
     }

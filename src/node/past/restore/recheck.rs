@@ -28,6 +28,10 @@ impl Job<'_> {
         let named: Vec<_> = result.skipped.iter().map(|it| bucket_path(&it.path.bytes())).collect::<Result<_>>()?;
         let compare = |(path, is_new): (api::WirePath, bool)| -> Result<Option<(BucketPath, bool, bool)>> {
             let path = bucket_path(&path.bytes())?;
+            // The diff also names the place that a document has come from.
+            if path != *top && !is_below(&path, top) {
+                return Ok(None);
+            }
             let Some(wanted) = self.wanted_at(&path)? else { return Ok(None) };
             let differs = content(&wanted) != content(&after.find(self.node, &path)?);
             Ok(differs.then_some((path, is_new, wanted.is_some())))
