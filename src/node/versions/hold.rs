@@ -76,8 +76,12 @@ impl<'n> Holds<'n> {
             Some(_) if versions.mode(&id) == api::VersionsMode::Off => {
                 Some(format!("this machine keeps no versions of {name}: wizefs bucket versions {name} on"))
             }
-            // `status` reports packs that cannot be opened, and they must not hide the hold.
-            Some(_) => versions.state(name).ok().and_then(|state| state.hold_warning(name)),
+            // This must begin no job, because `set` has the turn.
+            Some(_) => match versions.repository(&id).and_then(|repository| versions.state_of(&repository)) {
+                Ok(state) => state.hold_warning(name),
+                // `status` reports packs that cannot be opened, and they must not hide the hold.
+                Err(_) => None,
+            },
         };
         Ok(api::HoldReply { v: api::V, bucket: name.clone(), hold, warning })
     }

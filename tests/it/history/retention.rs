@@ -135,7 +135,8 @@ fn a_heavy_month_costs_no_older_one_and_an_erasure_shows_in_the_list() {
 #[test]
 fn a_hold_warns_if_it_leaves_no_room() {
     run(r#"noise 1M > m/f; wizefs sync; wizefs bucket hold s case > said 2>&1; never 1 grep full said
-        wizefs bucket versions s --space 1M 2>&1 | says 'nearly full'; wizefs bucket hold s 2>&1 | says 'nearly full'"#);
+        wizefs bucket versions s --space 1M 2>&1 | says 'nearly full'; wizefs bucket hold s 2>&1 | says 'nearly full'
+        wizefs stop; wizefs bucket hold s --end; wizefs bucket hold s again 2>&1 | says 'nearly full'"#);
 }
 
 // docs: VERSIONS#space
