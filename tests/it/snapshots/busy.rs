@@ -36,15 +36,15 @@ const RESTORES: &str = r#"start
     done
     stop; wizefs restore s --at $at --delete; program check m; wizefs sync; wizefs verify s; wizefs integrity"#;
 
-const RESCUES: &str = r#"wizefs offsite add store --recovery key --every 1s; start
+const RESCUES: &str = r#"wizefs offsite add store --recovery key --every 1s
     is_sent() { [ $(wizefs offsite --json | sed 's/.*"block":\([0-9]*\).*/\1/') -ge $1 ]; }
     for _ in $(seq $rounds); do
-        snapshot --offsite; go_on
+        start; snapshot --offsite; go_on
         eventually is_sent $(wizefs status --json | sed 's/.*"height":\([0-9]*\).*/\1/')
         kill_node; stop; rm -rf root
 
         wizefs offsite rescue key; up m; wizefs verify s
-        program check m; start
+        program check m
     done"#;
 
 #[test]
