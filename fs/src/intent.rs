@@ -14,16 +14,19 @@ pub use self::UnfinishedIntent as Found;
 use crate::error::{FsError, FsResult};
 use crate::heartbeat::Heartbeat;
 use borsh::BorshDeserialize;
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use record::{MAGIC, encode, parse};
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Write;
+use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 /// Files smaller than this are not rewritten.
 const COMPACT_BYTES: u64 = 4 * 1024 * 1024;
+/// Zeros are written ahead of the records. Syncing a file that has grown commits the disk's journal, and syncing an overwrite does not.
+static ZEROS: [u8; 64 << 10] = [0; _];
 
 /// The intents of a bucket.
 #[derive(Debug)]
@@ -37,8 +40,13 @@ pub struct Intents {
 
 #[derive(Debug)]
 struct State {
-    file: File,
+    file: Arc<File>,
+    /// The end of the records.
     bytes: u64,
+    /// The end of the zeros behind them, if there are any.
+    allocated: u64,
+    /// The number of appends so far, and how many of them are on the disk. A rewrite does not reset them.
+    appends: u64,
     synced: u64,
     next: u64,
     /// Encoded records of intents that have not ended.
@@ -88,8 +96,11 @@ impl Intents {
                 .create(true)
                 .append(true)
                 .open(path)
-                .map_err(|e| FsError::os(path.display().to_string(), e))?,
+                .map_err(|e| FsError::os(path.display().to_string(), e))?
+                .into(),
             bytes: 0,
+            allocated: 0,
+            appends: 0,
             synced: 0,
             next: highest.wrapping_add(1).max(next_at_least).max(crate::stream::now_us()),
             live,
@@ -137,19 +148,18 @@ impl Intents {
     /// # Errors
     /// The error of `fdatasync`.
     pub fn sync(&self) -> FsResult<()> {
-        let wanted = self.state.lock().bytes;
+        let wanted = self.state.lock().appends;
         let _turn = self.syncing.lock();
-        let (file, bytes) = {
-            let state = self.state.lock();
-            if state.synced >= wanted.min(state.bytes) {
-                return Ok(());
-            }
-            (state.file.try_clone()?, state.bytes)
-        };
-        file.sync_data()?;
         let mut state = self.state.lock();
-        // A rewrite may have replaced the file, which is then synced as a whole, and `bytes` counts the new one.
-        state.synced = state.synced.max(bytes.min(state.bytes));
+        if state.synced >= wanted {
+            return Ok(());
+        }
+
+        state.preallocate();
+        let file = Arc::clone(&state.file);
+        let appends = state.appends;
+        MutexGuard::unlocked(&mut state, || file.sync_data())?;
+        state.synced = state.synced.max(appends);
         Ok(())
     }
 
@@ -226,14 +236,27 @@ impl Intents {
 
 impl State {
     fn append(&mut self, bytes: &[u8]) -> FsResult<()> {
-        let written = self.file.write_all(bytes);
+        let written = self.file.write_all_at(bytes, self.bytes);
         if let Err(error) = written {
             // Cut off a partly written record, because the next one could not be read after it.
+            self.allocated = 0;
             self.file.set_len(self.bytes)?;
             return Err(FsError::os("note an intent", error));
         }
         self.bytes += bytes.len() as u64;
+        self.appends += 1;
         Ok(())
+    }
+
+    fn preallocate(&mut self) {
+        if self.bytes < self.allocated {
+            return;
+        }
+        match self.file.write_all_at(&ZEROS, self.bytes) {
+            Ok(()) => self.allocated = self.bytes + ZEROS.len() as u64,
+            // The zeros only make later syncs faster.
+            Err(error) => tracing::debug!(%error, "cannot preallocate the file of intents"),
+        }
     }
 
     fn end(&mut self, ids: &[u64]) {
@@ -270,9 +293,9 @@ impl State {
         file.write_all(&bytes)?;
         file.sync_data()?;
         std::fs::rename(&temporary, path)?;
-        self.file = File::options().append(true).open(path)?;
+        self.file = Arc::new(file);
         self.bytes = bytes.len() as u64;
-        self.synced = self.bytes;
+        self.allocated = 0;
         Ok(())
     }
 }
@@ -323,6 +346,24 @@ mod tests {
         drop(intents);
         let (_, found) = Intents::open(&path, 1).unwrap();
         assert_eq!(ids(&found), [noted[1], next]);
+    }
+
+    #[test]
+    fn synced_intents_rarely_grow_the_file_and_are_all_found_again() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("intents");
+        let (intents, _) = Intents::open(&path, 1).unwrap();
+        let mut noted = Vec::new();
+        let mut sizes = std::collections::BTreeSet::new();
+        for _ in 0..100 {
+            noted.push(intents.note(create(&"n".repeat(1_000)), 0, 0).unwrap());
+            intents.sync().unwrap();
+            sizes.insert(std::fs::metadata(&path).unwrap().len());
+        }
+
+        assert_eq!(sizes.len(), 2);
+        drop(intents);
+        assert_eq!(ids(&Intents::open(&path, 1).unwrap().1), noted);
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! The content of an intent, and its format on the disk.
 //!
 //! Each bucket has one append-only file. A record is `length u32 LE, first 4 bytes of BLAKE3 of the body, body` (borsh of
-//! [`Record`]). A torn record ends the file.
+//! [`Record`]). A torn record ends the file, and so do zeros.
 
 use crate::error::FsResult;
 use borsh::{BorshDeserialize, BorshSerialize};
