@@ -15,19 +15,23 @@ pub(crate) fn processors() -> usize {
 
 /// Map items on all processors, and keep their order.
 pub(crate) fn in_parallel<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
+    in_parallel_parts(items, |part| part.iter().map(&work).collect())
+}
+
+/// As [`in_parallel`], for work that is cheaper on many items at once.
+pub(crate) fn in_parallel_parts<T: Sync, R: Send>(items: &[T], work: impl Fn(&[T]) -> Vec<R> + Sync) -> Vec<R> {
     if items.len() < WORTH_A_THREAD || processors() == 1 {
-        return items.iter().map(work).collect();
+        return work(items);
     }
     let work = &work;
     let length = items.len().div_ceil(processors());
     let (first, rest) = items.split_at(length);
     thread::scope(|scope| {
-        let running: Vec<_> =
-            rest.chunks(length).map(|part| scope.spawn(move || part.iter().map(work).collect::<Vec<R>>())).collect();
+        let running: Vec<_> = rest.chunks(length).map(|part| scope.spawn(move || work(part))).collect();
         let join = |thread: thread::ScopedJoinHandle<'_, Vec<R>>| match thread.join() {
             Ok(done) => done,
             Err(panic) => std::panic::resume_unwind(panic),
         };
-        first.iter().map(work).chain(running.into_iter().flat_map(join)).collect()
+        work(first).into_iter().chain(running.into_iter().flat_map(join)).collect()
     })
 }

@@ -383,16 +383,7 @@ impl Transaction {
 
     /// Sign in place, with the author's wallet, and return the canonical bytes.
     pub(crate) fn sign(&mut self, wallet: &Wallet) -> Vec<u8> {
-        let mut bytes = encode(self);
-        let unsigned = bytes.len() - Signature::LENGTH;
-        let signature = wallet.sign(&[TRANSACTION_DOMAIN, &bytes[..unsigned]]);
-        bytes[unsigned..].copy_from_slice(&signature.0);
-        match &mut self.envelope {
-            Envelope::Authored(authored) => authored.signature = signature,
-            Envelope::Transfer(transfer) => transfer.signature = signature,
-            Envelope::Coinbase(_) => unreachable!("a coinbase is not signed"),
-        }
-        bytes
+        self.attach(wallet.sign_hash(&self.signing_hash()))
     }
 
     /// The hash that the author signs with ECDSA.
@@ -403,12 +394,17 @@ impl Transaction {
 
     /// The canonical bytes with this signature, which is not checked here.
     pub fn signed_with(mut self, signature: Signature) -> Vec<u8> {
+        self.attach(signature)
+    }
+
+    /// As [`Transaction::signed_with`], for a caller that keeps the transaction.
+    pub(crate) fn attach(&mut self, signature: Signature) -> Vec<u8> {
         match &mut self.envelope {
             Envelope::Authored(authored) => authored.signature = signature,
             Envelope::Transfer(transfer) => transfer.signature = signature,
             Envelope::Coinbase(_) => {}
         }
-        encode(&self)
+        encode(self)
     }
 
     /// The canonical bytes, signed with the author's wallet.

@@ -1,5 +1,7 @@
 //! Wallet keys (secp256k1), and wallets in files.
 
+mod batch;
+
 use std::fmt;
 use std::path::Path;
 use std::str::FromStr;

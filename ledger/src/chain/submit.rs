@@ -3,7 +3,7 @@
 use super::pieces::pieces_before;
 use super::*;
 use crate::mempool::{Draft, Statement};
-use crate::parallel::in_parallel;
+use crate::parallel::in_parallel_parts;
 use crate::state::{Look, Memo, Overlay};
 use crate::store::{Batch, SyncMode};
 use crate::transaction::{Authored, Body, BucketKind, Envelope, FileBody, TokenOp, Version};
@@ -134,11 +134,7 @@ impl Ledger {
             }
             guesses.push(self.with_priors(&look, transaction)?);
         }
-        let signed = in_parallel(&guesses, |guess| {
-            let mut transaction = guess.clone();
-            let bytes = transaction.sign(author);
-            (transaction, bytes)
-        });
+        let signed = in_parallel_parts(&guesses, |part| sign_all(author, part));
         let mut over = Overlay::new();
         let mut accepted = Vec::with_capacity(signed.len());
         for (number, (transaction, bytes)) in (0..).zip(signed) {
@@ -325,6 +321,18 @@ impl Ledger {
         self.check_health()?;
         self.sync_store()
     }
+}
+
+/// The signed transactions, and their bytes.
+fn sign_all(author: &Wallet, unsigned: &[Transaction]) -> Vec<(Transaction, Vec<u8>)> {
+    let hashes: Vec<Hash> = unsigned.iter().map(Transaction::signing_hash).collect();
+
+    let mut signed: Vec<(Transaction, Vec<u8>)> = Vec::with_capacity(unsigned.len());
+    for (mut transaction, signature) in unsigned.iter().cloned().zip(author.sign_hashes(&hashes)) {
+        let bytes = transaction.attach(signature);
+        signed.push((transaction, bytes));
+    }
+    signed
 }
 
 pub(super) fn local_batch(rows: &[Row]) -> Batch {
