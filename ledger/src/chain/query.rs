@@ -167,6 +167,40 @@ impl Ledger {
         Ok(Some(self.logged(index, &block)?))
     }
 
+    /// As [`Ledger::transaction_at`], but faster, because it does not look for the block. `None` also if the entry is erased.
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    #[doc(hidden)]
+    pub fn bare_transaction_at(&self, index: u64) -> Result<Option<(TxId, Transaction)>> {
+        if let Some(bytes) = self.read(self.store.get(Column::Transactions, &index.to_be_bytes()))?
+            && let Ok(transaction) = Transaction::from_bytes(&bytes)
+        {
+            return Ok(Some((Transaction::id(&bytes), transaction)));
+        }
+
+        // The slow way distinguishes an erased entry from a damaged one.
+        let Some(logged) = self.transaction_at(index)? else { return Ok(None) };
+        Ok(logged.transaction.map(|transaction| (logged.txid, transaction)))
+    }
+
+    /// The same for [`Ledger::transaction`].
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    #[doc(hidden)]
+    pub fn bare_transaction(&self, txid: &TxId) -> Result<Option<Transaction>> {
+        if let Some(waiting) = self.live.lock().mempool.get(txid) {
+            return Ok(Some(waiting.transaction()));
+        }
+
+        let Some(index) = self.indexed(&txid_key(txid))? else { return Ok(None) };
+        match self.bare_transaction_at(index)? {
+            Some((found, transaction)) if found == *txid => Ok(Some(transaction)),
+            _ => Ok(None),
+        }
+    }
+
     /// Entry `index` of the log, which is in `block`.
     pub(super) fn logged(&self, index: u64, block: &Block) -> Result<Logged> {
         let bytes = self.read(self.store.get(Column::Transactions, &index.to_be_bytes()))?;

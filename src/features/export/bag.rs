@@ -23,7 +23,7 @@ use sha2::{Digest, Sha256};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use wizefs_fs::Verified;
-use wizefs_ledger::{Entry, Logged, Transaction, TreePath, TxId};
+use wizefs_ledger::{Entry, Transaction, TreePath, TxId};
 
 /// No text of a package is this many times as large as the entries of the log that it comes from.
 const TEXT_FACTOR: u64 = 64;
@@ -165,9 +165,9 @@ impl Bag<'_> {
     }
 
     fn entry(&self, index: u64) -> Result<(TxId, Transaction)> {
-        match self.export.node.ledger().transaction_at(index).map_err(errors::ledger)? {
-            Some(Logged { txid, transaction: Some(transaction), .. }) => Ok((txid, transaction)),
-            _ => Err(Error::new(Kind::Busy, "an entry was erased during the export").hint("export it again")),
+        match self.export.node.ledger().bare_transaction_at(index).map_err(errors::ledger)? {
+            Some(entry) => Ok(entry),
+            None => Err(Error::new(Kind::Busy, "an entry was erased during the export").hint("export it again")),
         }
     }
 

@@ -52,8 +52,8 @@ impl<'a> Marks<'a> {
 
     /// The change with this id, unless it is erased.
     fn change(&self, txid: &TxId) -> Result<Option<FileBody>> {
-        let logged = self.ledger.transaction(txid).map_err(errors::ledger)?;
-        Ok(logged.and_then(|logged| logged.transaction?.file().cloned()))
+        let transaction = self.ledger.bare_transaction(txid).map_err(errors::ledger)?;
+        Ok(transaction.and_then(|transaction| transaction.file().cloned()))
     }
 
     fn is_accepted(&self, entry: &Entry) -> Result<bool> {
