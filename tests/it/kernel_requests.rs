@@ -48,6 +48,21 @@ fn what_the_kernel_has_seen_it_does_not_ask_for_again() {
     root.run("unmount docs").expect(0);
 }
 
+/// Rust programs ask for birth times, which an archive does not have.
+#[test]
+fn a_walk_through_an_archive_needs_no_request_for_each_member() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    root.shell(
+        "mkdir tree; for n in $(seq 100); do echo $n > tree/$n; done; python3 -m zipfile -c docs.zip tree
+        wizefs create docs --from docs.zip --mount",
+    );
+
+    assert_eq!(walk(&root.mnt("docs", "")), 100);
+    let asked = requests(&root);
+    assert!(asked.values().sum::<u64>() < 20, "{asked:?}");
+    root.run("unmount docs").expect(0);
+}
+
 // docs: PERFORMANCE#why-creating-files-is-slow
 #[test]
 fn a_file_is_made_written_and_closed_in_four_requests() {

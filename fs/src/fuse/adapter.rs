@@ -74,6 +74,10 @@ impl Filesystem for Adapter {
         _mask: StatxMask,
         reply: ReplyStatx,
     ) {
+        if self.trust.immutable {
+            // Archives and past trees have no birth times. After this reply, the kernel stops asking for that of each file.
+            return reply.error(Errno::ENOSYS);
+        }
         match self.vfs.getattr(Ino(ino.0)) {
             Ok(attr) => {
                 let btime = (attr.stat.btime_ns != 0).then(|| time(attr.stat.btime_ns));
