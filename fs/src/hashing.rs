@@ -96,6 +96,11 @@ impl<W: Write> Hashing<W> {
         Self { writer, ..self }
     }
 
+    /// Let the caller pass the bytes to the writer. It gives the writer back with [`Hashing::writing_to`] before the end.
+    pub(crate) fn take_writer(&mut self) -> Option<Arc<dyn ContentWriter>> {
+        self.writer.take()
+    }
+
     /// Also pass the bytes to `comparison`.
     pub(crate) fn comparing(self, comparison: Arc<dyn ContentWriter>) -> Self {
         Self { comparison: Some(comparison), ..self }

@@ -350,7 +350,7 @@ fn is_kept(name: &[u8]) -> bool {
     !name.is_empty() && !name.starts_with(b"security.") && !name.starts_with(OWN_XATTRS.as_bytes())
 }
 
-/// Write `data` to `file` and hash it. Unless the content is small, it is hashed while more is received.
+/// Write `data` to `file` and hash it. Unless the content is small, one thread hashes it and another keeps it while more is received.
 fn receive(data: &mut dyn Read, file: &mut File, mut hashing: Hashing<Aside>, holes: Holes) -> FsResult<Hashed<Aside>> {
     let mut piece = vec![0; PIECE_BYTES];
     let (mut size, mut on_its_way) = (0, 0);
@@ -380,17 +380,29 @@ fn receive(data: &mut dyn Read, file: &mut File, mut hashing: Hashing<Aside>, ho
         return Ok(hashing.finish()?);
     }
     let (to_hash, received) = sync_channel::<Vec<u8>>(PIECES_AHEAD);
-    let (give_back, used) = sync_channel::<Vec<u8>>(PIECES_AHEAD);
-    std::thread::scope(|scope| {
-        let hash = move || -> io::Result<Hashed<Aside>> {
+    let (to_keep, hashed) = sync_channel::<Vec<u8>>(PIECES_AHEAD);
+    let (give_back, used) = sync_channel::<Vec<u8>>(2 * PIECES_AHEAD);
+    let writer = hashing.take_writer();
+    let hashing = std::thread::scope(|scope| {
+        let hash = move || -> io::Result<Hashing<Aside>> {
             for piece in received {
                 hashing.update(&piece)?;
+                to_keep.send(piece).map_err(io::Error::other)?;
+            }
+            Ok(hashing)
+        };
+        let keep = || {
+            for piece in hashed {
+                if let Some(writer) = &writer {
+                    writer.write(&piece);
+                }
                 // If the other side has enough buffers, this one is dropped.
                 drop(give_back.try_send(piece));
             }
-            hashing.finish()
         };
+        std::thread::Builder::new().name("keep".into()).spawn_scoped(scope, keep)?;
         let hasher = std::thread::Builder::new().name("hash".into()).spawn_scoped(scope, hash)?;
+
         let mut more = true;
         // If the hashing thread fails, `join` below returns its error.
         while to_hash.send(piece).is_ok() && more {
@@ -398,8 +410,9 @@ fn receive(data: &mut dyn Read, file: &mut File, mut hashing: Hashing<Aside>, ho
             more = take(&mut piece)?;
         }
         drop(to_hash);
-        hasher.join().unwrap_or_else(|_| Err(io::Error::other("hashing ended early"))).map_err(FsError::from)
-    })
+        hasher.join().unwrap_or_else(|_| Err(io::Error::other("hashing ended early")))
+    })?;
+    Ok(hashing.writing_to(writer).finish()?)
 }
 
 /// Fill `room` from `data`. Returns fewer bytes only at the end.
