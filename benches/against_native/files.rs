@@ -116,6 +116,8 @@ pub(crate) fn create_small(job: &Job<'_>) -> Result<u64> {
 
 pub(crate) fn create_small_files(dir: &Path, files: u64) -> Result<u64> {
     let mut content = [0x5a; BLOCK];
+    // A bucket does not store a content again that an earlier round has left.
+    content[8..40].copy_from_slice(blake3::hash(dir.as_os_str().as_encoded_bytes()).as_bytes());
     for number in 0..files {
         if number % FILES_PER_DIRECTORY == 0 {
             fs::create_dir(dir.join((number / FILES_PER_DIRECTORY).to_string()))?;
@@ -135,6 +137,13 @@ pub(crate) fn read_small(job: &Job<'_>) -> Result<u64> {
         }
     }
     Ok(job.load.small_files)
+}
+
+pub(crate) fn append_small(job: &Job<'_>) -> Result<()> {
+    for number in 0..job.load.small_files {
+        OpenOptions::new().append(true).open(small(job.dir, number))?.write_all(b"one more line\n")?;
+    }
+    Ok(())
 }
 
 pub(crate) fn stat_small(job: &Job<'_>) -> Result<u64> {

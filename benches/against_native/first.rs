@@ -1,6 +1,7 @@
 //! Work that is done once, right after writing. No step waits for the recording, and none is repeated.
 
 use crate::places::{ENCRYPTED, INDIRECT, Place};
+use crate::postponed::Postponed;
 use crate::report::Report;
 use crate::work::{Job, Load, Material, Workload, first};
 use crate::{Options, Result, files, programs};
@@ -42,8 +43,14 @@ fn walk_small(job: &Job<'_>) -> Result<u64> {
 }
 
 /// Do all steps in each place, in turns.
-pub(crate) fn measure(options: &Options, places: &[Place<'_>], load: &Load, material: &Material) -> Result<Report> {
+pub(crate) fn measure(
+    options: &Options,
+    places: &[Place<'_>],
+    load: &Load,
+    material: &Material,
+) -> Result<(Report, Postponed)> {
     let mut report = Report::of(&STEPS);
+    let mut postponed = Postponed::default();
     for round in 0..options.rounds {
         for place in places.iter().cycle().skip(round).take(places.len()) {
             eprintln!("round {} of {}: first passes in {}", round + 1, options.rounds, place.name());
@@ -56,9 +63,12 @@ pub(crate) fn measure(options: &Options, places: &[Place<'_>], load: &Load, mate
                 (step.run)(&job)?;
                 report.add(step, place.name(), start.elapsed(), None);
             }
+            postponed.measure(place, &job)?;
+
             fs::remove_dir_all(&dir)?;
             place.settle()?;
+            place.wait_until_idle()?;
         }
     }
-    Ok(report)
+    Ok((report, postponed))
 }

@@ -55,3 +55,27 @@ pub(crate) fn drop_caches() -> Result<bool> {
         Err(e) => Err(e.into()),
     }
 }
+
+/// The processor time of a node so far, without the threads that answer the kernel.
+pub(crate) fn recording_seconds(pid: u64) -> Result<f64> {
+    /// User space always sees this number.
+    const TICKS_PER_SECOND: f64 = 100.0;
+
+    let mut total = ticks(&fs::read_to_string(format!("/proc/{pid}/stat"))?)?;
+    for task in fs::read_dir(format!("/proc/{pid}/task"))? {
+        // A thread may have ended since the listing.
+        let stat = fs::read_to_string(task?.path().join("stat")).unwrap_or_default();
+        if stat.contains("(fuser") {
+            total = total.saturating_sub(ticks(&stat)?);
+        }
+    }
+    Ok(total as f64 / TICKS_PER_SECOND)
+}
+
+/// User and system time in a line of `/proc/PID/stat`: fields 14 and 15, counted after the name in parentheses.
+fn ticks(stat: &str) -> Result<u64> {
+    let Some((_, fields)) = stat.rsplit_once(") ") else { return Ok(0) };
+    let mut fields = fields.split(' ').skip(11);
+    let mut next = || fields.next().unwrap_or_default().parse::<u64>();
+    Ok(next()? + next()?)
+}

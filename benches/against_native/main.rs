@@ -11,6 +11,7 @@
 //! - `--million`, or `--million N`: also measure the memory of a node after a walk over N files, and after the kernel has
 //!   forgotten them.
 //! - `--first`: only the work that is done once, right after writing.
+//! - `--beside PROGRAM`, also more than once: another build of wizefs takes turns with this one.
 //! - `--checks`: only compare `verify` with `sha256sum`, and `log` in two buckets.
 //! - `--versions`: only compare a bucket that keeps versions with one that does not.
 //! - `WIZEFS_BENCH_PASSTHROUGH_HP` names a built `passthrough_hp` of libfuse 3.17 or newer.
@@ -26,6 +27,7 @@ mod machine;
 mod million;
 mod node;
 mod places;
+mod postponed;
 mod programs;
 mod report;
 mod versions;
@@ -47,6 +49,7 @@ struct Options {
     load: Load,
     dirs: Vec<PathBuf>,
     tree: Option<PathBuf>,
+    beside: Vec<&'static str>,
     only: String,
     million: Option<u64>,
     part: Part,
@@ -67,6 +70,7 @@ fn options() -> Result<Options> {
         load: Load::FULL,
         dirs: Vec::new(),
         tree: None,
+        beside: Vec::new(),
         only: String::new(),
         million: None,
         part: Part::Mounts,
@@ -87,6 +91,7 @@ fn options() -> Result<Options> {
             "--checks" => options.part = Part::Checks,
             "--dir" => options.dirs.push(value()?.into()),
             "--tree" => options.tree = Some(value()?.into()),
+            "--beside" => options.beside.push(value()?.leak()),
             "--only" => options.only = value()?,
             // Cargo passes this to every benchmark.
             "--bench" => {}
@@ -121,20 +126,28 @@ fn bench(options: &Options, dir: &std::path::Path) -> Result<()> {
     let node = Node::start(&base.path().join("root"))?;
     let encrypted = Node::start_encrypted(&base.path().join("encrypted"))?;
     let indirect = Node::start_indirect(&base.path().join("indirect"))?;
-    let places = places::all(base.path(), &[("wizefs", &node), (INDIRECT, &indirect), (ENCRYPTED, &encrypted)])?;
+    let mut others: Vec<Node> = Vec::new();
+    for (number, program) in options.beside.iter().enumerate() {
+        others.push(Node::start_other(program.as_ref(), &base.path().join(format!("other-{number}")))?);
+    }
+
+    let mut nodes = vec![("wizefs", &node), (INDIRECT, &indirect), (ENCRYPTED, &encrypted)];
+    nodes.extend(options.beside.iter().copied().zip(&others));
+    let places = places::all(base.path(), &nodes)?;
     let load = options.load.for_first_passes();
-    let report = first::measure(options, &places, &load, &material("first-material", &load)?)?;
+    let (report, postponed) = first::measure(options, &places, &load, &material("first-material", &load)?)?;
     report.print(
         &format!("First passes: {}", machine::describe(base.path())?),
         &places,
         (options, &load),
         &first::PAIRS,
     )?;
+    postponed.print(&places)?;
     if options.part == Part::Mounts {
         repeat(options, base.path(), &places, &node, &material("material", &options.load)?)?;
     }
     drop(places);
-    [node, encrypted, indirect].into_iter().try_for_each(Node::stop)?;
+    [node, encrypted, indirect].into_iter().chain(others).try_for_each(Node::stop)?;
     match options.million {
         Some(files) => million::walk(&base.path().join("million"), files),
         None => Ok(()),

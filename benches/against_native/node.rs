@@ -1,7 +1,7 @@
 //! A separate node with one mounted bucket.
 
 use crate::Result;
-use crate::machine::said;
+use crate::machine::{self, said};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -23,6 +23,7 @@ enum Kind {
 }
 
 pub(crate) struct Node {
+    program: PathBuf,
     root: PathBuf,
     kind: Kind,
     pid: u64,
@@ -54,7 +55,16 @@ impl Node {
     }
 
     fn start_with(root: &Path, kind: Kind, fill: impl FnOnce(&Path) -> Result<()>) -> Result<Node> {
-        let mut node = Node { root: root.to_owned(), kind, pid: 0, stopped: true };
+        Node::start_program(Path::new(env!("CARGO_BIN_EXE_wizefs")), root, kind, fill)
+    }
+
+    /// Start a node of another build of wizefs.
+    pub(crate) fn start_other(program: &Path, root: &Path) -> Result<Node> {
+        Node::start_program(program, root, Kind::Plain, |_| Ok(()))
+    }
+
+    fn start_program(program: &Path, root: &Path, kind: Kind, fill: impl FnOnce(&Path) -> Result<()>) -> Result<Node> {
+        let mut node = Node { program: program.to_owned(), root: root.to_owned(), kind, pid: 0, stopped: true };
         let passphrase: &[&str] = if kind == Kind::Encrypted { &["--extpass", "echo bench"] } else { &[] };
         let flags: &[&str] = match kind {
             Kind::Plain | Kind::Indirect => &[],
@@ -81,7 +91,7 @@ impl Node {
     }
 
     fn wizefs(&self, args: &[&str]) -> Result<String> {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_wizefs"));
+        let mut command = Command::new(&self.program);
         if self.kind == Kind::Indirect {
             command.env("WIZEFS_PASSTHROUGH", "off");
         }
@@ -125,6 +135,10 @@ impl Node {
             }
         }
         Ok(paths.len() as u64)
+    }
+
+    pub(crate) fn recording_seconds(&self) -> Result<f64> {
+        machine::recording_seconds(self.pid)
     }
 
     /// Reset [`Node::peak_memory`].

@@ -120,6 +120,26 @@ impl Place<'_> {
         }
     }
 
+    pub(crate) fn recording_seconds(&self) -> Result<f64> {
+        match self {
+            Place::Native(_) | Place::Other(_) => Ok(0.0),
+            Place::Wizefs(_, node) => node.recording_seconds(),
+        }
+    }
+
+    /// After `sync`, a node still indexes its history, from its next poll on. That must not slow down the next place.
+    pub(crate) fn wait_until_idle(&self) -> Result<()> {
+        let Place::Wizefs(_, node) = self else { return Ok(()) };
+        std::thread::sleep(Duration::from_millis(500));
+        loop {
+            let before = node.recording_seconds()?;
+            std::thread::sleep(Duration::from_millis(100));
+            if node.recording_seconds()? - before < 0.015 {
+                return Ok(());
+            }
+        }
+    }
+
     /// Wait until background work is finished and everything is on the disk. Returns how long the recording took.
     pub(crate) fn settle(&self) -> Result<Duration> {
         match self {

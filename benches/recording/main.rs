@@ -19,10 +19,6 @@ type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
 /// Number of files in each directory.
 const FILES_PER_DIRECTORY: u64 = 1_000;
-/// Names of the threads of a node that record, as the kernel shows them.
-const RECORDERS: [&str; 6] = ["settle", "pulse", "deliver", "sealer", "miner", "rocksdb"];
-/// Ticks per second in which the kernel reports processor time. User space always sees this number.
-const TICKS: f64 = 100.0;
 
 struct Options {
     files: u64,
@@ -162,14 +158,14 @@ struct Done {
 
 fn record(node: &Node, tree: &Path, options: &Options) -> Result<Done> {
     let files = options.files;
-    let before = node.processor_seconds()?;
+    let before = machine::recording_seconds(node.pid)?;
     let puts = node.transactions()?;
     let copy = copy(tree, &node.root.join("mnt/bench/tree"), options.copiers)?;
-    let busy = node.processor_seconds()? - before;
+    let busy = machine::recording_seconds(node.pid)? - before;
     let start = Instant::now();
     node.wizefs(&["sync", "bench"])?;
     let lag = start.elapsed();
-    let busy_in_all = node.processor_seconds()? - before;
+    let busy_in_all = machine::recording_seconds(node.pid)? - before;
     let made = node.transactions()? - puts;
     if made < files {
         return Err(format!("{made} transactions are final of {files} files").into());
@@ -241,20 +237,6 @@ impl Node {
         self.status()?["ledger"]["transactions"].as_u64().ok_or_else(|| "the status counts no transactions".into())
     }
 
-    /// Processor time of the threads that record, including those that have ended: the time of the process without its other
-    /// threads.
-    fn processor_seconds(&self) -> Result<f64> {
-        let mut ticks = ticks(&fs::read_to_string(format!("/proc/{}/stat", self.pid))?)?;
-        for task in fs::read_dir(format!("/proc/{}/task", self.pid))? {
-            let task = task?.path();
-            let Ok(name) = fs::read_to_string(task.join("comm")) else { continue };
-            if !RECORDERS.iter().any(|recorder| name.starts_with(recorder)) {
-                ticks = ticks.saturating_sub(self::ticks(&fs::read_to_string(task.join("stat")).unwrap_or_default())?);
-            }
-        }
-        Ok(ticks as f64 / TICKS)
-    }
-
     /// The peak memory of the node, in bytes.
     fn peak_memory(&self) -> Result<u64> {
         let status = fs::read_to_string(format!("/proc/{}/status", self.pid))?;
@@ -266,14 +248,6 @@ impl Node {
         self.stopped = true;
         self.wizefs(&["stop"]).map(drop)
     }
-}
-
-/// User and system time in a line of `/proc/PID/stat`: fields 14 and 15, counted after the name in parentheses.
-fn ticks(stat: &str) -> Result<u64> {
-    let Some((_, fields)) = stat.rsplit_once(") ") else { return Ok(0) };
-    let mut fields = fields.split(' ').skip(11);
-    let mut next = || fields.next().unwrap_or_default().parse::<u64>();
-    Ok(next()? + next()?)
 }
 
 impl Drop for Node {
