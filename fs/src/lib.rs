@@ -12,6 +12,8 @@ pub mod actor;
 pub mod any_bucket;
 mod baseline;
 pub mod bucket;
+#[doc(hidden)]
+pub mod busy;
 mod case_sensitivity;
 pub mod change;
 pub mod cipher;

@@ -391,8 +391,6 @@ impl LoopbackFs {
         if writable {
             self.recorder.end_write(&handle.inode, flushed);
             self.end_unseen(&handle.inode);
-        } else {
-            self.recorder.queue.note_reader();
         }
         self.recorder.end_route(&handle.inode);
     }

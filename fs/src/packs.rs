@@ -35,7 +35,7 @@ use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::SystemTime;
+use std::time::{Duration, Instant, SystemTime};
 
 /// A pack is closed when it has this many bytes,
 const PACK_BYTES: u64 = 16 << 20;
@@ -51,6 +51,12 @@ const FLOOR_BYTES: (u64, u64) = (256 << 20, 8 << 30);
 
 /// Below that floor, packs on their way to a store may still take a quarter of the free space, up to this many bytes.
 const TRANSIT_BYTES: u64 = 64 << 20;
+
+/// The disk is not asked for its free space again within this time,
+const CAPACITY_CACHED: Duration = Duration::from_millis(10);
+
+/// if the packs had this many bytes left.
+const CAPACITY_MARGIN: u64 = 256 << 20;
 
 /// The kept contents of one bucket.
 pub struct Packs {
@@ -99,6 +105,8 @@ struct State {
     folder_time: Option<SystemTime>,
     /// The number of packs that have gone.
     removals: u64,
+    /// When the disk was last asked, and the bytes that it allowed the packs then.
+    disk_capacity: Option<(Instant, u64)>,
     remote: Remote,
 }
 

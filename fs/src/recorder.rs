@@ -7,6 +7,7 @@ mod actors;
 mod edits;
 mod ends;
 mod examine;
+mod folder_checks;
 mod foreign;
 mod former_names;
 mod found;
@@ -18,6 +19,7 @@ mod open_files;
 mod puts;
 mod queue;
 mod recorded;
+mod removed_saves;
 mod routes;
 mod saves;
 mod snapshots;
@@ -109,6 +111,8 @@ pub struct Recorder {
     pub(crate) is_closing: AtomicBool,
     pub(crate) snapshots: Snapshots,
     pub(crate) saves: Saves,
+    folder_checks: Mutex<folder_checks::FolderChecks>,
+    removed_saves: Mutex<removed_saves::RemovedSaves>,
     /// For the puts in the stream that wait for their hashes.
     pub(crate) this: OnceLock<Weak<Recorder>>,
     namespace: Mutex<()>,
@@ -203,6 +207,8 @@ impl Recorder {
             is_closing: AtomicBool::new(false),
             snapshots: Snapshots::default(),
             saves: Saves::default(),
+            folder_checks: Mutex::default(),
+            removed_saves: Mutex::default(),
             this: OnceLock::new(),
             namespace: Mutex::new(()),
             making: RwLock::default(),
@@ -233,6 +239,11 @@ impl Recorder {
     /// Whether people may edit the files without wizefs.
     pub(crate) fn is_adopted(&self) -> bool {
         self.behind.get().map_or_else(|| self.snapshots.is_adopted.load(Ordering::Acquire), |behind| behind.is_adopted)
+    }
+
+    /// Whether nobody notices that a file is kept open. A network file system keeps a name for a removed file that is open.
+    pub(crate) fn is_own_and_local(&self, inode: &Inode) -> bool {
+        !self.shared && self.leases.are_sound_for(inode)
     }
 
     /// Notify the kernel that the attributes of `inode` have changed without a request.
@@ -305,7 +316,7 @@ impl Recorder {
         let mut names: Vec<Name> = Vec::new();
         let mut at = dir.clone();
         while at.ino != Ino::ROOT {
-            let name = current_name(&at)?;
+            let name = self.current_name(&at)?;
             at = name.parent.clone();
             names.push(name);
         }
@@ -349,7 +360,7 @@ impl Recorder {
     pub fn imply_dirs(&self, dir: &Arc<Inode>, rows: &mut Vec<Row>) -> FsResult<()> {
         let (mut at, mut dirs) = (dir.clone(), Vec::new());
         while at.ino != Ino::ROOT && !at.recorded.load(Ordering::Acquire) {
-            let name = current_name(&at)?;
+            let name = self.current_name(&at)?;
             let parent = name.parent.clone();
             dirs.push((at, name));
             at = parent;
@@ -653,17 +664,6 @@ impl Dirty {
             received: None,
         }
     }
-}
-
-/// The name under which the directory is in the backing now.
-fn current_name(dir: &Arc<Inode>) -> FsResult<Name> {
-    debug_assert_eq!(dir.kind, Kind::Directory);
-    for name in dir.names() {
-        if name.holds(dir)? {
-            return Ok(name);
-        }
-    }
-    Err(FsError::os("directory moved behind the mount", Errno::STALE))
 }
 
 /// A name in the form that intents and rows use.

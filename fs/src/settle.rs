@@ -467,20 +467,19 @@ impl Recorder {
         content: Settled,
         evidence: Evidence,
     ) -> FsResult<Option<u64>> {
-        self.report_pending(names, inode, dirty, stat, (content, evidence), None)
+        self.report_pending(names, (inode, self.inode_row(inode.id)?), dirty, stat, (content, evidence), None)
     }
 
     /// As [`Recorder::report_content`], for puts that may still wait for their hashes.
     pub(crate) fn report_pending(
         &self,
         names: &Namespace<'_>,
-        inode: &Arc<Inode>,
+        (inode, row): (&Arc<Inode>, Option<InodeRow>),
         dirty: &Dirty,
         stat: &Stat,
         (content, evidence): (Settled, Evidence),
         pending: Option<Pending>,
     ) -> FsResult<Option<u64>> {
-        let row = self.inode_row(inode.id)?;
         let links = self.current_links(inode, row.as_ref())?;
         let intents = dirty.intents.clone();
         if links.is_empty() {

@@ -1,5 +1,6 @@
 //! The numbered stream of changes. A change gets its number under the namespace lock; a thread delivers it to the sink later.
 
+mod pace;
 mod pending;
 mod touched;
 
@@ -11,6 +12,7 @@ use crate::error::{FsError, FsResult};
 use crate::path::BucketPath;
 use crate::removed::Removed;
 use crate::replaceable_sink::ReplaceableSink;
+use pace::BACKLOG_MAX;
 use parking_lot::{Condvar, Mutex, MutexGuard};
 use rustix::io::Errno;
 use std::collections::{BTreeMap, HashMap, VecDeque};
@@ -21,20 +23,8 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use touched::Touched;
 
-/// Items delivered in one batch.
-const BATCH_MAX: usize = 512;
 /// Number of undelivered changes at which operations begin to wait.
 const QUEUE_MAX: usize = 16_384;
-/// Delivery begins when there was no new change for this long, because signing would take time from the programs that make them,
-const CALM: Duration = Duration::from_millis(10);
-/// or when a change has waited for this long,
-const LATE: Duration = Duration::from_secs(2);
-/// or when this many changes wait, or when a thread waits for them.
-const BACKLOG_MAX: usize = QUEUE_MAX / 2;
-/// Saves are frozen in bursts, with pauses that are longer than [`CALM`].
-const CALM_AFTER_FROZEN: Duration = Duration::from_millis(50);
-/// Replaces [`LATE`] for frozen saves. Their delivery includes hashing, so it waits as long as the workers do.
-const LATE_IF_FROZEN: Duration = Duration::from_secs(4);
 /// Number of delivered items that are removed before another thread may have the lock.
 const TURN: usize = 32;
 /// Number of waiting changes from which removed files are freed later.
@@ -56,20 +46,21 @@ pub struct Stream {
     pub(crate) touched: Touched,
 }
 
+#[derive(Default)]
 struct State {
     last: u64,
     delivered: u64,
     queue: VecDeque<Queued>,
-    /// Until when programs count as busy.
-    busy_until: Instant,
+    /// The bytes of the frozen files in the queue.
+    frozen_bytes: u64,
     /// Rows that are not in the sink yet, each with the position after which the sink has it.
     unwritten: HashMap<Vec<u8>, (u64, Option<Vec<u8>>)>,
     /// Number of items queued and written. Rows without a change count too.
     handed: u64,
     written: u64,
     problem: Option<SinkError>,
-    /// Whether a thread waits for delivery.
-    awaited: bool,
+    /// A thread waits until this many items are written.
+    awaited: u64,
     /// Since when a program or a client has waited for the next delivery.
     blocked_since: Option<Instant>,
     stopping: bool,
@@ -90,7 +81,10 @@ type Then = Box<dyn FnOnce() + Send>;
 /// An item in the queue. The delivery thread reads it without the lock.
 struct Queued {
     item: Arc<Item>,
-    then: Option<Then>,
+    then: Vec<Then>,
+    since: Instant,
+    /// When its delivery must begin. No later item has an earlier one.
+    deadline: Instant,
 }
 
 impl std::fmt::Debug for Stream {
@@ -126,19 +120,7 @@ impl Stream {
         let last = sink.last_number()?;
         let stream = Arc::new(Self {
             sink: Arc::new(ReplaceableSink::new(sink)),
-            state: Mutex::new(State {
-                last,
-                delivered: last,
-                queue: VecDeque::new(),
-                busy_until: Instant::now(),
-                unwritten: HashMap::new(),
-                handed: 0,
-                written: 0,
-                problem: None,
-                awaited: false,
-                blocked_since: None,
-                stopping: false,
-            }),
+            state: Mutex::new(State { last, delivered: last, ..State::default() }),
             work: Condvar::new(),
             progress: Condvar::new(),
             deliverer: Mutex::new(None),
@@ -288,7 +270,12 @@ impl Stream {
     pub fn note_then(&self, rows: Vec<Row>, then: impl FnOnce(u64) + Send + 'static) {
         let mut state = self.state.lock();
         let last = state.last;
-        self.push(&mut state, Item { rows, ..Item::default() }, Some(Box::new(move || then(last))));
+        let then: Then = Box::new(move || then(last));
+        match state.queue.back_mut() {
+            // Empty items would fill the queue.
+            Some(newest) if rows.is_empty() => newest.then.push(then),
+            _ => self.push(&mut state, Item { rows, ..Item::default() }, Some(then)),
+        }
     }
 
     fn push(&self, state: &mut State, item: Item, then: Option<Then>) {
@@ -298,9 +285,7 @@ impl Stream {
             state.unwritten.insert(row.key.clone(), (at, row.value.clone()));
         }
         self.touched.add(item.rows.iter().map(|row| row.key.as_slice()));
-        let calm = if item.pending.is_some() { CALM_AFTER_FROZEN } else { CALM };
-        state.busy_until = state.busy_until.max(Instant::now() + calm);
-        state.queue.push_back(Queued { item: Arc::new(item), then });
+        state.enqueue(item, then, Instant::now());
         if matches!(state.queue.len(), 1 | BACKLOG_MAX) {
             self.work.notify_one();
         }
@@ -389,7 +374,8 @@ impl Stream {
 
     /// Deliver without waiting for programs to pause.
     pub(crate) fn hurry(&self) {
-        self.state.lock().awaited = true;
+        let mut state = self.state.lock();
+        state.awaited = state.handed;
         self.work.notify_one();
     }
 
@@ -412,7 +398,7 @@ impl Stream {
         if is_blocking {
             state.blocked_since.get_or_insert_with(Instant::now);
         }
-        state.awaited = true;
+        state.awaited = state.handed;
         self.work.notify_one();
         self.progress.wait(state);
     }
@@ -455,8 +441,6 @@ impl Stream {
 
     fn deliver(&self) {
         yield_to_programs();
-        // Number of items that have waited long enough.
-        let mut due = 0;
         loop {
             let items = {
                 let mut state = self.state.lock();
@@ -466,11 +450,7 @@ impl Stream {
                 if state.queue.is_empty() {
                     return;
                 }
-                if due == 0 {
-                    self.gather(&mut state);
-                    due = state.queue.len();
-                }
-                state.awaited = false;
+                self.wait_for_turn(&mut state);
                 state.next_items()
             };
             self.removed.free();
@@ -478,7 +458,6 @@ impl Stream {
             let mut state = self.state.lock();
             match taken {
                 Ok(count) => {
-                    due = due.saturating_sub(count);
                     state.problem = None;
                     State::taken(&mut state, count);
                     state.blocked_since = None;
@@ -498,33 +477,9 @@ impl Stream {
             self.progress.notify_all();
         }
     }
-
-    /// Wait while programs keep making changes, but not for too long.
-    fn gather(&self, state: &mut MutexGuard<'_, State>) {
-        let start = Instant::now();
-        let is_frozen = state.queue.front().is_some_and(|first| first.item.pending.is_some());
-        let late = if is_frozen { LATE_IF_FROZEN } else { LATE };
-
-        while !state.is_urgent() && start.elapsed() < late {
-            let left = state.busy_until.saturating_duration_since(Instant::now());
-            if left.is_zero() {
-                break;
-            }
-            self.work.wait_for(state, left);
-        }
-    }
 }
 
 impl State {
-    fn is_urgent(&self) -> bool {
-        self.awaited || self.stopping || self.queue.len() >= BACKLOG_MAX
-    }
-
-    /// The first items of the queue. They stay there until the sink has accepted them.
-    fn next_items(&self) -> Vec<Arc<Item>> {
-        self.queue.iter().take(BATCH_MAX).map(|queued| queued.item.clone()).collect()
-    }
-
     /// The sink has the first `count` items of the queue. Other threads get the lock in between, because a program may wait for
     /// it.
     fn taken(state: &mut MutexGuard<'_, Self>, count: usize) {
@@ -532,9 +487,10 @@ impl State {
             if at % TURN == TURN - 1 {
                 MutexGuard::bump(state);
             }
-            let Some(Queued { item, then }) = state.queue.pop_front() else { return };
+            let Some(Queued { item, then, .. }) = state.queue.pop_front() else { return };
+            state.frozen_bytes -= item.frozen_bytes();
             state.written += 1;
-            if let Some(then) = then {
+            for then in then {
                 then();
             }
             let written = state.written;

@@ -2,6 +2,7 @@
 //! for long are listed. A program whose request is never answered could not even be killed.
 
 use super::burst::Burst;
+use crate::busy;
 use crate::meter;
 use crate::vfs::Ino;
 use fuser::{
@@ -114,6 +115,7 @@ impl Watch {
         // If `act` panics, unwinding drops the reply, and the program gets EIO. The thread continues with the next request.
         let ended = catch_unwind(AssertUnwindSafe(act));
         slot.lock().now = None;
+        busy::note_request();
         meter::answered(operation, since.elapsed());
         if ended.is_err() {
             tracing::error!(operation, ino = ino.0, pid = req.pid(), "a request ended in a panic, its program got EIO");

@@ -10,6 +10,7 @@ use crate::path::BucketPath;
 use crate::ranges::Ranges;
 use parking_lot::Mutex;
 use std::fs::File;
+use std::os::fd::OwnedFd;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Instant;
@@ -231,6 +232,8 @@ pub(crate) struct Frozen {
     pub(crate) occasion: Occasion,
     /// It is opened when it is needed, because thousands of views may wait.
     pub(crate) file: Mutex<Option<Arc<File>>>,
+    /// Keeps the descriptor of a removed file open, which cannot be opened by name again.
+    pub(crate) pinned: Mutex<Option<Arc<OwnedFd>>>,
     pub(crate) number: OnceLock<u64>,
     /// These three are from the file's [`Tracking`] at that instant.
     pub(crate) baseline: Baseline,

@@ -85,7 +85,7 @@ impl LoopbackFs {
             let finished = || -> FsResult<_> {
                 give_to(place, who, mode)?;
                 let stat = inodes.stat_of(&file)?;
-                Ok((stat, if through { None } else { Some(inodes.relieved(|| reopen(&file, OFlags::PATH))?) }))
+                Ok((stat, if through { None } else { Some(self.descriptor_to_keep(place, &file)?) }))
             };
             let (stat, path) = finished().inspect_err(|_| take_back(place, AtFlags::empty()))?;
             Ok(match path {
@@ -108,6 +108,17 @@ impl LoopbackFs {
         writing.moves_unseen = can_be_mapped;
         drop((writing, making));
         Ok((inode, file, stat))
+    }
+
+    /// The descriptor for the inode of a new file. If it can read, hashing need not open the file again.
+    fn descriptor_to_keep(&self, place: &Place<'_>, file: &OwnedFd) -> FsResult<File> {
+        // The permissions of the file may forbid reading.
+        if self.recorder.is_own_and_local(&place.dir)
+            && let Ok(reader) = reopen(file, OFlags::RDONLY | OFlags::NOATIME)
+        {
+            return Ok(reader);
+        }
+        self.recorder.inodes.relieved(|| reopen(file, OFlags::PATH))
     }
 
     /// Create a file without a name. It is recorded when it gets one.
@@ -174,8 +185,8 @@ impl LoopbackFs {
         let target = open_place(&self.recorder.inodes, &to)?;
         let mut locked = target.as_ref().map(|(target, _)| (&**target, target.writing.lock()));
         self.recorder.check_name(expected, locked.as_ref().map(|(target, writing)| (*target, &**writing)))?;
-        if let (Some((target, _)), Some((_, writing))) = (&target, &mut locked) {
-            self.recorder.keep_saves(&names, target, writing);
+        if let (Some((target, before)), Some((_, writing))) = (&target, &mut locked) {
+            self.recorder.keep_saves(&names, target, writing, before);
             let is_repeated = |row: &InodeRow| row.content.hashes() == Some(&hashed.hashes) && !row.is_foreign();
             mark =
                 mark.max(self.recorder.inode_row(target.id)?.filter(is_repeated).map_or(Mark::None, |row| row.mark()));

@@ -227,7 +227,7 @@ impl LoopbackFs {
         }
         let mut writing = inode.writing.lock();
         self.recorder.check_name(expected, Some((&inode, &writing)))?;
-        self.recorder.keep_saves(&names, &inode, &mut writing);
+        self.recorder.keep_saves(&names, &inode, &mut writing, &before);
         let intent = Intent::Remove { at: place.at(), inode: inode.id.0 };
         let (id, ()) = self.with_intent(intent, who, || place.unlink(AtFlags::empty()))?;
         inode.drop_name(place.dir.ino, name);
@@ -246,11 +246,9 @@ impl LoopbackFs {
         Ok(self.recorder.stream.last())
     }
 
-    /// Only on the bucket's own local disk, because a network file system keeps a name for a removed file that is open.
     fn free_later(&self, inode: &Inode, before: &Stat) {
         let recorder = &self.recorder;
-        if !recorder.shared
-            && recorder.leases.are_sound_for(inode)
+        if recorder.is_own_and_local(inode)
             && let Ok(file) = inode.fd()
         {
             recorder.stream.free_later(file, before.blocks.saturating_mul(512), recorder.inodes.spare_descriptors());
@@ -269,8 +267,10 @@ impl LoopbackFs {
         let was_last = before.nlink == 1 && inode.names().is_empty() && !self.recorder.shared;
         let after = if was_last { None } else { inode.stat_named()? };
         let Some(after) = after else {
-            // If the last content was not recorded, its size at the last report is not known here.
-            let recorded = if writing.dirty.is_some() { u64::MAX } else { before.size };
+            let mut recorded = before.size;
+            if writing.dirty.is_some() {
+                recorded = recorded.max(inode.edits().tracking.lock().logged_size.unwrap_or(u64::MAX));
+            }
             self.recorder.outboards.forget(inode.id.0, recorded);
             inode.note_unlinked();
             self.recorder.stream.note(Vec::from_iter(self.recorder.forget_time(inode.id)?));

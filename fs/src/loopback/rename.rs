@@ -92,8 +92,8 @@ impl LoopbackFs {
             Some((target, _)) if !same => Some(target.writing.lock()),
             _ => None,
         };
-        if let (Some((target, _)), Some(writing)) = (&target, &mut target_writing) {
-            self.recorder.keep_saves(&names, target, writing);
+        if let (Some((target, replaced)), Some(writing)) = (&target, &mut target_writing) {
+            self.recorder.keep_saves(&names, target, writing, replaced);
         }
         let noted = self.recorder.note_if_changed(&inode, &writing, &before)?;
         let intent = Intent::Rename { from: from.at(), to: to.at(), inode: inode.id.0 };

@@ -3,6 +3,7 @@
 use super::check::{intact_records, record_in};
 use super::index::{Index, Indexed, Location, PackKey, PackRows};
 use super::record::Id;
+use super::{CAPACITY_CACHED, CAPACITY_MARGIN};
 use super::{Pack, Packs, State, parse_name};
 use crate::error::{FsError, FsResult};
 use rustix::io::Errno;
@@ -12,6 +13,7 @@ use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Instant;
 
 /// The error of a [`Fetch`] whose store does not answer.
 pub const STORE_AWAY: Errno = Errno::NOLINK;
@@ -278,7 +280,17 @@ impl Packs {
     /// Returns whether `more` bytes fit then. The packs that were used longest ago go first.
     pub(super) fn evict_for(&self, state: &mut State, more: u64, limit: u64) -> FsResult<bool> {
         let limit = if state.remote.evicts || state.remote.fetch.is_none() { limit } else { u64::MAX };
-        let most = self.capacity_with(state.local_bytes(), limit)?;
+        let needed = state.local_bytes().saturating_add(more);
+        if let Some((at, capacity)) = state.disk_capacity
+            && at.elapsed() < CAPACITY_CACHED
+            && needed <= limit.min(capacity.saturating_sub(CAPACITY_MARGIN))
+        {
+            return Ok(true);
+        }
+
+        let capacity = self.capacity_with(state.local_bytes(), u64::MAX)?;
+        state.disk_capacity = Some((Instant::now(), capacity));
+        let most = capacity.min(limit);
         let fits = |state: &State| state.local_bytes().saturating_add(more) <= most;
         if fits(state) || state.remote.cached_bytes == 0 || state.remote.fetch.is_none() {
             return Ok(fits(state));

@@ -9,7 +9,7 @@ use crate::change::{Cause, Evidence, Mark};
 use crate::content::Aside;
 use crate::error::FsResult;
 use crate::hashing::Hashed;
-use crate::inode::{Dirty, EditState, Frozen, Inode, Occasion, View, Writing};
+use crate::inode::{Dirty, EditState, Frozen, Inode, LARGE_BYTES, Occasion, View, Writing};
 use crate::lease::LeaseAnswer;
 use crate::mark::Completion;
 use crate::meter::HASHED_BYTES;
@@ -89,7 +89,8 @@ impl Recorder {
         if !is_captured {
             view.abandon();
         }
-        let mark = Recorder::next_mark(inode, dirty, self.inode_row(inode.id)?.as_ref(), &Settled::Open);
+        let row = self.inode_row(inode.id)?;
+        let mark = Recorder::next_mark(inode, dirty, row.as_ref(), &Settled::Open);
         let mut tracking = inode.edits().tracking.lock();
         if writing.writers > 0 && !state.has_unseen_writer {
             // From now on, a recovery can compare a new file too.
@@ -102,6 +103,7 @@ impl Recorder {
             view,
             occasion,
             file: Mutex::default(),
+            pinned: Mutex::default(),
             number: OnceLock::new(),
             result: OnceLock::new(),
         });
@@ -110,7 +112,7 @@ impl Recorder {
         let always_new = Dirty { mtime_before_ns: i64::MIN, ..Dirty::new(Vec::new(), dirty.cause, &stat) };
         let content = (Settled::Open, Evidence::OpenWriters);
         let pending = self.pending(inode, &frozen);
-        let reported = self.report_pending(names, inode, &always_new, &stat, content, Some(pending))?;
+        let reported = self.report_pending(names, (inode, row), &always_new, &stat, content, Some(pending))?;
         if reported.is_none() {
             self.note_orphan(inode, dirty, state);
         }
@@ -143,6 +145,7 @@ impl Recorder {
     fn pending(&self, inode: &Arc<Inode>, frozen: &Arc<Frozen>) -> Pending {
         let recorder = self.this.get().cloned().unwrap_or_default();
         let is_slow = frozen.is_large();
+        let bytes = frozen.view.size.min(LARGE_BYTES);
         let inode = Arc::clone(inode);
         let frozen = Arc::clone(frozen);
 
@@ -152,7 +155,7 @@ impl Recorder {
             }
             frozen.result.get().map(|(completion, _)| *completion)
         };
-        Pending::Hashes { is_slow, compute: Box::new(compute) }
+        Pending::Hashes { bytes, is_slow, compute: Box::new(compute) }
     }
 
     /// The paths of the large frozen files. Later changes wait for their hashes.
@@ -199,6 +202,7 @@ impl Recorder {
             }
             frozen.view.abandon();
             *frozen.file.lock() = None;
+            *frozen.pinned.lock() = None;
         }
     }
 

@@ -90,7 +90,7 @@ impl Recorder {
 
         for name in inode.names() {
             let folder = if writes { self.recorded_path(&name.parent, &name.name).map(drop) } else { Ok(()) };
-            match folder.and_then(|()| name.holds(inode)) {
+            match folder.and_then(|()| self.is_still_at(inode, &name)) {
                 Ok(true) => {}
                 Err(error) if error.errno() != Errno::STALE => return Err(error),
                 _ => lost.push(name),

@@ -2,6 +2,8 @@
 //!
 //! It decides which file is next, and when programs must wait because there are too many.
 
+use crate::busy::{self, Backlog};
+use crate::change::Cause;
 use crate::inode::{Inode, Writing};
 use parking_lot::{Condvar, Mutex};
 use std::collections::{BTreeMap, HashMap, VecDeque};
@@ -17,16 +19,12 @@ const FILE_BYTES_MAX: u64 = WAITING_BYTES_MAX / 4;
 /// How long a file rests after its last writer before it is hashed. A program that writes a temporary file and renames it has
 /// finished by then, so that there is only one put, with the final name.
 pub(super) const REST: Duration = Duration::from_millis(100);
-/// While programs are busy, hashing waits until no file was closed for at least this long, because it would take time from them,
-const CALM: Duration = Duration::from_millis(20);
-/// unless a file has waited for this long,
+/// Hashing waits while programs are busy, unless a file has waited for this long,
 const LATE: Duration = Duration::from_secs(4);
 /// or this many files are waiting.
 const BACKLOG_MAX: usize = 16_384;
-/// The bytes that a busy program writes in a millisecond, even to a slow disk. So the calm after a large file must be longer.
-const BUSY_BYTES_PER_MS: u64 = 50_000;
-/// From this many waiting files on, hashing takes so long that it also waits for programs that only read.
-const BATCH_MIN: usize = 256;
+/// Number of files that take their turn together. Waking a worker for each would cost more than their hashes.
+const BATCH: usize = 32;
 /// A file that changes all the time is hashed at most once in this many times its hash time,
 const REHASH_FACTOR: u32 = 10;
 /// but at least this often.
@@ -45,8 +43,6 @@ pub struct Queue {
 struct QueueState {
     ready: VecDeque<Arc<Inode>>,
     later: BTreeMap<(Instant, u64), Arc<Inode>>,
-    /// Until when programs count as busy.
-    busy_until: Option<Instant>,
     /// All files in `ready` and `later`, so that each waits only once.
     waiting: HashMap<u64, Waiting>,
     /// Number of bytes that will be hashed soon.
@@ -79,17 +75,19 @@ impl Queue {
         let due = writing.due(now);
         // A file that is not hashed soon must not make programs wait.
         let bytes = if due > now + REST { 0 } else { inode.likely_size().min(FILE_BYTES_MAX) };
-        let mut state = self.state.lock();
-        state.note_close(now, bytes);
-        state.push_later(inode, due, bytes, &self.work);
+        if writing.dirty.as_ref().is_some_and(|dirty| dirty.cause == Cause::Mount) {
+            busy::note_written(bytes);
+        }
+        self.state.lock().push_later(inode, due, bytes, &self.work);
     }
 
-    /// A program has closed a file that it has only read.
-    pub(crate) fn note_reader(&self) {
-        let mut state = self.state.lock();
-        if state.later.len() >= BATCH_MIN {
-            state.note_close(Instant::now(), 0);
+    /// End the rest of a file, if it is in the queue. Returns whether it is.
+    pub(crate) fn hurry(&self, inode: &Arc<Inode>) -> bool {
+        let is_waiting = self.state.lock().waiting.contains_key(&inode.id.0);
+        if is_waiting {
+            self.push_ready(inode);
         }
+        is_waiting
     }
 
     fn push_ready(&self, inode: &Arc<Inode>) {
@@ -127,7 +125,7 @@ impl Queue {
                 }
                 return Some((inode, waited.map_or(now, |waiting| waiting.since)));
             }
-            match state.next_turn(now) {
+            match state.next_turn(busy::until()) {
                 Some(turn) if turn <= now => {
                     state.take_rested(now);
                     if state.ready.len() > 1 {
@@ -186,12 +184,6 @@ impl QueueState {
         self.waiting.len() >= WAITING_MAX || self.bytes >= WAITING_BYTES_MAX
     }
 
-    /// A program has closed a file, and may need as long for its next one. The last file of a burst waits only for its own rest.
-    fn note_close(&mut self, now: Instant, bytes: u64) {
-        let calm = Duration::from_millis(bytes / BUSY_BYTES_PER_MS).clamp(CALM, REST);
-        self.busy_until = self.busy_until.max(Some(now + calm));
-    }
-
     fn push_later(&mut self, inode: &Arc<Inode>, due: Instant, bytes: u64, work: &Condvar) {
         if self.waiting.contains_key(&inode.id.0) {
             return;
@@ -206,11 +198,13 @@ impl QueueState {
         }
     }
 
-    /// Move all files that have rested to `ready` together, because waking a worker for each of many small files costs more than
-    /// their hashes.
+    /// Move a batch of the files that have rested to `ready`.
     fn take_rested(&mut self, now: Instant) {
-        let resting = self.later.split_off(&(now, u64::MAX));
-        for ((_, id), inode) in std::mem::replace(&mut self.later, resting) {
+        while self.ready.len() < BATCH
+            && let Some(first) = self.later.first_entry()
+            && first.key().0 <= now
+        {
+            let ((_, id), inode) = first.remove_entry();
             if let Some(waiting) = self.waiting.get_mut(&id) {
                 waiting.due = None;
             }
@@ -219,13 +213,14 @@ impl QueueState {
     }
 
     /// When the first resting file may be hashed.
-    fn next_turn(&self, now: Instant) -> Option<Instant> {
+    fn next_turn(&self, busy_until: Instant) -> Option<Instant> {
         let ((due, _), _) = self.later.first_key_value()?;
-        let calm = self.busy_until.unwrap_or(now);
         if self.later.len() >= BACKLOG_MAX || self.bytes >= WAITING_BYTES_MAX / 2 {
             return Some(*due);
         }
-        Some((*due).max(calm.min(*due + LATE)))
+
+        let backlog = Backlog { ready_at: *due, deadline: *due + LATE, count: self.later.len(), bytes: self.bytes };
+        Some(backlog.turn(busy_until))
     }
 }
 
@@ -290,19 +285,17 @@ mod tests {
     }
 
     #[test]
-    fn hashing_waits_longer_between_large_files_but_not_for_ever() {
-        let queue = waiting(1, 0);
+    fn a_begun_backlog_pauses_after_a_batch_until_its_deadline() {
+        let queue = waiting(200, 0);
         let mut state = queue.state.lock();
+        state.take_rested(Instant::now() + REST);
+        assert_eq!(state.ready.len(), BATCH);
+
         let due = state.later.first_key_value().unwrap().0.0;
-        let mut turn_after = |closed: Duration, bytes: u64| {
-            state.note_close(due + closed, bytes);
-            state.next_turn(due + closed).unwrap() - due
-        };
-        assert_eq!(turn_after(Duration::ZERO, 4096), CALM);
-        assert_eq!(turn_after(Duration::ZERO, 3_000_000), Duration::from_millis(60));
-        assert_eq!(turn_after(Duration::ZERO, FILE_BYTES_MAX), REST);
-        assert_eq!(turn_after(CALM, 4096), REST);
-        assert_eq!(turn_after(LATE, FILE_BYTES_MAX), LATE);
+        assert_eq!(state.next_turn(due + LATE / 2), Some(due + LATE / 2));
+        assert_eq!(state.next_turn(due + LATE * 2), Some(due + LATE));
+        state.bytes = WAITING_BYTES_MAX / 2;
+        assert_eq!(state.next_turn(due + LATE * 2), Some(due));
     }
 
     #[test]

@@ -6,8 +6,9 @@
 use super::queue::REST;
 use super::{Namespace, Recorder};
 use crate::inode::{Inode, LARGE_BYTES, Occasion, Writing};
+use crate::stat::Stat;
 use parking_lot::{Condvar, Mutex};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
@@ -15,14 +16,11 @@ use std::time::{Duration, Instant};
 const REST_AFTER_FSYNC: Duration = Duration::from_secs(1);
 /// The saver comes this much later than a worker, which is cheaper because it needs no view.
 const GRACE: Duration = Duration::from_millis(20);
-/// The number of removed files that may wait for their hashes. Each keeps its descriptors and its space.
-const MAX_REMOVED: usize = 32;
 
 #[derive(Debug, Default)]
 pub(crate) struct Saves {
     timers: Mutex<Timers>,
     changed: Condvar,
-    removed: Mutex<VecDeque<Weak<Inode>>>,
 }
 
 #[derive(Debug, Default)]
@@ -154,7 +152,7 @@ impl Recorder {
     }
 
     /// A name of the file is about to be removed or replaced. Its saves must stay readable.
-    pub(crate) fn keep_saves(&self, names: &Namespace<'_>, inode: &Arc<Inode>, writing: &mut Writing) {
+    pub(crate) fn keep_saves(&self, names: &Namespace<'_>, inode: &Arc<Inode>, writing: &mut Writing, before: &Stat) {
         let Some(edits) = inode.edits.get() else { return };
         for occasion in [Occasion::Save, Occasion::SparseRemoval] {
             if has_finished_save(inode) {
@@ -165,21 +163,13 @@ impl Recorder {
         let state = edits.state.lock();
         for frozen in &state.frozen {
             // Hashing tries again, and reports the error.
-            drop(frozen.file(inode));
+            if self.is_own_and_local(inode) {
+                *frozen.pinned.lock() = inode.fd().ok();
+            } else {
+                drop(frozen.file(inode));
+            }
         }
-        if state.has_views() {
-            self.saves.removed.lock().push_back(Arc::downgrade(inode));
-        }
-    }
-
-    /// Call this before [`Recorder::keep_saves`], without a lock.
-    pub(crate) fn limit_removed(&self) {
-        let mut removed = self.saves.removed.lock();
-        if removed.len() > MAX_REMOVED
-            && let Some(oldest) = removed.pop_front().and_then(|inode| inode.upgrade())
-        {
-            drop(removed);
-            self.hash_views(&oldest);
-        }
+        drop(state);
+        self.note_removal(inode, before.blocks.saturating_mul(512));
     }
 }

@@ -10,14 +10,18 @@ use crate::node::{Node, Role};
 use crate::problem::Problem;
 use crate::runner::{Pace, Worker};
 use parking_lot::Mutex;
-use std::collections::BTreeSet;
+use std::cell::Cell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
-use std::time::Duration;
+use std::time::{Duration, Instant};
+use wizefs_fs::busy::are_programs_busy;
 use wizefs_ledger::BucketId;
 
 /// All buckets are looked at this often, because other programs fill the disk too.
 const INTERVAL: Duration = MINUTE;
 const POLL: Duration = Duration::from_millis(500);
+/// The index of the past waits at most this long for busy programs. Versions never wait, because a later save could destroy them.
+const INDEX_DELAY: Duration = Duration::from_secs(4);
 
 /// Its subjects are the ids of buckets.
 pub(in crate::node) static KEEPER: Worker<Node> = Worker {
@@ -31,7 +35,11 @@ pub(in crate::node) static KEEPER: Worker<Node> = Worker {
 };
 
 #[derive(Default)]
-pub(super) struct Keeper(Mutex<Round>);
+pub(super) struct Keeper {
+    round: Mutex<Round>,
+    /// Since when the index of a bucket has been due.
+    unindexed: Mutex<BTreeMap<BucketId, Instant>>,
+}
 
 /// The last look at all buckets.
 #[derive(Default)]
@@ -51,7 +59,7 @@ impl Versions<'_> {
             return Vec::new();
         }
 
-        let mut round = self.node.versions.keeper.0.lock();
+        let mut round = self.node.versions.keeper.round.lock();
         if age(now_us, round.begun_us) >= INTERVAL {
             *round = Round { begun_us: now_us, left: self.all() };
         }
@@ -59,7 +67,7 @@ impl Versions<'_> {
     }
 
     fn keep(&self, id: &BucketId) -> Result<()> {
-        let is_periodic = self.node.versions.keeper.0.lock().left.contains(id);
+        let is_periodic = self.node.versions.keeper.round.lock().left.contains(id);
         let effort = if is_periodic { Effort::Periodic } else { Effort::Background };
 
         match self.tend_in_background(id, effort) {
@@ -69,7 +77,7 @@ impl Versions<'_> {
         }
 
         if is_periodic {
-            self.node.versions.keeper.0.lock().left.remove(id);
+            self.node.versions.keeper.round.lock().left.remove(id);
         }
         Ok(())
     }
@@ -109,9 +117,12 @@ impl Versions<'_> {
 
     fn tend_in_background(&self, id: &BucketId, effort: Effort) -> Result<()> {
         let repository = self.repository(id)?;
-        let watch = |_| match repository.is_awaited() || self.node.runner.is_stopped() {
-            true => ControlFlow::Break(()),
-            false => ControlFlow::Continue(()),
+        let yields = Cell::new(false);
+        let watch = |_| {
+            if repository.is_awaited() || self.node.runner.is_stopped() || (yields.get() && are_programs_busy()) {
+                return ControlFlow::Break(());
+            }
+            ControlFlow::Continue(())
         };
         let job = Job::begin(*self, &repository, &watch)?;
         job.advance(0, 0)?;
@@ -120,6 +131,11 @@ impl Versions<'_> {
             repository.close_contents();
         }
 
+        let unindexed = &self.node.versions.keeper.unindexed;
+        let since = *unindexed.lock().entry(*id).or_insert_with(Instant::now);
+        yields.set(effort == Effort::Background && since.elapsed() < INDEX_DELAY);
+        job.advance(0, 0)?;
+
         // Each question about the past is then answered at once. A full disk shows in the problems of the ledger.
         if !job.bucket.record.closed
             && let Err(error) = job.past()
@@ -127,6 +143,7 @@ impl Versions<'_> {
         {
             return Err(error);
         }
+        unindexed.lock().remove(id);
         Ok(())
     }
 }

@@ -1,0 +1,123 @@
+//! Decides when the next batch is delivered, and how large it is.
+
+use super::{Item, Pending, QUEUE_MAX, Queued, State, Stream, Then};
+use crate::busy::{self, Backlog};
+use parking_lot::MutexGuard;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// Items in a batch that somebody waits for.
+const LARGE_BATCH: usize = 512;
+/// Items in other batches. A program that becomes busy competes with at most one of them.
+const SMALL_BATCH: usize = 128;
+/// An item waits this long for others, because a batch is cheaper than its single items.
+const GATHER: Duration = Duration::from_millis(10);
+/// Delivery waits while programs are busy, unless a change has waited for this long,
+const LATE: Duration = Duration::from_secs(2);
+/// or this many items are queued.
+pub(super) const BACKLOG_MAX: usize = QUEUE_MAX / 4 * 3;
+/// Replaces [`LATE`] for frozen saves. Their delivery includes hashing, so it waits as long as the workers do.
+const LATE_IF_FROZEN: Duration = Duration::from_secs(4);
+
+impl Item {
+    pub(super) fn frozen_bytes(&self) -> u64 {
+        match self.pending {
+            Some(Pending::Hashes { bytes, .. }) => bytes,
+            _ => 0,
+        }
+    }
+}
+
+impl Stream {
+    pub(super) fn wait_for_turn(&self, state: &mut MutexGuard<'_, State>) {
+        while let Some(turn) = state.next_turn(busy::until())
+            && turn > Instant::now()
+        {
+            self.work.wait_until(state, turn);
+        }
+    }
+}
+
+impl State {
+    pub(super) fn enqueue(&mut self, item: Item, then: Option<Then>, now: Instant) {
+        // Items without a change accompany frozen saves, and must not shorten their wait.
+        let is_complete_change = item.pending.is_none() && !item.changes.is_empty();
+        let deadline = now + if is_complete_change { LATE } else { LATE_IF_FROZEN };
+
+        for earlier in self.queue.iter_mut().rev().take_while(|earlier| earlier.deadline > deadline) {
+            earlier.deadline = deadline;
+        }
+        self.frozen_bytes += item.frozen_bytes();
+        self.queue.push_back(Queued { item: Arc::new(item), then: Vec::from_iter(then), since: now, deadline });
+    }
+
+    /// After an error, programs are refused until a delivery succeeds.
+    fn is_urgent(&self) -> bool {
+        self.awaited > self.written || self.stopping || self.problem.is_some() || self.queue.len() >= BACKLOG_MAX
+    }
+
+    /// `None` if delivery must not wait.
+    fn next_turn(&self, busy_until: Instant) -> Option<Instant> {
+        if self.is_urgent() {
+            return None;
+        }
+
+        let first = self.queue.front()?;
+        let backlog = Backlog {
+            ready_at: first.since + GATHER,
+            deadline: first.deadline,
+            count: self.queue.len(),
+            bytes: self.frozen_bytes,
+        };
+        Some(backlog.turn(busy_until))
+    }
+
+    /// The first items of the queue. They stay there until the sink has accepted them.
+    pub(super) fn next_items(&self) -> Vec<Arc<Item>> {
+        let count = if self.is_urgent() { LARGE_BATCH } else { SMALL_BATCH };
+        self.queue.iter().take(count).map(|queued| Arc::clone(&queued.item)).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{BucketPath, Cause, Change, Op};
+
+    fn add(state: &mut State, is_frozen: bool, at: Instant) {
+        let op = Op::Remove { path: BucketPath::new(b"file".to_vec()).unwrap() };
+        let changes = vec![Change { number: 1, time_us: 1, cause: Cause::Mount, op }];
+        let pending = is_frozen.then(|| Pending::Hashes { bytes: 1, is_slow: false, compute: Box::new(|| None) });
+        state.handed += 1;
+        state.enqueue(Item { changes, pending, ..Item::default() }, None, at);
+    }
+
+    #[test]
+    fn a_change_behind_frozen_saves_keeps_its_own_deadline() {
+        let start = Instant::now();
+        let always_busy = start + Duration::from_secs(3_600);
+        let mut state = State::default();
+        for _ in 0..1_000 {
+            add(&mut state, true, start);
+        }
+        assert_eq!(state.next_turn(always_busy), Some(start + Duration::from_secs(4)));
+
+        add(&mut state, false, start + Duration::from_secs(1));
+        assert_eq!(state.next_turn(always_busy), Some(start + Duration::from_secs(3)));
+    }
+
+    #[test]
+    fn a_waiting_thread_hurries_only_the_items_before_it() {
+        let now = Instant::now();
+        let mut state = State::default();
+        for _ in 0..1_000 {
+            add(&mut state, false, now);
+        }
+
+        state.awaited = 600;
+        state.written = 599;
+        assert_eq!(state.next_turn(now + LATE), None);
+        state.written = 600;
+        assert_eq!(state.next_turn(now + LATE), Some(now + LATE));
+    }
+}
