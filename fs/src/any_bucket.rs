@@ -602,6 +602,14 @@ impl AnyBucket {
         }
     }
 
+    /// Give the ledger the changes that wait only because programs are busy. Returns at `deadline` at the latest.
+    #[doc(hidden)]
+    pub fn deliver_postponed(&self, deadline: std::time::Instant) {
+        if let Some(bucket) = self.inner() {
+            bucket.recorder().stream.deliver_postponed(deadline);
+        }
+    }
+
     /// As [`LoopbackBucket::persist`].
     ///
     /// # Errors

@@ -19,32 +19,48 @@ const MIN_BACKLOG: u64 = 64;
 const BYTES_PER_UNIT: u64 = 64 << 10;
 /// So little work waits only for this long, to see whether a burst begins.
 const BRIEF_WAIT: Duration = Duration::from_millis(250);
+/// Nothing waits for this long after a shortage. Free space is checked at least once a minute.
+const AFTER_SHORTAGE: Duration = Duration::from_secs(90);
 
 static EPOCH: LazyLock<Instant> = LazyLock::new(Instant::now);
 /// Microseconds after [`EPOCH`].
 static BUSY_UNTIL_US: AtomicU64 = AtomicU64::new(0);
+static SHORT_UNTIL_US: AtomicU64 = AtomicU64::new(0);
 
-fn extend(pause: Duration) {
+fn extend(time_us: &AtomicU64, pause: Duration) {
     let until = EPOCH.elapsed() + pause;
-    BUSY_UNTIL_US.fetch_max(until.as_micros() as u64, Ordering::Relaxed);
+    time_us.fetch_max(until.as_micros() as u64, Ordering::Relaxed);
+}
+
+fn read(time_us: &AtomicU64) -> Instant {
+    *EPOCH + Duration::from_micros(time_us.load(Ordering::Relaxed))
 }
 
 /// A mount has answered a request.
 pub(crate) fn note_request() {
-    extend(AFTER_REQUEST);
+    extend(&BUSY_UNTIL_US, AFTER_REQUEST);
 }
 
 /// A program has written a file of this size, and may need as long for its next one.
 pub(crate) fn note_written(bytes: u64) {
-    extend(Duration::from_millis(bytes / BYTES_PER_MS).min(AFTER_LARGE_FILE));
+    extend(&BUSY_UNTIL_US, Duration::from_millis(bytes / BYTES_PER_MS).min(AFTER_LARGE_FILE));
+}
+
+/// Descriptors or the space for versions are running out. A postponed save might not get them any more.
+pub(crate) fn note_shortage() {
+    extend(&SHORT_UNTIL_US, AFTER_SHORTAGE);
+}
+
+pub(crate) fn has_shortage() -> bool {
+    read(&SHORT_UNTIL_US) > Instant::now()
 }
 
 /// When programs stop counting as busy, unless another request comes.
 pub(crate) fn until() -> Instant {
-    *EPOCH + Duration::from_micros(BUSY_UNTIL_US.load(Ordering::Relaxed))
+    if has_shortage() { *EPOCH } else { read(&BUSY_UNTIL_US) }
 }
 
-/// Whether a program is using a mount right now.
+/// Whether work that nobody waits for should pause now.
 pub fn are_programs_busy() -> bool {
     until() > Instant::now()
 }
@@ -99,7 +115,7 @@ mod tests {
         note_written(u64::MAX);
         note_request();
 
-        assert!(until() > before + AFTER_LARGE_FILE / 2);
-        assert!(until() <= Instant::now() + AFTER_LARGE_FILE);
+        assert!(read(&BUSY_UNTIL_US) > before + AFTER_LARGE_FILE / 2);
+        assert!(read(&BUSY_UNTIL_US) <= Instant::now() + AFTER_LARGE_FILE);
     }
 }

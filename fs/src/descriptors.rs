@@ -3,6 +3,7 @@
 //! A program that opens as many files as it can must not keep others from listing, reading and removing files. The reserve is for
 //! those.
 
+use crate::busy;
 use crate::error::{FsError, FsResult};
 use crate::owner_access::granted;
 use crate::procfs::through_procfs;
@@ -59,6 +60,7 @@ pub(crate) fn fill_reserve() -> bool {
         match rustix::fs::open("/dev/null", OFlags::PATH | OFlags::CLOEXEC, Mode::empty()) {
             Ok(fd) => reserve.push(fd),
             Err(_) => {
+                busy::note_shortage();
                 reserve.clear();
                 return false;
             }
@@ -75,6 +77,7 @@ pub(crate) fn fill_reserve() -> bool {
 pub(crate) fn with_reserve<T>(mut open: impl FnMut() -> FsResult<T>) -> FsResult<T> {
     match open() {
         Err(error) if error.is_exhausted() => {
+            busy::note_shortage();
             let mut reserve = RESERVE.lock();
             IS_WHOLE.store(false, Ordering::Relaxed);
             reserve.clear();

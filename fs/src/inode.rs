@@ -284,7 +284,9 @@ impl Inode {
         let held = self.fd.lock().clone();
         match held {
             // Opening the file through procfs costs ten times as much as duplicating its descriptor.
-            Some(fd) if !rustix::fs::fcntl_getfl(&*fd)?.contains(OFlags::PATH) => Ok(fd.try_clone()?.into()),
+            Some(fd) if !rustix::fs::fcntl_getfl(&*fd)?.contains(OFlags::PATH) => {
+                with_reserve(|| Ok(fd.try_clone()?.into()))
+            }
             _ => self.open_granted(OFlags::RDONLY | OFlags::NONBLOCK),
         }
     }

@@ -52,6 +52,9 @@ const FLOOR_BYTES: (u64, u64) = (256 << 20, 8 << 30);
 /// Below that floor, packs on their way to a store may still take a quarter of the free space, up to this many bytes.
 const TRANSIT_BYTES: u64 = 64 << 20;
 
+/// The most bytes whose hashing is postponed. With less room above the floor, nothing is.
+const POSTPONED_BYTES: u64 = 512 << 20;
+
 /// The disk is not asked for its free space again within this time,
 const CAPACITY_CACHED: Duration = Duration::from_millis(10);
 
@@ -305,6 +308,9 @@ impl Packs {
         }
         let floor = (disk.f_blocks.saturating_mul(disk.f_frsize) / 10).clamp(FLOOR_BYTES.0, FLOOR_BYTES.1);
         let available = disk.f_bavail.saturating_mul(disk.f_frsize).saturating_add(bytes);
+        if available - bytes < floor + POSTPONED_BYTES {
+            crate::busy::note_shortage();
+        }
         let transit = if self.has_store() { TRANSIT_BYTES.min(available / 4) } else { 0 };
         Ok(available.saturating_sub(floor).max(transit).min(space))
     }

@@ -514,6 +514,7 @@ impl Recorder {
         if last {
             self.note_close(inode, &writing);
             inode.edits().tracking.lock().close();
+            inode.close_views();
         }
         drop(writing);
         if last {
@@ -556,6 +557,8 @@ impl Recorder {
     /// The content of `inode` has been reported, or the file is gone. Call this while `writing` is locked.
     pub fn mark_clean(&self, inode: &Inode) {
         self.dirty.lock().remove(&inode.id);
+        self.queue.forget(inode);
+        self.settle_failures.lock().remove(&inode.id.0);
         self.open_files.forget(inode.id);
         self.end_edits(inode);
         self.end_tracking(inode);

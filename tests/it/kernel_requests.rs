@@ -54,7 +54,7 @@ fn a_walk_through_an_archive_needs_no_request_for_each_member() {
     let Some(root) = TestRoot::with_fuse() else { return };
     root.shell(
         "mkdir tree; for n in $(seq 100); do echo $n > tree/$n; done; python3 -m zipfile -c docs.zip tree
-        wizefs create docs --from docs.zip --mount",
+        wizefs create docs --kind zip --from docs.zip --mount",
     );
 
     assert_eq!(walk(&root.mnt("docs", "")), 100);

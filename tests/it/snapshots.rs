@@ -2,6 +2,7 @@
 
 mod busy;
 mod metadata;
+mod postponed;
 mod rights;
 mod saves;
 

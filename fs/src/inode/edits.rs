@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use std::fs::File;
 use std::os::fd::OwnedFd;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Instant;
 
 /// The hash of a larger file delays all later changes noticeably.
@@ -91,6 +91,15 @@ pub(crate) struct Tracking {
 }
 
 impl Inode {
+    /// Close the descriptors that writers have opened for the views, if the file can be opened again. Its `writing` is locked.
+    pub(crate) fn close_views(&self) {
+        if self.name_count() > 0 {
+            for frozen in &self.edits().state.lock().frozen {
+                *frozen.file.lock() = None;
+            }
+        }
+    }
+
     /// The size of a written file, to schedule work. After a write through the node, this needs no system call.
     pub(crate) fn likely_size(&self) -> u64 {
         if let Some(tracking) = self.edits().tracking.try_lock()
@@ -161,6 +170,10 @@ fn stamp_of(inode: &Inode) -> Option<(i64, u64)> {
 }
 
 impl EditState {
+    pub(crate) fn has_only_small_views(&self) -> bool {
+        self.has_views() && !self.frozen.iter().any(|frozen| frozen.is_large())
+    }
+
     /// From now on, notice writes that come without a request.
     pub(crate) fn watch(&mut self, inode: &Inode) {
         self.check_stamp(inode);
@@ -234,6 +247,8 @@ pub(crate) struct Frozen {
     pub(crate) file: Mutex<Option<Arc<File>>>,
     /// Keeps the descriptor of a removed file open, which cannot be opened by name again.
     pub(crate) pinned: Mutex<Option<Arc<OwnedFd>>>,
+    /// The reference by which the waiting put keeps the inode alive.
+    pub(crate) holder: Weak<Mutex<Option<Arc<Inode>>>>,
     pub(crate) number: OnceLock<u64>,
     /// These three are from the file's [`Tracking`] at that instant.
     pub(crate) baseline: Baseline,
@@ -243,6 +258,16 @@ pub(crate) struct Frozen {
 }
 
 impl Frozen {
+    /// It is hashed or given up. Its put may wait longer, and must not keep the space or the descriptors of a removed file.
+    pub(crate) fn release(&self) {
+        self.view.abandon();
+        *self.file.lock() = None;
+        *self.pinned.lock() = None;
+        if let Some(holder) = self.holder.upgrade() {
+            *holder.lock() = None;
+        }
+    }
+
     pub(crate) fn is_large(&self) -> bool {
         self.view.size > LARGE_BYTES
     }

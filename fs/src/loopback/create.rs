@@ -179,7 +179,7 @@ impl LoopbackFs {
         let fd = dir.fd()?;
         let from = Place { dir: dir.clone(), fd: fd.clone(), name: temporary };
         let to = Place { dir: dir.clone(), fd, name };
-        self.recorder.limit_removed();
+        let _limit = self.recorder.limit_removed();
         let names = self.recorder.lock_names();
         let (inode, stat) = self.recorder.inodes.open_name(dir, temporary)?;
         let target = open_place(&self.recorder.inodes, &to)?;

@@ -99,6 +99,7 @@ impl LoopbackFs {
     pub(super) fn make_link(&self, ino: Ino, parent: Ino, name: &OsStr, who: Caller) -> FsResult<Attr> {
         self.recorder.stream.admit(false)?;
         let inode = self.inode(ino)?;
+        self.recorder.hash_small_saves(&inode);
         self.recorder.examine(&inode, Purpose::Use);
         let place = self.place(parent, name)?;
         let names = self.recorder.lock_names();
@@ -217,7 +218,7 @@ impl LoopbackFs {
     fn remove_at(&self, place: &Place<'_>, cause: Cause, who: Caller, expected: Expected<'_>) -> FsResult<u64> {
         let name = place.name;
         self.recorder.stream.admit(true)?;
-        self.recorder.limit_removed();
+        let _limit = self.recorder.limit_removed();
         // Open the file before it is removed, because its other names must be checked afterwards.
         let (names, (inode, before)) = self.lock_leaving(place, (cause == Cause::Mount).then_some(Purpose::Removal))?;
         // If a path is too long to be recorded, the ledger does not have the file, and its removal is not reported.

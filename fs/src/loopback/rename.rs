@@ -75,7 +75,7 @@ impl LoopbackFs {
     ) -> FsResult<()> {
         self.recorder.stream.admit(false)?;
         let (from, to) = (self.place(from.0, from.1)?, self.place(to.0, to.1)?);
-        self.recorder.limit_removed();
+        let _limit = self.recorder.limit_removed();
         let (names, (inode, before), target) = self.lock_both(&from, &to, flags)?;
         let paths =
             (self.recorder.recorded_path(&from.dir, from.name)?, self.recorder.recorded_path(&to.dir, to.name)?);

@@ -96,6 +96,7 @@ impl Recorder {
             // From now on, a recovery can compare a new file too.
             self.note_overwrite(inode, &mut tracking, 0..0);
         }
+        let holder = Arc::new(Mutex::new(Some(Arc::clone(inode))));
         let frozen = Arc::new(Frozen {
             baseline: tracking.baseline.clone(),
             changes: tracking.changes,
@@ -104,6 +105,7 @@ impl Recorder {
             occasion,
             file: Mutex::default(),
             pinned: Mutex::default(),
+            holder: Arc::downgrade(&holder),
             number: OnceLock::new(),
             result: OnceLock::new(),
         });
@@ -111,7 +113,7 @@ impl Recorder {
 
         let always_new = Dirty { mtime_before_ns: i64::MIN, ..Dirty::new(Vec::new(), dirty.cause, &stat) };
         let content = (Settled::Open, Evidence::OpenWriters);
-        let pending = self.pending(inode, &frozen);
+        let pending = self.pending(holder, &frozen);
         let reported = self.report_pending(names, (inode, row), &always_new, &stat, content, Some(pending))?;
         if reported.is_none() {
             self.note_orphan(inode, dirty, state);
@@ -142,15 +144,17 @@ impl Recorder {
         Ok(())
     }
 
-    fn pending(&self, inode: &Arc<Inode>, frozen: &Arc<Frozen>) -> Pending {
+    fn pending(&self, holder: Arc<Mutex<Option<Arc<Inode>>>>, frozen: &Arc<Frozen>) -> Pending {
         let recorder = self.this.get().cloned().unwrap_or_default();
         let is_slow = frozen.is_large();
         let bytes = frozen.view.size.min(LARGE_BYTES);
-        let inode = Arc::clone(inode);
         let frozen = Arc::clone(frozen);
 
         let compute = move || {
-            if frozen.result.get().is_none() {
+            let inode = holder.lock().clone();
+            if let Some(inode) = inode
+                && frozen.result.get().is_none()
+            {
                 recorder.upgrade()?.hash_views(&inode);
             }
             frozen.result.get().map(|(completion, _)| *completion)
@@ -200,9 +204,7 @@ impl Recorder {
             if writing.dirty.is_some() && writing.writers == 0 {
                 self.queue.push_locked(inode, &writing);
             }
-            frozen.view.abandon();
-            *frozen.file.lock() = None;
-            *frozen.pinned.lock() = None;
+            frozen.release();
         }
     }
 
@@ -213,7 +215,7 @@ impl Recorder {
         }
         let file = {
             let _no_rename = inode.writing.lock();
-            frozen.file(inode)?
+            self.inodes.relieved(|| frozen.file(inode))?
         };
 
         let may_give_up = matches!(frozen.occasion, Occasion::Timer | Occasion::SparseRemoval) && frozen.is_large();

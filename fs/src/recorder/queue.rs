@@ -43,6 +43,9 @@ pub struct Queue {
 struct QueueState {
     ready: VecDeque<Arc<Inode>>,
     later: BTreeMap<(Instant, u64), Arc<Inode>>,
+    /// Whether waiting saves are frozen. If not, a delay could lose one, so they wait only while more files are closed.
+    are_protected: bool,
+    last_close: Option<Instant>,
     /// All files in `ready` and `later`, so that each waits only once.
     waiting: HashMap<u64, Waiting>,
     /// Number of bytes that will be hashed soon.
@@ -78,16 +81,28 @@ impl Queue {
         if writing.dirty.as_ref().is_some_and(|dirty| dirty.cause == Cause::Mount) {
             busy::note_written(bytes);
         }
-        self.state.lock().push_later(inode, due, bytes, &self.work);
+
+        let mut state = self.state.lock();
+        state.last_close = Some(now);
+        state.push_later(inode, due, bytes, &self.work);
     }
 
-    /// End the rest of a file, if it is in the queue. Returns whether it is.
-    pub(crate) fn hurry(&self, inode: &Arc<Inode>) -> bool {
-        let is_waiting = self.state.lock().waiting.contains_key(&inode.id.0);
-        if is_waiting {
-            self.push_ready(inode);
+    pub(super) fn set_protected(&self, are_protected: bool) {
+        self.state.lock().are_protected = are_protected;
+    }
+
+    /// A resting file needs no worker any more. The queue must not keep it open.
+    pub(super) fn forget(&self, inode: &Inode) {
+        let mut state = self.state.lock();
+        let Some(&Waiting { due: Some(due), bytes, .. }) = state.waiting.get(&inode.id.0) else { return };
+
+        let was_full = state.is_full();
+        state.later.remove(&(due, inode.id.0));
+        state.waiting.remove(&inode.id.0);
+        state.bytes -= bytes;
+        if was_full {
+            self.ended.notify_all();
         }
-        is_waiting
     }
 
     fn push_ready(&self, inode: &Arc<Inode>) {
@@ -213,12 +228,15 @@ impl QueueState {
     }
 
     /// When the first resting file may be hashed.
-    fn next_turn(&self, busy_until: Instant) -> Option<Instant> {
+    fn next_turn(&self, mut busy_until: Instant) -> Option<Instant> {
         let ((due, _), _) = self.later.first_key_value()?;
         if self.later.len() >= BACKLOG_MAX || self.bytes >= WAITING_BYTES_MAX / 2 {
             return Some(*due);
         }
 
+        if !self.are_protected {
+            busy_until = busy_until.min(self.last_close.map_or(*due, |close| close + REST));
+        }
         let backlog = Backlog { ready_at: *due, deadline: *due + LATE, count: self.later.len(), bytes: self.bytes };
         Some(backlog.turn(busy_until))
     }
@@ -292,6 +310,8 @@ mod tests {
         assert_eq!(state.ready.len(), BATCH);
 
         let due = state.later.first_key_value().unwrap().0.0;
+        assert_eq!(state.next_turn(due + LATE * 1_000), Some((state.last_close.unwrap() + REST).min(due + LATE)));
+        state.are_protected = true;
         assert_eq!(state.next_turn(due + LATE / 2), Some(due + LATE / 2));
         assert_eq!(state.next_turn(due + LATE * 2), Some(due + LATE));
         state.bytes = WAITING_BYTES_MAX / 2;

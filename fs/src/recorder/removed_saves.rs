@@ -1,15 +1,16 @@
 //! Limits the removed files that still wait for their hashes. Each keeps its descriptor and its space until then.
 
 use super::Recorder;
+use crate::busy;
 use crate::error::FsResult;
 use crate::inode::Inode;
 use std::collections::VecDeque;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
-/// This many may always wait.
+/// This many may wait even if descriptors are not plentiful.
 const FEW: usize = 32;
-/// More may wait while they have at most this many bytes together,
+/// Files may wait while they have at most this many bytes together,
 const MAX_BYTES: u64 = 64 << 20;
 /// and their disk has this many free bytes
 const AMPLE_BYTES: u64 = 1 << 30;
@@ -35,41 +36,54 @@ impl RemovedSaves {
     }
 }
 
-impl Recorder {
-    /// A file that was written is about to lose a name. If its space matters, recording lets go of it without waiting for a pause.
-    pub(super) fn note_removal(&self, inode: &Arc<Inode>, bytes: u64) {
-        let mut removed = self.removed_saves.lock();
-        while removed.files.front().is_some_and(|(oldest, _)| oldest.strong_count() == 0) {
-            removed.pop();
-        }
+/// Enforces the limits when a removal ends, so that the space is free when the program continues.
+pub(crate) struct RemovalLimit<'a>(&'a Recorder);
 
-        let bytes = bytes.min(MAX_BYTES + 1);
-        removed.files.push_back((Arc::downgrade(inode), bytes));
-        removed.bytes += bytes;
-        let has_room = self.has_room_for(&mut removed);
-        drop(removed);
+impl Drop for RemovalLimit<'_> {
+    fn drop(&mut self) {
+        let recorder = self.0;
+        while let Some(oldest) = recorder.next_excess() {
+            let Some(inode) = oldest.upgrade() else { continue };
+            recorder.hash_small_saves(&inode);
 
-        if !has_room && self.queue.hurry(inode) {
-            self.stream.hurry();
+            // A removal does not wait for a large hash.
+            if inode.edits().state.lock().has_views() {
+                recorder.queue.push(&inode, true);
+            }
         }
     }
+}
 
-    /// Hash the oldest if there are too many. Call this before [`Recorder::keep_saves`], without a lock.
-    pub(crate) fn limit_removed(&self) {
+impl Recorder {
+    /// A file with views is about to lose a name.
+    pub(super) fn note_removal(&self, inode: &Arc<Inode>, bytes: u64) {
+        if bytes > MAX_BYTES {
+            return self.queue.push(inode, true);
+        }
+
         let mut removed = self.removed_saves.lock();
-        if removed.files.len() <= FEW {
-            return;
-        }
-        let has_descriptors = removed.files.len() < self.inodes.spare_descriptors();
-        if self.is_own_and_local(self.inodes.root()) && has_descriptors && self.has_room_for(&mut removed) {
-            return;
-        }
+        removed.files.push_back((Arc::downgrade(inode), bytes));
+        removed.bytes += bytes;
+    }
 
-        let oldest = removed.pop();
-        drop(removed);
-        if let Some(oldest) = oldest.and_then(|oldest| oldest.upgrade()) {
-            self.hash_views(&oldest);
+    /// Call this before [`Recorder::keep_saves`] and before any lock, so that the result is dropped last.
+    pub(crate) fn limit_removed(&self) -> RemovalLimit<'_> {
+        RemovalLimit(self)
+    }
+
+    /// The oldest file, if it is gone or may not wait any longer.
+    fn next_excess(&self) -> Option<Weak<Inode>> {
+        let mut removed = self.removed_saves.lock();
+        let is_gone = removed.files.front()?.0.strong_count() == 0;
+
+        let mut most = FEW;
+        if self.is_own_and_local(self.inodes.root()) {
+            most = most.max(self.inodes.spare_descriptors());
         }
+        if is_gone || busy::has_shortage() || removed.files.len() > most || !self.has_room_for(&mut removed) {
+            return removed.pop();
+        }
+        None
     }
 
     fn has_room_for(&self, removed: &mut RemovedSaves) -> bool {

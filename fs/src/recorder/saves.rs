@@ -113,10 +113,16 @@ impl Recorder {
             for inode in files.iter().filter_map(Weak::upgrade) {
                 inode.edits().state.lock().scheduled = None;
                 if has_finished_save(&inode) && is_large(&inode) {
+                    // It is not frozen, so its put gets the time of its hash.
+                    self.queue.push(&inode, true);
                     continue;
                 }
                 if inode.writing.lock().hashing.is_none() {
                     self.freeze_finished_save(&inode);
+                }
+                if self.shared && inode.edits().state.lock().has_views() {
+                    // An open file is not in the queue, and delivery may wait long.
+                    self.queue.push_later(&inode, Duration::ZERO);
                 }
 
                 let mut state = inode.edits().state.lock();
@@ -132,6 +138,13 @@ impl Recorder {
         if has_finished_save(inode) {
             let names = self.lock_names();
             self.freeze_save(&names, inode, &mut inode.writing.lock(), Occasion::Save);
+        }
+    }
+
+    /// End the delay of a file's saves, before an operation that a view cannot follow. The caller holds no lock.
+    pub(crate) fn hash_small_saves(&self, inode: &Arc<Inode>) {
+        if inode.edits.get().is_some_and(|edits| edits.state.lock().has_only_small_views()) {
+            self.hash_views(inode);
         }
     }
 
@@ -169,7 +182,10 @@ impl Recorder {
                 drop(frozen.file(inode));
             }
         }
+        let has_views = state.has_views();
         drop(state);
-        self.note_removal(inode, before.blocks.saturating_mul(512));
+        if has_views {
+            self.note_removal(inode, before.blocks.saturating_mul(512));
+        }
     }
 }

@@ -97,6 +97,8 @@ impl Recorder {
         let are_on = self.stream.sink().takes_snapshots();
         if self.snapshots.are_on.swap(are_on, Ordering::AcqRel) != are_on {
             self.snapshots.were_off.store(true, Ordering::Release);
+            // A view does not protect against writes behind the mount.
+            self.queue.set_protected(are_on && !self.shared);
             self.stream.touched.set_on(are_on && self.behind.get().is_none());
             if self.kernel.read().is_some() {
                 self.snapshots.note_change(true);

@@ -29,6 +29,17 @@ impl Item {
 }
 
 impl Stream {
+    /// Deliver what waits only because programs are busy. This does not wait for a large hash, a failing sink, or beyond `deadline`.
+    pub(crate) fn deliver_postponed(&self, deadline: Instant) {
+        let is_quick = |queued: &&Queued| !matches!(queued.item.pending, Some(Pending::Hashes { is_slow: true, .. }));
+        let mut state = self.state.lock();
+        let until = state.written + state.queue.iter().take_while(is_quick).count() as u64;
+
+        state.awaited = state.awaited.max(until);
+        self.work.notify_one();
+        self.progress.wait_while_until(&mut state, |state| state.written < until && state.problem.is_none(), deadline);
+    }
+
     pub(super) fn wait_for_turn(&self, state: &mut MutexGuard<'_, State>) {
         while let Some(turn) = state.next_turn(busy::until())
             && turn > Instant::now()

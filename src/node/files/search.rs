@@ -149,6 +149,7 @@ impl Node {
             Some(name) => vec![self.bucket_status(&BucketName::new(name)?)?.origin],
             None => self.bucket_names(),
         };
+        self.deliver_postponed(None);
         let pending = self.may_show_pending()?;
         let mut shown = HashSet::new();
         let mut scope = Vec::new();

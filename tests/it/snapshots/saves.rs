@@ -40,35 +40,6 @@ fn no_save_is_lost_beside_a_busy_program() {
     }
 }
 
-/// The reader postpones all recording until its deadline. Nothing asks for it, and the files are gone by then.
-// docs: SEMANTICS#when-a-change-is-recorded
-#[test]
-fn removed_saves_are_recorded_although_a_reader_never_pauses() {
-    for kind in [PLAIN, ENCRYPTED] {
-        run(
-            kind,
-            r#"echo read > m/other; wizefs sync
-            python3 - <<'END'
-import json, os, subprocess, threading, time
-def read():
-    while True:
-        open("m/other").close(); time.sleep(.001)
-threading.Thread(target=read, daemon=True).start()
-def transactions(): return json.loads(subprocess.check_output(["wizefs", "status", "--json"]))["ledger"]["transactions"]
-
-before = transactions()
-for n in range(200):
-    with open("m/f%d" % n, "w") as f: f.write("save %d\n" % n)
-time.sleep(1)
-for n in range(200): os.unlink("m/f%d" % n)
-while transactions() < before + 400: time.sleep(.2)
-END
-            wizefs restore s --deleted --yes
-            for n in $(seq 0 199); do grep -qx "save $n" m/f$n; done"#,
-        );
-    }
-}
-
 #[test]
 fn an_open_document_can_be_fetched_and_proven_until_it_is_written() {
     for kind in [PLAIN, ENCRYPTED, LZ, ("--versions off", "")] {

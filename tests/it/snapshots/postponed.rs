@@ -1,0 +1,65 @@
+//! A reader that never pauses postpones recording. That must not change what is recorded.
+
+use super::{ENCRYPTED, PLAIN, in_bucket, run};
+use crate::root::TestRoot;
+
+/// A script that saves `m/f0` and more files, and runs some Python while they wait for their hashes.
+fn while_postponed(files: usize, python: &str, then: &str) -> String {
+    format!(
+        r#"echo read > m/other; wizefs sync
+        python3 - <<'END'
+import json, mmap, os, subprocess, threading, time
+def read():
+    while True:
+        open("m/other").close(); time.sleep(.001)
+def wizefs(*args): return subprocess.check_output(["wizefs", *args], text=True)
+def transactions(): return json.loads(wizefs("status", "--json"))["ledger"]["transactions"]
+names = ["m/f%d" % n for n in range({files})]
+def save_all(text):
+    for name in names:
+        with open(name, "w") as f: f.write("%s %s\n" % (text, name))
+    time.sleep(1)
+
+before = transactions()
+threading.Thread(target=read, daemon=True).start()
+save_all("first")
+{python}
+END
+        {then}"#
+    )
+}
+
+// docs: SEMANTICS#when-a-change-is-recorded
+#[test]
+fn removed_saves_become_final_although_nobody_asks() {
+    let python = "for name in names: os.unlink(name)\nwhile transactions() < before + 400: time.sleep(.2)";
+    let then = r#"wizefs restore s --deleted; for n in $(seq 0 199); do grep -qx "first m/f$n" m/f$n; done"#;
+    for kind in [PLAIN, ENCRYPTED] {
+        run(kind, &while_postponed(200, python, then));
+    }
+}
+
+#[test]
+fn overwritten_and_removed_saves_need_few_descriptors() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    let python = "save_all('second')\nfor name in names: os.unlink(name)";
+    let then = r#"wizefs sync; wizefs log s --json | grep '"path":"f' | grep -c '"blake3":"' | grep -x 1400"#;
+    root.shell(&format!("ulimit -n 512; {}", in_bucket(PLAIN, &while_postponed(700, python, then))));
+}
+
+#[test]
+fn a_new_link_and_a_mapped_write_lose_no_save() {
+    let python = r#"
+os.link("m/f1", "m/link"); os.unlink("m/f1"); os.unlink("m/link")
+with open("m/f2"), open("m/f2", "r+b") as f, mmap.mmap(f.fileno(), 0) as pages: pages[:5] = b"later"
+"#;
+    let then = "wizefs sync; wizefs restore s/link; grep 'first m/f1' m/link; wizefs restore s/f2; grep first m/f2";
+    run(PLAIN, &while_postponed(100, python, then));
+}
+
+#[test]
+fn log_and_search_show_postponed_saves() {
+    for python in [r#"assert "f7" in wizefs("log", "s/f7")"#, r#"assert "f77" in wizefs("search", "f77")"#] {
+        run(PLAIN, &while_postponed(100, python, ""));
+    }
+}
