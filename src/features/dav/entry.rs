@@ -33,7 +33,9 @@ impl Meta {
             _ => return None,
         };
         let modified = entry.modified.parse::<jiff::Timestamp>().unwrap_or_default().into();
-        let tag = entry.blake3.as_ref().map(|hash| if quoted { format!("\"{hash}\"") } else { hash.clone() });
+        // The hash of a pending file is that of its previous content.
+        let hash = entry.blake3.as_ref().filter(|_| entry.state != Some(api::EntryState::Pending));
+        let tag = hash.map(|hash| if quoted { format!("\"{hash}\"") } else { hash.clone() });
         // The size of a folder itself means nothing to a client.
         let size = if folder { 0 } else { entry.size };
         Some(Meta { folder, size, modified, tag })

@@ -69,6 +69,10 @@ impl Node {
             Some(one) if one.kind != FoundKind::Directory => part.of(vec![one], |one| name_of(one)),
             _ => order.list(&fs, path, &part).map_err(errors::fs)?,
         };
+        if found.iter().any(|found| fs.is_undelivered(&found.path)) {
+            self.deliver_postponed(Some(name));
+        }
+
         // A page of a large folder needs few entries of the ledger.
         let recorded =
             if found.len() <= FEW { self.recorded_of(&bucket, &found)? } else { self.recorded_in(&bucket, path)? };

@@ -196,6 +196,7 @@ impl Node {
     /// # Errors
     /// As [`Node::seal`].
     pub fn mine(&self) -> Result<api::Block> {
+        self.deliver_postponed(None);
         if Cluster::of(self).is_staked() {
             // No block has a stamp or a reward there.
             return self.seal_empty_block().and_then(|()| self.block(None));
