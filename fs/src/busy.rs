@@ -46,7 +46,7 @@ pub(crate) fn note_written(bytes: u64) {
     extend(&BUSY_UNTIL_US, Duration::from_millis(bytes / BYTES_PER_MS).min(AFTER_LARGE_FILE));
 }
 
-/// Descriptors or the space for versions are running out. A postponed save might not get them any more.
+/// Descriptors, the memory for views or the space for versions are running out. A postponed save might not get them any more.
 pub(crate) fn note_shortage() {
     extend(&SHORT_UNTIL_US, AFTER_SHORTAGE);
 }

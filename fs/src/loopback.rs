@@ -134,6 +134,10 @@ impl LoopbackFs {
                 return Err(Errno::PERM.into());
             }
             self.recorder.examine(inode, if truncates { Purpose::Removal } else { Purpose::Use });
+            if through && self.recorder.writes_unseen(flags) {
+                self.recorder.freeze_finished_save(inode);
+                self.recorder.hash_small_saves(inode);
+            }
             if let Some(stat) = stat.filter(|_| !truncates && self.recorder.writes_unseen(flags)) {
                 self.recorder.prepare_unseen(inode, flags, stat.size);
             }

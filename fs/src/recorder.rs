@@ -514,7 +514,7 @@ impl Recorder {
         if last {
             self.note_close(inode, &writing);
             inode.edits().tracking.lock().close();
-            inode.close_views();
+            inode.edits().state.lock().close_views(inode);
         }
         drop(writing);
         if last {

@@ -91,15 +91,6 @@ pub(crate) struct Tracking {
 }
 
 impl Inode {
-    /// Close the descriptors that writers have opened for the views, if the file can be opened again. Its `writing` is locked.
-    pub(crate) fn close_views(&self) {
-        if self.name_count() > 0 {
-            for frozen in &self.edits().state.lock().frozen {
-                *frozen.file.lock() = None;
-            }
-        }
-    }
-
     /// The size of a written file, to schedule work. After a write through the node, this needs no system call.
     pub(crate) fn likely_size(&self) -> u64 {
         if let Some(tracking) = self.edits().tracking.try_lock()
@@ -170,6 +161,15 @@ fn stamp_of(inode: &Inode) -> Option<(i64, u64)> {
 }
 
 impl EditState {
+    /// Close the descriptors that writers have opened for the views, if the file can be opened again. Its `writing` is locked.
+    pub(crate) fn close_views(&self, inode: &Inode) {
+        if inode.name_count() > 0 {
+            for frozen in &self.frozen {
+                *frozen.file.lock() = None;
+            }
+        }
+    }
+
     pub(crate) fn has_only_small_views(&self) -> bool {
         self.has_views() && !self.frozen.iter().any(|frozen| frozen.is_large())
     }

@@ -60,6 +60,11 @@ impl View {
         View { size, state: Mutex::default() }
     }
 
+    /// Whether this many more saved bytes would not stay in memory.
+    pub(crate) fn would_spill(bytes: u64) -> bool {
+        SAVED_BYTES.load(Ordering::Relaxed) + bytes > MEMORY_BYTES
+    }
+
     /// The part of `range` that the reader still needs.
     pub(crate) fn unread(&self, range: &Range<u64>) -> Range<u64> {
         let start = range.start.max(self.state.lock().position);
@@ -145,6 +150,7 @@ impl State {
         let spill = match &mut self.spill {
             Some(spill) => spill,
             none => {
+                crate::busy::note_shortage();
                 let flags = OFlags::TMPFILE | OFlags::RDWR | OFlags::CLOEXEC;
                 none.insert(rustix::fs::open(folder, flags, Mode::RUSR | Mode::WUSR)?.into())
             }

@@ -111,6 +111,7 @@ impl LoopbackFs {
 
         self.recorder.examine(inode, Purpose::Use);
         self.recorder.freeze_finished_save(inode);
+        self.recorder.hash_small_saves(inode);
         let gate = self.recorder.snapshots.enter();
         if !inode.kind.is_recorded() {
             return act();

@@ -4,7 +4,7 @@ use super::Recorder;
 use crate::baseline::{Edges, groups_of, partial_groups};
 use crate::change::Cause;
 use crate::handle::FileHandle;
-use crate::inode::{EditState, Frozen, Inode, Tracking, Writing};
+use crate::inode::{EditState, Frozen, Inode, Tracking, View, Writing};
 use crate::mark::Notice;
 use parking_lot::{MutexGuard, RwLockReadGuard};
 use rustix::io::Errno;
@@ -128,17 +128,21 @@ impl Edit<'_> {
 
     /// Call this before the bytes of `range` change.
     fn preserve(&self, range: Range<u64>) {
+        // All views read through one descriptor.
+        let Some(newest) = self.frozen.last() else { return };
         for frozen in &self.frozen {
             let unread = frozen.view.unread(&range);
             if unread.is_empty() {
                 continue;
             }
-            if unread.end - unread.start > MAX_SAVED_AT_ONCE {
+            // A spill file for each of many small views would use up the descriptors.
+            let is_small_spill = frozen.view.size <= MAX_SAVED_AT_ONCE && View::would_spill(frozen.view.size);
+            if unread.end - unread.start > MAX_SAVED_AT_ONCE || is_small_spill {
                 return self.recorder.hash_views(self.inode);
             }
 
             let folder = self.recorder.outboards.folder();
-            if let Err(error) = frozen.file(self.inode).and_then(|file| frozen.view.save(&file, &range, folder)) {
+            if let Err(error) = newest.file(self.inode).and_then(|file| frozen.view.save(&file, &range, folder)) {
                 tracing::debug!(ino = self.inode.ino.0, %error, "cannot save pages for a view");
                 if frozen.is_large() { frozen.view.abandon() } else { self.recorder.hash_views(self.inode) }
             }

@@ -125,6 +125,7 @@ impl Recorder {
         let Some(number) = reported else { return Ok(()) };
 
         frozen.number.get_or_init(|| number);
+        state.close_views(inode);
         state.frozen.push(frozen);
         state.stamp = Some((stat.mtime_ns, stat.size));
         state.is_disturbed = false;

@@ -120,12 +120,15 @@ impl Recorder {
                 if inode.writing.lock().hashing.is_none() {
                     self.freeze_finished_save(&inode);
                 }
-                if self.shared && inode.edits().state.lock().has_views() {
+
+                let mut state = inode.edits().state.lock();
+                if state.has_views() && state.has_unseen_writer {
+                    // Its next write would destroy the view.
+                    self.queue.push(&inode, true);
+                } else if state.has_views() && self.shared {
                     // An open file is not in the queue, and delivery may wait long.
                     self.queue.push_later(&inode, Duration::ZERO);
                 }
-
-                let mut state = inode.edits().state.lock();
                 if let Some(at) = state.save_at {
                     self.saves.schedule(&inode, &mut state.scheduled, at.max(Instant::now() + GRACE));
                 }

@@ -105,7 +105,6 @@ impl Recorder {
 
     /// Call this before a file of this size gets a handle that writes without requests. Later, its bytes cannot be compared.
     pub(crate) fn prepare_unseen(&self, inode: &Arc<Inode>, flags: i32, size: u64) {
-        self.hash_small_saves(inode);
         let most = if self.snapshots.are_on() { LARGE_BYTES } else { SMALL_BYTES };
         if !only_appends(flags) && size <= most && self.vouches_for(inode).is_ok_and(|vouches| vouches) {
             self.examine(inode, Purpose::Check);

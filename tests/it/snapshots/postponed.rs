@@ -7,12 +7,12 @@ use crate::root::TestRoot;
 fn while_postponed(files: usize, python: &str, then: &str) -> String {
     format!(
         r#"echo read > m/other; wizefs sync
-        python3 - <<'END'
-import json, mmap, os, subprocess, threading, time
+        python3 - "$0" <<'END'
+import hashlib, json, mmap, os, subprocess, sys, threading, time
 def read():
     while True:
         open("m/other").close(); time.sleep(.001)
-def wizefs(*args): return subprocess.check_output(["wizefs", *args], text=True)
+def wizefs(*args): return subprocess.check_output([sys.argv[1], *args], text=True)
 def transactions(): return json.loads(wizefs("status", "--json"))["ledger"]["transactions"]
 names = ["m/f%d" % n for n in range({files})]
 def save_all(text):
@@ -58,8 +58,18 @@ with open("m/f2"), open("m/f2", "r+b") as f, mmap.mmap(f.fileno(), 0) as pages: 
 }
 
 #[test]
-fn log_and_search_show_postponed_saves() {
-    for python in [r#"assert "f7" in wizefs("log", "s/f7")"#, r#"assert "f77" in wizefs("search", "f77")"#] {
+fn queries_show_postponed_saves() {
+    for python in [
+        r#"assert "f7" in wizefs("log", "s/f7")"#,
+        r#"assert "f77" in wizefs("search", "f77")"#,
+        r#"assert hashlib.sha256(b"first m/f7\n").hexdigest() in wizefs("list", "s/f7", "--json")"#,
+    ] {
         run(PLAIN, &while_postponed(100, python, ""));
     }
+}
+
+#[test]
+fn a_removed_file_comes_back_with_its_last_mode() {
+    let python = r#"os.chmod("m/f1", 0o600); os.unlink("m/f1")"#;
+    run(PLAIN, &while_postponed(100, python, "wizefs restore s/f1; stat -c %a m/f1 | grep -x 600"));
 }
