@@ -87,6 +87,11 @@ impl View {
                 state.keep(offset, bytes, folder)?;
             }
         }
+
+        // Each spill file takes a descriptor. Large views are few, and it is normal that they spill.
+        if state.spill.is_some() && self.size <= super::LARGE_BYTES {
+            crate::busy::note_shortage();
+        }
         Ok(())
     }
 
@@ -150,7 +155,6 @@ impl State {
         let spill = match &mut self.spill {
             Some(spill) => spill,
             none => {
-                crate::busy::note_shortage();
                 let flags = OFlags::TMPFILE | OFlags::RDWR | OFlags::CLOEXEC;
                 none.insert(rustix::fs::open(folder, flags, Mode::RUSR | Mode::WUSR)?.into())
             }
