@@ -20,7 +20,7 @@ use crate::unsynced::Unsynced;
 pub(crate) const ROWS: &[u8] = b"raft/";
 const ENTRIES: &[u8] = b"raft/log/";
 pub(crate) const VOTE: &[u8] = b"raft/vote";
-const PURGED: &[u8] = b"raft/purged";
+pub(crate) const PURGED: &[u8] = b"raft/purged";
 /// The number of the node for which the other rows were written.
 const NUMBER: &[u8] = b"raft/number";
 /// This many of the last entries are also kept in memory, because openraft reads each one again for every follower, and to apply it.

@@ -1,9 +1,10 @@
 //! The chain as raft's state machine. It adopts the blocks that raft has ordered.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use openraft::storage::{RaftStateMachine, Snapshot};
-use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder, SnapshotMeta, StorageIOError};
+use openraft::{EntryPayload, Membership, OptionalSend, RaftSnapshotBuilder, SnapshotMeta, StorageIOError};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -32,6 +33,13 @@ struct Applied {
 pub(crate) fn voters_in(ledger: &Ledger) -> Result<Vec<u64>, LedgerError> {
     let applied: Option<Applied> = stored(ledger, APPLIED)?;
     Ok(applied.map(|applied| applied.members.voter_ids().collect()).unwrap_or_default())
+}
+
+/// The row of a node that has applied the log up to `last`, and is its only member.
+pub(crate) fn row_of_only_member(me: u64, last: LogId) -> Row {
+    let members = Membership::new(vec![BTreeSet::from([me])], None);
+    let applied = Applied { last: Some(last), members: StoredMembership::new(Some(last), members) };
+    (APPLIED.to_vec(), Some(pack(&applied)))
 }
 
 #[derive(Clone)]

@@ -3,13 +3,13 @@
 //! If all nodes say how far they are, the longest log has every entry that is committed and that anybody still has. So such a node
 //! is harmless if it leaves all known terms behind, and if it helps no shorter log to win an election.
 
-use openraft::Vote;
 use openraft::raft::{VoteRequest, VoteResponse};
+use openraft::{CommittedLeaderId, Vote};
 use serde::{Deserialize, Serialize};
 use wizefs_ledger::{Ledger, LedgerError};
 
-use crate::log::{VOTE, begin_as, log_state, pack, stored, unpack};
-use crate::machine::voters_in;
+use crate::log::{PURGED, ROWS, VOTE, begin_as, log_state, pack, stored, unpack};
+use crate::machine::{row_of_only_member, voters_in};
 use crate::runtime::{LogId, blocking};
 
 /// What a node has stored of raft.
@@ -18,6 +18,9 @@ pub struct Position {
     term: u64,
     last: Option<LogId>,
     is_voter: bool,
+    /// The voter, if this node knows exactly one.
+    #[serde(default)]
+    only_voter: Option<u64>,
 }
 
 impl Position {
@@ -29,7 +32,36 @@ impl Position {
         blocking(|| {
             let vote: Vote<u64> = stored(ledger, VOTE)?.unwrap_or_default();
             let last = log_state(ledger)?.last_log_id;
-            Ok(Position { term: vote.leader_id().get_term(), last, is_voter: voters_in(ledger)?.contains(&me) })
+            let voters = voters_in(ledger)?;
+            let only_voter = if let [voter] = voters[..] { Some(voter) } else { None };
+            Ok(Position { term: vote.leader_id().get_term(), last, is_voter: voters.contains(&me), only_voter })
+        })
+    }
+
+    /// Whether the node knows no other voter than this one.
+    pub fn depends_on(&self, voter: u64) -> bool {
+        self.only_voter == Some(voter)
+    }
+
+    /// Give the only voter `me` a new log that begins after `all` known ones, while its raft does not run. It must have all their
+    /// blocks. The others then get a snapshot.
+    ///
+    /// # Errors
+    /// Raft's rows cannot be written.
+    pub fn restart_log(me: u64, ledger: &Ledger, all: &[Position]) -> Result<(), LedgerError> {
+        let term = next_term(all);
+        let index = all.iter().filter_map(|position| Some(position.last?.index)).max().unwrap_or_default();
+        let last = LogId::new(CommittedLeaderId::new(term, me), index.saturating_add(1));
+
+        blocking(|| {
+            ledger.clear_local(ROWS)?;
+            begin_as(me, ledger)?;
+            ledger.write_local(&[
+                (VOTE.to_vec(), Some(pack(&Vote::new(term, me)))),
+                (PURGED.to_vec(), Some(pack(&last))),
+                row_of_only_member(me, last),
+            ])?;
+            ledger.sync()
         })
     }
 
@@ -45,6 +77,10 @@ impl Position {
     }
 }
 
+fn next_term(all: &[Position]) -> u64 {
+    all.iter().map(|position| position.term).max().unwrap_or_default().saturating_add(1)
+}
+
 /// The longest log of all nodes. Only a log that is at least as long may win an election.
 #[derive(Debug, Clone, Copy)]
 pub struct LongestLog(Option<LogId>);
@@ -56,7 +92,7 @@ impl LongestLog {
     /// # Errors
     /// Raft's rows cannot be written.
     pub fn prepare(me: u64, ledger: &Ledger, all: &[Position]) -> Result<LongestLog, LedgerError> {
-        let term = all.iter().map(|position| position.term).max().unwrap_or_default().saturating_add(1);
+        let term = next_term(all);
         blocking(|| {
             begin_as(me, ledger)?;
             ledger.write_local(&[(VOTE.to_vec(), Some(pack(&Vote::new(term, 0_u64))))])?;
@@ -80,7 +116,6 @@ impl LongestLog {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use openraft::CommittedLeaderId;
 
     #[test]
     fn a_shorter_log_gets_no_vote() {

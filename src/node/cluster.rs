@@ -75,6 +75,8 @@ pub(super) struct State {
     trouble: Mutex<Option<String>>,
     /// Why the last attempt to take part has failed.
     start_error: Mutex<Option<String>>,
+    /// Since when this node, which was set back, knows that it has the only vote.
+    awaited_since: OnceLock<Instant>,
     /// Since when the other nodes have refused this one, because its key is not on their chain.
     refused: Mutex<Option<Instant>>,
     /// Whether [`tending::tend`] runs. A node that is alone does not need it.
@@ -102,6 +104,7 @@ impl State {
             is_behind: AtomicBool::new(false),
             trouble: Mutex::default(),
             start_error: Mutex::default(),
+            awaited_since: OnceLock::new(),
             refused: Mutex::default(),
             is_tended: AtomicBool::new(false),
             decided: Mutex::default(),

@@ -15,7 +15,7 @@ use crate::node::versions::Versions;
 use crate::peer::{Progress, Ways, root_marker};
 use crate::root::rows::SET_BACK as ROW;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::time::timeout;
 use wizefs_cluster::{Cluster as Consensus, LongestLog, Message, Peers, Position, unpack_blocks};
 use wizefs_ledger::{Adopted, BucketId, NodeRecord, Nodes, Role};
@@ -24,6 +24,8 @@ use wizefs_ledger::{Adopted, BucketId, NodeRecord, Nodes, Role};
 const PATIENCE: Duration = Duration::from_secs(20);
 /// How long a returning node waits for a master, before it greets the others again.
 const RETURN_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a copy waits before it votes. If its original still runs, the others refuse both by then.
+pub(super) const COPY_DELAY: Duration = Duration::from_secs(15);
 
 /// What this machine says about itself.
 pub(in crate::node) const TROUBLE: &str = "this machine was set back to an old copy of its root folder, or that folder was moved. It \
@@ -68,14 +70,25 @@ impl Cluster<'_> {
         if self.own_number() != Some(number) {
             return returning.await;
         }
-        if Consensus::has_only_vote(number, &self.node.ledger).map_err(errors::ledger)? {
-            // Nobody else can agree on anything. If all others have no later block, nothing was forgotten.
-            let is_newest = reached == others.len() && self.node.ledger.tip().header.height == height;
-            return if is_newest { returning.await } else { Ok(false) };
+
+        // Nobody else can agree on anything. If all others have no later block, nothing was forgotten.
+        let has_only_vote = Consensus::has_only_vote(number, &self.node.ledger).map_err(errors::ledger)?;
+        if has_only_vote && reached == others.len() && self.node.ledger.tip().header.height == height {
+            return returning.await;
         }
-        if self.begin_return(number, &others).await? {
-            return Ok(true);
+
+        if let Some(all) = self.equal_progress(number, &others).await? {
+            if self.resume_as_only_voter(number, &others, &all)? {
+                return returning.await;
+            }
+            if !has_only_vote && self.begin_return(number, &all)? {
+                return Ok(true);
+            }
         }
+        if has_only_vote {
+            return Ok(false);
+        }
+
         for other in others.iter().filter(|other| other.role == Role::Miner && !self.links().has_no_voice(other.number))
         {
             match timeout(PATIENCE, self.links().renumber(other.number)).await {
@@ -87,29 +100,44 @@ impl Cluster<'_> {
         Ok(false)
     }
 
-    /// Let this node vote under its old number, if the others need that, and if all that may ever vote say how far they have come.
-    /// Returns whether it votes.
-    async fn begin_return(&self, number: u64, others: &[NodeRecord]) -> Result<bool> {
+    /// How far this node and then the others have come, if all that may ever vote answer, and have the same blocks.
+    async fn equal_progress(&self, number: u64, others: &[NodeRecord]) -> Result<Option<Vec<Progress>>> {
         let mut all = vec![self.links().own_progress(number)?];
         for other in others {
             match self.links().progress(other.number).await {
                 Ok(progress) => all.push(progress),
                 Err(_) if other.role == Role::Wallet => {}
-                Err(_) => return Ok(false),
+                Err(_) => return Ok(None),
             }
         }
         // If a node remembers a block that none has, all have old copies, and a person must decide.
         let height = self.node.ledger.tip().header.height;
-        if !lacks_majority(&all) || all.iter().any(|node| node.height != height || node.highest > height) {
+        Ok(all.iter().all(|node| node.height == height && node.highest <= height).then_some(all))
+    }
+
+    /// The master of two machines has the only vote, so nobody can give it a new number. Returns whether it continues by itself.
+    fn resume_as_only_voter(&self, number: u64, others: &[NodeRecord], all: &[Progress]) -> Result<bool> {
+        // Two others might just have got their votes, and would be a majority.
+        let is_pair = others.iter().filter(|other| other.role == Role::Miner).count() <= 1;
+        let is_awaited = all.len() > others.len() && all[1..].iter().all(|other| other.position.depends_on(number));
+        if !is_pair || !is_awaited || self.state.awaited_since.get_or_init(Instant::now).elapsed() < COPY_DELAY {
             return Ok(false);
         }
+
+        let positions: Vec<Position> = all.iter().map(|node| node.position).collect();
+        Position::restart_log(number, &self.node.ledger, &positions).map_err(errors::ledger)?;
+        Ok(true)
+    }
+
+    /// Let this node vote under its old number, if the others need that. Returns whether it votes.
+    fn begin_return(&self, number: u64, all: &[Progress]) -> Result<bool> {
         let positions: Vec<_> = all.iter().map(|node| node.position).collect();
-        if !Position::has_candidate(&positions) {
+        if !lacks_majority(all) || !Position::has_candidate(&positions) {
             return Ok(false);
         }
         let longest = LongestLog::prepare(number, &self.node.ledger, &positions).map_err(errors::ledger)?;
         self.links().set_returning(Some(longest));
-        tracing::info!(height, "all machines have the same blocks, so this one votes again");
+        tracing::info!("all machines have the same blocks, so this one votes again");
         Ok(true)
     }
 
@@ -136,7 +164,7 @@ impl Cluster<'_> {
     }
 
     /// Whether this machine was set back, and has got blocks since then whose files it has not fetched yet.
-    pub(super) fn has_outdated_files(&self) -> Result<bool> {
+    pub(in crate::node) fn has_outdated_files(&self) -> Result<bool> {
         Ok(self.set_back_as()?.is_some_and(|(_, height)| height < self.node.ledger.tip().header.height))
     }
 

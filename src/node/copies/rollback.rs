@@ -65,7 +65,7 @@ impl Copies<'_> {
         let snapshots = Snapshots::of(self.node, &bucket.id);
         let Some(latest) = snapshots.latest()? else { return Ok(None) };
         if !self.can_state(bucket, has_files) {
-            return self.advise_rollback(name, &bucket.id, "before programs use it");
+            return self.advise_rollback(name, &bucket.id, "only if the other machines are lost too");
         }
         self.node.seal()?;
 

@@ -6,18 +6,17 @@
 use super::Voting;
 use super::driver::Input;
 use crate::error::{Error, Kind, Result};
-use crate::node::cluster::{Cluster, SHORT_PATIENCE, beside};
+use crate::node::cluster::rollback::COPY_DELAY;
+use crate::node::cluster::{Cluster, PATIENCE, SHORT_PATIENCE, beside};
 use crate::node::{Node, errors};
 use crate::peer::root_marker;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
+use std::time::Instant;
 use wizefs_cluster::Cluster as Consensus;
 
 /// The private row of a node that abstains.
 const ABSTAINS: &[u8] = b"peer/abstains";
-/// How long a copy waits before it does anything. If its original still runs, the others refuse both by then.
-const COPY_DELAY: Duration = Duration::from_secs(15);
 
 /// What to do on a machine that abstains.
 pub(in crate::node::cluster) const HINT: &str = "start the other machines, and it continues by itself. If they cannot go on without its vote: wizefs recover --vote";
@@ -120,8 +119,17 @@ impl Cluster<'_> {
     /// End an abstention although this node may have forgotten votes, because the others cannot go on without it.
     ///
     /// # Errors
-    /// [`Kind::Refused`] if it does not abstain.
+    /// [`Kind::Refused`] if it does not abstain; [`Kind::Busy`] if it is not ready.
     pub(crate) fn vote_again(&self) -> Result<()> {
+        // A node that has just started does not know yet whether it abstains.
+        if self.is_staked() {
+            self.wait_for_start(Instant::now() + PATIENCE);
+            if self.voting().is_none() {
+                let error = Error::new(Kind::Busy, "this machine has not joined the voting yet");
+                return Err(error.hint("try again in a moment, or see wizefs problems"));
+            }
+        }
+
         let Some(voting) = self.voting().filter(|_| self.abstains()) else {
             return Err(Error::new(Kind::Refused, "this machine does not abstain from a vote"));
         };
