@@ -9,7 +9,7 @@ use crate::error::{Error, Kind, Result};
 use rustix::fs::{FlockOperation, flock};
 use std::fs::{DirBuilder, File, OpenOptions};
 use std::io::{Read, Seek, Write};
-use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -65,6 +65,16 @@ impl Root {
         self.path().join(format!("health.{name}"))
     }
 
+    /// A join or a rescue has brought an older history here, and has verified it. Scheduled checks count from now.
+    pub(crate) fn note_arrival(&self) -> Result<()> {
+        crate::state_file::save(&self.health_file("arrived"), &crate::api::now_us())
+    }
+
+    /// 0 if the history began in this root.
+    pub(crate) fn arrival_us(&self) -> Result<u64> {
+        crate::state_file::load(&self.health_file("arrived"))
+    }
+
     /// Key files, with mode 0600 in a folder of mode 0700.
     pub fn wallets(&self) -> PathBuf {
         self.0.join("wallets")
@@ -118,7 +128,22 @@ impl Root {
         if !self.ledger().exists() {
             self.create_users()?;
         }
-        make_folder(&self.ledger(), 0o700)
+        make_folder(&self.ledger(), 0o700)?;
+
+        if let Err(error) = self.close_ledger() {
+            // Some file systems have no permissions, and `keys-exposed` reports those.
+            tracing::debug!(%error, "the ledger keeps its permissions");
+        }
+        Ok(())
+    }
+
+    /// The `join` of 0.1.0 left the ledger, and so all file names, readable for every user.
+    fn close_ledger(&self) -> std::io::Result<()> {
+        let mode = self.ledger().metadata()?.permissions().mode();
+        if mode & 0o007 != 0 {
+            std::fs::set_permissions(self.ledger(), std::fs::Permissions::from_mode(mode & !0o077))?;
+        }
+        Ok(())
     }
 
     /// Close the ports to other users of this machine, unless there is a file of users already.
@@ -299,12 +324,15 @@ mod tests {
     // docs: OPERATIONS#the-root-folder
     #[test]
     fn folders_have_their_modes() {
-        use std::os::unix::fs::PermissionsExt;
         let dir = tempfile::tempdir().unwrap();
         let root = Root::new(&dir.path().join("deep/root"));
         root.create().unwrap();
         root.create().unwrap();
         let mode = std::fs::metadata(root.wallets()).unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o700);
+
+        std::fs::set_permissions(root.ledger(), std::fs::Permissions::from_mode(0o755)).unwrap();
+        root.create().unwrap();
+        assert_eq!(root.ledger().metadata().unwrap().permissions().mode() & 0o777, 0o700);
     }
 }

@@ -10,7 +10,7 @@ use super::{Invitation, PROTOCOL, PeerKeys, failed, rejoin};
 use crate::config::Config;
 use crate::error::{Error, Kind, Result};
 use crate::registry::Registry;
-use crate::root::Root;
+use crate::root::{Root, make_folder};
 use crate::wallets;
 use axum::http::Method;
 use http_body_util::BodyExt;
@@ -336,6 +336,7 @@ async fn receive(
         // This folder is left over from an interrupted attempt.
         std::fs::remove_dir_all(folder).map_err(cannot)?;
     }
+    make_folder(folder, 0o700)?;
     let arrival = Arrival::begin(folder).map_err(store)?;
     let asking = serde_json::to_vec(asking).map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
     let mut body = send(sender, Method::POST, "/peer/join/chain", asking).await?;
@@ -405,6 +406,7 @@ fn take_over(root: &Root, arrived: &Path, log_key: &LogKey) -> Result<()> {
     }
     // Exchange both folders in one step. Otherwise a node that starts in between would find no chain, and create a new
     // one.
+    root.note_arrival()?;
     renameat_with(CWD, arrived, CWD, root.ledger(), RenameFlags::EXCHANGE).map_err(|e| cannot(e.into()))?;
     std::fs::rename(&key, root.log_key()).map_err(cannot)?;
     match had_chain {

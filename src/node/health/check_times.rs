@@ -111,6 +111,10 @@ impl<'a> CheckTimes<'a> {
 
     /// When it came to this machine.
     pub(crate) fn created(&self, target: &Target) -> Result<u64> {
+        Ok(self.first_recorded(target)?.max(self.node.root.arrival_us()?))
+    }
+
+    fn first_recorded(&self, target: &Target) -> Result<u64> {
         let (Target::Files(name) | Target::Versions(name)) = target else {
             let first = self.node.ledger.block(0).map_err(errors::ledger)?;
             return Ok(first.map_or(0, |block| block.header.time_us));

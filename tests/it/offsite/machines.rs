@@ -44,6 +44,21 @@ fn a_rescued_node_returns_to_its_cluster_or_continues_alone() {
     drill(office, 0).0.shell("wizefs get c data -; wizefs integrity");
 }
 
+#[test]
+fn the_rescued_master_of_two_machines_continues_with_the_later_files_of_its_follower() {
+    let roots = machines(&["office", "lab"]);
+    let [office, lab] = &roots[..] else { unreachable!() };
+    office.shell(&format!(
+        "wizefs create docs; {ADD}; mv store away; echo late > late; wizefs put late docs; wizefs sync --copies 2"
+    ));
+    office.kill_node();
+    office.shell("rm -r root; mv away store; wizefs offsite rescue rescue");
+
+    eventually("its return", || put(office, "docs", "b").code == 0);
+    office.shell("wizefs sync --copies 2 --offsite; cmp late root/buckets/docs/data/late; wizefs verify");
+    lab.shell("wizefs create own; wizefs get b docs -; wizefs integrity; [ $(stat -c %a root/ledger) = 700 ]");
+}
+
 // docs: OFFSITE#several-machines
 #[test]
 fn a_rescued_voter_abstains_until_it_has_seen_a_new_block() {

@@ -119,6 +119,7 @@ impl Source<'_> {
             journal::write(&ledger, &[([KEY_FILES, &bucket.id.0].concat(), Some(file.bytes.clone()))])?;
         }
         plan.files = Some(self.write_settings(contents.files)?);
+        self.root.note_arrival()?;
         plan.gap = contents.gap;
         Ok(())
     }
