@@ -507,12 +507,17 @@ impl Recorder {
 
     /// A writer of `inode` has ended. The last one passes the file to the workers.
     pub fn end_write(&self, inode: &Arc<Inode>, flushed: bool) {
+        if inode.writing.lock().writers == 1 {
+            self.notice_mapped_save(inode);
+        }
+
         let mut writing = inode.writing.lock();
         writing.writers -= 1;
         writing.flushed -= u32::from(flushed);
         let last = writing.writers == 0;
         if last {
             self.note_close(inode, &writing);
+            self.end_possible_actors(inode);
             inode.edits().tracking.lock().close();
             inode.edits().state.lock().close_views(inode);
         }

@@ -4,7 +4,7 @@ mod pace;
 mod pending;
 mod touched;
 
-pub(crate) use pending::Pending;
+pub(crate) use pending::{Outcome, Pending};
 
 use crate::actor::Actors;
 use crate::change::{Cause, Change, ChangeSink, Op, Row, SinkError};

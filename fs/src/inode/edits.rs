@@ -255,6 +255,7 @@ pub(crate) struct Frozen {
     pub(crate) changes: u64,
     pub(crate) mark: Mark,
     pub(crate) result: OnceLock<(Completion, Unreported)>,
+    pub(crate) is_unreadable: AtomicBool,
 }
 
 impl Frozen {

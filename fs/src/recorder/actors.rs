@@ -50,6 +50,20 @@ impl Recorder {
         }
     }
 
+    /// The last writer has closed the file. Only a mapping with passthrough can outlive its handle.
+    pub(super) fn end_possible_actors(&self, inode: &Inode) {
+        if inode.edits().state.lock().has_unseen_writer {
+            return;
+        }
+
+        if let Some((_, authors)) = self.dirty.lock().get_mut(&inode.id) {
+            let possible = std::mem::take(&mut authors.possible);
+            if inode.edits().has_unknown_writer.swap(false, Ordering::AcqRel) {
+                authors.add(&possible);
+            }
+        }
+    }
+
     /// The kernel has written pages of a mapping, through any one of the file's handles.
     pub(crate) fn note_mapped_write(&self, ino: Ino) {
         // The mount of an archive has other numbers.

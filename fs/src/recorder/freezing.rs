@@ -16,11 +16,11 @@ use crate::meter::HASHED_BYTES;
 use crate::path::BucketPath;
 use crate::read_twice::END_BYTES;
 use crate::stat::Stat;
-use crate::stream::Pending;
+use crate::stream::{Outcome, Pending};
 use crate::table::{self, InodeRow, Settled};
 use crate::vfs::NODE;
 use parking_lot::Mutex;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -108,6 +108,7 @@ impl Recorder {
             holder: Arc::downgrade(&holder),
             number: OnceLock::new(),
             result: OnceLock::new(),
+            is_unreadable: AtomicBool::new(false),
         });
         drop(tracking);
 
@@ -155,10 +156,17 @@ impl Recorder {
             let inode = holder.lock().clone();
             if let Some(inode) = inode
                 && frozen.result.get().is_none()
+                && let Some(recorder) = recorder.upgrade()
             {
-                recorder.upgrade()?.hash_views(&inode);
+                recorder.hash_views(&inode);
             }
-            frozen.result.get().map(|(completion, _)| *completion)
+
+            match frozen.result.get() {
+                Some((completion, _)) => Outcome::Hashed(*completion),
+                // A snapshot names its missing files itself.
+                None if frozen.is_unreadable.load(Ordering::Acquire) && !frozen.occasion.is_snapshot() => Outcome::Lost,
+                None => Outcome::GivenUp,
+            }
         };
         Pending::Hashes { bytes, is_slow, compute: Box::new(compute) }
     }
@@ -190,6 +198,7 @@ impl Recorder {
             let began = Instant::now();
             let hashed = self.hash_view(inode, &frozen).unwrap_or_else(|error| {
                 tracing::warn!(ino = inode.ino.0, %error, "cannot read a frozen file");
+                frozen.is_unreadable.store(true, Ordering::Release);
                 None
             });
 

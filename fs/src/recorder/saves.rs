@@ -80,12 +80,17 @@ impl Recorder {
     }
 
     pub(crate) fn note_fsync(&self, inode: &Arc<Inode>) {
+        self.notice_mapped_save(inode);
+        self.expect_save(inode, &inode.writing.lock(), REST_AFTER_FSYNC);
+    }
+
+    /// Find writes that have bypassed the node, before an `fsync` or a `close` makes them a save.
+    pub(super) fn notice_mapped_save(&self, inode: &Arc<Inode>) {
         if self.snapshots.are_on() && self.has_unseen_writer(inode) {
             self.notice_unseen_write(inode);
             // Its writes could not end the last rest.
             inode.edits().state.lock().save_at = None;
         }
-        self.expect_save(inode, &inode.writing.lock(), REST_AFTER_FSYNC);
     }
 
     fn expect_save(&self, inode: &Arc<Inode>, writing: &Writing, rest: Duration) {

@@ -93,12 +93,14 @@ impl State {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::stream::Outcome;
     use crate::{BucketPath, Cause, Change, Op};
 
     fn add(state: &mut State, is_frozen: bool, at: Instant) {
         let op = Op::Remove { path: BucketPath::new(b"file".to_vec()).unwrap() };
         let changes = vec![Change { number: 1, time_us: 1, cause: Cause::Mount, op }];
-        let pending = is_frozen.then(|| Pending::Hashes { bytes: 1, is_slow: false, compute: Box::new(|| None) });
+        let pending =
+            is_frozen.then(|| Pending::Hashes { bytes: 1, is_slow: false, compute: Box::new(|| Outcome::GivenUp) });
         state.handed += 1;
         state.enqueue(Item { changes, pending, ..Item::default() }, None, at);
     }

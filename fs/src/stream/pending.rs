@@ -12,9 +12,21 @@ const BATCH_TIME: Duration = Duration::from_millis(200);
 
 pub(crate) enum Pending {
     /// The hashes of the item's puts. Without them, the puts have only a size.
-    Hashes { bytes: u64, is_slow: bool, compute: Box<dyn Fn() -> Option<Completion> + Send + Sync> },
+    Hashes { bytes: u64, is_slow: bool, compute: Box<dyn Fn() -> Outcome + Send + Sync> },
     /// The record of a snapshot, unless that is given up.
     Snapshot(Arc<OnceLock<Option<Snapshot>>>),
+}
+
+/// The result of hashing a frozen file.
+pub(crate) enum Outcome {
+    Hashed(Completion),
+    GivenUp,
+    /// A save could not be read, and was overwritten or removed.
+    Lost,
+}
+
+fn notices(item: &Item, notice: Notice) -> impl Iterator<Item = Row> {
+    item.changes.iter().flat_map(|change| change.op.paths()).map(move |path| notice.row(path))
 }
 
 impl Stream {
@@ -39,7 +51,14 @@ impl Stream {
                 None => None,
                 Some(Pending::Snapshot(_) | Pending::Hashes { is_slow: true, .. }) if count > 0 => break,
                 Some(Pending::Hashes { .. }) if count > 0 && began.elapsed() > BATCH_TIME => break,
-                Some(Pending::Hashes { compute, .. }) => compute(),
+                Some(Pending::Hashes { compute, .. }) => match compute() {
+                    Outcome::Hashed(completion) => Some(completion),
+                    Outcome::GivenUp => None,
+                    Outcome::Lost => {
+                        rows.extend(notices(item, Notice::Lost));
+                        None
+                    }
+                },
                 Some(Pending::Snapshot(slot)) => {
                     if let Some(snapshot) = slot.wait() {
                         self.sink.submit_snapshot(snapshot)?;
@@ -53,7 +72,7 @@ impl Stream {
             let mut by = item.by.clone();
             if let Some(Completion { hashes, foreign: Some(provenance), .. }) = hashed {
                 let notice = if provenance.is_damaged { Notice::Damaged } else { Notice::Foreign };
-                rows.extend(item.changes.iter().flat_map(|change| change.op.paths()).map(|path| notice.row(path)));
+                rows.extend(notices(item, notice));
                 rows.push(provenance.row(&hashes.blake3));
                 by = Actors::default();
             }
