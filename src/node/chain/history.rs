@@ -222,6 +222,16 @@ impl Node {
             let text = "nothing can be erased while several machines keep the history: the others would still have it";
             return Err(Error::new(Kind::Refused, text));
         }
+
+        // A recent save may have replaced this version, or have the same content.
+        self.deliver_postponed(None);
+        if !self.ledger.pending_changes(u64::MAX).is_empty()
+            && let Err(error) = self.seal()
+        {
+            // An erasure must work on a full disk.
+            tracing::debug!(%error, "changes stay pending before an erasure");
+        }
+
         Versions::of(self).finish_erasures();
         let logged = self.logged(&txid)?.filter(|_| dry_run);
         let transaction = logged.map(|logged| Names::default().line(self, &logged)).transpose()?;

@@ -96,6 +96,8 @@ impl<'n> Holds<'n> {
         let id = self.bucket(name)?;
         let bucket = self.node.ledger.bucket(&id).map_err(errors::ledger)?;
         bucket.iter().try_for_each(|bucket| Cluster::of(self.node).expect_home(bucket))?;
+        self.node.deliver_postponed(Some(name));
+
         let repository = Versions::of(self.node).repository(&id)?;
         // No sweep that has not seen the hold ends after this call.
         let _turn = repository.turn();

@@ -1,6 +1,7 @@
 //! A reader that never pauses postpones recording. That must not change what is recorded.
 
 use super::{ENCRYPTED, PLAIN, in_bucket, run};
+use crate::failing_disk::library;
 use crate::root::TestRoot;
 
 /// A script that saves `m/f0` and more files, and runs some Python while they wait for their hashes.
@@ -72,4 +73,40 @@ fn queries_show_postponed_saves() {
 fn a_removed_file_comes_back_with_its_last_mode() {
     let python = r#"os.chmod("m/f1", 0o600); os.unlink("m/f1")"#;
     run(PLAIN, &while_postponed(100, python, "wizefs restore s/f1; stat -c %a m/f1 | grep -x 600"));
+}
+
+#[test]
+fn a_removed_save_that_cannot_be_read_is_reported() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    let preload = library(&root, "failing_disk.c");
+    let script = "echo 'pread 5' > failing; echo text > m/letter; sleep .3; rm m/letter; wizefs sync
+        is_reported() { never 1 wizefs problems --json | grep 'bytes-lost.*letter'; }; eventually is_reported";
+    root.shell(&format!(
+        "export LD_PRELOAD={} FAILING=$PWD/failing FAILING_PATH=/data/letter; {}",
+        preload.display(),
+        in_bucket(PLAIN, script)
+    ));
+}
+
+#[test]
+fn mapped_saves_beside_a_reader_become_versions() {
+    let python = r#"
+wizefs("sync"); viewer = open("m/other"); save_all("second")
+for text in [b"one ", b"two "]:
+    with open("m/other", "r+b") as f, mmap.mmap(f.fileno(), 0) as pages: pages[:4] = text; pages.flush()
+    time.sleep(1)
+"#;
+    run(PLAIN, &while_postponed(100, python, "wizefs sync; wizefs restore s/other; grep one m/other"));
+}
+
+#[test]
+fn a_hold_and_an_erasure_come_after_earlier_saves() {
+    let python = r#"
+wizefs("sync"); old = json.loads(wizefs("log", "s/f7", "--json", "-n", "1"))["txid"]
+save_all("second"); wizefs("forget", old, "--yes")
+save_all("third"); wizefs("bucket", "hold", "s", "Case 17"); wizefs("sync")
+ops = [json.loads(line)["op"] for line in wizefs("log", "--json").splitlines()]
+assert ops.index("hold") < ops.index("put"), ops
+"#;
+    run(PLAIN, &while_postponed(100, python, ""));
 }
