@@ -106,6 +106,7 @@ impl Code {
 /// The remedy for failed work: what its error advises, and the command that repeats it.
 pub(crate) fn retry(hint: Option<&str>, command: &str) -> String {
     match hint {
+        Some(hint) if hint.contains("; then retry: ") => hint.to_owned(),
         Some(hint) => format!("{hint}; then retry: {command}"),
         None => command.to_owned(),
     }

@@ -10,7 +10,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::text_file;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::DirBuilder;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
@@ -118,6 +118,8 @@ pub struct Registry {
     db: Db,
     /// The descriptions that [`Registry::confs`] has read, until they are changed.
     confs: BTreeMap<BucketName, BucketConf>,
+    /// The buckets whose mountpoint this process has noted.
+    own_mounts: BTreeSet<BucketName>,
 }
 
 impl Registry {
@@ -132,7 +134,7 @@ impl Registry {
             Err(e) if e.kind() == std::io::ErrorKind::NotFound => Db::default(),
             Err(e) => return Err(cannot_open(&path, &e)),
         };
-        Ok(Registry { root: root.to_owned(), db, confs: BTreeMap::new() })
+        Ok(Registry { root: root.to_owned(), db, confs: BTreeMap::new(), own_mounts: BTreeSet::new() })
     }
 
     /// The names of all buckets, sorted.
@@ -265,12 +267,20 @@ impl Registry {
         if let Some(created) = db.created.get_mut(name) {
             created.mountpoint = key;
         }
-        self.save(db)
+        self.save(db)?;
+        self.own_mounts.insert(name.clone());
+        Ok(())
+    }
+
+    /// The mountpoint that an earlier process has noted, and never cleared.
+    pub(crate) fn abandoned_mountpoint(&self, name: &BucketName) -> Option<&Path> {
+        if self.own_mounts.contains(name) { None } else { self.mountpoint(name) }
     }
 
     /// Note that the bucket is no longer mounted, even if the disk refuses the change. The file then follows with the next
     /// change, and readers ask the kernel anyway.
     pub fn clear_mountpoint(&mut self, name: &BucketName) {
+        self.own_mounts.remove(name);
         let mut db = self.db.clone();
         db.mounted.remove(&mount_key(name));
         if let Some(created) = db.created.get_mut(name) {
@@ -386,6 +396,18 @@ mod tests {
         check("docs", BucketKind::Loopback, "docs/data");
         check("docs", BucketKind::Lz, "docs/docs.zip");
         check("docs.zip", BucketKind::Lz, "docs.zip/docs.zip");
+    }
+
+    #[test]
+    fn only_the_mountpoint_of_an_earlier_process_is_abandoned() {
+        let root = tempfile::tempdir().unwrap();
+        let mut registry = Registry::open(root.path()).unwrap();
+        create(&mut registry, "docs");
+        registry.set_mountpoint(&name("docs"), Path::new("/m")).unwrap();
+        assert_eq!(registry.abandoned_mountpoint(&name("docs")), None);
+
+        let next = Registry::open(root.path()).unwrap();
+        assert_eq!(next.abandoned_mountpoint(&name("docs")), Some(Path::new("/m")));
     }
 
     #[test]

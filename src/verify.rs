@@ -306,6 +306,7 @@ impl Check<'_> {
                 self.summary.bytes = read_before;
                 self.fs.drain().map_err(errors::fs)?;
                 let entry = self.entry(path)?;
+                let was_awaited = Copies::of(self.node).is_awaited(&self.bucket.id, path)?;
                 let found = self.fs.inspect(path).map_err(errors::fs)?;
                 let verdict = self.verdict(path, entry.as_ref(), found.as_ref(), None)?;
                 let is_changing = !matches!(verdict, Verdict::Ok) && self.has_changed(path, entry.as_ref())?;
@@ -316,7 +317,7 @@ impl Check<'_> {
                     self.summary.bytes = read_before;
                     return self.path(path, Some(entry), self.fs.inspect(path).map_err(errors::fs)?, None);
                 } else {
-                    let verdict = self.in_copy(path, verdict)?;
+                    let verdict = self.in_copy(path, verdict, was_awaited)?;
                     self.with_mark(path, verdict, entry)?
                 }
             }

@@ -26,6 +26,7 @@ mod serve;
 pub(super) mod sink;
 mod snapshots;
 mod succession;
+mod survey;
 mod survivor;
 mod versions;
 mod waiting;
@@ -87,7 +88,7 @@ pub(super) struct State {
     /// The buckets when the deleted ones were last removed.
     without_deleted: Mutex<deleted::Inventory>,
     /// Which machines had which buckets when they were last asked.
-    survey: Mutex<Vec<crate::api::BucketCopies>>,
+    survey: Mutex<survey::Survey>,
     metadata: compare::Comparisons,
     /// Held while a copy is dropped or made.
     dropping: Mutex<()>,

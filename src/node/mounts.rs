@@ -315,11 +315,17 @@ impl Node {
         }
     }
 
-    /// As [`Node::mount_state`], for users: a mount that another program has removed or covered does not count.
+    /// As [`Node::mount_state`], for users. A mount does not count if another program has removed or covered it, or while this node
+    /// is creating or removing it.
     pub(super) fn visible_mount_state(&self, name: &BucketName) -> (api::MountState, Option<PathBuf>) {
-        match self.with_mount(name, |mounted| mounted.is_removed() || mounted.mount.cover().is_some()) {
-            Some(true) => (api::MountState::Unmounted, None),
-            _ => self.mount_state(name),
+        let is_hidden = |mounted: &Mounted| mounted.is_removed() || mounted.mount.cover().is_some();
+        if let Some((false, place)) = self.with_mount(name, |mounted| (is_hidden(mounted), mounted.place())) {
+            return (api::MountState::Mounted, Some(place));
+        }
+
+        match self.registry.lock().abandoned_mountpoint(name) {
+            Some(path) => (api::MountState::Stale, Some(path.to_owned())),
+            None => (api::MountState::Unmounted, None),
         }
     }
 

@@ -63,6 +63,7 @@ impl<'a> Pass<'a> {
         let Pass { node, detail, position, .. } = *self;
         // Nobody needs a key to compare the copy of another machine's bucket.
         let bucket = node.stored_bucket(name)?;
+        Copies::of(node).expect_comparable(name, &bucket.id)?;
         let used = bucket.fs()?;
         // Of an encrypted bucket, what is stored is compared: the ledger has stored paths and hashes.
         let fs = used.stored();

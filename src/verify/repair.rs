@@ -184,10 +184,14 @@ fn incomplete(reply: &api::RepairReply, failures: &[Error]) -> Option<Error> {
 
 impl Check<'_> {
     /// Judge a difference in a copy of another node's bucket: a path that is not updated yet is not damaged.
-    pub(super) fn in_copy(&mut self, path: &BucketPath, verdict: Verdict) -> Result<Verdict> {
+    pub(super) fn in_copy(&mut self, path: &BucketPath, verdict: Verdict, was_awaited: bool) -> Result<Verdict> {
         let copies = Copies::of(self.node);
-        if matches!(verdict, Verdict::Ok | Verdict::Pending) || !copies.is_awaited(&self.bucket.id, path)? {
+        if matches!(verdict, Verdict::Ok | Verdict::Pending) {
             return Ok(verdict);
+        }
+        if !copies.is_awaited(&self.bucket.id, path)? {
+            // It may have arrived after it was compared.
+            return Ok(if was_awaited { Verdict::Pending } else { verdict });
         }
         if self.stuck.is_none() {
             let lacks = |why: String| format!("the copy of {} lacks changes: {why}", self.bucket.name);

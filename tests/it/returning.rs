@@ -99,6 +99,7 @@ fn a_restored_home_does_not_recover_and_gets_the_newer_files_when_it_joins_again
     vault.kill_node();
     office.shell("rm -r root; mv backup root; wizefs node");
     crate::cluster::expect_one_history(&[office, lab]);
+    office.run("verify docs").expect(13);
     office.shell("is_told() { never 1 wizefs recover -y 2>&1 | grep 'recover on lab'; }; eventually is_told");
 
     lab.shell("eventually wizefs recover -y");

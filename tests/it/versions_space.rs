@@ -145,6 +145,7 @@ fn overwriting_more_than_a_small_disk_has_fails_no_write_and_leaves_the_margin_f
     root.shell(&format!("fallocate -l {} root/filler", free() - 200 * MIB));
     let waiting = Version::put(&root, "docs/b", 3, 1 << 20);
     assert!(root.run("sync --strict").expect(14).stderr.contains("the disk is too full for versions"));
+    assert!(root.run("problems --json").stdout.contains("free some space on the disk of the root folder"));
     fs::remove_file(root.path("filler")).unwrap();
     fs::write(root.mnt("docs", "c"), "wakes the keeper").unwrap();
     root.wait_for("the keeper to store it", || waiting.is_kept(&root));

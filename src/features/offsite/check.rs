@@ -407,7 +407,9 @@ impl Offsite<'_> {
         let damage = match (&checked.problem, untested) {
             (Some(problem), _) => Some(damaged(format!("{summary}, and cannot repair that: {}", problem.message))),
             (None, Some(error)) => {
-                Some(Error { message: format!("the backup is not tested: {error}"), ..error.clone() })
+                // Only another check ends this problem.
+                let hint = crate::problem::retry(error.hint.as_deref(), "wizefs offsite check");
+                Some(Error::new(error.kind, format!("the backup is not tested: {error}")).hint(hint))
             }
             (None, None) if checked.lost.is_empty() => None,
             (None, None) => Some(damaged(summary).hint("wizefs bucket versions ORIGIN says which buckets lack some")),

@@ -3,7 +3,7 @@
 //! Such a bucket is treated as a copy until it has all files that the other nodes can send. Only then can it be changed.
 
 use super::{Copies, mirror, sink};
-use crate::error::Result;
+use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::cluster::{Cluster, PATIENCE};
 use crate::node::errors;
@@ -25,6 +25,16 @@ impl Copies<'_> {
     /// Whether a bucket of this node must get files from the others before it is changed.
     pub(in crate::node) fn is_behind(&self, bucket: &BucketId) -> Result<bool> {
         Ok(self.is_copy(bucket)? || self.was_set_back(bucket)? || self.base(bucket)?.is_some())
+    }
+
+    /// Refuse to judge the files of a restored home before it fetches the newer ones. Each of those would look like damage.
+    pub(crate) fn expect_comparable(&self, name: &BucketName, id: &BucketId) -> Result<()> {
+        let is_outdated = Cluster::of(self.node).has_outdated_files()? || self.was_set_back(id)?;
+        if is_outdated && !self.is_copy(id)? {
+            let error = Error::new(Kind::Busy, format!("{name} is from a backup, and has not got its newer files yet"));
+            return Err(error.hint("try again later; wizefs problems says what it waits for"));
+        }
+        Ok(())
     }
 
     fn was_set_back(&self, bucket: &BucketId) -> Result<bool> {

@@ -21,7 +21,7 @@ pub(in crate::node) static SURVEY: Worker<Node> = Worker {
     backoff: |_| INTERVAL..=MINUTE,
     due: |node, _| Ok(only_if(Cluster::of(node).has_others())),
     run: |node, _| {
-        *node.copies.survey.lock() = Copies::of(node).copy_list()?.buckets;
+        Copies::of(node).copy_list()?;
         Copies::of(node).spread_settings()
     },
     problem: |_, error| Problem::task_failed("copy-survey", "the state of the copies is unknown", error),
@@ -69,10 +69,12 @@ impl Copies<'_> {
         }
 
         let is_reachable = |name: &str| status.nodes.iter().any(|node| node.name == name && node.reachable);
-        for surveyed in self.state.survey.lock().iter().filter(|surveyed| !surveyed.copies.is_empty()) {
+        let survey = self.state.survey.lock();
+        for surveyed in survey.buckets.iter().filter(|surveyed| !surveyed.copies.is_empty()) {
             let reachable: Vec<CopyState> =
                 surveyed.copies.iter().filter(|copy| is_reachable(&copy.node)).map(|copy| copy.state).collect();
-            if reachable.contains(&CopyState::Complete) {
+            let keeps_up = !reachable.is_empty() && survey.is_advancing(&surveyed.bucket, self.node.runner.now_us());
+            if keeps_up || reachable.contains(&CopyState::Complete) {
                 continue;
             }
 

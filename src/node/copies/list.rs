@@ -34,7 +34,8 @@ impl Copies<'_> {
         Ok(copies)
     }
 
-    /// List the buckets of all nodes, with the nodes that have their files. Nodes that are away are not waited for.
+    /// List the buckets of all nodes, with the nodes that have their files. Nodes that are away are not waited for. The list of
+    /// problems uses the last result.
     ///
     /// # Errors
     /// The ledger cannot be read.
@@ -54,9 +55,16 @@ impl Copies<'_> {
             if line.copies.iter().any(|copy| copy.state == CopyState::Complete) {
                 self.note_copied(bucket, position)?;
             }
+            if let Some(reached) = best_position(&nodes, bucket, &line, &reported) {
+                // The log also grows by the changes of other buckets.
+                self.state.survey.lock().note_position(&line.bucket, reached.min(position), self.node.runner.now_us());
+            }
             Ok(line)
         };
-        Ok(api::CopyList { v: api::V, buckets: buckets.iter().zip(positions).map(line).collect::<Result<_>>()? })
+
+        let lines: Vec<BucketCopies> = buckets.iter().zip(positions).map(line).collect::<Result<_>>()?;
+        self.state.survey.lock().buckets.clone_from(&lines);
+        Ok(api::CopyList { v: api::V, buckets: lines })
     }
 
     /// Ask this node, and all that can be reached, at the same time.
@@ -78,6 +86,18 @@ impl Copies<'_> {
         }
         Ok(reported)
     }
+}
+
+/// The position up to which the best copy of this line has all files.
+fn best_position(
+    nodes: &Nodes,
+    bucket: &Bucket,
+    line: &BucketCopies,
+    reported: &BTreeMap<u64, CopyPositions>,
+) -> Option<u64> {
+    let id = bucket.id.to_string();
+    let holders = nodes.list.iter().filter(|node| line.copies.iter().any(|copy| copy.node == node.name.as_str()));
+    holders.filter_map(|node| *reported.get(&node.number)?.get(&id)?).max()
 }
 
 fn copies_of(

@@ -56,13 +56,14 @@ impl Copies<'_> {
             return Ok(false);
         }
         let path = tree_path(path)?;
+        // This is read first, because paths are marked before it grows.
+        let seen = self.marked_until(id)?;
         let marks = Marks::of(&self.node.ledger, id);
         if matches!(marks.get(&path)?, Some(ToDo::Look | ToDo::Deep)) || marks.above(&path)?.contains(&Some(ToDo::Deep))
         {
             return Ok(true);
         }
         let last = self.node.ledger.last_change(id, &path).map_err(errors::ledger)?;
-        let seen = self.marked_until(id)?;
         Ok(last.and_then(|last| last.index).is_some_and(|index| seen.is_none_or(|seen| index >= seen)))
     }
 

@@ -142,10 +142,7 @@ fn versions(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
 
     let remedy = match state.not_kept {
         0 => format!("wizefs versions {name}/PATH shows which versions of a file are kept"),
-        _ if Versions::of(node).has_unreadable_files(name)? => format!("wizefs verify {name} names those files"),
-        _ => format!(
-            "wizefs bucket versions {name} --space SIZE allows more space, and wizefs forget --content {name}/PATH erases the old versions of a path for good"
-        ),
+        _ => Versions::of(node).remedy(name)?,
     };
     Ok(Some(Problem::new(Code::VERSIONS_MISSING, name, format!("{name}: {why}"), remedy)))
 }

@@ -138,9 +138,15 @@ impl Versions<'_> {
         self.state_of(&repository)
     }
 
-    /// Whether contents are missing because of their files, and not for lack of space.
-    pub(in crate::node) fn has_unreadable_files(&self, name: &BucketName) -> Result<bool> {
-        Ok(matches!(self.repository(&self.named(name)?)?.tally().obstacle, Obstacle::Unreadable))
+    /// What to do about the present contents that are not kept.
+    pub(in crate::node) fn remedy(&self, name: &BucketName) -> Result<String> {
+        Ok(match self.repository(&self.named(name)?)?.tally().obstacle {
+            Obstacle::Unreadable => format!("wizefs verify {name} names those files"),
+            Obstacle::Disk => "free some space on the disk of the root folder".to_owned(),
+            _ => format!(
+                "wizefs bucket versions {name} --space SIZE allows more space, and wizefs forget --content {name}/PATH erases the old versions of a path for good"
+            ),
+        })
     }
 
     /// As [`Versions::state`], up to the last block, and with the bytes of replaced contents.
