@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs an hour of load, fsx and kills, and other tests at full size.
+# Runs an hour of load, fsx and kills, a simulated year in an office, and other tests at full size.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 source scripts/lib/build.sh
@@ -35,6 +35,8 @@ done
 step "the program" cargo test --release --locked --test it -- --nocapture \
     soak suites listing openapi encrypted cluster_kills copy_model role_model key_history faulty kills_under_load large_tree updates:: \
     box_kills versions_kills versions_space stake_kills shards::kills offsite:: ledger_damage
+WIZEFS_TEST_DAYS="${WIZEFS_TEST_DAYS:-365}" step "a year in an office" \
+    cargo test --release --locked --test it -- --nocapture year::a_year
 WIZEFS_TEST_SNAPSHOTS="${WIZEFS_TEST_SNAPSHOTS:-100}" step "snapshots of busy programs" \
     cargo test --release --locked --test it -- snapshots::busy
 WIZEFS_TEST_DAMAGE="${WIZEFS_TEST_DAMAGE:-50}" step "damage and outside edits" \
@@ -42,5 +44,6 @@ WIZEFS_TEST_DAMAGE="${WIZEFS_TEST_DAMAGE:-50}" step "damage and outside edits" \
 step "the journey in every combination" rust_tests --package wizefs --tests -- journey::
 WIZEFS_TEST_FSX=20000 WIZEFS_TEST_KILLS=5 WIZEFS_TEST_LOAD_KILLS=15 step "the other long tests with both accounts" \
     rust_tests --package wizefs --tests -- snapshots:: crash:: external_changes:: kills_under_load encrypted::fsx
+WIZEFS_UI_FILES=100000 step "a large folder in a browser" test_ui test/large.test.mjs
 step "the libraries" cargo test --release --locked --workspace --exclude wizefs --no-fail-fast -- --show-output
 report

@@ -18,7 +18,7 @@ check_python() {
     "$tools/lint/bin/ruff" check --quiet --no-cache .
     "${mypy[@]}" benches/versions tests/it/authority.py
     "${mypy[@]}" benches/evidence/run.py scripts/released_api.py
-    "${mypy[@]}" benches/offsite tests/it/s3_server.py
+    "${mypy[@]}" benches/offsite tests/it/s3_server.py tests/it/year
     "${mypy[@]}" benches/snapshots/run.py
     "${mypy[@]}" benches/cluster
 }

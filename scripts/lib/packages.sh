@@ -42,6 +42,7 @@ missing_packages() {
     has bindfs || echo bindfs
     has gocryptfs || echo gocryptfs
     has sqlite3 || echo sqlite3
+    has soffice || echo libreoffice-writer-nogui
     compgen -G '/usr/lib/postgresql/*/bin/pg_amcheck' >/dev/null || echo postgresql
     has strace || echo strace
     has zip || echo zip

@@ -155,4 +155,5 @@ mod webdav_transfers;
 mod who;
 mod witness_cosigners;
 mod witnesses;
+mod year;
 mod zip;

@@ -1,6 +1,6 @@
 //! Where the tests find the program and the sources.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 /// The program under test. The full run compiles the tests unoptimised, and names the optimised program in `WIZEFS_BIN`.
@@ -13,4 +13,14 @@ pub(crate) fn wizefs_bin() -> &'static str {
 /// The top of the repository.
 pub(crate) fn top() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
+}
+
+/// The program of SeaweedFS. Without it, the test is skipped.
+pub(crate) fn weed() -> Option<PathBuf> {
+    let weed = PathBuf::from(std::env::var_os("CARGO_TARGET_DIR").unwrap_or_default()).join("tools/seaweedfs/bin/weed");
+    if !weed.exists() {
+        eprintln!("SKIPPED, this test needs SeaweedFS, which ./start.sh test installs");
+        return None;
+    }
+    Some(weed)
 }

@@ -3,6 +3,7 @@
 #include <dlfcn.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/time.h>
 #include <time.h>
 
 int clock_gettime(clockid_t id, struct timespec *at) {
@@ -17,3 +18,13 @@ int clock_gettime(clockid_t id, struct timespec *at) {
 	if (file && !stat(file, &found)) at->tv_sec += found.st_size;
 	return 0;
 }
+
+/* For openssl. RocksDB computes its deadlines with this call, so a node must keep the real one. */
+#ifdef WITH_GETTIMEOFDAY
+int gettimeofday(struct timeval *at, void *zone) {
+	struct timespec now;
+	if (clock_gettime(CLOCK_REALTIME, &now)) return -1;
+	TIMESPEC_TO_TIMEVAL(at, &now);
+	return 0;
+}
+#endif

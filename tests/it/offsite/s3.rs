@@ -3,7 +3,7 @@
 use super::{is_killed_at, offsite};
 use crate::agreement::eventually;
 use crate::cluster::put;
-use crate::places::top;
+use crate::places::{top, weed};
 use crate::root::TestRoot;
 use crate::sweep::sample;
 use crate::wait::pause;
@@ -25,12 +25,7 @@ struct Server {
 impl Server {
     /// The root gets the file s3.key, and the file docs/a.
     fn start(root: &TestRoot) -> Option<Server> {
-        let weed =
-            PathBuf::from(std::env::var_os("CARGO_TARGET_DIR").unwrap_or_default()).join("tools/seaweedfs/bin/weed");
-        if !weed.exists() {
-            eprintln!("SKIPPED, this test needs SeaweedFS, which ./start.sh test installs");
-            return None;
-        }
+        let weed = weed()?;
         let (folder, mut command) = (root.outside().join("s3"), Command::new("python3"));
         command.arg(top().join("tests/it/s3_server.py")).arg(weed).arg(&folder);
         let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();

@@ -1,0 +1,32 @@
+//! Runs the simulated office of `year/__main__.py`: a week, and a year in `./start.sh soak`.
+
+use crate::crash::parameter;
+use crate::places::{top, weed, wizefs_bin};
+use crate::root::TestRoot;
+use crate::seed::seed;
+use std::process::Command;
+
+fn simulate(options: &str) {
+    if !rustix::process::geteuid().is_root() {
+        return eprintln!("SKIPPED, this test needs root");
+    }
+    let (Some(weed), Some(_)) = (weed(), TestRoot::with_fuse()) else { return };
+
+    let mut office = Command::new("python3");
+    office.current_dir(top().join("tests/it")).args(["-Bm", "year", wizefs_bin()]).arg(weed);
+    office.arg(format!("--seed={}", seed())).args(options.split(' '));
+    assert!(office.status().unwrap().success());
+}
+
+#[test]
+fn a_week_in_an_office() {
+    simulate("--days 7 --mishaps power_cut erasure mass_overwrite fire");
+}
+
+#[test]
+fn a_year_in_an_office() {
+    match parameter("WIZEFS_TEST_DAYS") {
+        Some(days) => simulate(&format!("--days {days}")),
+        None => eprintln!("SKIPPED: this test is for ./start.sh soak"),
+    }
+}

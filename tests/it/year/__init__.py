@@ -1,0 +1,1 @@
+"""A year in an office. `__main__` describes it."""
