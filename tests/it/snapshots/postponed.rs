@@ -76,13 +76,15 @@ fn a_removed_file_comes_back_with_its_last_mode() {
 }
 
 #[test]
-fn a_removed_save_that_cannot_be_read_is_reported() {
+fn a_frozen_save_that_cannot_be_read_is_reported() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let preload = library(&root, "failing_disk.c");
-    let script = "echo 'pread 5' > failing; echo text > m/letter; sleep .3; rm m/letter; wizefs sync
+    // The second descriptor keeps the workers away, so the save is always frozen.
+    let script = "echo 'pread 5' > failing; exec 7>> m/letter; echo text >> m/letter; sleep 2
+        rm m/letter; exec 7>&-; wizefs sync
         is_reported() { never 1 wizefs problems --json | grep 'bytes-lost.*letter'; }; eventually is_reported";
     root.shell(&format!(
-        "export LD_PRELOAD={} FAILING=$PWD/failing FAILING_PATH=/data/letter; {}",
+        "export LD_PRELOAD={} FAILING=$PWD/failing FAILING_PATH=/letter; {}",
         preload.display(),
         in_bucket(PLAIN, script)
     ));

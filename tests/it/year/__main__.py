@@ -131,6 +131,8 @@ def main() -> None:
         sys.exit(run_isolated())
 
     os.chdir(options.folder)
+    # The copies in this namespace would keep the mounts of other nodes busy.
+    run("umount", "--all", "--lazy", "--types", "fuse.wizefs")
     run("ip", "link", "set", "lo", "up")
     create_accounts()
     with contextlib.ExitStack() as stack:

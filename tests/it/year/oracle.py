@@ -120,7 +120,7 @@ class Oracle:
 
     def check_repository(self) -> None:
         with self.restored("saves", "docs/website", "now") as folder:
-            script = 'export HOME=$PWD/home/carl; cd "$1"; git fsck --strict >&2; git rev-list --reverse HEAD'
+            script = 'export HOME=$PWD/home/carl; cd "$1"; git fsck --strict >&2; git rev-list --reverse --all'
             commits = shell("carl", script, folder).stdout.split()
         require(commits == self.records.commits, "saves", f"the repository has the commits {commits}")
 
