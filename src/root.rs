@@ -130,20 +130,18 @@ impl Root {
         }
         make_folder(&self.ledger(), 0o700)?;
 
-        if let Err(error) = self.close_ledger() {
-            // Some file systems have no permissions, and `keys-exposed` reports those.
+        if self.is_ledger_exposed()
+            && let Err(error) = std::fs::set_permissions(self.ledger(), std::fs::Permissions::from_mode(0o700))
+        {
+            // `keys-exposed` reports it.
             tracing::debug!(%error, "the ledger keeps its permissions");
         }
         Ok(())
     }
 
-    /// The `join` of 0.1.0 left the ledger, and so all file names, readable for every user.
-    fn close_ledger(&self) -> std::io::Result<()> {
-        let mode = self.ledger().metadata()?.permissions().mode();
-        if mode & 0o007 != 0 {
-            std::fs::set_permissions(self.ledger(), std::fs::Permissions::from_mode(mode & !0o077))?;
-        }
-        Ok(())
+    /// Whether every user can read the ledger, and so all file names. The `join` of 0.1.0 left it so.
+    fn is_ledger_exposed(&self) -> bool {
+        self.ledger().metadata().is_ok_and(|ledger| ledger.permissions().mode() & 0o007 != 0)
     }
 
     /// Close the ports to other users of this machine, unless there is a file of users already.
@@ -332,6 +330,7 @@ mod tests {
         assert_eq!(mode & 0o777, 0o700);
 
         std::fs::set_permissions(root.ledger(), std::fs::Permissions::from_mode(0o755)).unwrap();
+        assert_eq!(problems::exposed_keys(&root).unwrap(), [(root.ledger(), 0o700)]);
         root.create().unwrap();
         assert_eq!(root.ledger().metadata().unwrap().permissions().mode() & 0o777, 0o700);
     }

@@ -81,7 +81,7 @@ pub(crate) fn space(disk: &StatVfs, bucket: &str, full: u64, little: u64) -> Opt
     }
 }
 
-/// The keys and their folder if others have access, each with the mode that it should have.
+/// The keys, their folder and the ledger if others have access, each with the mode that it should have.
 pub(crate) fn exposed_keys(root: &Root) -> Result<Vec<(PathBuf, u32)>> {
     let folder = root.wallets();
     let unreadable = |e: io::Error| {
@@ -107,6 +107,10 @@ pub(crate) fn exposed_keys(root: &Root) -> Result<Vec<(PathBuf, u32)>> {
         if !metadata.is_symlink() && metadata.permissions().mode() & 0o077 != 0 {
             exposed.push((path, if metadata.is_dir() { 0o700 } else { 0o600 }));
         }
+    }
+
+    if root.is_ledger_exposed() {
+        exposed.push((root.ledger(), 0o700));
     }
     Ok(exposed)
 }
