@@ -226,6 +226,15 @@ pub trait Store: Read + Send + Sync {
         Ok(())
     }
 
+    /// Merge the small files that checks and purges leave. The store must be undamaged.
+    ///
+    /// # Errors
+    /// See [`StoreError`].
+    #[doc(hidden)]
+    fn merge_small_files(&self) -> Result<(), StoreError> {
+        Ok(())
+    }
+
     /// Forget what was read before, so that a check sees the files.
     fn drop_cache(&self) {}
 

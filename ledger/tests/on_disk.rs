@@ -480,3 +480,20 @@ fn a_ledger_on_a_full_disk_opens_on_its_reserve() {
     assert!(matches!(ledger.submit_transfer(draft.signed_by(&own)), Err(LedgerError::Full)));
     ledger.seal(u64::MAX).unwrap().unwrap();
 }
+
+#[test]
+fn regular_checks_do_not_leave_more_and_more_files() {
+    let dir = tempfile::tempdir().unwrap();
+    let ledger = Ledger::open(dir.path(), options()).unwrap();
+    let bucket = create(&ledger);
+    for month in 1..=12 {
+        ledger.submit(&options().wallet, vec![put(bucket, month, "report")], &[]).unwrap();
+        ledger.seal(u64::MAX).unwrap();
+        assert!(ledger.fsck(&mut |_| ControlFlow::Continue(())).unwrap().problems.is_empty());
+    }
+    drop(ledger);
+
+    let names = fs::read_dir(dir.path()).unwrap().map(|entry| entry.unwrap().file_name());
+    let tables = names.filter(|name| name.to_string_lossy().ends_with(".sst")).count();
+    assert!(tables <= Column::ALL.len(), "{tables}");
+}

@@ -400,6 +400,15 @@ impl Ledger {
         {
             report.add(None, None, reason);
         }
+
+        let is_sound = report.problems.is_empty() && !report.cancelled;
+        if is_sound
+            && can_write
+            && let Err(error) = self.store.merge_small_files()
+        {
+            // The result of the check still holds, and the next one retries.
+            tracing::warn!(%error, "cannot merge the small files of the store");
+        }
         Ok(report)
     }
 

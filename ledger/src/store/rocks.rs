@@ -446,6 +446,10 @@ impl Store for RocksStore {
         }
     }
 
+    fn merge_small_files(&self) -> Result<(), StoreError> {
+        self.gather_runs(2)
+    }
+
     fn drop_cache(&self) {
         self.tables.drop_cache();
 

@@ -1,4 +1,4 @@
-//! Merges the small files of the store, which short commands leave behind.
+//! Merges the small files of the store, which short commands and checks leave behind.
 
 use std::time::Duration;
 
@@ -24,6 +24,11 @@ impl RocksStore {
     /// # Errors
     /// See [`StoreError`].
     pub(crate) fn gather(&self) -> Result<(), StoreError> {
+        self.gather_runs(MANY)
+    }
+
+    /// Merge small files where at least `count` of them follow each other.
+    pub(super) fn gather_runs(&self, count: usize) -> Result<(), StoreError> {
         // A failed compaction would leave a store that refuses writes.
         if self.free_space().is_some_and(|free| free < PLENTY) {
             return Ok(());
@@ -35,7 +40,7 @@ impl RocksStore {
         for column in Column::ALL {
             let mut own: Vec<_> = files.iter().filter(|file| file.column_family_name == column.name()).collect();
             own.sort_by(|one, other| one.start_key.cmp(&other.start_key));
-            for small in own.split(|file| file.size >= SMALL).filter(|small| small.len() >= MANY) {
+            for small in own.split(|file| file.size >= SMALL).filter(|small| small.len() >= count) {
                 // The range stops where the last file begins, because that file can reach across many large ones.
                 let from = small[0].start_key.as_deref();
                 let to = small[small.len() - 1].start_key.as_deref();
