@@ -212,7 +212,13 @@ pub(crate) struct TreeQuery {
 #[serde(tag = "type", rename_all = "lowercase")]
 pub(crate) enum TreeLine {
     /// The first line, with the size of all files.
-    Start { moment: Moment, bytes: u64 },
+    Start {
+        moment: Moment,
+        bytes: u64,
+        /// The permission bits of the first entry that the folders above it have made useless.
+        #[serde(default)]
+        blocked: u32,
+    },
     /// A folder comes before its entries.
     Entry(TreeEntry),
     /// The next bytes of the last file follow this line.

@@ -20,7 +20,7 @@ mod workers;
 
 pub(super) use check::CHECKER;
 pub(crate) use erasing::ErasedIn;
-pub(crate) use rescue::{Rescue, blocked_by, open_for_restore, rescue, revoke};
+pub(crate) use rescue::{Rescue, open_for_restore, rescue};
 pub(crate) use routes::routes;
 
 use crate::api::lines::Watch;
@@ -302,6 +302,12 @@ impl<'a> Offsite<'a> {
     /// Send what is new, if this root has a store, but wait only a moment.
     fn flush(&self) -> Result<()> {
         self.round_within(PROOF_TIMEOUT)
+    }
+
+    /// Upload a restriction at once. Returns a warning if a rescue would lift it.
+    pub(crate) fn secure_restriction(&self) -> Option<String> {
+        let error = self.flush().err()?;
+        Some(format!("the backup lacks this change, so a rescue would undo it: {error}; wizefs sync --offsite retries"))
     }
 
     /// Refuse to show this log to a cosigner or a main chain if another root has taken its place, because they would then refuse that one.

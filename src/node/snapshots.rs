@@ -10,7 +10,7 @@ mod source;
 pub(crate) use first::FIRST_SNAPSHOTS;
 pub(in crate::node) use record::{Record, submit};
 pub(crate) use report::{delaying_files, inspect, latest_of, replace_manifest, request};
-pub(crate) use rights::{Rights, RightsAt};
+pub(crate) use rights::{Rights, RightsAt, blocked_by};
 
 use super::{Node, errors};
 use crate::error::Result;
@@ -48,6 +48,11 @@ impl<'n> Snapshots<'n> {
 
     pub(crate) fn latest(&self) -> Result<Option<Snapshot>> {
         self.before(u64::MAX)
+    }
+
+    /// The number of the last change that a snapshot has, or 0.
+    pub(crate) fn last_number(&self) -> Result<u64> {
+        Ok(self.latest()?.map_or(0, |snapshot| snapshot.record.change))
     }
 
     /// The last one with a lower index than `end`.

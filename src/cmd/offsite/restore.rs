@@ -5,7 +5,7 @@ use crate::client::Client;
 use crate::cmd::{Context, bucket, restore};
 use crate::config::{Config, ListenArgs};
 use crate::error::{Error, Kind, Result};
-use crate::features::offsite::{Rescue, blocked_by, open_for_restore, revoke};
+use crate::features::offsite::{Rescue, open_for_restore};
 use crate::name::Target;
 use crate::node::past::PastTree;
 use crate::node::versions::{Archives, unwatched};
@@ -144,37 +144,7 @@ fn write(
         unlock(node, &tree, args)?;
     }
 
-    let is_new = !folder.exists();
-    let restored = write_files(context, client, args, (&target, when), folder);
-    if folder.exists() {
-        let blocked = blocked_by_parents(node, &target, when)?;
-        if is_new && revoke(folder, blocked)? {
-            out.warn(&format!(
-                "{} has fewer permissions, because these files were below a private folder",
-                folder.display()
-            ));
-        } else if !is_new && blocked != 0 {
-            out.warn(&format!("these files were below a private folder, so check who can enter {}", folder.display()));
-        }
-    }
-    restored
-}
-
-/// The permissions that were useless at a path, because of the folders above it.
-fn blocked_by_parents(node: &Node, target: &Target, when: &When) -> Result<u32> {
-    let tree = PastTree::at(node, &target.bucket, &when.to_string(), &mut unwatched)?;
-    let rights = tree.rights(node)?;
-
-    let mut blocked = 0;
-    let mut path = target.path.clone();
-    while let Some((parent, _)) = path.split_last() {
-        if let Some(found) = tree.find(node, &parent)? {
-            blocked |=
-                blocked_by(rights.of(node, &found.stored_path, &found.entry, None)?.without_revoked().metadata.mode);
-        }
-        path = parent;
-    }
-    Ok(blocked)
+    write_files(context, client, args, (&target, when), folder)
 }
 
 fn write_files(

@@ -23,7 +23,10 @@ pub(super) fn into_folder(out: &Terminal, client: &Client, request: &Request<'_>
     overwrite::keep_first(out, client, &replaced)?;
     let mut result = fetch(client, &request.uri("tree", false), |part| {
         match part {
-            Part::Line(TreeLine::Start { bytes, .. }) => progress.set_total(bytes),
+            Part::Line(TreeLine::Start { bytes, blocked, .. }) => {
+                progress.set_total(bytes);
+                destination.blocked = blocked;
+            }
             Part::Line(TreeLine::Entry(entry)) => {
                 destination.add(&entry)?;
             }
@@ -40,6 +43,9 @@ pub(super) fn into_folder(out: &Terminal, client: &Client, request: &Request<'_>
     result.inexact.append(&mut destination.inexact);
     drop(progress);
 
+    if destination.is_narrowed {
+        out.warn("the copy has fewer permissions, because the original was below a private folder");
+    }
     if result.decrypted && folder.metadata().is_ok_and(|top| top.mode() & 0o001 != 0) {
         out.warn(&format!("these files are decrypted, and all accounts may enter {}", folder.display()));
     }

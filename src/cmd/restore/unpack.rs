@@ -7,10 +7,11 @@ use crate::name::bucket_path;
 use rustix::fs::{AtFlags, CWD, FileType, Mode, OFlags};
 use rustix::io::Errno;
 use std::ffi::{OsStr, OsString};
-use std::fs::File;
+use std::fs::{DirBuilder, File};
 use std::io;
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use wizefs_fs::lease::through_procfs;
 use wizefs_fs::{Attributes, BucketPath, Metadata, sparse};
@@ -28,6 +29,9 @@ pub(super) struct Destination<'a> {
     temporary: OsString,
     arriving: Option<Arriving>,
     pub(super) inexact: Vec<Inexact>,
+    /// The permission bits that the first entry must not give to anybody, and whether any were withheld.
+    pub(super) blocked: u32,
+    pub(super) is_narrowed: bool,
 }
 
 struct Folder {
@@ -81,7 +85,16 @@ impl<'a> Destination<'a> {
     pub(super) fn new(top: &'a Path, force: bool) -> Result<Destination<'a>> {
         let name = atomic_file::temporary_name("restore");
         let temporary = name.map_err(|e| Error::io(Kind::Internal, "cannot draw a name", &e))?.into();
-        Ok(Destination { top, force, folders: Vec::new(), temporary, arriving: None, inexact: Vec::new() })
+        Ok(Destination {
+            top,
+            force,
+            folders: Vec::new(),
+            temporary,
+            arriving: None,
+            inexact: Vec::new(),
+            blocked: 0,
+            is_narrowed: false,
+        })
     }
 
     /// Whether anything may be in the way.
@@ -123,9 +136,9 @@ impl<'a> Destination<'a> {
     pub(super) fn add(&mut self, entry: &TreeEntry) -> Result<()> {
         self.finish_file()?;
         let path = bucket_path(&entry.path.bytes())?;
+        let mut metadata = metadata_of(entry);
         if self.folders.is_empty() {
-            let metadata = path.is_root().then(|| metadata_of(entry));
-            self.open_top(metadata).map_err(|error| self.failed(&BucketPath::ROOT, &error))?;
+            self.begin(path.is_root(), &mut metadata).map_err(|error| self.failed(&BucketPath::ROOT, &error))?;
         }
         let Some((_, name)) = path.split_last() else { return Ok(()) };
         let depth = path.components().count();
@@ -133,7 +146,6 @@ impl<'a> Destination<'a> {
         if self.folders.len() != depth {
             return Err(malformed());
         }
-        let metadata = metadata_of(entry);
         let added = match (entry.kind, &entry.target, entry.special) {
             (TreeKind::Directory, ..) => self.add_folder((&path, name), metadata),
             (TreeKind::File, ..) => self.add_file(&path, entry.size, metadata),
@@ -147,6 +159,28 @@ impl<'a> Destination<'a> {
 
     fn folder(&self) -> io::Result<&OwnedFd> {
         Ok(&self.folders.last().ok_or(Errno::BADF)?.fd)
+    }
+
+    /// Open the top folder for the first entry, and keep out the accounts that its former parents kept out.
+    fn begin(&mut self, is_folder: bool, first: &mut Metadata) -> io::Result<()> {
+        if is_folder {
+            first.mode &= !self.blocked;
+            self.open_top(Some(first.clone()))?;
+            self.is_narrowed = self.blocked != 0 && self.folders.iter().any(|top| top.metadata.is_some());
+            return Ok(());
+        }
+
+        // In a private folder, a single file can have its recorded permissions.
+        if self.blocked != 0 && !self.top.exists() {
+            DirBuilder::new().recursive(true).mode(0o700).create(self.top)?;
+            self.is_narrowed = true;
+        }
+        self.open_top(None)?;
+        if self.blocked != 0 && rustix::fs::fstat(self.folder()?)?.st_mode & 0o011 != 0 {
+            first.mode &= !self.blocked;
+            self.is_narrowed = true;
+        }
+        Ok(())
     }
 
     /// A folder that exists keeps its permissions, unless it is empty and too open, or `--force` cannot write to it.

@@ -6,8 +6,6 @@ mod files;
 mod ledger;
 mod surroundings;
 
-pub(crate) use surroundings::{blocked_by, revoke};
-
 use super::journal::{Health, Position};
 use super::{Offsite, workers};
 use crate::api::lines::Watch;
@@ -169,6 +167,14 @@ fn result(node: &Node, from: &Rescue, plan: Plan, filled: Filled) -> Result<Resc
         warnings.push(format!(
             "the recovery file names another store, so update it: wizefs offsite add {store} --recovery FILE"
         ));
+    }
+
+    // A list that cannot be read admits nobody, and is in the list of problems.
+    let mut users = node.users().list().unwrap_or_default();
+    users.retain(|user| !user.removed && !user.expired);
+    if !from.is_trial && !users.is_empty() {
+        let names = crate::error::listed(&Vec::from_iter(users.into_iter().map(|user| user.name)));
+        warnings.push(format!("the tokens of {names} work here, even if you have removed one after the last upload"));
     }
 
     let (buckets, tip) = (node.buckets()?, node.ledger().tip().header);

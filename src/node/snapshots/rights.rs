@@ -75,6 +75,13 @@ fn other_names(file: &manifest::Entry, in_others: &[(&Source, manifest::Entry)])
     count
 }
 
+/// The permissions of the group and of other accounts that a folder with this mode makes useless for everything below it.
+pub(crate) fn blocked_by(mode: u32) -> u32 {
+    let group = if mode & 0o010 == 0 { 0o070 } else { 0 };
+    let others = if mode & 0o001 == 0 { 0o007 } else { 0 };
+    group | others
+}
+
 impl Rights {
     /// Leave permissions only to the owner.
     pub(crate) fn close(&mut self) {

@@ -121,3 +121,19 @@ fn a_bucket_that_is_not_mounted_gets_its_first_snapshot_from_the_node() {
         has_snapshot() { sleep 1; wizefs status | grep '^snapshot .* of s '; }; eventually has_snapshot"#,
     );
 }
+
+// docs: VERSIONS#restoring-into-another-folder
+#[test]
+fn a_copy_of_what_a_parent_folder_protected_is_private() {
+    with_acls(
+        r#"chmod 755 m; mkdir -p m/{hr,board,all}/year; echo pay | tee m/{hr,board,all}/year/f
+        chmod 700 m/hr; setfacl -m u:1234:rx,g::-,o::- m/board; take
+        modes() { stat -c %a $1 $1/f | paste -sd,; }
+        for top in hr board; do
+            wizefs restore s/$top/year --at now --to $top-1 2>&1 | says 'private folder'; [ $(modes $top-1) = 700,644 ]
+            wizefs restore s/$top/year/f --at now --to $top-2; [ $(modes $top-2) = 700,644 ]
+            mkdir $top-3; wizefs restore s/$top/year/f --at now --to $top-3; [ $(modes $top-3) = 755,600 ]
+        done
+        wizefs restore s/all/year --at now --to all; [ $(modes all) = 755,644 ]"#,
+    );
+}

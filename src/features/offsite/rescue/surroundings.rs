@@ -5,6 +5,7 @@ use crate::error::{Error, Kind, Result, listed};
 use crate::name::{BucketName, pasted};
 use crate::node::buckets::conf::bucket_id;
 use crate::node::copies::Copies;
+use crate::node::snapshots::blocked_by;
 use crate::node::{Node, errors};
 use crate::offsite::format::SmallFile;
 use crate::offsite::small_files::{self, SmallFiles};
@@ -15,15 +16,8 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 use wizefs_ledger::Content;
 
-/// The permissions of the group and of other accounts that a folder with this mode makes useless for everything below it.
-pub(crate) fn blocked_by(mode: u32) -> u32 {
-    let group = if mode & 0o010 == 0 { 0o070 } else { 0 };
-    let others = if mode & 0o001 == 0 { 0o007 } else { 0 };
-    group | others
-}
-
 /// Remove permissions from a path. Returns whether it had any of them.
-pub(crate) fn revoke(path: &Path, permissions: u32) -> Result<bool> {
+fn revoke(path: &Path, permissions: u32) -> Result<bool> {
     let failed = |e| Error::io(Kind::Failed, format!("cannot change the permissions of {}", path.display()), &e);
     let mode = path.metadata().map_err(failed)?.mode() & 0o7777;
     if mode & permissions == 0 {

@@ -17,6 +17,8 @@ use std::ops::ControlFlow;
 use wizefs_fs::BucketPath;
 use wizefs_ledger::Content;
 
+const ACCESS_ACL: &[u8] = b"system.posix_acl_access";
+
 /// The stream of a tree.
 pub(crate) struct Export<'a> {
     request: &'a Restore<'a>,
@@ -51,7 +53,10 @@ impl<'a> Export<'a> {
 
         let export = Export { request, rights: RightsAt::new(node, &then.past, top.end)?, then, top, has_links };
         let bytes = export.check(lines)?;
-        send(lines, &TreeLine::Start { bytes, moment: export.then.moment.clone() })?;
+        send(
+            lines,
+            &TreeLine::Start { bytes, moment: export.then.moment.clone(), blocked: export.blocked_by_parents()? },
+        )?;
         let mut result = empty_result(&export.then, request.query);
         request.describe_top(&export.then, None, &mut result)?;
 
@@ -88,6 +93,31 @@ impl<'a> Export<'a> {
         })?;
         result.decrypted = is_encrypted;
         send(lines, &TreeLine::Done(Box::new(result)))
+    }
+
+    /// The permission bits of the top entry that would let more accounts in without the folders above it.
+    fn blocked_by_parents(&self) -> Result<u32> {
+        let node = self.request.node;
+        let top = self.rights.of(node, &self.top.stored_path, &self.top.entry, None)?.without_revoked().metadata;
+        let mut blocked = 0;
+        let mut path = self.top.stored_path.clone();
+
+        while let Some((parent, _)) = path.split() {
+            if let Some(entry) = self.then.past.entry(&node.ledger, self.top.end, &parent).map_err(errors::ledger)? {
+                let folder = self.rights.of(node, &parent, &entry, None)?.without_revoked().metadata;
+                blocked |= snapshots::blocked_by(folder.mode);
+
+                let has_other_acl =
+                    folder.xattrs.get(ACCESS_ACL).is_some_and(|acl| top.xattrs.get(ACCESS_ACL) != Some(acl));
+                let has_other_group = folder.mode & 0o001 == 0 && folder.gid != top.gid;
+                // The top folder of a bucket admits all who use it, so any group below it is narrower.
+                if !parent.is_root() && (has_other_acl || has_other_group) {
+                    blocked |= 0o077;
+                }
+            }
+            path = parent;
+        }
+        Ok(blocked & top.mode)
     }
 
     /// Call `visit` with each entry and the path that a user knows. A folder comes before what is in it.
