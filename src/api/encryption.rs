@@ -50,11 +50,15 @@ pub(crate) struct Warned<T> {
 impl<T> Warned<T> {
     /// Add another warning.
     pub(crate) fn and(self, more: Option<String>) -> Warned<T> {
-        let warning = match (self.warning, more) {
-            (Some(first), Some(second)) => Some(format!("{first}; {second}")),
-            (first, second) => first.or(second),
-        };
-        Warned { reply: self.reply, warning }
+        Warned { reply: self.reply, warning: joined(self.warning, more) }
+    }
+}
+
+/// Two optional warnings as one.
+pub(crate) fn joined(first: Option<String>, second: Option<String>) -> Option<String> {
+    match (first, second) {
+        (Some(first), Some(second)) => Some(format!("{first}; {second}")),
+        (first, second) => first.or(second),
     }
 }
 

@@ -109,6 +109,9 @@ pub(crate) struct AddOffsite {
     /// Continue a store that another machine has written to, or a copy that lacks versions.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) take_over: bool,
+    /// With `take_over`: also if this root is an old copy, and the store has its newer history.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) force: bool,
     /// The text of the recovery file of a store that this root has used before.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) recovery: Option<String>,

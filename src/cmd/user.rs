@@ -1,7 +1,7 @@
 //! `wizefs user`.
 
 use super::Context;
-use crate::api::{Me, Permissions, RecordWho, UserRole, UserToken, Users};
+use crate::api::{Me, Permissions, RecordWho, UserRole, UserToken, Users, Warned};
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -119,7 +119,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     let out = &context.out;
     let uri = |name: &str| format!("/v1/users/{}", segment(name.as_bytes()));
     let list = || context.with_node(|client| client.get::<Users>("/v1/users"));
-    let (users, done) = match args.action.as_ref().unwrap_or(&Action::List) {
+    let (users, done): (Warned<Users>, Option<String>) = match args.action.as_ref().unwrap_or(&Action::List) {
         Action::Add { name, limits } => {
             let is_recorded = list()?.record_who;
             let mut permissions = limits.applied_to(Permissions::default())?;
@@ -146,7 +146,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
             };
             (send(context, &format!("{}/permissions", uri(name)), &limits.applied_to(old)?)?, None)
         }
-        Action::List => (list()?, None),
+        Action::List => (Warned { reply: list()?, warning: None }, None),
         Action::Remove { name } => {
             let users = context.with_node(|client| client.call(Method::DELETE, &uri(name), None::<&()>))?;
             (users, Some(format!("the token of {name} no longer works")))
@@ -159,13 +159,16 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
             (users, Some(done.to_owned()))
         }
     };
+    if let Some(warning) = &users.warning {
+        out.alert(warning);
+    }
     match done {
         _ if out.json => out.document(&users),
         Some(done) => {
             out.done(&done);
             Ok(())
         }
-        None => show_list(out, &users),
+        None => show_list(out, &users.reply),
     }
 }
 

@@ -3,6 +3,7 @@
 use crate::api;
 use crate::config::file::{self, Setting};
 use crate::error::{Error, Kind, Result};
+use crate::features::offsite::Offsite;
 use crate::http::access::{Access, Need};
 use crate::http::auth::Owner;
 use crate::http::body::Sent;
@@ -19,14 +20,21 @@ pub(super) fn routes() -> Routes {
     let listed = |summary| about(summary).reply::<api::Users>();
     let switching = listed("Begin or end to record who makes a change").body::<api::RecordWho>();
     let adding = about("Make a token with a name").optional_body::<api::Permissions>();
-    let setting = listed("Replace the permissions of a token").body::<api::Permissions>();
+    let restricting = |summary| listed(summary).warning("Says that the offsite store lacks this change");
+    let setting = restricting("Replace the permissions of a token").body::<api::Permissions>();
     Routes::new()
         .get("/v1/me", Need::Any, me, about("The name and the permissions of the client").reply::<api::Me>())
         .get("/v1/users", Need::Owner, list, listed("The tokens with names, and whether names are recorded"))
         .put("/v1/users", Need::Owner, Changes::NoBucket, record, switching)
         .put("/v1/users/{name}", Need::Owner, Changes::NoBucket, add, adding.reply::<api::UserToken>())
         .put("/v1/users/{name}/permissions", Need::Owner, Changes::NoBucket, set, setting)
-        .delete("/v1/users/{name}", Need::Owner, Changes::NoBucket, remove, listed("End a token, and its sessions"))
+        .delete(
+            "/v1/users/{name}",
+            Need::Owner,
+            Changes::NoBucket,
+            remove,
+            restricting("End a token, and its sessions"),
+        )
 }
 
 fn name_in(uri: &Uri) -> String {
@@ -93,7 +101,7 @@ async fn set(State(node): State<Arc<Node>>, _: Owner, uri: Uri, sent: Sent) -> R
         let name = name_in(&uri);
         node.users().set(&name, permissions_in(&node, &name, &sent)?)?;
         node.sessions().void_downloads();
-        users(&node)
+        Ok(api::Warned { warning: Offsite::of(&node).secure_restriction(), reply: users(&node)? })
     })
     .await
 }
@@ -104,7 +112,7 @@ async fn remove(State(node): State<Arc<Node>>, _: Owner, uri: Uri) -> Response {
         node.users().remove(&name)?;
         node.sessions().end_of(&name);
         node.sessions().void_downloads();
-        users(&node)
+        Ok(api::Warned { warning: Offsite::of(&node).secure_restriction(), reply: users(&node)? })
     })
     .await
 }

@@ -96,7 +96,12 @@ async fn hold(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 
 /// Any machine may begin a hold, because the home may be the one that is in question.
 async fn begin_hold(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
-    answer(move || Holds::of(&node).set(&bucket_at(&uri, 2)?, Some(&sent.json::<api::HoldRequest>()?.reason))).await
+    answer(move || {
+        let mut reply = Holds::of(&node).set(&bucket_at(&uri, 2)?, Some(&sent.json::<api::HoldRequest>()?.reason))?;
+        reply.warning = api::joined(reply.warning, Offsite::of(&node).secure_restriction());
+        Ok(reply)
+    })
+    .await
 }
 
 async fn end_hold(State(node): State<Arc<Node>>, uri: Uri) -> Response {

@@ -35,6 +35,9 @@ pub(super) struct Args {
     /// Continue a store that another machine has written to, or a copy that lacks versions
     #[arg(long)]
     take_over: bool,
+    /// With --take-over: discard the newer history that the store has of this root
+    #[arg(long, requires = "take_over")]
+    force: bool,
     #[command(flatten)]
     access: Access,
 }
@@ -97,6 +100,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
         insecure: args.access.insecure,
         ca: args.access.ca()?.or_else(|| Some(earlier.as_ref()?.ca.clone())).map(|ca| ca.0),
         take_over: args.take_over,
+        force: args.force,
         recovery: earlier.map(|earlier| earlier.to_text().to_string()),
     };
     let mut added: OffsiteAdded = context

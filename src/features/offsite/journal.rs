@@ -38,6 +38,7 @@ const LEAST_STEP_BYTES: u64 = 32 << 10;
 
 pub(super) const TAKE_OVER: &str =
     "if this root counts, stop the other one, and run wizefs offsite add --take-over with the address of the store";
+pub(super) const RESCUE_NEWER: &str = "to get the newer history, run wizefs offsite rescue with an empty root folder";
 
 /// One change of [`Health`] at a time.
 static NOTING: Mutex<()> = Mutex::new(());
@@ -161,7 +162,7 @@ pub(super) fn has_pending(node: &Node) -> bool {
 
 pub(super) fn other_writer() -> Error {
     let text = "another machine writes to the store, or this root was restored from a backup, so nothing more is sent from here";
-    Error::new(Kind::Busy, text).hint(TAKE_OVER)
+    Error::new(Kind::Busy, text).hint(format!("{RESCUE_NEWER}. Otherwise, {TAKE_OVER}"))
 }
 
 /// A step, and what it changes here.

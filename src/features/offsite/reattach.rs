@@ -46,7 +46,7 @@ impl Offsite<'_> {
         &self,
         store: &Store,
         stop: &Stop,
-        takes_over: bool,
+        request: &api::AddOffsite,
         save: impl FnOnce() -> Result<()>,
     ) -> Result<Vec<String>> {
         let _checking = super::lock(&self.state.checking, stop)?;
@@ -63,11 +63,17 @@ impl Offsite<'_> {
         let has_unanswered = is_own && next == position.next + 1 && journal::has_pending(self.node);
         let is_at_end = has_last && (next == position.next || has_unanswered);
         let is_older_copy = is_own && next < position.next;
-        if !takes_over && !is_at_end && !is_older_copy {
+        let is_root_outdated = is_own && next > position.next && !has_unanswered;
+        if is_root_outdated && !request.force {
+            let text = "this root is older than its store. A takeover would discard all later saves, holds, erasures and token removals";
+            let hint = format!("{}. To discard them, use --take-over --force", journal::RESCUE_NEWER);
+            return Err(Error::new(Kind::Busy, text).hint(hint));
+        }
+        if !request.take_over && !is_at_end && !is_older_copy {
             let error = Error::new(Kind::Busy, "the store has steps that this root does not know as its own");
             return Err(error.hint(journal::TAKE_OVER));
         }
-        let mut warnings = Vec::from_iter(self.accept_loss(&listing, takes_over)?);
+        let mut warnings = Vec::from_iter(self.accept_loss(&listing, request.take_over)?);
 
         // No test of another place says anything about this one.
         let unfinished = Error::new(Kind::Busy, "the change of the store is not finished").hint(journal::TAKE_OVER);

@@ -5,6 +5,7 @@ use super::{Offsite, Times, reattach, workers};
 use crate::api::lines::Watch;
 use crate::api::{self, AddOffsite, OffsiteAdded, OffsiteRemoved};
 use crate::error::{Error, Kind, Result};
+use crate::node::copies::Copies;
 use crate::node::errors;
 use crate::node::versions::Holds;
 use crate::offsite::credentials::Credentials;
@@ -117,7 +118,7 @@ impl Offsite<'_> {
             self.begin(&store, &address, &stop, save)?;
         } else if has_moved || old.is_none() || request.take_over || Health::load(self.node.ledger())?.stopped.is_some()
         {
-            warnings.extend(self.reattach(&store, &stop, request.take_over, save)?);
+            warnings.extend(self.reattach(&store, &stop, request, save)?);
         } else {
             save()?;
         }
@@ -203,6 +204,9 @@ impl Offsite<'_> {
                 tracing::warn!(%error, "large versions may not come back if this store is added again");
             }
             self.forget_store()?;
+            if left > 0 {
+                Copies::of(self.node).fetch_lost_versions()?;
+            }
             Ok(OffsiteRemoved { v: api::V, fetched: wanted.saturating_sub(left), left: left + waiting, overfull })
         })
     }

@@ -6,6 +6,7 @@ use super::rollback::is_key_file;
 use crate::api::VersionsMode;
 use crate::clock::SECOND;
 use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
 use crate::node::Node;
 use crate::node::cluster::Cluster;
 use crate::node::errors;
@@ -292,6 +293,23 @@ impl Copies<'_> {
             Versions::of(self.node).note_fetched(id)?;
         }
         failure.map_or(Ok(()), Err)
+    }
+
+    /// Fetch from the other machines, in the background, what this one has lost together with its store.
+    pub(crate) fn fetch_lost_versions(&self) -> Result<()> {
+        for bucket in self.node.ledger.buckets().map_err(errors::ledger)? {
+            if self.can_fetch(&bucket.id) {
+                self.fetches_versions(&bucket.id, true);
+            }
+        }
+        Ok(())
+    }
+
+    /// The remedy for lost versions, if another machine may have them.
+    pub(crate) fn fetch_hint(&self, name: &BucketName) -> Option<String> {
+        Cluster::of(self.node)
+            .has_others()
+            .then(|| format!("fetch lost versions from the other machines: wizefs repair {name}"))
     }
 
     /// Whether [`Copies::fetch_versions`] is due or runs in the background. With `begin`, it is due from now on, after a check of the packs:

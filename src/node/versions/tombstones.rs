@@ -9,6 +9,7 @@ use crate::api::{VersionsMode, now_us};
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
 use crate::node::snapshots::Record;
+use crate::offsite::notes::Erased;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::ops::ControlFlow;
@@ -159,7 +160,11 @@ impl Versions<'_> {
             Ok(())
         })?;
 
-        if notes.is_empty() { Ok(()) } else { self.erase_soon(id, notes) }
+        if notes.is_empty() {
+            return Ok(());
+        }
+        notes.extend(Erased::row(&self.node.root, id));
+        self.erase_soon(id, notes)
     }
 
     /// Write `notes`, and let the keeper erase the contents of forgotten versions.

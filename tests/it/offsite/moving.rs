@@ -106,3 +106,14 @@ fn a_resumed_rescue_notices_what_has_happened_in_its_folders() {
         grep -r later-work root/replaced; cmp big disk/two/big; wizefs verify two; wizefs stop",
     );
 }
+
+// docs: OFFSITE#one-writer
+#[test]
+fn an_old_copy_of_the_root_discards_the_newer_backup_only_by_force() {
+    with_store().shell(
+        "cp -a root old; wizefs bucket hold docs 'Case 17'; rm -r root; mv old root
+        never 13 wizefs offsite add store --take-over 2> said; grep 'offsite rescue' said
+        wizefs --root trial offsite rescue rescue --trial; wizefs --root trial bucket hold docs --json | grep 'Case 17'
+        wizefs offsite add store --take-over --force; wizefs sync --offsite",
+    );
+}
