@@ -89,8 +89,11 @@ impl IntoResponse for Error {
 }
 
 pub(crate) fn failure(error: &Error, status: StatusCode) -> Response {
-    if status.is_server_error() {
+    if error.kind == Kind::Internal {
         tracing::warn!(kind = error.kind.name(), "{error}");
+    } else if status.is_server_error() {
+        // The message may name an encrypted file, so only the client gets it.
+        tracing::warn!(kind = error.kind.name(), "a request has failed");
     }
     let mut reply = json(&api::ErrorBody::from(error));
     *reply.status_mut() = status;

@@ -307,3 +307,31 @@ fn a_rescue_continues_after_a_kill_at_any_step_and_nothing_else_opens_its_root()
     }
     assert!(was_refused);
 }
+
+#[test]
+fn a_restriction_reaches_the_store_at_once_or_warns() {
+    let root = with_store();
+    root.shell(
+        "for name in ann bob; do wizefs user add $name --role write; done
+        wizefs offsite add store --every 1h; wizefs sync --offsite; wizefs user remove ann; mv store away
+        for change in 'user set bob --role read' 'user remove bob' 'bucket hold docs case'; do
+            wizefs $change 2> said; grep 'a rescue would undo it' said
+        done",
+    );
+    root.kill_node();
+    root.shell("mv away store");
+    assert!(drill(&root, 0).1.stderr.contains("the tokens of bob work"));
+}
+
+#[test]
+fn a_rescued_root_does_not_reuse_the_numbers_of_erased_changes() {
+    let root = with_store();
+    root.shell(
+        "put=$(echo secret | wizefs put - docs/client); removal=$(wizefs remove client docs)
+        wizefs forget --yes $put; wizefs forget --yes $removal",
+    );
+    drill(&root, 0).0.shell(
+        "echo new | wizefs put - docs/new; wizefs export docs case
+        wizefs verify case --export | grep 'erased or withheld: 2'",
+    );
+}

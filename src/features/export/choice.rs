@@ -7,6 +7,7 @@ use crate::error::{Error, Kind, Result};
 use crate::features::witnesses::Witnesses;
 use crate::node::chain::notes::{Note, Notes};
 use crate::node::errors;
+use crate::node::snapshots::Snapshots;
 use crate::notary::Notary;
 use crate::package::excerpt::Date;
 use crate::package::times::{Dated, Judged, Statement};
@@ -235,7 +236,7 @@ impl Choice {
             Notary::last_change(ledger, &export.then.id).map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?;
         let mut end = u64::MAX;
         if ledger.standing() != Standing::Alone {
-            last = 0;
+            last = Snapshots::of(&export.node, &export.then.id).last_number()?;
         }
         visit(export, Order::OldestFirst, export.then.end, &mut |logged, transaction| {
             let Some(next) = change_in(export, logged, transaction)? else { return Ok(ControlFlow::Continue(())) };

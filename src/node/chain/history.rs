@@ -7,9 +7,11 @@ use crate::api::{TokenEventKind, log_line};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::buckets::conf::bucket_id;
+use crate::node::copies::Copies;
 use crate::node::files::ledger_paths::{opened_transaction, tree_path};
 use crate::node::health::check_times::{CheckTimes, Target};
 use crate::node::past::documents::Documents;
+use crate::node::snapshots::{self, Snapshots};
 use crate::node::versions::{Holds, Versions};
 use crate::node::{Node, errors};
 use crate::notary::Notary;
@@ -255,6 +257,10 @@ impl Node {
         if dry_run {
             return reply((index, block), Versions::of(self).forget((&bucket, &txid), None)?);
         }
+        if let Err(error) = self.preserve_last_number(&bucket, &txid) {
+            // An erasure must work on a full disk, and this machine still knows the number.
+            tracing::warn!(%error, "no snapshot has the number of the erased change");
+        }
         Notes::of(self).forget_about(bucket, &txid)?;
         let content_stays = Versions::of(self).forget(
             (&bucket, &txid),
@@ -273,6 +279,20 @@ impl Node {
             return Err(Error { message, ..error });
         }
         reply((index, block), content_stays)
+    }
+
+    /// Take a snapshot before the last change of a bucket is erased. Otherwise its next home would reuse the number, and so hide the gap.
+    fn preserve_last_number(&self, id: &BucketId, txid: &wizefs_ledger::TxId) -> Result<()> {
+        let Some(bucket) = self.ledger.bucket(id).map_err(errors::ledger)? else { return Ok(()) };
+        let erased = self.logged(txid)?.and_then(|logged| Some(logged.transaction?.file()?.change));
+        let last = Copies::of(self).last_change_in(id)?.map(|last| last.number);
+        if bucket.record.closed || erased != last || erased <= Some(Snapshots::of(self, id).last_number()?) {
+            return Ok(());
+        }
+
+        let name = BucketName::new(bucket.record.name.as_str())?;
+        snapshots::request(self, Some(&name));
+        crate::node::past::record(self, &name)
     }
 
     /// The id of a transaction, of which `versions` prints only the beginning.

@@ -7,6 +7,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::cluster::{Cluster, PATIENCE};
 use crate::node::errors;
+use crate::node::snapshots::Snapshots;
 use crate::node::versions::Versions;
 use crate::notary::bucket_key;
 use crate::root::rows::Base;
@@ -16,7 +17,7 @@ use wizefs_ledger::{Bucket, BucketId, History, Order};
 /// The last final change in a bucket.
 pub(in crate::node) struct LastChange {
     /// Its number within the bucket.
-    pub(super) number: u64,
+    pub(in crate::node) number: u64,
     /// The height of its block.
     pub(in crate::node) block: u64,
 }
@@ -27,10 +28,15 @@ impl Copies<'_> {
         Ok(self.is_copy(bucket)? || self.was_set_back(bucket)? || self.base(bucket)?.is_some())
     }
 
+    /// Whether this is a restored home whose ledger is ahead of its files.
+    pub(in crate::node) fn awaits_newer_files(&self, id: &BucketId) -> Result<bool> {
+        let is_outdated = Cluster::of(self.node).has_outdated_files()? || self.was_set_back(id)?;
+        Ok(is_outdated && !self.is_copy(id)?)
+    }
+
     /// Refuse to judge the files of a restored home before it fetches the newer ones. Each of those would look like damage.
     pub(crate) fn expect_comparable(&self, name: &BucketName, id: &BucketId) -> Result<()> {
-        let is_outdated = Cluster::of(self.node).has_outdated_files()? || self.was_set_back(id)?;
-        if is_outdated && !self.is_copy(id)? {
+        if self.awaits_newer_files(id)? {
             let error = Error::new(Kind::Busy, format!("{name} is from a backup, and has not got its newer files yet"));
             return Err(error.hint("try again later; wizefs problems says what it waits for"));
         }
@@ -131,13 +137,20 @@ impl Copies<'_> {
         let folder = self.node.registry.lock().state_dir(name);
         mirror::clean_up(&self.node.ledger, bucket, &folder)?;
         self.state.problems.lock().remove(bucket);
-        let last = self.last_change_in(bucket)?.map_or(0, |last| last.number);
+        let last = self.last_number(bucket)?;
         let to_do = sink::all_to_do(&self.node.ledger, bucket, usize::MAX, |_| true).map_err(errors::ledger)?;
         let mut rows = vec![(bucket_key(bucket, b'#', &[]), Some(last.to_be_bytes().to_vec()))];
         rows.extend(to_do.iter().map(|(path, _)| sink::done(bucket, path)));
         rows.extend(sink::rows_of_copy(bucket));
         rows.push((Base::key(bucket), None));
         self.node.ledger.write_local(&rows).and_then(|()| self.node.ledger.sync()).map_err(errors::ledger)
+    }
+
+    /// The number of the last final change in a bucket, or 0. If that change is erased, only a snapshot has it.
+    pub(super) fn last_number(&self, bucket: &BucketId) -> Result<u64> {
+        let of_snapshot = Snapshots::of(self.node, bucket).last_number()?;
+        let of_change = self.last_change_in(bucket)?.map_or(0, |last| last.number);
+        Ok(of_change.max(of_snapshot))
     }
 
     /// Get the last final change in a bucket.

@@ -113,7 +113,7 @@ impl Copies<'_> {
     pub(super) fn restate(&self, name: &BucketName, bucket: &Bucket, changes: Vec<(Cause, FileOp)>) -> Result<()> {
         mass_changes::exempting(self.node, name, || {
             for some in changes.chunks(CHANGES_AT_ONCE) {
-                let last = self.last_change_in(&bucket.id)?.map_or(0, |last| last.number);
+                let last = self.last_number(&bucket.id)?;
                 Notary::restate(&self.node.ledger, &bucket.id, last, some).map_err(errors::ledger)?;
                 self.node.seal()?;
             }
@@ -348,7 +348,7 @@ impl Rollback<'_> {
     /// State that the present tree is that of a snapshot, with its manifest.
     fn repeat(&self, snapshot: &Snapshot) -> Result<()> {
         let node = self.copies.node;
-        let change = self.copies.last_change_in(&self.bucket.id)?.map_or(0, |last| last.number);
+        let change = self.copies.last_number(&self.bucket.id)?;
         let origin = Some(self.snapshots.origin_of(snapshot));
         let record = Record { change, since: change, gaps: Vec::new(), partial: 0, origin, ..snapshot.record.clone() };
 

@@ -16,7 +16,7 @@ use std::ffi::OsStr;
 use std::ops::{ControlFlow, RangeInclusive};
 use std::os::unix::ffi::OsStrExt;
 use wizefs_fs::BucketPath;
-use wizefs_ledger::{BucketId, EventKind, Past, Replaced, TreePath, TxId};
+use wizefs_ledger::{BucketId, EventKind, FileOp, History, Logged, Order, Past, Replaced, TreePath, TxId};
 
 /// The replaced contents that a path means.
 #[derive(Default)]
@@ -88,7 +88,9 @@ impl Job<'_> {
         let Owners { homes, heirs, namesakes, mut indexes } = owners;
 
         // An erasure hides what has replaced a content.
+        let mut replaced_there: HashSet<TxId> = HashSet::new();
         if past.has_erasures() {
+            replaced_there = self.puts_replaced_below(top, end)?;
             self.each_replaced(past, 0..end, &mut |row| {
                 indexes.insert(row.index);
                 Ok(())
@@ -97,7 +99,7 @@ impl Job<'_> {
 
         for index in indexes {
             self.each_replaced(past, index..index + 1, &mut |row| {
-                let was_there = row.path.below(top).is_some();
+                let was_there = row.path.below(top).is_some() || replaced_there.contains(&row.put);
                 let document = self.document_of_put(past, &row.put)?;
                 let home = match document.and_then(|document| heirs.get(&document)) {
                     Some((until, home)) if self.index_of(&row.put)? <= Some(*until) => Some(home),
@@ -117,6 +119,25 @@ impl Job<'_> {
             })?;
         }
         Ok(choice)
+    }
+
+    /// The puts that were overwritten or removed below a path. After an erased move, the index has them only under their old paths.
+    fn puts_replaced_below(&self, top: &TreePath, end: u64) -> Result<HashSet<TxId>> {
+        let mut puts: HashSet<TxId> = HashSet::new();
+        let history = History::Bucket(self.bucket.id);
+        let visited = self.ledger.visit_history(&history, Order::OldestFirst, None, &mut |logged| {
+            if let Some(Logged { index: Some(index), transaction: Some(transaction), .. }) = logged
+                && let Some(file) = transaction.file()
+                && index < end
+                && !matches!(file.op, FileOp::Exchange { .. })
+                && file.op.paths().0.below(top).is_some()
+            {
+                puts.extend(file.prior);
+            }
+            ControlFlow::Continue(())
+        });
+        visited.map_err(errors::ledger)?;
+        Ok(puts)
     }
 
     /// Find out whom the versions of a document belong to, which has been at or below `top`.

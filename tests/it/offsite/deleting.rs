@@ -87,3 +87,16 @@ fn an_erased_manifest_is_written_again() {
         rm -r root papers; wizefs offsite rescue rescue; test papers/a -ef papers/b",
     );
 }
+
+#[test]
+fn a_version_is_erased_under_its_last_path_although_an_earlier_move_is_erased() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    root.shell(
+        r#"wizefs create docs; mkdir m; wizefs mount docs m; version=$(echo secret | wizefs put - docs/smith/f)
+        mv m/smith m/one; wizefs sync; wizefs log docs --json | grep '"op":"rename"' | grep -o '"txid":"[^"]*' > move
+        mv m/one m/two; wizefs sync; wizefs forget --yes $(cut -d'"' -f4 move); rm m/two/f
+        wizefs offsite add store --recovery rescue; wizefs sync --offsite; wizefs stop; rm -r root; wizefs offsite rescue rescue
+        wizefs get smith/f docs - --at $version; wizefs forget --content docs/two --yes
+        never 14 wizefs get smith/f docs - --at $version"#,
+    );
+}
