@@ -275,6 +275,12 @@ fn print_result(context: &Context, reply: &MountReply, notify: Option<i32>) -> R
             .out
             .warn(&format!("checked {names} after an unclean shutdown; wizefs log {bucket} shows what had changed"));
     }
+    // Until the first stat, the kernel believes that root owns the top folder, and refuses its owner's chmod. The node cannot do this
+    // itself, because a kill during its own request would hang it. An error only means that this user has no access.
+    if *pid != std::process::id() {
+        drop(mountpoint.metadata());
+    }
+
     let how = if mounted.read_only { "read-only" } else { "read-write" };
     context.out.done(&format!("{what} is mounted at {} ({how}, pid {pid})", mountpoint.display()));
     if let Some(moment) = moment {

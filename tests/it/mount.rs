@@ -321,3 +321,11 @@ fn one_node_serves_several_mounts_and_a_service_stays_without_any() {
     assert!(root.mounts().is_empty());
     root.run("stop").expect(60);
 }
+
+#[test]
+fn chmod_of_the_top_folder_may_be_the_first_use_of_a_mount() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    root.shell("wizefs create docs; wizefs mount docs");
+    fs::set_permissions(root.mnt("docs", ""), fs::Permissions::from_mode(0o750)).unwrap();
+    assert_eq!(root.path("buckets/docs/data").metadata().unwrap().permissions().mode() & 0o777, 0o750);
+}
