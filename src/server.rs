@@ -14,7 +14,7 @@ use crate::api;
 use crate::config::{Config, Listen};
 use crate::error::{Error, Kind, Result};
 use crate::features;
-use crate::features::health::Health;
+use crate::features::health::{Health, failed_start};
 use crate::grpc;
 use crate::http::auth::Guard;
 use crate::http::connections::{PATIENCE, Protocol, accept, reached, send_at_once};
@@ -77,7 +77,9 @@ pub(crate) fn run_at(
 ) -> Result<Option<u8>> {
     // The kernel says which permissions new files in a mount get. The node's own files have explicit modes.
     rustix::process::umask(rustix::fs::Mode::empty());
-    let result = prepare(config, first.as_ref(), reporter).and_then(|(runtime, node)| {
+    let prepared = prepare(config, first.as_ref(), reporter);
+    let has_opened = prepared.is_ok();
+    let result = prepared.and_then(|(runtime, node)| {
         Health::of(&node).note_start();
         let served = runtime.block_on(serve(config, &node, first.map(|first| (first, when)), reporter));
         node.runner().shut_down();
@@ -92,6 +94,9 @@ pub(crate) fn run_at(
     });
     if let Err(error) = &result {
         reporter.failed(error);
+        if error.kind == Kind::PortTaken || !has_opened && error.kind != Kind::RootLocked {
+            failed_start::announce(&Root::new(&config.root), error);
+        }
     }
     result
 }

@@ -4,6 +4,7 @@
 //! announced. `notify` and `heartbeat` are the hooks, and `settings` configures them.
 
 mod book;
+pub(crate) mod failed_start;
 mod heartbeat;
 mod notify;
 mod routes;

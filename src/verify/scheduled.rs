@@ -255,9 +255,13 @@ fn check_versions(node: &Node, name: &BucketName) -> Result<()> {
     let first_pack = bookmark.load().unwrap_or(0);
     let begun_us = node.runner().now_us();
 
+    let remedy = match Copies::of(node).fetch_hint(name) {
+        Some(fetch) => format!("{fetch}; {CHECK_DISK}"),
+        None => CHECK_DISK.to_owned(),
+    };
     let note = |pieces: u64, outcome: &str| {
         let message = format!("{} in the versions of {name}{outcome}", count(pieces, "damaged piece"));
-        incidents::note(node, &Problem::new(Code::VERSIONS_DAMAGED, name, message, CHECK_DISK), begun_us)
+        incidents::note(node, &Problem::new(Code::VERSIONS_DAMAGED, name, message, &remedy), begun_us)
     };
     let noted = Cell::new(0);
     let reach = |so_far: &Checked| {

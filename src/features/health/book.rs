@@ -224,6 +224,13 @@ impl Book {
         self.entries.iter().filter_map(due).collect()
     }
 
+    /// Take a problem of a process that cannot wait to see whether it lasts. Returns what the hook should hear of it.
+    pub(super) fn add_urgent(&mut self, problem: &Problem, now_us: u64) -> Option<(Event, Problem)> {
+        self.update(vec![problem.clone().after(Duration::ZERO)], now_us);
+        let settled_us = now_us + SETTLE.as_micros() as u64;
+        self.due_events(settled_us, Duration::ZERO).into_iter().find(|(_, due)| due.is_same(problem))
+    }
+
     pub(super) fn note_attempt(&mut self, problem: &Problem) {
         if let Some(entry) = self.entry(problem) {
             entry.was_attempted = true;

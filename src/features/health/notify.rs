@@ -14,6 +14,7 @@ use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
 use std::os::unix::process::CommandExt;
+use std::path::Path;
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
@@ -113,9 +114,23 @@ impl Health<'_> {
     }
 
     fn deliver(&self, command: &str, event: Event, problem: &Problem) -> Result<()> {
+        Hook { command, root: self.node.root().path(), is_stopping: &|| self.node.is_stopping() }
+            .deliver(event, problem)
+    }
+}
+
+/// The owner's command. It needs no node.
+pub(super) struct Hook<'a> {
+    pub(super) command: &'a str,
+    pub(super) root: &'a Path,
+    pub(super) is_stopping: &'a dyn Fn() -> bool,
+}
+
+impl Hook<'_> {
+    pub(super) fn deliver(&self, event: Event, problem: &Problem) -> Result<()> {
         let cannot_run = |e: io::Error| Error::io(Kind::Failed, "cannot run the notify command", &e).without_hint();
         let errors = memory_file("", MAX_ERRORS).map_err(cannot_run)?;
-        let mut child = self.spawn(command, event, problem, &errors).map_err(cannot_run)?;
+        let mut child = self.spawn(event, problem, &errors).map_err(cannot_run)?;
 
         let how = match self.wait(&mut child).map_err(cannot_run)? {
             Some(status) if status.success() => return Ok(()),
@@ -131,10 +146,10 @@ impl Health<'_> {
         Err(if output.is_empty() { error } else { error.hint(format!("it printed: {output}")) })
     }
 
-    fn spawn(&self, command: &str, event: Event, problem: &Problem, errors: &File) -> io::Result<Child> {
+    fn spawn(&self, event: Event, problem: &Problem, errors: &File) -> io::Result<Child> {
         let (name, word) = event.words();
         let host = rustix::system::uname().nodename().to_string_lossy().into_owned();
-        let root = self.node.root().path();
+        let Hook { command, root, .. } = *self;
         let summary = one_line(&format!("wizefs on {host}: {word}: {}", problem.message), 200);
         let fields = [
             ("event", name),
@@ -178,7 +193,7 @@ impl Health<'_> {
             if let Some(status) = child.try_wait()? {
                 return Ok(Some(status));
             }
-            if self.node.is_stopping() {
+            if (self.is_stopping)() {
                 deadline = deadline.min(Instant::now() + LAST_TIMEOUT);
             }
             std::thread::sleep(Duration::from_millis(20));

@@ -8,6 +8,7 @@ use crate::api::{self, Alerts, AlertsChange};
 use crate::clock::timestamp;
 use crate::error::{Error, Kind, Result};
 use crate::name::pasted;
+use crate::root::Root;
 use crate::runner::ONLY;
 use crate::state_file;
 use crate::web::web_url;
@@ -33,6 +34,27 @@ impl Default for Settings {
 }
 
 impl Settings {
+    pub(super) fn path(root: &Root) -> PathBuf {
+        root.path().join("alerts.conf")
+    }
+
+    pub(super) fn load(root: &Root) -> Result<Settings> {
+        let path = Settings::path(root);
+        // `load` reports a file that cannot be opened.
+        if path.metadata().is_ok_and(|found| found.mode() & 0o022 != 0) {
+            let error = Error::new(Kind::ConfigOpen, format!("others can change the command in {}", path.display()));
+            return Err(error.hint(format!("read the file, and then run: chmod 600 {}", pasted(&path))));
+        }
+
+        let settings: Settings = state_file::load(&path).map_err(|error| {
+            error.hint("repair the file; or remove it, and run wizefs notify and wizefs heartbeat again")
+        })?;
+        match settings.flaw() {
+            Some(flaw) => Err(crate::config::unreadable(&path, &flaw)),
+            None => Ok(settings),
+        }
+    }
+
     pub(super) fn has_hook(&self) -> bool {
         self.notify.is_some() || self.heartbeat.is_some()
     }
@@ -56,28 +78,10 @@ impl Settings {
 }
 
 impl Health<'_> {
-    fn settings_file(&self) -> PathBuf {
-        self.node.root().path().join("alerts.conf")
-    }
-
     pub(super) fn settings(&self) -> Result<Settings> {
-        let path = self.settings_file();
-        // `load` reports a file that cannot be opened.
-        if path.metadata().is_ok_and(|found| found.mode() & 0o022 != 0) {
-            let error = Error::new(Kind::ConfigOpen, format!("others can change the command in {}", path.display()));
-            return Err(error.hint(format!("read the file, and then run: chmod 600 {}", pasted(&path))));
-        }
-
-        let settings: Settings = state_file::load(&path).map_err(|error| {
-            error.hint("repair the file; or remove it, and run wizefs notify and wizefs heartbeat again")
-        })?;
-        match settings.flaw() {
-            Some(flaw) => Err(crate::config::unreadable(&path, &flaw)),
-            None => {
-                self.state.last_command.lock().clone_from(&settings.notify);
-                Ok(settings)
-            }
-        }
+        let settings = Settings::load(self.node.root())?;
+        self.state.last_command.lock().clone_from(&settings.notify);
+        Ok(settings)
     }
 
     /// The notify command; the last good one if the settings cannot be read.
@@ -119,7 +123,7 @@ impl Health<'_> {
         if let Some(flaw) = new.flaw() {
             return Err(Error::new(Kind::Usage, flaw).without_hint());
         }
-        state_file::save(&self.settings_file(), &new)?;
+        state_file::save(&Settings::path(self.node.root()), &new)?;
         self.stay_for_hooks();
 
         if new.notify != old.notify {

@@ -19,7 +19,7 @@ const REJOIN: &str = "run wizefs invite on another machine, and the line that it
 
 fn stalled(message: String) -> Problem {
     let remedy = "remove that cause, and the chain continues by itself; wizefs nodes shows the machines. \
-        If they are gone for good: wizefs recover --help";
+        If they are gone for good, rescue them from their backups (wizefs offsite rescue). Without a backup: wizefs recover --help";
     Problem::new(Code::CHAIN_STALLED, "", message, remedy)
 }
 
@@ -36,14 +36,14 @@ impl Cluster<'_> {
         if let Some(why) = &*self.state.trouble.lock() {
             return excluded(why, REJOIN);
         }
+        if self.is_excluded() {
+            return excluded(&format!("the other machines continued without this one. To return, {REJOIN}"), REJOIN);
+        }
         if self.state.links.is_set_back() {
             if self.is_staked() {
                 return excluded(&format!("{}. It does not vote until then", rollback::TROUBLE), super::seat::HINT);
             }
             return excluded(rollback::TROUBLE, rollback::HINT);
-        }
-        if self.is_excluded() {
-            return excluded(&format!("the other machines continued without this one. To return, {REJOIN}"), REJOIN);
         }
 
         let trouble = match (self.consensus(), self.voting()) {

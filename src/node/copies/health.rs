@@ -6,9 +6,11 @@ use crate::clock::MINUTE;
 use crate::error::{Kind, Result};
 use crate::node::cluster::Cluster;
 use crate::node::{Node, errors};
+use crate::offsite;
 use crate::problem::{Code, Problem};
 use crate::runner::{Pace, Worker, only_if};
 use std::time::Duration;
+use wizefs_ledger::{BucketId, Nodes};
 
 const INTERVAL: Duration = Duration::from_secs(15);
 /// A copy may be behind for this long, as while a large file arrives.
@@ -30,10 +32,12 @@ pub(in crate::node) static SURVEY: Worker<Node> = Worker {
 
 impl Copies<'_> {
     pub(in crate::node) fn inspect(&self, status: &StatusReply) -> Result<Vec<Problem>> {
-        let Some(nodes) = self.node.ledger.nodes().filter(|_| Cluster::of(self.node).has_others()) else {
-            return Ok(Vec::new());
-        };
-        let mut found = Vec::new();
+        let Some(nodes) = self.node.ledger.nodes() else { return Ok(Vec::new()) };
+        let mut found = self.abandoned(&nodes)?;
+        if !Cluster::of(self.node).has_others() {
+            return Ok(found);
+        }
+
         let incomplete = |name: &str, message: String| {
             Problem::new(
                 Code::COPY_INCOMPLETE,
@@ -86,8 +90,37 @@ impl Copies<'_> {
         Ok(found)
     }
 
+    /// The problems of the buckets here whose first home has left the cluster, and has taken its backup with it.
+    fn abandoned(&self, nodes: &Nodes) -> Result<Vec<Problem>> {
+        let ledger = &self.node.ledger;
+        let Some(own) = nodes.of(self.node.wallet.public()) else { return Ok(Vec::new()) };
+        let is_only_place = !Cluster::of(self.node).has_others() && !offsite::settings::is_set(&self.node.root);
+        let mut found = Vec::new();
+
+        for bucket in ledger.buckets().map_err(errors::ledger)? {
+            let name = bucket.record.name.as_str();
+            if nodes.of(&bucket.record.owner).is_none() && self.is_copy(&bucket.id)? {
+                let message = format!("nobody can change {name}, because its home has left the cluster");
+                let remedy = format!("take it over: wizefs hand {name} {} --force", own.name);
+                found.push(Problem::new(Code::COPY_INCOMPLETE, name, message, remedy));
+            } else if is_only_place && bucket.record.owner == own.wallet && self.is_inherited(&bucket.id)? {
+                let message = format!("{name} has come from a machine that is gone, and now has no copy and no backup");
+                let remedy = "set up a backup on this machine: wizefs offsite add --help";
+                found.push(Problem::new(Code::BACKUP_INCOMPLETE, name, message, remedy));
+            }
+        }
+        Ok(found)
+    }
+
+    /// Whether another machine has created a bucket.
+    fn is_inherited(&self, id: &BucketId) -> Result<bool> {
+        let creation = self.node.logged(id)?.and_then(|logged| logged.transaction);
+        let Some(author) = creation.as_ref().and_then(|creation| creation.author()) else { return Ok(false) };
+        Ok(self.node.ledger.first_key(author).map_err(errors::ledger)? != *self.node.wallet.public())
+    }
+
     /// Why the last update of a copy here has failed. A file that has changed again does not count.
-    fn failure_of(&self, id: &wizefs_ledger::BucketId) -> Option<String> {
+    fn failure_of(&self, id: &BucketId) -> Option<String> {
         if let Some(why) = self.state.failures.lock().get(id) {
             return Some(why.clone());
         }

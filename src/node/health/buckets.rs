@@ -6,6 +6,8 @@ use crate::api::{BucketReply, NotRecording, NotRecordingReason, StatusReply};
 use crate::clock::MINUTE;
 use crate::error::{Kind, Result};
 use crate::name::BucketName;
+use crate::node::buckets::conf::bucket_id;
+use crate::node::copies::Copies;
 use crate::node::mounts::guard::Guard;
 use crate::node::versions::Versions;
 use crate::node::{Node, WantedMounts};
@@ -139,9 +141,14 @@ fn versions(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
         None => &Versions::of(node).state(name)?,
     };
     let Some(why) = &state.problem else { return Ok(None) };
+    let copies = Copies::of(node);
+    if copies.awaits_newer_files(&bucket_id(&node.conf(name)?)?)? {
+        return Ok(None);
+    }
 
-    let remedy = match state.not_kept {
-        0 => format!("wizefs versions {name}/PATH shows which versions of a file are kept"),
+    let remedy = match (state.not_kept, copies.fetch_hint(name)) {
+        (0, Some(fetch)) => fetch,
+        (0, None) => format!("wizefs versions {name}/PATH shows which versions of a file are kept"),
         _ => Versions::of(node).remedy(name)?,
     };
     Ok(Some(Problem::new(Code::VERSIONS_MISSING, name, format!("{name}: {why}"), remedy)))

@@ -312,6 +312,9 @@ impl Remote<'_> {
         if self.has_suspects(Some(&repository.id))? {
             return one("one of its packs is damaged in the store, and wizefs offsite check repairs what it can");
         }
+        if Copies::of(versions.node).awaits_newer_files(&repository.id)? {
+            return one("its newer files are still being fetched from the other machines");
+        }
         if Copies::of(versions.node).is_unchecked(&repository.id)? {
             return one("some of its files have not come back, and wizefs verify names them");
         }

@@ -1,6 +1,6 @@
 //! The store of one machine among several, of a voter, and of a shard.
 
-use super::drill;
+use super::{DECRYPTED, drill};
 use crate::agreement::eventually;
 use crate::cluster::{expect_votes, machines, name_of, put, status};
 use crate::root::TestRoot;
@@ -92,4 +92,57 @@ fn a_rescued_shard_continues_its_anchors() {
     burn_and_rescue(&lab);
     lab.shell("echo c > c; wizefs put c docs; for name in a c; do wizefs proof docs/$name -o proof; wizefs verify $name --proof proof --policy keys --shard lab; done");
     assert_eq!(status(&lab)["shard"]["restarts"], 0);
+}
+
+/// The first of two machines has a store, and an old version of docs/a.
+fn pair_with_old_version() -> Vec<TestRoot> {
+    let roots = machines(&["office", "lab"]);
+    roots[0].shell(&format!(
+        "wizefs create docs; echo first-draft | wizefs put - docs/a; wizefs sync --copies 2; {ADD}
+        echo second | wizefs put - docs/a; wizefs sync --copies 2 --offsite"
+    ));
+    roots
+}
+
+#[test]
+fn an_erasure_that_the_store_missed_reaches_it_after_a_rescue() {
+    let roots = pair_with_old_version();
+    let office = &roots[0];
+    office.shell("mv store away; wizefs forget --content docs/a --yes; wizefs sync --copies 2");
+    office.kill_node();
+    office.shell("rm -r root; mv away store; wizefs offsite rescue rescue");
+
+    eventually("its return", || put(office, "docs", "b").code == 0);
+    office.shell(&format!(
+        "{DECRYPTED}; wizefs sync --offsite; wizefs stop; decrypted > all; grep -qa second all; never 1 grep -qa first-draft all"
+    ));
+}
+
+#[test]
+fn versions_that_are_lost_with_the_store_come_back_from_another_machine() {
+    let roots = pair_with_old_version();
+    let office = &roots[0];
+    burn_and_rescue(office);
+    eventually("its return", || put(office, "docs", "b").code == 0);
+
+    office.shell("never 1 grep -rq first-draft root/versions; rm -r store; wizefs offsite remove --force");
+    eventually("the old version", || office.try_shell(1, "grep -rq first-draft root/versions").code == 0);
+}
+
+#[test]
+fn after_a_recovery_both_machines_say_what_is_left_to_do() {
+    let roots = pair_with_old_version();
+    let [office, lab] = &roots[..] else { unreachable!() };
+    let says = |root: &TestRoot, text: &str| eventually(text, || root.run("problems --json").stdout.contains(text));
+    office.kill_node();
+
+    lab.shell("wizefs recover --yes");
+    says(lab, "wizefs hand docs lab --force");
+    lab.shell("wizefs hand docs lab --force");
+    says(lab, "no copy and no backup");
+    lab.shell(ADD);
+    assert!(!lab.run("problems --json").stdout.contains("no backup"));
+
+    office.shell("rm -r root; wizefs offsite rescue rescue");
+    says(office, "continued without this one");
 }

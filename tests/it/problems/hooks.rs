@@ -112,3 +112,13 @@ fn a_second_crash_is_announced_too() {
         office.wait_for("the message", || office.events("unclean-stop", "") == vec!["began"; crashes]);
     }
 }
+
+#[test]
+fn a_node_that_cannot_start_says_so_once() {
+    let office = Office::new();
+    office.shell("wizefs stop; mv root/ledger/CURRENT .; for attempt in 1 2; do never 26 wizefs node --fg; done");
+    assert_eq!(office.events("unreadable", ""), ["began"]);
+
+    office.shell("mv CURRENT root/ledger; wizefs node");
+    office.wait_for("the end", || office.events("unreadable", "") == ["began", "ended"]);
+}

@@ -1,0 +1,40 @@
+//! Tells the owner that the node cannot start. The book limits that to one message a week, and the next node announces the end.
+
+use super::BOOK_FILE;
+use super::book::Book;
+use super::notify::Hook;
+use super::settings::Settings;
+use crate::api::now_us;
+use crate::error::{Error, Result};
+use crate::problem::Problem;
+use crate::root::Root;
+use crate::state_file;
+use std::os::unix::fs::MetadataExt;
+
+pub(crate) fn announce(root: &Root, cause: &Error) {
+    if let Err(error) = try_to_announce(root, cause) {
+        // The caller fails with the cause, and the next start retries.
+        tracing::warn!(%error, "nobody is notified that the node cannot start");
+    }
+}
+
+fn try_to_announce(root: &Root, cause: &Error) -> Result<()> {
+    // The start may have failed because this is the root folder of another account.
+    let own = rustix::process::geteuid().as_raw();
+    if !Settings::path(root).metadata().is_ok_and(|file| file.uid() == own) {
+        return Ok(());
+    }
+    let Some(command) = Settings::load(root)?.notify else { return Ok(()) };
+
+    let path = root.health_file(BOOK_FILE);
+    // A damaged book only repeats messages.
+    let mut book: Book = state_file::load(&path).unwrap_or_default();
+    let found = Problem::unreadable("node", "", "the node cannot start", cause);
+    let Some((event, problem)) = book.add_urgent(&found, now_us()) else { return Ok(()) };
+    // If the book cannot be saved, a supervisor would cause a message with each retry.
+    state_file::save(&path, &book)?;
+
+    Hook { command: &command, root: root.path(), is_stopping: &|| false }.deliver(event, &problem)?;
+    book.note_delivery(event, &problem, now_us());
+    state_file::save(&path, &book)
+}
