@@ -362,3 +362,18 @@ fn moved_damage_without_room_for_a_version_keeps_its_good_content() {
         never 26 wizefs accept s --all; wizefs forget --content s -y; wizefs repair s/b; cmp good m/b"#,
     );
 }
+
+#[test]
+fn a_damaged_file_that_is_busy_gets_no_version_for_each_truncation() {
+    run_with_rot(
+        PLAIN,
+        r#"noise 4M > m/db; take; rot $back/db 100
+        python3 -c "if 1:
+            import os
+            db = os.open('m/db', os.O_RDWR)
+            for number in range(100):
+                os.pwrite(db, bytes([number]), 0)
+                os.ftruncate(db, 4 << 20)"
+        wizefs sync; finds damaged db; [ $(wizefs versions s/db --json | wc -l) -lt 10 ]"#,
+    );
+}

@@ -67,6 +67,8 @@ pub(crate) struct Tracking {
     pub(crate) mark: Mark,
     /// The mark already accounts for a difference from the baseline.
     pub(crate) is_known_to_differ: bool,
+    /// The file has been frozen since that difference was noticed.
+    pub(crate) is_difference_frozen: bool,
     /// As in [`crate::Provenance`].
     pub(crate) has_writes: bool,
     /// Its path, if it has outside bytes that could not be kept, and no program has overwritten any yet.
@@ -122,6 +124,7 @@ impl Tracking {
         self.close();
         self.baseline = baseline;
         self.is_known_to_differ = false;
+        self.is_difference_frozen = false;
     }
 
     /// A file has been hashed with this content. If programs only append to it without requests, that beginning must stay.
@@ -140,6 +143,7 @@ impl Tracking {
         if empties {
             self.emptied_at = self.changes;
             self.is_known_to_differ = false;
+            self.is_difference_frozen = false;
         }
         if empties || !self.mark.is_foreign() {
             self.mark = Mark::None;

@@ -87,7 +87,7 @@ impl Recorder {
                 if self.needs_reading(inode, purpose)?.is_some() {
                     self.read_and_compare(inode, purpose)?;
                 } else if purpose.destroys() {
-                    self.save_if_disturbed(inode, true)?;
+                    self.save_if_disturbed(inode, Some(purpose))?;
                 }
                 if purpose == Purpose::Use { self.learn_mark(inode) } else { Ok(()) }
             }
@@ -142,7 +142,7 @@ impl Recorder {
         // An edit right after a write would not show in the time of the file.
         let written_ns = edits.tracking.lock().written_ns;
         if written_ns.is_some_and(|last| is_after(change_clock_ns(), last))
-            && let Err(error) = self.save_if_disturbed(inode, false)
+            && let Err(error) = self.save_if_disturbed(inode, None)
         {
             // The write reports the error.
             tracing::debug!(ino = inode.ino.0, %error, "cannot look for an outside edit");
@@ -150,8 +150,8 @@ impl Recorder {
     }
 
     /// A file with unrecorded writes may also have been edited behind the mount. Then it is frozen like a save, whose hash judges it.
-    /// With `even_if_known`, so is one whose difference has been noticed before.
-    fn save_if_disturbed(&self, inode: &Arc<Inode>, even_if_known: bool) -> FsResult<()> {
+    /// With a `purpose`, so is one whose difference has been noticed before.
+    fn save_if_disturbed(&self, inode: &Arc<Inode>, purpose: Option<Purpose>) -> FsResult<()> {
         let Some(edits) = inode.edits.get().filter(|_| self.snapshots.are_on()) else { return Ok(()) };
         let has_own_time = inode.writing.lock().dirty.as_ref().is_none_or(|dirty| dirty.times_set);
         let mut state = edits.state.lock();
@@ -162,6 +162,12 @@ impl Recorder {
         let tracking = edits.tracking.lock();
         let stat = inode.stat()?;
         let is_later = !has_own_time && tracking.written_ns.is_some_and(|last| is_after(stat.mtime_ns, last));
+        let even_if_known = match purpose {
+            None => false,
+            // A database may truncate its file many times a second.
+            Some(Purpose::Write) => !tracking.is_difference_frozen,
+            Some(_) => true,
+        };
         if (even_if_known && tracking.is_known_to_differ)
             || (tracking.baseline.sees_all_writes() && (is_later || !tracking.baseline.allows_size(stat.size)))
         {

@@ -74,6 +74,7 @@ impl Recorder {
                 let mut tracking = inode.edits().tracking.lock();
                 tracking.mark = tracking.mark.max(mark);
                 tracking.is_known_to_differ = true;
+                tracking.is_difference_frozen = false;
             }
 
             if mark == Mark::Foreign && suspect.purpose == Purpose::Write && self.snapshots.are_on() {

@@ -92,6 +92,7 @@ impl Recorder {
         let row = self.inode_row(inode.id)?;
         let mark = Recorder::next_mark(inode, dirty, row.as_ref(), &Settled::Open);
         let mut tracking = inode.edits().tracking.lock();
+        tracking.is_difference_frozen = is_captured && tracking.is_known_to_differ;
         if writing.writers > 0 && !state.has_unseen_writer {
             // From now on, a recovery can compare a new file too.
             self.note_overwrite(inode, &mut tracking, 0..0);

@@ -80,6 +80,7 @@ impl Recorder {
         let Some((row, hashes)) = row.and_then(|row| Some((row, row.content.hashes()?))) else { return Ok(()) };
         tracking.baseline = Baseline::of(row.size, hashes.blake3);
         tracking.is_known_to_differ = mark > row.mark();
+        tracking.is_difference_frozen = false;
         if is_unfilled {
             // The stage compares the member while it arrives.
             tracking.baseline.forget(groups_of(&(0..row.size)));
