@@ -22,9 +22,10 @@ MOUNT_SCRIPTS = {
     "rename": 'cat draft > "$1.tmp"; mv -f "$1.tmp" "$1"',
     "fsync": 'cat draft > "$1.tmp"; sync "$1.tmp"; mv -f "$1.tmp" "$1"; sync "${1%/*}"',
 }
+# The database is so large that it changes while a snapshot reads it.
 SCHEMA = """pragma journal_mode = {};
 create table accounts(id integer primary key, balance, memo); create index by_balance on accounts(balance);
-insert into accounts select value, 0, zeroblob(400) from generate_series(0, 199);
+insert into accounts select value, 0, zeroblob(10000) from generate_series(0, 199);
 create table bookings(count); insert into bookings values (0);
 """
 BOOKING = """begin; update bookings set count = count + 1;
@@ -125,7 +126,8 @@ class Staff:
             while not is_over.wait(0.005) and self.book(sqlite):
                 pass
 
-        with background(*as_account("bob"), "sqlite3", "-bail", DATABASE) as sqlite:
+        frequent_checkpoints = ["-cmd", ".once /dev/null", "-cmd", "pragma wal_autocheckpoint = 10"]
+        with background(*as_account("bob"), "sqlite3", "-bail", *frequent_checkpoints, DATABASE) as sqlite:
             require(self.book(sqlite), "databases", "the database accepts no transaction")
             require(self.committed > self.records.bookings, "databases", "committed transactions are gone")
 
