@@ -137,7 +137,8 @@ fn mounts(root: &Root, fix: bool) -> Vec<Finding> {
 }
 
 fn dead(place: &Path, fix: bool) -> Option<Finding> {
-    if rustix::fs::stat(place).err() != Some(rustix::io::Errno::NOTCONN) {
+    // `stat` may still be answered from the kernel's cache.
+    if rustix::fs::statfs(place).err() != Some(rustix::io::Errno::NOTCONN) {
         return None;
     }
     let shown = place.display();
