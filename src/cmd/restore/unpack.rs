@@ -7,11 +7,10 @@ use crate::name::bucket_path;
 use rustix::fs::{AtFlags, CWD, FileType, Mode, OFlags};
 use rustix::io::Errno;
 use std::ffi::{OsStr, OsString};
-use std::fs::{DirBuilder, File};
+use std::fs::File;
 use std::io;
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use wizefs_fs::lease::through_procfs;
 use wizefs_fs::{Attributes, BucketPath, Metadata, sparse};
@@ -172,8 +171,10 @@ impl<'a> Destination<'a> {
 
         // In a private folder, a single file can have its recorded permissions.
         if self.blocked != 0 && !self.top.exists() {
-            DirBuilder::new().recursive(true).mode(0o700).create(self.top)?;
+            let mode = if self.blocked & 0o070 == 0 { 0o750 } else { 0o700 };
+            let folder = Attributes { mode, uid: first.uid, gid: first.gid, mtime_ns: first.mtime_ns };
             self.is_narrowed = true;
+            return self.open_top(Some(Metadata::default().with(folder)));
         }
         self.open_top(None)?;
         if self.blocked != 0 && rustix::fs::fstat(self.folder()?)?.st_mode & 0o011 != 0 {

@@ -134,6 +134,7 @@ fn a_copy_of_what_a_parent_folder_protected_is_private() {
             wizefs restore s/$top/year/f --at now --to $top-2; [ $(modes $top-2) = 700,644 ]
             mkdir $top-3; wizefs restore s/$top/year/f --at now --to $top-3; [ $(modes $top-3) = 755,600 ]
         done
-        wizefs restore s/all/year --at now --to all; [ $(modes all) = 755,644 ]"#,
+        wizefs restore s/all/year --at now --to all; [ $(modes all) = 755,644 ]
+        chmod 770 m; take; wizefs restore s/all/year/f --at now --to staff; [ $(modes staff) = 750,644 ]"#,
     );
 }

@@ -103,7 +103,7 @@ impl<'a> Export<'a> {
         let mut path = self.top.stored_path.clone();
 
         while let Some((parent, _)) = path.split() {
-            if let Some(entry) = self.then.past.entry(&node.ledger, self.top.end, &parent).map_err(errors::ledger)? {
+            if let Some(entry) = self.then.entry(node, &parent)? {
                 let folder = self.rights.of(node, &parent, &entry, None)?.without_revoked().metadata;
                 blocked |= snapshots::blocked_by(folder.mode);
 
@@ -111,7 +111,7 @@ impl<'a> Export<'a> {
                     folder.xattrs.get(ACCESS_ACL).is_some_and(|acl| top.xattrs.get(ACCESS_ACL) != Some(acl));
                 let has_other_group = folder.mode & 0o001 == 0 && folder.gid != top.gid;
                 // The top folder of a bucket admits all who use it, so any group below it is narrower.
-                if !parent.is_root() && (has_other_acl || has_other_group) {
+                if has_other_acl || has_other_group && !parent.is_root() {
                     blocked |= 0o077;
                 }
             }
