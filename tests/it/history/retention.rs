@@ -94,7 +94,8 @@ fn a_shortage_of_the_disk_drops_nothing_if_it_is_brief_or_dropping_cannot_end_it
     let Some(()) = disk(&root.path(""), 400) else { return };
     run_with_clock(
         &root,
-        r#"for n in $(seq 10); do noise 1M $n > m/f; wizefs sync; done; day 400; wizefs sync; before=$(bytes)
+        r#"wizefs verify --every 0 # A check of the ledger changes the free space.
+        for n in $(seq 10); do noise 1M $n > m/f; wizefs sync; done; day 400; wizefs sync; before=$(bytes)
         leave() { rm -f root/filler; fallocate -l $(($(df -B1 --output=avail root | tail -1) - ($1 << 20))) root/filler; }
 
         leave 252; echo brief > m/g; wizefs sync; [ $(bytes) -ge $before ]
