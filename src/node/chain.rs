@@ -1,8 +1,9 @@
 //! The chain of this node: recording statements, sealing them, and reading and proving the history.
 
 pub(crate) mod changes;
+pub(super) mod erasure;
 pub(super) mod events;
-pub(super) mod first_put;
+mod first_put;
 pub(crate) mod history;
 pub(super) mod keys;
 pub(crate) mod marks;

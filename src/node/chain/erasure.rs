@@ -1,0 +1,129 @@
+//! `forget`: erases a transaction and its content.
+
+use super::history::Names;
+use super::notes::Notes;
+use crate::api;
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::copies::Copies;
+use crate::node::snapshots::{self, Snapshots};
+use crate::node::versions::{Holds, Versions};
+use crate::node::{Node, errors};
+use crate::notary::Notary;
+use crate::when::When;
+use wizefs_ledger::{BucketId, Standing};
+
+impl Node {
+    /// Erase the content of a transaction. With `dry_run`, only check whether that is possible.
+    ///
+    /// # Errors
+    /// [`Kind::Refused`] for a transaction that is unknown, pending, current or not about a file.
+    pub fn forget(&self, txid: &str, dry_run: bool) -> Result<api::Forgotten> {
+        self.forget_with_content(txid, dry_run).map(|reply| reply.forgotten)
+    }
+
+    /// As [`Node::forget`], and say if the kept content stays for another version.
+    pub(crate) fn forget_with_content(&self, txid: &str, dry_run: bool) -> Result<api::ForgetReply> {
+        let txid = self.whole_id(txid)?;
+        if self.ledger.standing() != Standing::Alone {
+            let text = "nothing can be erased while several machines keep the history: the others would still have it";
+            return Err(Error::new(Kind::Refused, text));
+        }
+
+        // A recent save may have replaced this version, or have the same content.
+        self.deliver_postponed(None);
+        if !self.ledger.pending_changes(u64::MAX).is_empty()
+            && let Err(error) = self.seal()
+        {
+            // An erasure must work on a full disk.
+            tracing::debug!(%error, "changes stay pending before an erasure");
+        }
+
+        Versions::of(self).finish_erasures();
+        let logged = self.logged(&txid)?.filter(|_| dry_run);
+        let transaction = logged.map(|logged| Names::default().line(self, &logged)).transpose()?;
+        let reply = |(index, block), content_stays| {
+            let forgotten = api::Forgotten { v: api::V, txid: txid.to_string(), index, block, dry_run };
+            Ok(api::ForgetReply { forgotten, content_stays, transaction })
+        };
+        if let Some(place) = Notes::of(self).forget(&txid, dry_run)? {
+            return reply(place, None);
+        }
+        let wizefs_ledger::Forgotten { index, block, bucket } =
+            self.ledger.may_forget(&txid).map_err(errors::ledger)?;
+        Holds::of(self).refuse(&bucket)?;
+        // The bytes of a note or of names are still on the disk.
+        if bucket == BucketId::ZERO {
+            if !dry_run {
+                self.ledger.forget_value(&txid).map_err(errors::ledger)?;
+            }
+            return reply((index, block), None);
+        }
+        if dry_run {
+            return reply((index, block), Versions::of(self).forget((&bucket, &txid), None)?);
+        }
+        if let Err(error) = self.preserve_last_number(&bucket, &txid) {
+            // An erasure must work on a full disk, and this machine still knows the number.
+            tracing::warn!(%error, "no snapshot has the number of the erased change");
+        }
+        Notes::of(self).forget_about(bucket, &txid)?;
+        let content_stays = Versions::of(self).forget(
+            (&bucket, &txid),
+            Some(&|| {
+                let known = self.ledger.bucket(&bucket).map_err(errors::ledger)?;
+                if known.is_some_and(|known| known.record.closed) {
+                    // The deleted bucket may have left notes in the ledger. Remove them before `forget` rewrites the ledger's files.
+                    Notary::clear(&self.ledger, &bucket).map_err(errors::ledger)?;
+                }
+                self.ledger.forget(&txid).map(drop).map_err(errors::ledger)
+            }),
+        )?;
+        if let Err(error) = self.erase_ended_intents(&bucket) {
+            let message =
+                format!("the transaction is erased, but the intents of its bucket may still name the file: {error}");
+            return Err(Error { message, ..error });
+        }
+        reply((index, block), content_stays)
+    }
+
+    /// Take a snapshot before the last change of a bucket is erased. Otherwise its next home would reuse the number, and so hide the gap.
+    fn preserve_last_number(&self, id: &BucketId, txid: &wizefs_ledger::TxId) -> Result<()> {
+        let Some(bucket) = self.ledger.bucket(id).map_err(errors::ledger)? else { return Ok(()) };
+        let erased = self.logged(txid)?.and_then(|logged| Some(logged.transaction?.file()?.change));
+        let last = Copies::of(self).last_change_in(id)?.map(|last| last.number);
+        if bucket.record.closed || erased != last || erased <= Some(Snapshots::of(self, id).last_number()?) {
+            return Ok(());
+        }
+
+        let name = BucketName::new(bucket.record.name.as_str())?;
+        snapshots::request(self, Some(&name));
+        crate::node::past::record(self, &name)
+    }
+
+    /// The id of a transaction, of which `versions` prints only the beginning.
+    fn whole_id(&self, digits: &str) -> Result<wizefs_ledger::Hash> {
+        if let Ok(txid) = digits.parse() {
+            return Ok(txid);
+        }
+        let Ok(When::Transaction(digits)) = When::parse(digits) else {
+            let error = Error::new(Kind::Usage, "a transaction id has 12 to 64 hexadecimal digits");
+            return Err(error.hint("wizefs versions and wizefs log --json print them"));
+        };
+
+        match &self.ledger.transactions_beginning(&digits).map_err(errors::ledger)?[..] {
+            [logged] => Ok(logged.txid),
+            [] => Err(Error::new(Kind::Refused, format!("there is no transaction {digits}"))),
+            _ => Err(Error::new(Kind::Usage, format!("{digits} is ambiguous: several transactions begin with it"))),
+        }
+    }
+
+    /// Remove ended intents of a bucket, because they contain names. If the bucket is not open, opening it removes them.
+    fn erase_ended_intents(&self, id: &BucketId) -> Result<()> {
+        let Some(known) = self.ledger.bucket(id).map_err(errors::ledger)?.filter(|known| !known.record.closed) else {
+            return Ok(());
+        };
+        let bucket = self.bucket(&BucketName::new(known.record.name.as_str())?)?;
+        let fs = bucket.fs()?;
+        fs.erase_ended_intents().map_err(errors::fs)
+    }
+}
