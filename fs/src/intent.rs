@@ -5,6 +5,7 @@
 
 mod record;
 
+pub(crate) use record::is_other_version;
 pub use record::{At, Intent, Record};
 
 // The former name, which programs may still use.
@@ -379,7 +380,7 @@ mod tests {
             let (_, found) = Intents::open(&path, 1).unwrap();
             assert!(noted.starts_with(&ids(&found)));
         }
-        std::fs::write(&path, b"something else").unwrap();
+        std::fs::write(&path, b"wizint\0\x02").unwrap();
         assert!(matches!(Intents::open(&path, 1), Err(FsError::State { .. })));
     }
 

@@ -127,13 +127,19 @@ pub(super) fn encode(record: &Record) -> FsResult<Vec<u8>> {
     Ok(bytes)
 }
 
-/// The unfinished records, encoded, by number, and the highest number so far; `None` if the bytes are not such a file.
+/// Whether a file begins with `magic`, but has another version in its last byte.
+pub(crate) fn is_other_version(bytes: &[u8], [name @ .., version]: &[u8; 8]) -> bool {
+    bytes.strip_prefix(name).and_then(<[u8]>::first).is_some_and(|found| found != version)
+}
+
+/// The unfinished records, encoded, by number, and the highest number so far; `None` for another version of the format.
 pub(super) fn parse(bytes: &[u8]) -> Option<(BTreeMap<u64, Vec<u8>>, u64)> {
     let (mut live, mut highest) = (BTreeMap::new(), 0);
-    if bytes.len() < MAGIC.len() {
-        return MAGIC.starts_with(bytes).then_some((live, highest));
+    if is_other_version(bytes, MAGIC) {
+        return None;
     }
-    let mut rest = bytes.strip_prefix(MAGIC)?;
+    // Each record has a checksum, so a damaged header loses nothing.
+    let mut rest = bytes.get(MAGIC.len()..).unwrap_or_default();
     while let Some((head, tail)) = rest.split_first_chunk::<8>() {
         let (length, sum) = head.split_at(4);
         let length = u32::from_le_bytes(length.try_into().ok()?) as usize;
@@ -207,6 +213,7 @@ mod tests {
         let (bytes, starts) = sound();
         let (live, highest) = parse(&bytes).unwrap();
         assert_eq!((live.keys().copied().collect::<Vec<_>>(), highest), (vec![3, 5, 6], 6));
+        assert_eq!(parse(&[b"X", &bytes[1..]].concat()), Some((live, highest)));
         for length in MAGIC.len()..bytes.len() {
             let whole = starts.iter().skip(1).filter(|start| **start <= length).count();
             let (live, _) = parse(&bytes[..length]).unwrap();

@@ -83,8 +83,11 @@ impl Left {
 
     /// Whether a change at this time belongs to the session. True only after a restart of the machine.
     pub fn covers(&self, ctime_ns: i64) -> bool {
-        self.machine_went_down()
-            && self.note.as_ref().is_some_and(|note| (note.began_ns..=self.end_ns()).contains(&ctime_ns))
+        let Some(note) = self.note.as_ref().filter(|_| self.machine_went_down()) else { return false };
+        // If the clock was set back during the session, only its last minute is known.
+        let was_set_back = note.began_ns > self.heartbeat_ns.saturating_add(AFTER_HEARTBEAT_NS);
+        let began_ns = if was_set_back { self.heartbeat_ns - AFTER_HEARTBEAT_NS } else { note.began_ns };
+        (began_ns..=self.end_ns()).contains(&ctime_ns)
     }
 
     /// The smallest number for the next intent.
@@ -102,7 +105,7 @@ impl Session {
         let path = state.join("session");
         let left = match std::fs::read(&path) {
             Ok(bytes) => Left {
-                note: Some(decode(&path, &bytes)?),
+                note: decode(&path, &bytes)?,
                 heartbeat_ns: modified_ns(&path)?,
                 found_dead_ns: modified_ns(&state.join(ENDED)).ok(),
                 boot_id: boot_id.to_owned(),
@@ -119,7 +122,8 @@ impl Session {
     /// Note that no session runs in the folder `state`. If the last one did not end cleanly, later changes are not its own.
     pub fn note_none_runs(state: &Path) {
         let path = state.join("session");
-        let is_unclean = std::fs::read(&path).is_ok_and(|bytes| decode(&path, &bytes).is_ok_and(|note| !note.clean));
+        let is_unclean =
+            std::fs::read(&path).is_ok_and(|bytes| matches!(decode(&path, &bytes), Ok(Some(note)) if !note.clean));
         // The first note counts. Without one, the heartbeat limits the session.
         if is_unclean && let Err(error) = File::create_new(state.join(ENDED)) {
             tracing::debug!(%error, "the end of the session is not noted now");
@@ -186,10 +190,17 @@ fn remove_if_there(path: &Path) -> FsResult<()> {
     }
 }
 
-fn decode(path: &Path, bytes: &[u8]) -> FsResult<Note> {
-    let body = bytes.strip_prefix(MAGIC);
-    body.and_then(|body| Note::try_from_slice(body).ok())
-        .ok_or_else(|| FsError::State { path: path.to_owned(), problem: "not a session note".into() })
+/// A damaged note counts as missing. Changes without an intent are then foreign.
+fn decode(path: &Path, bytes: &[u8]) -> FsResult<Option<Note>> {
+    if crate::intent::is_other_version(bytes, MAGIC) {
+        return Err(FsError::State { path: path.to_owned(), problem: "not a session note".into() });
+    }
+
+    let note = bytes.get(MAGIC.len()..).and_then(|body| Note::try_from_slice(body).ok());
+    if note.is_none() {
+        tracing::warn!(path = %path.display(), "this file is damaged, so it is ignored");
+    }
+    Ok(note)
 }
 
 fn modified_ns(path: &Path) -> FsResult<i64> {
@@ -217,6 +228,24 @@ mod tests {
         assert!(down.covers(150) && down.covers(100) && down.covers(200 + AFTER_HEARTBEAT_NS));
         assert!(!down.covers(99) && !down.covers(201 + AFTER_HEARTBEAT_NS));
         assert!(!Left::default().unclean());
+    }
+
+    #[test]
+    fn a_session_whose_clock_was_set_back_covers_its_last_minute() {
+        let mut down = left("two", false);
+        down.note.as_mut().unwrap().began_ns = 120 * AFTER_HEARTBEAT_NS;
+        assert!(down.covers(150));
+        assert!(!down.covers(199 - AFTER_HEARTBEAT_NS));
+    }
+
+    #[test]
+    fn a_damaged_note_is_ignored_and_a_newer_one_refused() {
+        let note = left("one", false).note;
+        let with =
+            |header: &[u8]| decode(Path::new(""), &[header, &borsh::to_vec(note.as_ref().unwrap()).unwrap()].concat());
+        assert_eq!(with(b"wizXes\0\x01").unwrap(), note);
+        assert_eq!(with(&[0; 50]).unwrap(), None);
+        assert!(with(b"wizses\0\x02").is_err());
     }
 
     #[test]
