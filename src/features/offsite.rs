@@ -214,7 +214,8 @@ impl<'a> Offsite<'a> {
         self.round(&self.until_stopping(), has_failed || self.probe() != Ok(true))
     }
 
-    /// Whether the store still has the last step. Without this, a node with nothing to upload would not notice that it is gone.
+    /// Whether the store still ends with the last step of this root. Without this, a node with nothing to upload would notice neither a
+    /// missing store nor its own rollback.
     fn probe(&self) -> Result<bool> {
         let root = self.node.root();
         let now_us = self.node.runner().now_us();
@@ -225,10 +226,8 @@ impl<'a> Offsite<'a> {
         }
 
         self.state.probed_us.store(now_us, Ordering::Relaxed);
-        match Position::load(self.node.ledger())?.next.checked_sub(1) {
-            Some(last) => offsite::Store::of(root, self.until_stopping())?.has(&offsite::format::step_name(last)),
-            None => Ok(true),
-        }
+        let Some(last) = Position::load(self.node.ledger())?.next.checked_sub(1) else { return Ok(true) };
+        Ok(offsite::Store::of(root, self.until_stopping())?.steps()?.last() == Some(&last))
     }
 
     /// Prepare a round that has no time limit.

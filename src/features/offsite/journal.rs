@@ -38,7 +38,8 @@ const LEAST_STEP_BYTES: u64 = 32 << 10;
 
 pub(super) const TAKE_OVER: &str =
     "if this root counts, stop the other one, and run wizefs offsite add --take-over with the address of the store";
-pub(super) const RESCUE_NEWER: &str = "to get the newer history, run wizefs offsite rescue with an empty root folder";
+pub(super) const RESCUE_NEWER: &str =
+    "to get the newer history, run wizefs offsite rescue with an empty root folder, and copy your newest files there";
 
 /// One change of [`Health`] at a time.
 static NOTING: Mutex<()> = Mutex::new(());
@@ -161,7 +162,8 @@ pub(super) fn has_pending(node: &Node) -> bool {
 }
 
 pub(super) fn other_writer() -> Error {
-    let text = "another machine writes to the store, or this root was restored from a backup, so nothing more is sent from here";
+    let text = "another machine writes to the store, or this root was restored from a backup, so nothing more is sent from here. \
+        Later saves, holds, erasures and token removals are missing here";
     Error::new(Kind::Busy, text).hint(format!("{RESCUE_NEWER}. Otherwise, {TAKE_OVER}"))
 }
 

@@ -5,6 +5,8 @@ use super::check::Scratch;
 use super::journal::{self, Health, Journal, Position, UNCLAIMED};
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::node::chain::second_history;
+use crate::node::errors;
 use crate::node::versions::Holds;
 use crate::offsite::format::{PackName, StoredPack, step_name};
 use crate::offsite::rebuild::Contents;
@@ -14,6 +16,7 @@ use crate::offsite::{Listing, Stop, Store};
 use crate::terminal::size;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
+use wizefs_ledger::{Cause, Standing};
 
 /// Refuse a place whose steps the recovery file does not open. Nothing is written there.
 pub(super) fn expect_known(store: &Store, address: &Address, old: Option<&Settings>) -> Result<()> {
@@ -64,16 +67,25 @@ impl Offsite<'_> {
         let is_at_end = has_last && (next == position.next || has_unanswered);
         let is_older_copy = is_own && next < position.next;
         let is_root_outdated = is_own && next > position.next && !has_unanswered;
-        if is_root_outdated && !request.force {
+        let has_unknown_steps = !is_at_end && !is_older_copy;
+        let drops_saves = has_unknown_steps && request.take_over && self.has_unknown_saves(store, &steps, stop)?;
+        if (is_root_outdated || drops_saves) && !request.force {
             let text = "this root is older than its store. A takeover would discard all later saves, holds, erasures and token removals";
             let hint = format!("{}. To discard them, use --take-over --force", journal::RESCUE_NEWER);
             return Err(Error::new(Kind::Busy, text).hint(hint));
         }
-        if !request.take_over && !is_at_end && !is_older_copy {
+        if !request.take_over && has_unknown_steps {
             let error = Error::new(Kind::Busy, "the store has steps that this root does not know as its own");
             return Err(error.hint(journal::TAKE_OVER));
         }
         let mut warnings = Vec::from_iter(self.accept_loss(&listing, request.take_over)?);
+        if has_unknown_steps && position.next > 0 {
+            warnings.push("repeat all holds, erasures and token removals that only the other root had".to_owned());
+        }
+        // A member of a cluster may only be behind the others.
+        if drops_saves && ledger.standing() != Standing::Together {
+            second_history::note(self.node)?;
+        }
 
         // No test of another place says anything about this one.
         let unfinished = Error::new(Kind::Busy, "the change of the store is not finished").hint(journal::TAKE_OVER);
@@ -111,6 +123,30 @@ impl Offsite<'_> {
                 .map(|error| format!("the store is not taken over yet: {error}")),
         );
         Ok(warnings)
+    }
+
+    /// Whether the ledger in the store has changes of files that this one lacks.
+    fn has_unknown_saves(&self, store: &Store, steps: &BTreeSet<u64>, stop: &Stop) -> Result<bool> {
+        let scratch = Scratch::of(self.node.root());
+        let advance = |_| if stop() { Err(Error::new(Kind::Stopping, "the takeover was interrupted")) } else { Ok(()) };
+        let contents = Contents::newest(store, steps, &scratch.0, &advance);
+        let stored = match contents.and_then(|contents| contents.open_ledger(&scratch.0, &advance)) {
+            // No rescue could get them back.
+            Err(error) if error.kind == Kind::Damaged => return Ok(false),
+            stored => stored?,
+        };
+
+        for index in (0..stored.size()).rev() {
+            let Some(logged) = stored.transaction_at(index).map_err(errors::ledger)? else { continue };
+            if self.node.logged(&logged.txid)?.is_some() {
+                break;
+            }
+            // A rescue records its own return to a snapshot. An erased transaction was a change too.
+            if logged.transaction.is_none_or(|it| it.file().is_some_and(|change| change.cause != Cause::Recovered)) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Refuse a listing without packs that only the old store has, unless `is_forced`. Returns the warning about them.

@@ -117,3 +117,24 @@ fn an_old_copy_of_the_root_discards_the_newer_backup_only_by_force() {
         wizefs offsite add store --take-over --force; wizefs sync --offsite",
     );
 }
+
+#[test]
+fn the_old_machine_discards_the_saves_of_the_rescued_one_only_by_force_and_packages_say_so() {
+    with_store().shell(
+        "new() { wizefs --root new \"$@\"; }; new offsite rescue rescue; new put a docs/newer; new sync --offsite; new stop
+        never 13 wizefs offsite add store --take-over
+        wizefs offsite remove --force; never 13 wizefs offsite add store --recovery rescue --take-over
+        wizefs offsite rescue rescue docs/newer --to back; cmp a back/newer
+
+        wizefs offsite add store --recovery rescue --take-over --force; wizefs export docs case.zip
+        wizefs witness list --policy > keys; wizefs verify case.zip --export --policy keys &> said || true; grep 'another history' said",
+    );
+}
+
+#[test]
+fn an_old_copy_of_the_root_reports_itself_without_a_change() {
+    with_store().shell(
+        "wizefs node; wizefs sync --offsite; wizefs stop; cp -a root old; wizefs bucket hold docs 'Case 17'; rm -r root; mv old root; wizefs node
+        is_reported() { never 1 wizefs problems --json | grep 'token removals'; }; eventually is_reported",
+    );
+}
