@@ -169,7 +169,7 @@ pub fn exit_code(ended: Result<Option<u8>>) -> u8 {
 /// The child's own error; [`Kind::Background`] when it dies or stays silent.
 pub fn start(root: &Root, slow: &dyn Fn(&str), node: impl FnOnce(Reporter) -> u8) -> Result<Value> {
     root.create()?;
-    let log = open_log(root)?;
+    let log = open_log(root).inspect_err(|error| super::failed_start::announce(root, error))?;
     let failed = |what: &str, e: &dyn std::fmt::Display| Error::new(Kind::Background, format!("{what}: {e}"));
     let second = log.try_clone().map_err(|e| failed("cannot share node.log", &e))?;
     let (reader, writer) = std::io::pipe().map_err(|e| failed("cannot make a pipe", &e))?;

@@ -9,7 +9,9 @@ use crate::error::{Error, Result};
 use crate::problem::Problem;
 use crate::root::Root;
 use crate::state_file;
+use std::fs::File;
 use std::os::unix::fs::MetadataExt;
+use std::path::PathBuf;
 
 pub(crate) fn announce(root: &Root, cause: &Error) {
     if let Err(error) = try_to_announce(root, cause) {
@@ -31,10 +33,27 @@ fn try_to_announce(root: &Root, cause: &Error) -> Result<()> {
     let mut book: Book = state_file::load(&path).unwrap_or_default();
     let found = Problem::unreadable("node", "", "the node cannot start", cause);
     let Some((event, problem)) = book.add_urgent(&found, now_us()) else { return Ok(()) };
-    // If the book cannot be saved, a supervisor would cause a message with each retry.
-    state_file::save(&path, &book)?;
+    let hook = Hook { command: &command, root: root.path(), is_stopping: &|| false };
+    if let Err(error) = state_file::save(&path, &book) {
+        let marker = claim_today(root).ok_or(error)?;
+        // If the marker stays, the next attempt is tomorrow.
+        return hook.deliver(event, &problem).inspect_err(|_| drop(std::fs::remove_file(marker)));
+    }
 
-    Hook { command: &command, root: root.path(), is_stopping: &|| false }.deliver(event, &problem)?;
+    hook.deliver(event, &problem)?;
     book.note_delivery(event, &problem, now_us());
     state_file::save(&path, &book)
+}
+
+/// On a full or read-only disk, a marker elsewhere keeps a supervisor from causing a message with each retry. Returns it if it is new.
+fn claim_today(root: &Root) -> Option<PathBuf> {
+    let day = now_us() / crate::clock::DAY.as_micros() as u64;
+    let root = blake3::hash(root.path().as_os_str().as_encoded_bytes());
+    let name = format!("wizefs-failed-start-{root}-{day}");
+    let markers = [std::env::temp_dir().join(&name), PathBuf::from("/dev/shm").join(&name)];
+
+    if markers.iter().any(|marker| marker.exists()) {
+        return None;
+    }
+    markers.into_iter().find(|marker| File::create_new(marker).is_ok())
 }

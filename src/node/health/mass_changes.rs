@@ -164,10 +164,10 @@ pub(super) fn inspect(node: &Node, name: &BucketName) -> Result<Option<Problem>>
     watch.bursts.retain(|burst| burst.first < node.ledger.size());
     let Some((first, later)) = watch.bursts.split_first() else { return Ok(None) };
 
-    let restore = |burst: &Burst| -> Result<String> {
+    let restore = |burst: &Burst, accounts: &[String]| -> Result<String> {
         let mut command = format!("wizefs restore {name} --at {}", logged_at(node, burst.before)?.txid);
-        if let Some(account) = only_account_at(node, burst.first)? {
-            command += &format!(" --by {}", pasted(account));
+        if !accounts.is_empty() {
+            command += &format!(" --by {}", pasted(accounts.join(",")));
         }
         Ok(command)
     };
@@ -178,19 +178,30 @@ pub(super) fn inspect(node: &Node, name: &BucketName) -> Result<Option<Problem>>
     };
 
     let mut message = describe(first)?;
+    let mut accounts: Vec<String> = Vec::from_iter(only_account_at(node, first.first)?);
     for burst in later.iter().take(MAX_NAMED - 1) {
-        message += &format!("; later, {} (to undo that: {})", describe(burst)?, restore(burst)?);
+        let account = only_account_at(node, burst.first)?;
+        message += &format!("; later, {} (to undo that: {})", describe(burst)?, restore(burst, account.as_slice())?);
+        // A restore for the first account alone would spare the files that this one has overwritten again.
+        if let Some(account) = account.filter(|account| !accounts.is_empty() && !accounts.contains(account)) {
+            accounts.push(account);
+        }
     }
     if watch.bursts.len() > MAX_NAMED {
         message += &format!("; {} more will be shown when you acknowledge these", watch.bursts.len() - MAX_NAMED);
     }
 
-    let whose = if only_account_at(node, first.first)?.is_some() { "that account's" } else { "everybody's" };
+    let whose = match accounts.len() {
+        0 => "everybody's",
+        1 => "that account's",
+        _ => "these accounts'",
+    };
+    let earliest = watch.bursts.iter().min_by_key(|burst| burst.before).unwrap_or(first);
     let remedy = match Versions::of(node).state(name)?.mode {
         VersionsMode::On => format!(
             "if that was not intended, stop the program, restore, check the files and the owners of their folders, and acknowledge. \
             This undoes {whose} changes since then, and with --delete also removes the new files: {}",
-            restore(first)?
+            restore(earliest, &accounts)?
         ),
         _ => format!(
             "if that was not intended, stop the program, and use your backup, because {name} keeps no versions. \

@@ -122,3 +122,13 @@ fn a_node_that_cannot_start_says_so_once() {
     office.shell("mv CURRENT root/ledger; wizefs node");
     office.wait_for("the end", || office.events("unreadable", "") == ["began", "ended"]);
 }
+
+#[test]
+fn a_failed_start_is_announced_once_even_if_that_cannot_be_noted_in_the_root() {
+    let office = Office::new();
+    office.shell(
+        "wizefs stop; mv root/ledger/CURRENT .; export TMPDIR=$PWD FAILING_PATH=/root/; echo write 28 > failing
+        for attempt in 1 2; do if wizefs node --fg; then exit 1; fi; done; ls wizefs-failed-start-*; rm failing",
+    );
+    assert_eq!(office.events("unreadable", ""), ["began"]);
+}

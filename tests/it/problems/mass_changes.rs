@@ -182,3 +182,25 @@ fn accounts_of_the_same_name_on_two_machines_are_undone_apart() {
         wizefs restore docs/a --at $(cat before) --by $(id -un); grep first root/buckets/docs/data/a",
     );
 }
+
+#[test]
+fn one_command_undoes_two_accounts_and_the_acknowledgement_survives_a_rescue() {
+    let office = Office::new();
+    office.shell(
+        r#"wizefs user record on; wizefs stop; address=$(wizefs node --listen 127.0.0.1:0 --json | field rest)
+        for name in good ann bob; do
+            token=$(wizefs user add $name --role write --json | field token)
+            curl -fsS -H "Authorization: Bearer $token" -X PUT -d $name "http://$address/v1/buckets/docs/files/[1-210].txt" > /dev/null
+            wizefs sync
+        done"#,
+    );
+    office.wait_for("both accounts", || office.root.run("problems --json").stdout.contains("ann,bob"));
+    office.wait_for_problem("mass-change", "docs");
+
+    office.shell(
+        "follow 'wizefs restore [^(]*'; test $(grep -lx good root/buckets/docs/data/* | wc -l) = 210
+        acknowledge; add_store; wizefs stop; rm -r root; wizefs offsite rescue rescue
+        wizefs node --listen off --grpc-listen off; wizefs stop",
+    );
+    assert!(!office.root.run("problems --json").stdout.contains("mass-change"));
+}

@@ -115,7 +115,7 @@ impl Filler<'_> {
                 .push(format!("{path} is not used for {name}, so work there is neither recorded nor backed up"));
         }
 
-        for file_name in ["wizefs.key", "label"] {
+        for file_name in ["wizefs.key", "label", "mass-changes"] {
             if let Some(file) = self.file(name, file_name) {
                 small_files::write(self.node.root(), &format!("buckets/{name}/{file_name}"), file)?;
             }
