@@ -69,6 +69,11 @@ impl Metadata {
         self.xattrs.keys().any(|name| is_acl(name))
     }
 
+    /// The POSIX access ACL, as the kernel encodes it.
+    pub fn access_acl(&self) -> Option<&[u8]> {
+        self.xattrs.get(ACCESS_LIST.as_bytes()).map(Vec::as_slice)
+    }
+
     pub(crate) fn acls(&self) -> impl Iterator<Item = (&Vec<u8>, &Vec<u8>)> {
         self.xattrs.iter().filter(|(name, _)| is_of_access(name))
     }

@@ -46,6 +46,7 @@ pub struct Verified {
     source: Arc<Source>,
     /// Of an encrypted file: pieces are opened before they are given away.
     keys: Option<Arc<BucketKeys>>,
+    corrects: bool,
 }
 
 #[derive(Debug)]
@@ -159,7 +160,7 @@ impl Verified {
     }
 
     fn new(source: Source) -> Self {
-        Self { source: Arc::new(source), keys: None }
+        Self { source: Arc::new(source), keys: None, corrects: false }
     }
 
     /// Size of the content in bytes.
@@ -179,7 +180,7 @@ impl Verified {
     /// The bytes `first..=last`, in pieces; `last` is less than the size.
     pub fn pieces(&self, first: u64, last: u64) -> Pieces {
         let is_there = first <= last && last < self.size();
-        let opening = self.keys.as_ref().map(|keys| Opening::new(Arc::clone(keys), first, last));
+        let opening = self.keys.as_ref().map(|keys| Opening::new(Arc::clone(keys), self.corrects, first, last));
         let (first, last) = opening.as_ref().map_or((first, last), Opening::stored);
         let groups = self.source.size.div_ceil(GROUP_BYTES);
         let top = Subtree { group: 0, groups, before: 0, hash: None };

@@ -50,7 +50,7 @@ pub struct Args {
     /// Also remove what was not there then
     #[arg(long, conflicts_with = "to")]
     delete: bool,
-    /// Restore only the paths that this account has changed, unless others have saved them since
+    /// Restore only the paths that this account has changed, unless others have saved them since; ann,bob names several
     #[arg(long, value_name = "ACCOUNT", conflicts_with = "to", requires = "at")]
     by: Option<String>,
     /// Restore only the deleted files, each as it was last; with --at, those that were deleted since
@@ -232,7 +232,7 @@ fn confirm(out: &Terminal, args: &Args, planned: &Restored) -> Result<()> {
     if changes(planned) == 0 {
         return Ok(());
     }
-    warn_of_limits(out, planned);
+    warn_of_limits(out, args, planned);
     let question = intention(args, planned).replacen("restore", "Restore", 1) + "?";
     if out.confirm(&question)? { Ok(()) } else { Err(Error::new(Kind::Failed, "nothing was restored")) }
 }
@@ -247,7 +247,7 @@ fn lacks_metadata(result: &Restored) -> bool {
 }
 
 /// Say what is not as it was, and what an undo cannot do.
-fn warn_of_limits(out: &Terminal, result: &Restored) {
+fn warn_of_limits(out: &Terminal, args: &Args, result: &Restored) {
     moment::alert_if_erased(out, &result.bucket, result.moment.may_hide_files);
     if result.is_folder && result.undo_by.is_none() {
         moment::warn_if_mixed(out, &result.moment);
@@ -280,10 +280,12 @@ fn warn_of_limits(out: &Terminal, result: &Restored) {
             "a database can be corrupt without its journal of the same moment: {}",
             named(&result.journals)
         ));
-        out.hint("before you open it, restore its whole folder with --delete or --to");
+        let when = if result.were_open.is_empty() { "" } else { ", from an earlier moment" };
+        out.hint(&format!("before you open it, restore its whole folder with --delete or --to{when}"));
     }
     if !result.other_access.is_empty() {
-        out.warn(&format!("later changes of owners or permissions are undone: {}", named(&result.other_access)));
+        let effect = if args.to.is_some() { "missing in the copy" } else { "undone" };
+        out.warn(&format!("later changes of owners or permissions are {effect}: {}", named(&result.other_access)));
     }
     if !result.of_others.is_empty() {
         out.warn(&format!("not restored, because other accounts have saved them since: {}", named(&result.of_others)));
@@ -301,7 +303,7 @@ fn warn_of_limits(out: &Terminal, result: &Restored) {
 }
 
 fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Result<()> {
-    warn_of_limits(out, result);
+    warn_of_limits(out, request.args, result);
     if result.newer > 0 {
         out.warn(&format!("{} left, because --delete was not given", count(result.newer, "newer path")));
     }
@@ -328,18 +330,22 @@ fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Res
             format!("{what} has no such deleted files")
         }
         None if request.args.deleted => format!("{what}: {done}, each as it was last"),
-        None if request.args.by.is_some() => format!("{what}: {done}, as before the changes of that account"),
+        None if request.args.by.is_some() => {
+            format!("{what}: {done}, as before the changes of {}", request.args.by.as_deref().unwrap_or_default())
+        }
         None if !is_exact || !result.skipped.is_empty() => {
             format!("{what}: {done}, as {moment}")
         }
         None if changes(result) == 0 => format!("{what} is as it was {moment}: nothing had to be changed"),
         None => format!("{what} is as it was {moment}: {done}"),
     };
-    if result.skipped.is_empty() {
+    if result.skipped.is_empty() && result.journals.is_empty() {
         out.done(&text);
-        result.undo_hint().inspect(|undo| out.hint(undo));
     } else {
         out.warn(&text);
+    }
+    if result.skipped.is_empty() {
+        result.undo_hint().inspect(|undo| out.hint(undo));
     }
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! Opens the checked pieces of an encrypted file. Nothing of its content is written to a disk for that.
 
 use super::{Piece, Verified, damaged};
-use crate::cipher::{BucketKeys, Opener, RECORD_BYTES, Record, TEXT_BYTES, opened_size, text};
+use crate::cipher::{BucketKeys, Opener, RECORD_BYTES, Record, TEXT_BYTES, corrected, opened_size, text};
 use crate::error::FsResult;
 use std::sync::Arc;
 
@@ -12,6 +12,7 @@ const TEXT: u64 = TEXT_BYTES as u64;
 #[derive(Debug, Clone)]
 pub(super) struct Opening {
     keys: Arc<BucketKeys>,
+    corrects: bool,
     first: u64,
     last: u64,
     /// Number of the record with which the next piece begins.
@@ -27,11 +28,17 @@ impl Verified {
         opened_size(self.source.size).ok_or_else(damaged)?;
         Ok(Self { keys: Some(Arc::clone(keys)), ..self })
     }
+
+    /// Correct one wrong byte in each encrypted record, for a version that was kept with its damage.
+    #[must_use]
+    pub fn correcting(self) -> Self {
+        Self { corrects: true, ..self }
+    }
 }
 
 impl Opening {
-    pub(super) fn new(keys: Arc<BucketKeys>, first: u64, last: u64) -> Self {
-        Self { keys, first, last, record: first / TEXT }
+    pub(super) fn new(keys: Arc<BucketKeys>, corrects: bool, first: u64, last: u64) -> Self {
+        Self { keys, corrects, first, last, record: first / TEXT }
     }
 
     /// The stored bytes that hold the content, first and last.
@@ -50,8 +57,13 @@ impl Opening {
         let mut bytes = Vec::with_capacity(piece.len() / RECORD_BYTES * TEXT_BYTES);
         let start = self.record * TEXT;
         for stored in piece.chunks(RECORD_BYTES) {
-            let mut record: Record = stored.try_into().map_err(|_| damaged())?;
-            opener.open(None, self.record, &mut record).map_err(|_| damaged())?;
+            let stored: &Record = stored.try_into().map_err(|_| damaged())?;
+            let mut record = *stored;
+            if opener.open(None, self.record, &mut record).is_err() {
+                let right = if self.corrects { corrected(&self.keys, self.record, stored) } else { None };
+                record = *right.ok_or_else(damaged)?;
+                opener.open(None, self.record, &mut record).map_err(|_| damaged())?;
+            }
             bytes.extend_from_slice(text(&mut record));
             self.record += 1;
         }

@@ -16,6 +16,9 @@ use wizefs_ledger::{Entry, TreePath};
 /// This many of the last puts of a content are searched for a present file.
 const MOST_PUTS: usize = 64;
 
+pub(super) const KEPT_WITH_DAMAGE: &str =
+    "this version was kept with its damage: restore it in the bucket, and wizefs accept then recovers what it can";
+
 impl PastTree {
     /// Whether [`PastTree::open_stored`] would find the bytes of a file. Links and folders need none.
     ///
@@ -132,7 +135,7 @@ impl PastTree {
         };
         let message = format!("cannot read {} as it was {}: {error}", self.shown(found), self.moment);
         let hint = match self.keys.is_some() && found.is_foreign() {
-            true => "this version was kept with its damage: restore it in the bucket, and wizefs accept then recovers what it can".to_owned(),
+            true => KEPT_WITH_DAMAGE.to_owned(),
             false => format!("wizefs verify {} --versions", self.name),
         };
         Err(Error { message, hint: if error.kind == Kind::Damaged { Some(hint) } else { error.hint }, ..error })

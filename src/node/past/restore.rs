@@ -7,9 +7,10 @@ mod access;
 mod account;
 mod compare;
 mod export;
-mod journals;
+pub(crate) mod journals;
 mod links;
 mod moves;
+mod parents;
 mod plan;
 mod recheck;
 mod steps;
@@ -232,7 +233,7 @@ impl Restore<'_> {
         if let Some(top) = then.find(self.node, self.path)?.filter(|_| !self.query.deleted) {
             result.is_folder = top.entry.is_directory();
             if !result.is_folder {
-                result.journals = journals::of_file(self.node, then, now, self.path)?;
+                result.journals = journals::of_file(self.node, then, now.filter(|_| !top.was_open), self.path)?;
             }
             if !top.was_open && then.is_partial(self.node, &top)? {
                 result.were_open.push(self.path.into());
@@ -349,6 +350,7 @@ impl Job<'_> {
             missing.into_iter().filter_map(|place| self.examine(place, None, meter)).collect();
         differences.iter_mut().for_each(|folder| folder.specials.clear());
         differences.extend(self.compare(top, meter)?);
+        self.keep_private(&mut differences)?;
         let mut plan = self.plan(differences, path.is_root(), meter)?;
         plan.skipped.extend(left_out);
         self.refuse_unless_forced(&plan)?;
@@ -429,7 +431,7 @@ impl Job<'_> {
             were_open: plan.were_open.iter().map(|path| (&self.opened(path)).into()).collect(),
             foreign: plan.were_foreign.iter().map(|path| (&self.opened(path)).into()).collect(),
             inexact: plan.doubts.iter().map(|(path, doubt)| self.inexact(path, doubt)).collect(),
-            journals: plan.journals.iter().map(Into::into).collect(),
+            journals: plan.journals.clone(),
             other_access: plan.other_access.iter().map(|path| (&self.opened(path)).into()).collect(),
             undo_path: top.into(),
             ..empty_result(&self.then, self.query)

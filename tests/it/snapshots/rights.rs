@@ -138,3 +138,24 @@ fn a_copy_of_what_a_parent_folder_protected_is_private() {
         chmod 770 m; take; wizefs restore s/all/year/f --at now --to staff; [ $(modes staff) = 750,644 ]"#,
     );
 }
+
+#[test]
+fn a_private_file_stays_private_in_a_new_folder_of_the_same_name() {
+    with_acls(
+        r#"mkdir -p m/{hr,own,all}/year; echo pay | tee m/{hr,own,all}/{f,g,year/f}; chmod 700 m/{hr,own}; take
+        rm -r m/{hr,own,all}; mkdir m/{hr,own,all}; chmod 700 m/own; take
+        wizefs restore s/hr/g 2>&1 | says 'more private folder'; wizefs restore s --deleted
+        [ $(stat -c %a m/hr/{f,g,year,year/f} m/{own,all}/f | paste -sd,) = 600,600,700,644,644,644 ]"#,
+    );
+}
+
+#[test]
+fn a_restore_names_restrictions_that_came_later() {
+    with_acls(
+        r#"chmod 755 m; mkdir -p m/hr/year; echo good | tee m/f m/g; setfacl -m u:1234:r m/f; at=$(take)
+        chmod 700 m/hr; echo bad | tee m/f m/g; mv m/f m/f.locked; take; setfacl -x u:1234 m/f.locked; take
+        wizefs restore s --at $at --to all 2>&1 | says 'missing in the copy: hr$'
+        wizefs restore s/hr/year --at $at --to year; [ $(stat -c %a year) = 700 ]
+        wizefs restore s --at $at --delete 2>&1 | says 'undone: f; hr$'"#,
+    );
+}

@@ -2,25 +2,27 @@
 
 use super::Job;
 use super::compare::Difference;
+use crate::error::Result;
+use crate::node::files::ledger_paths::tree_path;
 use std::collections::HashMap;
 use wizefs_fs::{BucketPath, Metadata};
-use wizefs_ledger::{Entry, TxId};
+use wizefs_ledger::{Entry, TreePath, TxId};
 
-/// What an entry keeps through a rename and a chmod.
+/// What an entry keeps through a rename, a save and a chmod.
 #[derive(PartialEq, Eq, Hash)]
 enum Identity {
     Folder(TxId),
-    File { blake3: [u8; 32], mtime_ns: i64 },
+    Document(u64),
 }
 
-fn identity(entry: &Entry) -> Option<Identity> {
-    match entry.leaf() {
-        Some(leaf) => Some(Identity::File { blake3: entry.hashed()?.1, mtime_ns: leaf.mtime_ns }),
-        None => entry.directory_id().map(Identity::Folder),
+fn identity(job: &Job<'_>, end: u64, path: &TreePath, entry: &Entry) -> Result<Option<Identity>> {
+    match entry.directory_id() {
+        Some(id) => Ok(Some(Identity::Folder(id))),
+        None => Ok(job.document(end, path)?.map(Identity::Document)),
     }
 }
 
-fn differs(present: &Metadata, wanted: &Metadata) -> bool {
+pub(super) fn differs(present: &Metadata, wanted: &Metadata) -> bool {
     !present.has_accounts_of(wanted) || wanted.mode & !present.mode & 0o077 != 0
 }
 
@@ -28,25 +30,28 @@ fn differs(present: &Metadata, wanted: &Metadata) -> bool {
 pub(super) struct NewPaths(HashMap<Identity, BucketPath>);
 
 impl NewPaths {
-    pub(super) fn of(differences: &[Difference]) -> NewPaths {
+    pub(super) fn of(job: &Job<'_>, differences: &[Difference]) -> Result<NewPaths> {
         let mut paths: HashMap<Identity, BucketPath> = HashMap::new();
         for it in differences.iter().filter(|it| it.wanted.is_none()) {
-            if let Some(identity) = it.recorded.as_ref().and_then(identity) {
+            if let Some(entry) = &it.recorded
+                && let Some(identity) = identity(job, job.now.end, &tree_path(&it.path)?, entry)?
+            {
                 paths.insert(identity, it.path.clone());
             }
         }
-        NewPaths(paths)
+        Ok(NewPaths(paths))
     }
 
     /// Whether an entry gets another owner, group or ACL, or more permissions than it has now under any name.
-    pub(super) fn changes_access(&self, job: &Job<'_>, it: &Difference) -> bool {
+    pub(super) fn changes_access(&self, job: &Job<'_>, it: &Difference) -> Result<bool> {
         if let Some(present) = &it.metadata {
-            return differs(present, &it.rights.metadata);
+            return Ok(differs(present, &it.rights.metadata));
         }
 
-        let Some(identity) = it.wanted.as_ref().and_then(|wanted| identity(&wanted.entry)) else { return false };
-        let Some(path) = self.0.get(&identity) else { return false };
+        let Some(wanted) = it.wanted.as_ref().filter(|_| !self.0.is_empty()) else { return Ok(false) };
+        let identity = identity(job, wanted.end, &wanted.stored_path, &wanted.entry)?;
+        let Some(path) = identity.and_then(|identity| self.0.get(&identity)) else { return Ok(false) };
         // An entry that is gone has no permissions to undo.
-        job.files.metadata(path).is_ok_and(|present| differs(&present, &it.rights.metadata))
+        Ok(job.files.metadata(path).is_ok_and(|present| differs(&present, &it.rights.metadata)))
     }
 }

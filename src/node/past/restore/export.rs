@@ -2,22 +2,21 @@
 
 use super::workers::stopped;
 use super::{Restore, content_of, empty_result, is_key_file, is_long_name_folder};
-use super::{refuse, unavailable};
+use super::{access, journals, parents, refuse, unavailable};
 use crate::api::lines::Lines;
 use crate::api::{self, TreeEntry, TreeLine};
-use crate::error::{Error, Result};
+use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
 use crate::node::errors;
+use crate::node::past::content::KEPT_WITH_DAMAGE;
 use crate::node::past::{PastFound, PastTree, join, record};
 use crate::node::snapshots::{self, Rights, RightsAt, Snapshots};
 use crate::node::versions::Versions;
 use std::collections::HashMap;
 use std::io::Write;
 use std::ops::ControlFlow;
-use wizefs_fs::BucketPath;
+use wizefs_fs::{BucketPath, Metadata};
 use wizefs_ledger::Content;
-
-const ACCESS_ACL: &[u8] = b"system.posix_acl_access";
 
 /// The stream of a tree.
 pub(crate) struct Export<'a> {
@@ -25,6 +24,8 @@ pub(crate) struct Export<'a> {
     then: PastTree,
     top: PastFound,
     rights: RightsAt,
+    now: PastTree,
+    rights_now: RightsAt,
     /// Whether the client knows hard links, pipes and devices.
     has_links: bool,
 }
@@ -37,7 +38,7 @@ impl<'a> Export<'a> {
     /// Send what `request` names. Each byte is compared with the ledger first.
     ///
     /// # Errors
-    /// Before the first entry, unless it is forced: [`crate::error::Kind::NOT_KEPT`].
+    /// Before the first entry, unless it is forced: [`Kind::NOT_KEPT`].
     pub(crate) fn send(request: &'a Restore<'a>, has_links: bool, lines: &mut Lines) -> Result<()> {
         let node = request.node;
         let then = request.tree(&mut |_| lines.are_read())?;
@@ -51,7 +52,10 @@ impl<'a> Export<'a> {
             record(node, request.name)?;
         }
 
-        let export = Export { request, rights: RightsAt::new(node, &then.past, top.end)?, then, top, has_links };
+        let rights = RightsAt::new(node, &then.past, top.end)?;
+        let now = PastTree { end: then.past.end(), ..then.clone() };
+        let rights_now = RightsAt::new(node, &now.past, now.end)?;
+        let export = Export { request, then, top, rights, now, rights_now, has_links };
         let bytes = export.check(lines)?;
         send(
             lines,
@@ -68,6 +72,7 @@ impl<'a> Export<'a> {
 
             let rights = export.rights.of(node, &found.stored_path, &found.entry, None)?.without_revoked();
             result.inexact.extend(rights.doubt.map(|doubt| api::Inexact { path: path.into(), problem: doubt.into() }));
+            result.other_access.extend(export.is_stricter_now(found, &rights.metadata)?.then(|| path.into()));
             let file = (has_links && rights.has_links()).then(|| (rights.metadata.inode, found.entry.hashed()));
             let mut entry = export.describe(path, found, rights);
             if let Some(first) = file.and_then(|file| first_names.get(&file)) {
@@ -86,6 +91,9 @@ impl<'a> Export<'a> {
                     result.restored += 1;
                     result.foreign.extend(found.is_foreign().then(|| path.into()));
                     result.were_open.extend(found.was_open.then(|| path.into()));
+                    if found.was_open && result.is_folder {
+                        result.journals.extend(journals::of_uncaptured(node, &export.then, path)?);
+                    }
                 }
                 Err(problem) => result.skipped.push(api::Skipped::new(path, &problem)),
             }
@@ -95,29 +103,32 @@ impl<'a> Export<'a> {
         send(lines, &TreeLine::Done(Box::new(result)))
     }
 
-    /// The permission bits of the top entry that would let more accounts in without the folders above it.
+    /// The permission bits of the top entry that would let more accounts in without the folders above it, then or now.
     fn blocked_by_parents(&self) -> Result<u32> {
         let node = self.request.node;
         let top = self.rights.of(node, &self.top.stored_path, &self.top.entry, None)?.without_revoked().metadata;
-        let mut blocked = 0;
-        let mut path = self.top.stored_path.clone();
+        let path_now = self.now.documents(node).path_now(self.top.end, &self.top.stored_path)?;
 
-        while let Some((parent, _)) = path.split() {
-            if let Some(entry) = self.then.entry(node, &parent)? {
-                let folder = self.rights.of(node, &parent, &entry, None)?.without_revoked().metadata;
-                blocked |= snapshots::blocked_by(folder.mode);
+        let then = parents::blocked_above(node, &self.then, &self.rights, self.top.stored_path.clone(), &top)?;
+        Ok(then | parents::blocked_above(node, &self.now, &self.rights_now, path_now, &top)?)
+    }
 
-                let has_other_acl =
-                    folder.xattrs.get(ACCESS_ACL).is_some_and(|acl| top.xattrs.get(ACCESS_ACL) != Some(acl));
-                let has_other_group = folder.mode & 0o001 == 0 && folder.gid != top.gid;
-                // The top folder of a bucket admits all who use it, so any group below it is narrower.
-                if has_other_acl || has_other_group && !parent.is_root() {
-                    blocked |= 0o077;
-                }
-            }
-            path = parent;
+    /// Whether the original of a copy has another group or ACL now, or fewer permissions. A new owner comes with many ordinary saves.
+    fn is_stricter_now(&self, found: &PastFound, copy: &Metadata) -> Result<bool> {
+        let node = self.request.node;
+        if found.end == self.now.end {
+            return Ok(false);
         }
-        Ok(blocked & top.mode)
+
+        let path = self.now.documents(node).path_now(found.end, &found.stored_path)?;
+        let Some(entry) = self.now.entry(node, &path)? else { return Ok(false) };
+        if entry == found.entry && !path.is_root() {
+            return Ok(false);
+        }
+
+        let mut present = self.rights_now.of(node, &path, &entry, Some(copy))?.metadata;
+        present.uid = copy.uid;
+        Ok(access::differs(&present, copy))
     }
 
     /// Call `visit` with each entry and the path that a user knows. A folder comes before what is in it.
@@ -168,7 +179,7 @@ impl<'a> Export<'a> {
             return Ok(Ok(()));
         }
         let content = self.then.open(node, found);
-        let mut pieces = content.map(|content| content.all());
+        let mut pieces = content.map(|content| content.correcting().all());
         loop {
             match pieces.as_mut().map_err(|error| error.clone()).and_then(|it| it.next_piece().map_err(errors::fs)) {
                 Ok(Some(piece)) => {
@@ -176,7 +187,12 @@ impl<'a> Export<'a> {
                     lines.write_all(&piece).map_err(|_| stopped())?;
                 }
                 Ok(None) => return Ok(Ok(())),
-                Err(problem) => return send(lines, &TreeLine::Abandoned).map(|()| Err(problem)),
+                Err(mut problem) => {
+                    if problem.kind == Kind::Damaged && self.then.keys.is_some() && found.is_foreign() {
+                        problem.message = KEPT_WITH_DAMAGE.to_owned();
+                    }
+                    return send(lines, &TreeLine::Abandoned).map(|()| Err(problem));
+                }
             }
         }
     }

@@ -8,6 +8,11 @@ use wizefs_fs::BucketPath;
 
 const SUFFIXES: [&[u8]; 2] = [b"-wal", b"-journal"];
 
+/// The paths at which a database may have a journal.
+pub(crate) fn paths_of(file: &BucketPath) -> impl Iterator<Item = BucketPath> {
+    SUFFIXES.into_iter().flat_map(|suffix| BucketPath::new([file.as_bytes(), suffix].concat()))
+}
+
 /// The hash of a file that is not empty.
 fn hash_in(node: &Node, tree: &PastTree, path: &BucketPath) -> Result<Option<[u8; 32]>> {
     match tree.find(node, path) {
@@ -26,8 +31,7 @@ pub(super) fn of_file(
     file: &BucketPath,
 ) -> Result<Vec<WirePath>> {
     let mut journals = Vec::new();
-    for suffix in SUFFIXES {
-        let Ok(path) = BucketPath::new([file.as_bytes(), suffix].concat()) else { continue };
+    for path in paths_of(file) {
         let present = match now {
             Some(now) => hash_in(node, now, &path)?,
             None => None,
@@ -37,6 +41,14 @@ pub(super) fn of_file(
         }
     }
     Ok(journals)
+}
+
+/// A file that was not captured comes back with an earlier content. Returns the journals that then do not fit their databases.
+pub(super) fn of_uncaptured(node: &Node, then: &PastTree, file: &BucketPath) -> Result<Vec<WirePath>> {
+    if is_of_restored(node, then, file)? {
+        return Ok(vec![file.into()]);
+    }
+    of_file(node, then, None, file)
 }
 
 /// Whether a newer file is the journal of one that `then` has.

@@ -59,7 +59,7 @@ impl Job<'_> {
         Ok(())
     }
 
-    fn document(&self, end: u64, path: &TreePath) -> Result<Option<u64>> {
+    pub(super) fn document(&self, end: u64, path: &TreePath) -> Result<Option<u64>> {
         self.now.past.document(&self.node.ledger, end, path).map_err(errors::ledger)
     }
 

@@ -45,8 +45,8 @@ pub(super) struct Plan {
     pub(super) doubts: Vec<(BucketPath, &'static str)>,
     /// The entries that get another owner, group or ACL, or more permissions for others.
     pub(super) other_access: Vec<BucketPath>,
-    /// Newer database journals that stay, by their decrypted paths.
-    pub(super) journals: Vec<BucketPath>,
+    /// Journals that do not fit their databases, by their decrypted paths.
+    pub(super) journals: Vec<api::WirePath>,
     pub(super) newer: u64,
     /// The number of pipes, sockets and devices that stay.
     pub(super) special: u64,
@@ -138,7 +138,7 @@ impl Job<'_> {
             replaced: BTreeMap::new(),
             removed_folder: None,
             links: Links::new(&differences, is_whole),
-            new_paths: NewPaths::of(&differences),
+            new_paths: NewPaths::of(self, &differences)?,
             specials: BTreeSet::new(),
         };
         for it in differences {
@@ -187,7 +187,7 @@ impl Planner<'_> {
         let gone = (is_gone && (self.job.query.delete || it.wanted.is_some())).then(|| it.path.clone());
         let is_shown = !self.moves.contains_key(&it.path) && !is_long_name_folder(&self.job.then, &it.path);
         let doubt = it.rights.doubt.filter(|_| is_shown).map(|doubt| (it.path.clone(), doubt));
-        let other_access = (is_shown && self.new_paths.changes_access(self.job, &it)).then(|| it.path.clone());
+        let other_access = (is_shown && self.new_paths.changes_access(self.job, &it)?).then(|| it.path.clone());
         match it.wanted.take() {
             None if self.job.query.delete => self.remove(it)?,
             None => self.leave(&it)?,
@@ -210,7 +210,7 @@ impl Planner<'_> {
 
         let path = self.job.opened(&it.path);
         if present.found().size > 0 && journals::is_of_restored(self.job.node, &self.job.then, &path)? {
-            self.plan.journals.push(path);
+            self.plan.journals.push((&path).into());
         }
         Ok(())
     }
@@ -289,7 +289,10 @@ impl Planner<'_> {
             self.add_content(it, wanted, sharing)?;
         }
         self.plan.were_foreign.extend(was_foreign.then(|| path.clone()));
-        self.plan.were_open.extend(was_open.then_some(path));
+        if was_open {
+            self.plan.journals.extend(journals::of_uncaptured(self.job.node, &self.job.then, &self.job.opened(&path))?);
+            self.plan.were_open.push(path);
+        }
         Ok(())
     }
 
