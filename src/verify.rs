@@ -9,6 +9,7 @@ mod found;
 mod kept;
 mod pass;
 mod recorded;
+mod remedy;
 mod repair;
 mod resume;
 pub(crate) mod scheduled;
@@ -404,17 +405,15 @@ impl Check<'_> {
     fn unreadable(&self, path: &BucketPath) -> Verdict {
         match self.fs.check_content(path, &[0; 32]) {
             Ok(_) => Verdict::Foreign,
-            Err(error) => Verdict::Damaged {
-                fields: vec!["content"],
-                expected: "content that can be read".to_owned(),
-                found: error.to_string(),
-                ranges: Vec::new(),
-            },
+            Err(error) => cannot_read(&error),
         }
     }
 
     /// The verdict on a file whose content is not recorded yet, if it is one.
     fn unreported(&self, path: &BucketPath) -> Option<Verdict> {
+        if self.fs.is_unreadable(path) {
+            return Some(cannot_read(&rustix::io::Errno::IO.into()));
+        }
         if self.fs.is_pending_foreign(path) {
             return Some(Verdict::Foreign);
         }
@@ -444,9 +443,7 @@ impl Check<'_> {
         match fs.check_unhashed(path) {
             Ok(true) => Ok(Verdict::Pending),
             Ok(false) => Ok(Verdict::Foreign),
-            Err(error) if error.is_of_one() => {
-                Ok(damaged("content", "content that can be read".to_owned(), error.to_string()))
-            }
+            Err(error) if error.is_of_one() => Ok(cannot_read(&error)),
             Err(error) => Err(errors::fs(error)),
         }
     }
@@ -574,6 +571,11 @@ impl Check<'_> {
 
 fn last_name(path: &BucketPath) -> &[u8] {
     path.split_last().map_or(&[], |_| path.as_bytes().rsplit(|b| *b == b'/').next().unwrap_or_default())
+}
+
+fn cannot_read(error: &FsError) -> Verdict {
+    let expected = "content that can be read".to_owned();
+    Verdict::Damaged { fields: vec!["content"], expected, found: error.to_string(), ranges: Vec::new() }
 }
 
 fn mode_differs(expected: u32, found: u32) -> Verdict {

@@ -476,6 +476,11 @@ impl AnyBucket {
         self.inner().is_some_and(|bucket| bucket.is_damaged(stored).unwrap_or(false))
     }
 
+    /// Whether a closed file has changes that cannot be recorded, because the disk fails to read it.
+    pub fn is_unreadable(&self, stored: &BucketPath) -> bool {
+        self.inner().is_some_and(|bucket| bucket.is_unreadable(stored).unwrap_or(false))
+    }
+
     /// Whether a file that differs from its record looks edited. In doubt, it is damaged.
     pub fn is_edit(&self, stored: &BucketPath) -> bool {
         self.inner().is_some_and(|bucket| bucket.is_edit(stored).unwrap_or(false))

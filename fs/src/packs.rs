@@ -11,6 +11,7 @@ mod reader;
 mod record;
 mod remote;
 mod repack;
+mod retry;
 mod sweep;
 #[cfg(test)]
 mod tests;

@@ -59,7 +59,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return Ok(());
     }
     let error = Error::new(Kind::Damaged, format!("{} left", count(reply.foreign.len() as u64, "foreign path")));
-    Err(error.hint(format!("wizefs accept {bucket} --all --dry-run lists what did not come through wizefs. If programs have written a damaged file, wizefs repair {bucket}/PATH returns to its last good version")))
+    Err(error.hint(format!("wizefs accept {bucket} --all --dry-run lists what did not come through wizefs. If programs have written a damaged file, wizefs repair {bucket}/PATH returns to its last good version, and wizefs accept {bucket}/PATH keeps their work")))
 }
 
 fn print_result(context: &Context, bucket: &BucketName, reply: &RepairReply) {

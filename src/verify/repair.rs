@@ -1,17 +1,17 @@
 //! `repair`: finds what is damaged, and replaces it with the recorded content from the packs or from other nodes.
 
 use super::changes::differences;
+use super::remedy::{Remedy, remedy};
 use super::{Check, Verdict};
 use crate::api::{self, Difference, Finding};
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::{BucketName, bucket_path};
 use crate::node::OpenBucket;
-use crate::node::chain::marks::Marks;
 use crate::node::copies::Copies;
 use crate::node::versions::{Versions, unwatched};
 use crate::node::{Node, Replaced, errors};
 use std::collections::BTreeSet;
-use wizefs_fs::{AnyBucket, BucketPath, Mark};
+use wizefs_fs::{AnyBucket, BucketPath};
 use wizefs_ledger::Entry;
 
 /// Compare a path with the ledger, and replace damaged and missing files. New files stay, and so do foreign ones that programs have written. What is replaced is saved
@@ -56,6 +56,7 @@ pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> R
             Remedy::Recorded => damaged.push((at, None)),
             Remedy::LastGood(good) if !is_copy => damaged.push((at, Some(*good))),
             Remedy::LastGood(_) | Remedy::None => foreign.push(finding),
+            Remedy::Refused(error) => failures.push(error),
         }
     }
     if !is_copy && !damaged.is_empty() {
@@ -129,45 +130,6 @@ fn other_names(bucket: &OpenBucket, found: &[Finding]) -> Result<Vec<BucketPath>
         known.insert(path);
     }
     Ok(links.difference(&known).cloned().collect())
-}
-
-/// What a repair puts at a path.
-enum Remedy {
-    Recorded,
-    /// The content from before it became foreign.
-    LastGood(Box<Entry>),
-    None,
-}
-
-/// Going back to the last good content undoes later writes of programs. That is done only to a damaged file that the user has named.
-fn remedy(
-    node: &Node,
-    bucket: &OpenBucket,
-    path: &BucketPath,
-    difference: Difference,
-    is_named: bool,
-) -> Result<Remedy> {
-    let marks = Marks::of(node.ledger(), &bucket.id);
-    let at = bucket.tree_path(path)?;
-    let mut is_marked = false;
-
-    if let Some(entry) = node.ledger().entry(&bucket.id, &at).map_err(errors::ledger)? {
-        is_marked = marks.mark(&entry)? == Mark::Damaged;
-        // If a kept edit is lost or damaged, that edit comes back.
-        let is_lost =
-            !is_marked && difference != Difference::Foreign && !bucket.fs()?.is_edit(&bucket.stored_path(path)?);
-        if ((marks.is_found(&entry)? && !is_lost) || (is_marked && is_named))
-            && let Some(good) = marks.last_good(&entry, &at)?
-        {
-            return Ok(Remedy::LastGood(Box::new(good)));
-        }
-    }
-
-    Ok(match difference {
-        Difference::Foreign => Remedy::None,
-        Difference::Damaged if is_marked => Remedy::None,
-        Difference::Damaged | Difference::Missing => Remedy::Recorded,
-    })
 }
 
 /// The error of a repair with failures. It has the kind of the first, and also says what was done.

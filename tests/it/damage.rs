@@ -1,6 +1,7 @@
 //! Damage is never signed, and outside edits are never lost.
 
 mod archives;
+mod disk_errors;
 mod outside;
 
 use crate::root::TestRoot;
@@ -375,5 +376,19 @@ fn a_damaged_file_that_is_busy_gets_no_version_for_each_truncation() {
                 os.pwrite(db, bytes([number]), 0)
                 os.ftruncate(db, 4 << 20)"
         wizefs sync; finds damaged db; [ $(wizefs versions s/db --json | wc -l) -lt 10 ]"#,
+    );
+}
+
+#[test]
+fn a_damaged_database_does_not_go_back_beside_its_newer_journal() {
+    run_with_rot(
+        ENCRYPTED,
+        r#"noise 100K > good; cp good m/db; take; rot $(find $back -type f -size +90k) 50000
+        echo later >> m/db; echo journal > m/db-wal; take
+        never 26 wizefs repair s/db 2> said; grep db-wal said
+        eval "$(grep -o 'wizefs restore.*' said)"; cmp good DIR/db; test ! -e DIR/db-wal
+
+        wizefs restore s --at now --to corrected 2>&1 | says 'foreign or damaged'; echo later | cat good - | cmp - corrected/db
+        rm m/db-wal; wizefs repair s/db; cmp good m/db"#,
     );
 }

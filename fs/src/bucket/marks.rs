@@ -6,6 +6,7 @@ use crate::error::FsResult;
 use crate::path::BucketPath;
 use crate::recorder::{Purpose, Recorder};
 use crate::stat::Kind;
+use rustix::io::Errno;
 
 impl LoopbackBucket {
     pub(crate) fn examine(&self, path: &BucketPath, purpose: Purpose) -> FsResult<()> {
@@ -69,6 +70,12 @@ impl LoopbackBucket {
             None => Recorder::present_mark(self.recorder.inode_row(inode.id)?.as_ref(), &stat),
         };
         Ok(mark == Mark::Damaged)
+    }
+
+    pub(crate) fn is_unreadable(&self, path: &BucketPath) -> FsResult<bool> {
+        let (inode, _) = self.find(path)?;
+        let has_failed = self.recorder.settle_failures.lock().get(&inode.id.0) == Some(&Errno::IO);
+        Ok(has_failed && inode.writing.lock().writers == 0)
     }
 
     /// A file was stored with another modification time than its put has. That time must not make later damage look like an edit.

@@ -66,7 +66,7 @@ pub(super) fn intact_records(bytes: &[u8]) -> Vec<(usize, Record<'_>, u64)> {
 /// A record as it should be, and whether its pack has it so. `None` if its content is lost.
 type Read = Option<(Record<'static>, bool)>;
 
-fn read_record(file: &File, id: &Id, location: &Location) -> FsResult<Read> {
+pub(super) fn read_record(file: &File, id: &Id, location: &Location) -> FsResult<Read> {
     Ok(judge_record(&read_lossy(file, location.offset.into(), location.length as usize)?, id, location))
 }
 
@@ -105,7 +105,11 @@ impl Packs {
             Err(error) if error.errno() != STORE_DAMAGED => return Err(error),
             Ok(None) | Err(_) => return Ok((read, false)),
         }
-        Ok((read_record(file, id, location)?, true))
+
+        // The store has these bytes, so a read error must not count as their loss.
+        let mut stored = vec![0; location.length as usize];
+        file.read_exact_at(&mut stored, location.offset.into()).map_err(|error| FsError::os("read a pack", error))?;
+        Ok((judge_record(&stored, id, location), true))
     }
 
     /// Index the records of a pack from `start` on that match their ids and are not known. Returns their number.
@@ -226,6 +230,9 @@ impl Packs {
         // One warning stands for all records until they are counted, because a missing pack has hundreds.
         if !state.has_losses {
             tracing::warn!(folder = %self.folder.display(), offset = location.offset, "a record of a pack is damaged");
+        }
+        if location.kind != Kind::List && state.holds(location) {
+            self.index.set_damaged(id, Some(location))?;
         }
         state.unsynced.remove(id);
         state.note_loss();

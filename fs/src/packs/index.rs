@@ -14,6 +14,9 @@ const PACK: u8 = b'p';
 /// Begins the row of a record.
 const RECORD: u8 = b'r';
 
+/// Begins the row of a record that was found damaged, until it is stored again or its pack is gone.
+const DAMAGED: u8 = b'd';
+
 /// The row that exists while records have gone unnoticed.
 const LOSSES: &[u8] = b"l";
 
@@ -124,9 +127,28 @@ impl Index {
     }
 
     /// Visit the rows of all records, some at a time. `visit` may write rows.
-    pub(super) fn records(&self, mut visit: impl FnMut(Vec<(Id, Option<Location>)>) -> FsResult<()>) -> FsResult<()> {
+    pub(super) fn records(&self, visit: impl FnMut(Locations) -> FsResult<()>) -> FsResult<()> {
+        self.locations(RECORD, visit)
+    }
+
+    /// As [`Index::records`], for those that were found damaged.
+    pub(super) fn damaged(&self, visit: impl FnMut(Locations) -> FsResult<()>) -> FsResult<()> {
+        self.locations(DAMAGED, visit)
+    }
+
+    /// Remember where a damaged record is, or forget it.
+    pub(super) fn set_damaged(&self, id: &Id, location: Option<&Location>) -> FsResult<()> {
+        let key = [&[DAMAGED][..], id].concat();
+        let row = match location {
+            Some(location) => table::set(key, location)?,
+            None => table::delete(key),
+        };
+        Ok(self.0.write(vec![row])?)
+    }
+
+    fn locations(&self, prefix: u8, mut visit: impl FnMut(Locations) -> FsResult<()>) -> FsResult<()> {
         let decode = |(key, value): (Vec<u8>, Vec<u8>)| Some((*key.last_chunk()?, table::decode(&value).ok()));
-        self.pages(&[RECORD], &mut |rows| visit(rows.into_iter().filter_map(decode).collect()))
+        self.pages(&[prefix], &mut |rows| visit(rows.into_iter().filter_map(decode).collect()))
     }
 
     fn pages(&self, prefix: &[u8], visit: &mut dyn FnMut(Page) -> FsResult<()>) -> FsResult<()> {
@@ -191,3 +213,6 @@ impl Index {
 
 /// Keys and values.
 type Page = Vec<(Vec<u8>, Vec<u8>)>;
+
+/// A row that cannot be decoded has no location.
+type Locations = Vec<(Id, Option<Location>)>;

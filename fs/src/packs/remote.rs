@@ -65,6 +65,8 @@ pub struct Spread {
     pub remote: u64,
     /// The number of packs that have gone since they were opened.
     pub removals: u64,
+    /// How often the disk has lost new records since then.
+    pub failed_syncs: u64,
 }
 
 /// A pack on its way to the store.
@@ -187,7 +189,7 @@ impl Packs {
     pub fn spread(&self) -> Spread {
         let state = self.state.lock();
         let unsent = state.local_bytes() - state.remote.cached_bytes;
-        Spread { unsent, remote: state.remote.only_bytes, removals: state.removals }
+        Spread { unsent, remote: state.remote.only_bytes, removals: state.removals, failed_syncs: state.failed_syncs }
     }
 
     /// Let no present pack grow any more, and return the names of all, oldest first.

@@ -110,6 +110,9 @@ impl Packs {
     /// # Errors
     /// The index cannot be read.
     pub fn sweep(&self, purpose: Purpose) -> FsResult<Sweep<'_>> {
+        // The sweep may delete their packs.
+        self.retry_damaged();
+
         let sweep = Sweep { packs: self, chosen: Cell::new(0), _sweeping: self.sweeping.lock() };
         if purpose == Purpose::Erasure {
             self.find_packs()?;

@@ -436,3 +436,23 @@ fn quick_erasures_leave_exactly_what_a_full_one_would() {
     }
     assert_eq!(packs.bytes(), 0);
 }
+
+#[test]
+fn a_record_that_was_damaged_only_for_a_while_survives_a_sweep_unless_it_is_erased() {
+    for is_wanted in [true, false] {
+        let disk = Disk::new();
+        let packs = disk.open();
+        let content = random(1, 3000);
+        store(&packs, &content);
+        disk.flip(500);
+        assert_eq!(packs.check(&mut |_| ControlFlow::Continue(())).unwrap().damaged, 1);
+        assert!(!packs.retry_damaged());
+
+        disk.flip(500);
+        let packs = disk.open();
+        sweep(&packs, Purpose::Erasure, &Vec::from_iter(is_wanted.then_some(&content[..])));
+        assert!(!packs.retry_damaged());
+        assert_eq!(read(&packs, &content).ok(), is_wanted.then_some(true));
+        assert_eq!(disk.has(&content[1000..1100]), is_wanted);
+    }
+}

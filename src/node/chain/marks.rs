@@ -96,6 +96,11 @@ impl<'a> Marks<'a> {
         self.last_entry(entry, path, &|entry| Ok(!self.is_damaged(entry)?))
     }
 
+    /// The last entry of a file that has hashes and no damage.
+    pub(crate) fn last_hashed(&self, entry: &Entry, path: &TreePath) -> Result<Option<Entry>> {
+        self.last_entry(entry, path, &|entry| Ok(entry.hashed().is_some() && !self.is_damaged(entry)?))
+    }
+
     /// The last entry that is not foreign, of a file whose present one is.
     pub(crate) fn last_vouched(&self, entry: &Entry, path: &TreePath) -> Result<Option<Entry>> {
         if is_foreign(entry) { self.last_entry(entry, path, &|entry| Ok(!is_foreign(entry))) } else { Ok(None) }

@@ -220,6 +220,7 @@ impl Repairs<'_> {
 
         let failed = |error| errors::cannot("repair", name, path, error);
         if fs.written().map_err(failed)?.contains(&stored)
+            && !fs.is_unreadable(&stored)
             && fs.record().map_err(failed)?.open_writers.contains(&stored)
         {
             // Its later saves would go into the replaced file.

@@ -93,7 +93,8 @@ fn hashing(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
     let Some(why) = open.and_then(|open| open.fs_at_once()?.settle_failure()) else { return Ok(None) };
 
     let message = format!("changed files of {name} are not recorded: {why}");
-    Ok(Some(Problem::new(Code::NOT_RECORDING, name, message, super::CHECK_DISK).after(MINUTE)))
+    let remedy = format!("{}. If the error stays, wizefs repair {name} names the files", super::CHECK_DISK);
+    Ok(Some(Problem::new(Code::NOT_RECORDING, name, message, remedy).after(MINUTE)))
 }
 
 /// The problem of a bucket with these numbers of damaged, missing and foreign paths.

@@ -77,6 +77,10 @@ impl Versions<'_> {
         })?;
         let watch = |more: api::Progress| watch(api::Progress { bytes: bytes + more.bytes, ..more });
         let job = Job::begin(*self, &repository, &watch)?;
+        if repository.packs.retry_damaged() {
+            job.finish_erasure()?;
+            job.recount()?;
+        }
         // A reader may have found damage before, and has dropped its records.
         let tended = job.tend(Effort::All);
         // Without damage, a failure is only part of the problem.

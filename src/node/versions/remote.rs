@@ -277,11 +277,16 @@ impl Remote<'_> {
         for name in self.0.node.bucket_names() {
             let Ok(repository) = self.0.named(&name).and_then(|id| self.0.repository(&id)) else { continue };
             let job = Job::begin(self.0, &repository, watch)?;
+            let failed_syncs = repository.packs.spread().failed_syncs;
             // Another failure shows in what the store lacks.
             if let Err(error) = job.tend(Effort::All)
                 && job.is_stopped()
             {
                 return Err(error);
+            }
+            // Another round would store and lose the same contents.
+            if repository.packs.spread().failed_syncs != failed_syncs {
+                continue;
             }
             let Tally { unkept, obstacle, .. } = repository.tally();
             has_more |= unkept > 0 && obstacle != Obstacle::Unreadable && repository.packs.spread().unsent > 0;

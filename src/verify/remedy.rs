@@ -1,0 +1,100 @@
+//! Decides what `repair` does about one path that differs from the ledger.
+
+use crate::api::{self, Difference};
+use crate::error::{Error, Kind, Result};
+use crate::name::pasted;
+use crate::node::chain::marks::Marks;
+use crate::node::past::restore::journals;
+use crate::node::{Node, OpenBucket, errors};
+use wizefs_fs::{BucketPath, Mark};
+use wizefs_ledger::Entry;
+
+/// What a repair puts at a path.
+pub(super) enum Remedy {
+    Recorded,
+    /// The content from before it became foreign.
+    LastGood(Box<Entry>),
+    None,
+    Refused(Error),
+}
+
+/// Going back to the last good content undoes later writes of programs. That is done only to a damaged file that the user has named.
+pub(super) fn remedy(
+    node: &Node,
+    bucket: &OpenBucket,
+    path: &BucketPath,
+    difference: Difference,
+    is_named: bool,
+) -> Result<Remedy> {
+    if bucket.fs()?.is_unreadable(&bucket.stored_path(path)?) {
+        return for_unreadable(node, bucket, path, is_named);
+    }
+
+    let marks = Marks::of(node.ledger(), &bucket.id);
+    let at = bucket.tree_path(path)?;
+    let mut is_marked = false;
+
+    if let Some(entry) = node.ledger().entry(&bucket.id, &at).map_err(errors::ledger)? {
+        is_marked = marks.mark(&entry)? == Mark::Damaged;
+        // If a kept edit is lost or damaged, that edit comes back.
+        let is_lost =
+            !is_marked && difference != Difference::Foreign && !bucket.fs()?.is_edit(&bucket.stored_path(path)?);
+        if ((marks.is_found(&entry)? && !is_lost) || (is_marked && is_named))
+            && let Some(good) = marks.last_good(&entry, &at)?
+        {
+            if !marks.is_found(&entry)? {
+                return undoing_writes(node, bucket, path, good);
+            }
+            return Ok(Remedy::LastGood(Box::new(good)));
+        }
+    }
+
+    Ok(match difference {
+        Difference::Foreign => Remedy::None,
+        Difference::Damaged if is_marked => Remedy::None,
+        Difference::Damaged | Difference::Missing => Remedy::Recorded,
+    })
+}
+
+/// The disk cannot read a file that programs have written since its last version.
+fn for_unreadable(node: &Node, bucket: &OpenBucket, path: &BucketPath, is_named: bool) -> Result<Remedy> {
+    let at = bucket.tree_path(path)?;
+    let good = match node.ledger().entry(&bucket.id, &at).map_err(errors::ledger)? {
+        Some(entry) => Marks::of(node.ledger(), &bucket.id).last_hashed(&entry, &at)?,
+        None => None,
+    };
+
+    let target = format!("{}/{path}", bucket.name);
+    let mut hint = "to keep the readable part, copy the file with ddrescue, and move the copy over it".to_owned();
+    match good {
+        Some(good) if is_named => return undoing_writes(node, bucket, path, good),
+        Some(_) => hint += &format!(". To return to its last version: wizefs repair {}", pasted(&target)),
+        None => {}
+    }
+    let text = format!("the disk cannot read {target}, so its last changes are in no version");
+    Ok(Remedy::Refused(Error::new(Kind::Damaged, text).hint(hint)))
+}
+
+/// Go back to `good`, unless the file is a database with a journal. That belongs to the later content.
+fn undoing_writes(node: &Node, bucket: &OpenBucket, path: &BucketPath, good: Entry) -> Result<Remedy> {
+    let name = &bucket.name;
+    for journal in journals::paths_of(path) {
+        // With its suffix, the name may be too long.
+        let Ok(Some(found)) = bucket.fs()?.inspect(&journal) else { continue };
+        if found.size == 0 {
+            continue;
+        }
+
+        let folder = path.split_last().map_or(BucketPath::ROOT, |(folder, _)| folder);
+        let time = node.logged(&good.txid)?.map_or("WHEN".to_owned(), |put| api::time_of(put.time_us));
+        let text = format!(
+            "{name}/{path} stays as it is, because the newer journal {journal} would corrupt an earlier version"
+        );
+        let hint = format!(
+            "stop the program, and replace the database and its journal with those from: wizefs restore {} --at {time} --to DIR",
+            pasted(format!("{name}/{folder}"))
+        );
+        return Ok(Remedy::Refused(Error::new(Kind::Damaged, text).hint(hint)));
+    }
+    Ok(Remedy::LastGood(Box::new(good)))
+}
