@@ -7,6 +7,7 @@ import os
 import struct
 import subprocess
 import uuid
+from datetime import datetime
 from pathlib import Path
 from typing import Any
 
@@ -132,12 +133,16 @@ class Machine:
     def files(self) -> list[Path]:
         return [Path(folder, name) for folder, _, names in os.walk(self.root) for name in names]
 
-    def oldest_check(self) -> float:
-        """When the part that has waited longest had its last scheduled check."""
+    def oldest_check(self, status: Any) -> float:
+        """When the part that has waited longest had its last check. A check by hand counts too."""
         files = [self.root / "health.ledger-checked"]
-        for bucket, part in itertools.product(BUCKETS, ["files", "versions"]):
-            files.append(self.root / "buckets" / bucket / f"{part}-checked")
-        return min(int(file.read_text()) / 1e6 if file.exists() else self.installed for file in files)
+        files += [self.root / "buckets" / bucket / "versions-checked" for bucket in BUCKETS]
+        times = [int(file.read_text()) / 1e6 if file.exists() else self.installed for file in files]
+
+        for bucket in status["buckets"]:
+            checked = bucket.get("checked")
+            times.append(datetime.fromisoformat(checked["time"]).timestamp() if checked else self.installed)
+        return min(times)
 
     def suspicions(self) -> list[Any]:
         """The problems of the node, including those that it still tolerates."""

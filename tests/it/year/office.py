@@ -38,7 +38,7 @@ class Office:
                 return f"nobody is notified of {problem}"
         if status["ledger"]["pending"] or status["ledger"]["unsettled"]:
             return f"changes are not final: {status['ledger']}"
-        if now - machine.oldest_check() > self.site.check_days * DAY:
+        if now - machine.oldest_check(status) > self.site.check_days * DAY:
             return "a scheduled check does not run"
 
         store = status.get("offsite")
