@@ -3,6 +3,7 @@
 //! The crate dav-server uses the same calls of the node as all other routes. Reads are compared with the ledger and writes are
 //! recorded, whether or not the bucket is mounted.
 
+mod access;
 mod conditions;
 mod dates;
 mod entry;

@@ -49,7 +49,7 @@ pub(crate) fn fs(error: FsError) -> Error {
 }
 
 /// Convert an error of a bucket, and say what could not be done.
-pub(super) fn cannot(what: &str, name: &BucketName, path: &BucketPath, error: FsError) -> Error {
+pub(crate) fn cannot(what: &str, name: &BucketName, path: &BucketPath, error: FsError) -> Error {
     let mut failed = fs(error);
     failed.message = format!("cannot {what} {name}/{path}: {}", failed.message);
     failed

@@ -282,3 +282,15 @@ fn write_protection_is_forbidden_and_loses_nothing() {
     assert_eq!(rest.transfer("DELETE", "docs/d/", "", ""), 204);
     rest.root.run("verify docs").expect(0);
 }
+
+#[test]
+fn a_copy_is_as_private_as_its_original() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    let rest = Service::start(root);
+    rest.root.shell(
+        "wizefs create docs; mkdir m; wizefs mount docs m; mkdir -m 700 m/own; echo pay > m/own/f
+        setfacl -m g::-,o::-,u:1234:r m/own/f; wizefs sync",
+    );
+    assert_eq!(rest.transfer("COPY", "docs/own", "/dav/docs/copy", ""), 201);
+    rest.root.shell("diff <(getfacl -cn m/own m/own/f) <(getfacl -cn m/copy m/copy/f); wizefs verify docs");
+}

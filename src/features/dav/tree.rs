@@ -1,8 +1,8 @@
 //! Copies, moves and deletes files and folders as a whole. The WebDAV crate would go file by file, and leave half of the work
 //! after a failure. So everything is checked first, and a destination is kept until its replacement is complete.
 
-use super::MOST_LEVELS;
 use super::entry::Named;
+use super::{MOST_LEVELS, access};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
@@ -126,13 +126,29 @@ impl<'a> Tree<'a> {
     fn copy_item(self, item: &Item, target: Tree<'_>) -> Result<Item> {
         let below = &item.path.as_bytes()[self.top.as_bytes().len()..];
         let path = bucket_path(&[target.top.as_bytes(), below].concat())?;
+        let mut original = access::of(self.node, self.name, &item.path)?;
+
         if item.is_folder {
             self.node.make_dir(target.name, &path)?;
+            // Its entries follow.
+            original.iter_mut().for_each(|folder| folder.mode |= 0o700);
         } else {
             let recorded = self.node.recorded(self.name, &item.path)?;
             let (recorded, content) = self.node.open_recorded(self.name, &item.path, recorded, false)?;
             Foreign::of(self.node, self.name)?.expect_vouched(&item.path)?;
-            self.node.put(target.name, &path, Some(recorded.mode & 0o777), &mut content.reader())?;
+
+            // Most files need only their mode. The others are private until they have their group and their ACL.
+            let folder = path.split_last().map_or(BucketPath::ROOT, |(folder, _)| folder);
+            let group = access::of(self.node, target.name, &folder)?.map(|folder| folder.gid);
+            original = original.filter(|file| file.has_acl() || (Some(file.gid) != group && file.mode & 0o004 == 0));
+            original.iter_mut().for_each(|file| file.mode &= 0o777);
+
+            let mode = recorded.mode & if original.is_some() { 0o700 } else { 0o777 };
+            self.node.put(target.name, &path, Some(mode), &mut content.reader())?;
+        }
+
+        if let Some(original) = &original {
+            access::give(self.node, target.name, &path, original)?;
         }
         Ok(Item { path, is_folder: item.is_folder, is_protected: false })
     }

@@ -1,0 +1,32 @@
+//! Gives a copy the group, the permissions and the ACLs of its original, so that nobody else can read it.
+
+use crate::error::Result;
+use crate::name::BucketName;
+use crate::node::{Node, errors};
+use wizefs_fs::{BucketPath, Metadata, Replacing, Restoring, Source};
+
+/// The metadata of an entry. `None` in a read-only archive, which has no ACLs.
+pub(super) fn of(node: &Node, name: &BucketName, path: &BucketPath) -> Result<Option<Metadata>> {
+    let bucket = node.bucket(name)?;
+    let fs = bucket.fs()?;
+    let Ok(files) = Restoring::of(&fs) else { return Ok(None) };
+    files.metadata(&bucket.stored_path(path)?).map(Some).map_err(errors::fs)
+}
+
+/// The copy keeps its owner.
+pub(super) fn give(node: &Node, name: &BucketName, path: &BucketPath, original: &Metadata) -> Result<()> {
+    let bucket = node.bucket(name)?;
+    let fs = bucket.fs()?;
+    let stored = bucket.stored_path(path)?;
+    let failed = |error| errors::cannot("set the permissions of", name, path, error);
+
+    let files = Restoring::of(&fs).map_err(failed)?;
+    let present = files.metadata(&stored).map_err(failed)?;
+    let mut wanted = present.clone().with_access_of(original);
+    wanted.uid = present.uid;
+
+    if !present.has_rights_of(&wanted) {
+        files.write(&stored, Source::Present, &wanted, Replacing::Anything).map_err(failed)?;
+    }
+    Ok(())
+}
