@@ -37,7 +37,7 @@ mod undone;
 pub(crate) use archives::Archives;
 pub(crate) use hold::Holds;
 pub(super) use keeper::KEEPER;
-pub(crate) use remote::Remote;
+pub(crate) use remote::{COPY_IS_BEHIND, Remote};
 pub(crate) use trusted_clock::TrustedClock;
 
 use super::buckets::conf::bucket_id;

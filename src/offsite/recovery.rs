@@ -8,7 +8,7 @@ use crate::web::Certificates;
 use age::secrecy::ExposeSecret;
 use age::x25519::Identity;
 use bech32::{Bech32, Hrp};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
 const FILE: &str = "recovery";
@@ -93,8 +93,13 @@ impl Recovery {
         Recovery::parse(&settings::read_secret(path)?, &path.display().to_string())
     }
 
+    /// Where a root keeps its own copy.
+    pub(crate) fn path(root: &Root) -> PathBuf {
+        settings::folder(root).join(FILE)
+    }
+
     pub(crate) fn load(root: &Root) -> Result<Recovery> {
-        Recovery::read(&settings::folder(root).join(FILE))
+        Recovery::read(&Recovery::path(root))
     }
 
     pub(crate) fn save(&self, root: &Root) -> Result<()> {

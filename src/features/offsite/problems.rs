@@ -3,8 +3,11 @@
 use super::journal::Health;
 use super::{Offsite, check};
 use crate::api::{ErrorBody, StatusReply};
-use crate::clock::{DAY, HOUR, age, timestamp};
+use crate::clock::{DAY, HOUR, MINUTE, age, timestamp};
 use crate::error::{Error, Result, listed};
+use crate::name::pasted;
+use crate::node::versions::COPY_IS_BEHIND;
+use crate::offsite::recovery::Recovery;
 use crate::problem::{Code, Problem, retry};
 use crate::terminal::count;
 
@@ -16,10 +19,22 @@ pub(super) fn failed(error: &Error) -> Problem {
 }
 
 impl Offsite<'_> {
+    /// `offsite remove` also removes the recovery file.
+    fn lost_settings(&self) -> Vec<Problem> {
+        let recovery = Recovery::path(self.node.root());
+        if !recovery.exists() {
+            return Vec::new();
+        }
+
+        let message = "the settings of the offsite store are gone, so nothing is backed up";
+        let remedy = format!("wizefs offsite add ADDRESS --recovery {}", pasted(recovery.display().to_string()));
+        vec![Problem::new(Code::BACKUP_FAILED, "", message, remedy).after(MINUTE)]
+    }
+
     /// Add the store to a status, and return its problems.
     pub(in crate::features) fn inspect(&self, status: &mut StatusReply) -> Result<Vec<Problem>> {
         let store = self.status()?;
-        let Some(settings) = super::Settings::load(self.node.root())? else { return Ok(Vec::new()) };
+        let Some(settings) = super::Settings::load(self.node.root())? else { return Ok(self.lost_settings()) };
         let mut found = Vec::new();
         if store.trial {
             status.offsite = Some(store);
@@ -41,12 +56,11 @@ impl Offsite<'_> {
 
         if !store.lacks.is_empty() {
             let message = format!("the offsite store lacks {}", listed(&store.lacks));
-            found.push(Problem::new(
-                Code::BACKUP_INCOMPLETE,
-                "",
-                message,
-                format!("remove the cause, and run: {SYNC}"),
-            ));
+            let remedy = format!("remove the cause, and run: {SYNC}");
+            let problem = Problem::new(Code::BACKUP_INCOMPLETE, "", message, remedy);
+
+            let is_copying = store.lacks.iter().all(|line| line.ends_with(COPY_IS_BEHIND));
+            found.push(if is_copying { problem.after(10 * MINUTE) } else { problem });
         }
 
         let health = Health::load(self.node.ledger())?;

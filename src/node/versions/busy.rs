@@ -220,17 +220,20 @@ impl Job<'_> {
         Ok(self.is_kept(size, &blake3)? && self.index_of(&entry.content_txid())?.is_none_or(|index| index >= from))
     }
 
+    /// The bytes that cannot leave the disk. An offsite store takes the others, unless it is away.
+    fn crowding_bytes(&self) -> u64 {
+        let packs = &self.repository.packs;
+        if self.has_store() { packs.spread().unsent } else { packs.bytes() }
+    }
+
     /// Look for busy files again, if the packs have changed enough.
     pub(super) fn limit_busy_files(&self) -> Result<()> {
         let mut retention = self.repository.retention();
         let capacity = retention.usual_capacity.min(self.repository.space());
-        let bytes = self.repository.packs.bytes();
+        let bytes = self.crowding_bytes();
         let now_us = api::now_us();
 
-        if self.repository.settings().mode != VersionsMode::On
-            || self.has_store()
-            || bytes <= percent(CROWDED, capacity)
-        {
+        if self.repository.settings().mode != VersionsMode::On || bytes <= percent(CROWDED, capacity) {
             retention.busy = BusyFiles::default();
             return self.repository.save_retention(self.ledger, &retention);
         }
@@ -249,7 +252,7 @@ impl Job<'_> {
 
     /// Whether the packs would not be crowded without the second copies of large unchanged files.
     fn has_bulk_to_drop(&self, past: &Past, capacity: u64) -> Result<bool> {
-        let rest = self.repository.packs.bytes().saturating_sub(self.bulk_bytes(past)?);
+        let rest = self.crowding_bytes().saturating_sub(self.bulk_bytes(past)?);
         Ok(rest <= percent(CROWDED, capacity))
     }
 
@@ -286,7 +289,7 @@ impl Job<'_> {
             // At this pace, its versions take one share in the bucket's number of days.
             let affordable = (percent(SHARE, capacity) / (bytes / versions.max(1)).max(1)).max(1);
             let interval = (u64::from(settings.days) * DAY.as_secs() / affordable).clamp(HOUR.as_secs(), DAY.as_secs());
-            let is_stopped = is_too_heavy && self.repository.packs.bytes() > percent(NEARLY_FULL, capacity);
+            let is_stopped = is_too_heavy && self.crowding_bytes() > percent(NEARLY_FULL, capacity);
             let is_paced = !is_stopped && !name.is_empty();
             let earlier = known.files.iter().find(|file| file.path == path.as_bytes());
             files.push(BusyFile {

@@ -20,6 +20,9 @@ use std::sync::atomic::Ordering;
 use wizefs_fs::packs::{Import, Packs};
 use wizefs_ledger::{BucketId, Ledger, Row};
 
+/// Ends a shortfall that a copy of a busy bucket often has for a moment.
+pub(crate) const COPY_IS_BEHIND: &str = "its copy on this machine is not up to date";
+
 /// Begins the row of a pack. The id of its bucket and its name follow.
 const ROWS: &[u8] = b"offsite/pack/";
 /// Begins the row of a pack that a reader has found damaged in the store, until a check has looked at it. The same follows.
@@ -351,7 +354,7 @@ impl Remote<'_> {
         job.count()?;
         let tally = repository.tally();
         if tally.needs_survey || versions.is_behind(repository, &tally)? {
-            return one("its copy on this machine is not up to date");
+            return one(COPY_IS_BEHIND);
         }
         let mut found = Vec::from_iter(super::report::unkept(repository, &tally).map(|why| format!("{name}: {why}")));
         let latest = job.snapshots().latest()?;

@@ -93,3 +93,14 @@ fn a_block_that_is_too_large_for_another_machine_is_rescued() {
     root.shell("mkdir many; (cd many; seq 9000 | xargs touch); wizefs create many --from many; wizefs sync --offsite; rm -r many");
     assert_eq!(drill(&root, 0).0.run("status --json").json()["buckets"][1]["files"], 9000);
 }
+
+#[test]
+fn a_busy_file_leaves_room_for_other_saves_while_the_store_is_away() {
+    with_store().shell(
+        "wizefs bucket versions docs --space 8M; wizefs node; mv store away
+        for n in $(seq 24); do noise 500K $n > db; wizefs put db docs; noise 20K $n > letter; wizefs put letter docs; wizefs sync; done
+        wizefs versions docs/letter --json | never 1 grep '\"kept\":false'
+
+        mv away store; wizefs sync --offsite; wizefs offsite rescue rescue docs/db --to back; cmp db back/db",
+    );
+}
