@@ -232,18 +232,22 @@ pub struct Config {
 }
 
 impl Config {
+    /// The root folder that `--root`, or its absence, means.
+    pub(crate) fn root_for(flag: Option<&Path>) -> Result<PathBuf> {
+        let chosen = resolve_root(flag, std::env::var_os("HOME").map(PathBuf::from));
+        let is_packaged = flag.is_none()
+            && rustix::process::geteuid().is_root()
+            && service::is_root(PACKAGED_ROOT)
+            && !chosen.as_ref().is_ok_and(service::is_root);
+        if is_packaged { Ok(PathBuf::from(PACKAGED_ROOT)) } else { chosen }
+    }
+
     /// Read the configuration, and check the addresses.
     ///
     /// # Errors
     /// [`Kind::Usage`] without a root folder, [`Kind::ConfigOpen`] or [`Kind::ConfigParse`] for a bad `node.conf`.
     pub fn load(root: Option<&Path>, flags: &ListenArgs) -> Result<Config> {
-        let chosen = resolve_root(root, std::env::var_os("HOME").map(PathBuf::from));
-        let is_packaged = root.is_none()
-            && rustix::process::geteuid().is_root()
-            && service::is_root(PACKAGED_ROOT)
-            && !chosen.as_ref().is_ok_and(service::is_root);
-        let root = if is_packaged { PathBuf::from(PACKAGED_ROOT) } else { chosen? };
-
+        let root = Config::root_for(root)?;
         let file = file::read(&root)?;
         let address = |flag: Option<Listen>, text: &Option<String>, default| match flag {
             Some(listen) => Ok(listen),

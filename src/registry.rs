@@ -25,6 +25,34 @@ struct Db {
     mounted: BTreeMap<String, MountEntry>,
 }
 
+impl Db {
+    fn of_folders(root: &Path) -> Result<Db> {
+        let buckets = root.join("buckets");
+        let folders = match std::fs::read_dir(&buckets) {
+            Err(e) if e.kind() == std::io::ErrorKind::NotFound => return Ok(Db::default()),
+            folders => folders.map_err(|e| cannot_open(&buckets, &e))?,
+        };
+
+        let mut db = Db::default();
+        for folder in folders {
+            let folder = folder.map_err(|e| cannot_open(&buckets, &e))?;
+            let path = folder.path().join("wizefs.conf");
+            if !path.exists() {
+                continue;
+            }
+
+            let text = std::fs::read(&path).map_err(|e| cannot_open(&path, &e))?;
+            let conf: BucketConf = text_file::json(&text).map_err(|e| unreadable(&path, &e))?;
+            // A deleted bucket has another folder.
+            if folder.file_name() == conf.origin.as_str() {
+                let created = Created { originpath: conf.originpath, kind: conf.kind, mountpoint: String::new() };
+                db.created.insert(conf.origin, created);
+            }
+        }
+        Ok(db)
+    }
+}
+
 /// A bucket in the map `created`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct Created {
@@ -123,15 +151,16 @@ pub struct Registry {
 }
 
 impl Registry {
-    /// Read `<root>/wizedb.conf`. Without the file, there are no buckets.
+    /// Read `<root>/wizedb.conf`. Without the file, the buckets are those that have a `wizefs.conf`.
     ///
     /// # Errors
     /// [`Kind::ConfigOpen`] if it cannot be read, [`Kind::ConfigParse`] if it cannot be understood.
     pub fn open(root: &Path) -> Result<Registry> {
         let path = root.join("wizedb.conf");
         let db = match std::fs::read(&path) {
-            Ok(text) => text_file::json(&text).map_err(|e| unreadable(&path, &e))?,
-            Err(e) if e.kind() == std::io::ErrorKind::NotFound => Db::default(),
+            Ok(text) => text_file::json(&text)
+                .map_err(|e| unreadable(&path, &e).hint("move the file away, and wizefs makes it again"))?,
+            Err(e) if e.kind() == std::io::ErrorKind::NotFound => Db::of_folders(root)?,
             Err(e) => return Err(cannot_open(&path, &e)),
         };
         Ok(Registry { root: root.to_owned(), db, confs: BTreeMap::new(), own_mounts: BTreeSet::new() })

@@ -94,7 +94,8 @@ pub(crate) fn run_at(
     });
     if let Err(error) = &result {
         reporter.failed(error);
-        if error.kind == Kind::PortTaken || !has_opened && error.kind != Kind::RootLocked {
+        let is_of_settings = matches!(error.kind, Kind::PortTaken | Kind::ConfigOpen | Kind::ConfigParse);
+        if is_of_settings || !has_opened && error.kind != Kind::RootLocked {
             failed_start::announce(&Root::new(&config.root), error);
         }
     }

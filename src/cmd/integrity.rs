@@ -97,7 +97,8 @@ fn show(context: &Context, report: &Integrity) -> Result<()> {
             out.line(&format!("the chain is damaged: {what}, {}", count(report.problems.len() as u64, "problem")))?;
             out.hint(match report.problems.iter().all(|problem| problem.derived) {
                 true => "the chain itself is intact, so this repairs the rest: wizefs stop; wizefs integrity --rebuild",
-                false => "stop the node and restore the folder `ledger` from a copy, or the whole root from its offsite store: wizefs offsite rescue --help",
+                false => "stop the node and restore the folder `ledger` from a copy, or the whole root from its offsite store: wizefs offsite rescue --help. \
+                    Keep the old root, because its buckets/*/data may have newer files",
             });
             Ok(())
         }

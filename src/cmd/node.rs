@@ -3,9 +3,10 @@
 use super::Context;
 use crate::api::{NotRecordingReason, StatusReply, Trace, TraceRequest};
 use crate::client::Client;
-use crate::config::ListenArgs;
+use crate::config::{Config, ListenArgs};
 use crate::error::{Error, Kind, Result};
-use crate::root::Root;
+use crate::features::health::failed_start;
+use crate::root::{Root, RootLock};
 use crate::server::background::{self, Reporter, exit_code};
 use crate::service::Unit;
 use crate::{server, trace};
@@ -40,7 +41,7 @@ impl Args {
 /// # Errors
 /// [`Kind::RootLocked`] if a node is already running; as `server::run`.
 pub fn run(context: &Context, args: &Args) -> Result<u8> {
-    let config = context.serving_config(&args.listen)?;
+    let config = context.serving_config(&args.listen).inspect_err(|error| announce_bad_settings(context, error))?;
     if let Some(client) = Client::running(&config)? {
         args.listen.agree(|| client.get("/v1/status"))?;
         return match &args.trace {
@@ -71,6 +72,18 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
         }
     });
     super::ended(context, server::run(&config, None, &reporter)?)
+}
+
+/// A running node reports its settings itself.
+fn announce_bad_settings(context: &Context, error: &Error) {
+    // Without a root folder, there is nobody to notify.
+    let Ok(path) = Config::root_for(context.global.root.as_deref()) else { return };
+    let root = Root::new(&path);
+    if error.kind != Kind::Usage
+        && let Ok(Some(_lock)) = RootLock::take(&root)
+    {
+        failed_start::announce(&root, error);
+    }
 }
 
 /// The unit does not get the options of this command.

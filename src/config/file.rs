@@ -143,6 +143,24 @@ pub(crate) fn reset_without_ports(root: &Path) -> Result<()> {
     super::save(&path(root), b"{\"listen\": \"off\", \"grpc-listen\": \"off\"}\n", 0o644)
 }
 
+/// Where [`set_aside_if_invalid`] leaves the file.
+pub(crate) fn invalid_path(root: &Path) -> PathBuf {
+    root.join("node.conf.invalid")
+}
+
+/// Replace a file that cannot be understood by the defaults.
+pub(crate) fn set_aside_if_invalid(root: &Path) -> Result<()> {
+    match read(root) {
+        Err(error) if error.kind == Kind::ConfigParse => {}
+        other => return other.map(drop),
+    }
+
+    let moved = std::fs::rename(path(root), invalid_path(root));
+    moved.map_err(|e| Error::io(Kind::ConfigSave, "cannot move node.conf away", &e))?;
+    write_defaults(root);
+    Ok(())
+}
+
 pub(crate) fn relay(root: &Path) -> Result<Option<Relay>> {
     read(root).map(|file| file.relay)
 }

@@ -10,7 +10,7 @@ use crate::text_file;
 use jiff::civil::Date;
 use parking_lot::RwLock;
 use serde::{Deserialize, Serialize};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// The most names of one node, with the removed ones.
 const MAX_USERS: usize = 10_000;
@@ -97,6 +97,17 @@ fn entry<'a>(all: &'a mut [Stored], name: &str) -> Result<&'a mut Stored> {
     found.ok_or_else(|| Error::new(Kind::NotFound, format!("no user is called {name}")).hint("wizefs user list"))
 }
 
+fn read(path: &Path) -> Result<Vec<Stored>> {
+    match std::fs::read(path) {
+        Ok(bytes) => text_file::json(&bytes).map_err(|why| {
+            let error = Error::new(Kind::ConfigParse, format!("{} cannot be read: {why}", path.display()));
+            error.hint("restore it from a copy, and start the node again")
+        }),
+        Err(e) if e.kind() == std::io::ErrorKind::NotFound => Ok(Vec::new()),
+        Err(e) => Err(Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e)),
+    }
+}
+
 /// The users of a node.
 #[derive(Debug)]
 pub(crate) struct Users {
@@ -108,15 +119,7 @@ pub(crate) struct Users {
 impl Users {
     pub(crate) fn open(root: &Root) -> Users {
         let path = root.path().join("user-tokens");
-        let all = match std::fs::read(&path) {
-            Ok(bytes) => text_file::json(&bytes).map_err(|why| {
-                let error = Error::new(Kind::ConfigParse, format!("{} cannot be read: {why}", path.display()));
-                error.hint("restore it from a copy, and start the node again")
-            }),
-            Err(e) if e.kind() == std::io::ErrorKind::NotFound => Ok(Vec::new()),
-            Err(e) => Err(Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e)),
-        };
-        Users { path, all: RwLock::new(all) }
+        Users { all: RwLock::new(read(&path)), path }
     }
 
     /// The user of a token, which may be removed or expired.
@@ -142,11 +145,15 @@ impl Users {
             let message = format!("the token of {name} has no role, so it can also erase history");
             Problem::new(Code::TOKEN_WITHOUT_ROLE, &name, message, format!("wizefs user set {name} --role write"))
         };
-        match self.list() {
-            Ok(all) => {
+        match (self.list(), read(&self.path)) {
+            (Ok(_), Err(error)) => {
+                let error = error.hint("add or change a token with wizefs user, which writes the file again");
+                vec![Problem::unreadable("users", "tokens", "no named token will work after a restart", &error)]
+            }
+            (Ok(all), Ok(_)) => {
                 all.into_iter().filter(|it| !it.removed && it.permissions.role.is_none()).map(without_role).collect()
             }
-            Err(error) => vec![Problem::unreadable("users", "tokens", "no named token works", &error)],
+            (Err(error), _) => vec![Problem::unreadable("users", "tokens", "no named token works", &error)],
         }
     }
 

@@ -70,8 +70,9 @@ impl Plan {
         let has_entries = |folder| std::fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_some());
         if [root.wallets(), root.ledger(), root.buckets()].iter().any(has_entries) {
             let error = Error::new(Kind::Root, format!("{} has a history already", root.path().display()));
-            return Err(error
-                .hint("a rescue needs an empty root: move that folder away, or choose another one with --root DIR"));
+            let hint = "a rescue needs an empty root: move that folder away, or choose another one with --root DIR. \
+                Afterwards, copy the newer files from its buckets/*/data into the mounts";
+            return Err(error.hint(hint));
         }
         Ok(Plan { writer: Position::new()?.writer, ..Plan::default() })
     }

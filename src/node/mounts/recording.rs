@@ -87,7 +87,9 @@ impl WantedMounts<'_> {
                 place.display(),
                 bypassing.join(", ")
             );
-            let remedy = format!("restart them, or in a shell run cd \"$PWD\". Then: wizefs accept {name} --all");
+            let remedy = format!(
+                "stop them, or in a shell run cd \"$PWD\". Then: wizefs accept {name} --all, and start them again"
+            );
             return Some(Problem::new(Code::NOT_RECORDING, name, message, remedy));
         }
 

@@ -138,3 +138,15 @@ fn an_old_copy_of_the_root_reports_itself_without_a_change() {
         is_reported() { never 1 wizefs problems --json | grep 'token removals'; }; eventually is_reported",
     );
 }
+
+#[test]
+fn a_rescue_sets_invalid_settings_aside() {
+    with_store().shell(
+        "wizefs node; wizefs offsite add store --every 1; echo '{,}' > root/node.conf
+        curl -fsS --unix-socket root/node.sock -T a http://localhost/v1/buckets/docs/files/newer
+        eventually wizefs --root other offsite rescue rescue docs/newer --to back
+        pid=$(cat root/node.lock); kill $pid; eventually never 1 test -s /proc/$pid/exe; rm -r root
+
+        wizefs offsite rescue rescue 2>&1 | grep node.conf.invalid; wizefs verify docs",
+    );
+}

@@ -132,3 +132,20 @@ fn a_failed_start_is_announced_once_even_if_that_cannot_be_noted_in_the_root() {
     );
     assert_eq!(office.events("unreadable", ""), ["began"]);
 }
+
+#[test]
+fn a_start_that_fails_for_a_setting_is_announced() {
+    for mistake in ["echo '{,}' > root/node.conf", "echo no-such-account >> root/users"] {
+        let office = Office::new();
+        office.shell(&format!("wizefs stop; {mistake}; never 21 wizefs node --fg"));
+        assert_eq!(office.events("unreadable", ""), ["began"], "{mistake}");
+    }
+}
+
+#[test]
+fn lost_settings_come_back_or_are_announced() {
+    let office = Office::new();
+    office.shell("add_store; wizefs stop; rm root/wizedb.conf root/offsite/settings; wizefs node; wizefs verify docs; pass_days 1");
+    office.wait_for_problem("backup-failed", "");
+    office.shell("wizefs offsite add store --recovery root/offsite/recovery; wizefs sync --offsite");
+}

@@ -199,8 +199,7 @@ fn one_command_undoes_two_accounts_and_the_acknowledgement_survives_a_rescue() {
 
     office.shell(
         "follow 'wizefs restore [^(]*'; test $(grep -lx good root/buckets/docs/data/* | wc -l) = 210
-        acknowledge; add_store; wizefs stop; rm -r root; wizefs offsite rescue rescue
-        wizefs node --listen off --grpc-listen off; wizefs stop",
+        acknowledge; add_store; wizefs stop; rm -r root; wizefs offsite rescue rescue; wizefs stop",
     );
     assert!(!office.root.run("problems --json").stdout.contains("mass-change"));
 }

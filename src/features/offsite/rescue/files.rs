@@ -56,6 +56,12 @@ pub(super) fn fill_all(node: &Node, plan: &mut Plan, from: &Rescue) -> Result<Fi
     let lacks = filler.files.get(LACKS).map(|file| String::from_utf8_lossy(&file.bytes)).unwrap_or_default();
     filler.filled.is_incomplete = !lacks.is_empty();
     filler.filled.warnings.extend(lacks.lines().map(|line| format!("the last upload was incomplete: {line}")));
+
+    let invalid = crate::config::file::invalid_path(node.root().path());
+    if invalid.exists() {
+        let advice = format!("correct {}, rename it to node.conf, and restart the node", invalid.display());
+        filler.filled.warnings.push(format!("the saved settings are invalid, so the defaults apply: {advice}"));
+    }
     Ok(filler.filled)
 }
 

@@ -138,6 +138,7 @@ impl Source<'_> {
         if self.from.is_trial {
             crate::config::file::reset_without_ports(root.path())?;
         }
+        crate::config::file::set_aside_if_invalid(root.path())?;
         Ok(later)
     }
 
