@@ -1,11 +1,12 @@
 //! The names that programs give to lock files, temporary files and the trash. Lists fold those; the ledger has them all.
 
 /// The beginnings and ends of temporary names.
-const TEMPORARY: [(&str, &str); 22] = [
+const TEMPORARY: [(&str, &str); 23] = [
     // Microsoft Office
     ("~$", ""),
     ("~", ".tmp"),
     ("ppt", ".tmp"),
+    (".~WR", ""),
     // LibreOffice
     (".~lock.", "#"),
     ("lu", ".tmp"),

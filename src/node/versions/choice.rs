@@ -190,6 +190,8 @@ impl Job<'_> {
         let documents = Documents::new(self.ledger, past, keys.as_deref());
 
         for stored in self.names_outside(past, &documents, top, choice)? {
+            self.add_late_backups(past, &documents, (&stored, end), choice)?;
+
             let Some((folder, name)) =
                 self.opened(&stored)?.split_last().map(|(folder, name)| (folder, name.to_owned()))
             else {
@@ -209,6 +211,38 @@ impl Job<'_> {
 
         choice.chosen.sort_by_key(|row| (row.index, row.put));
         choice.chosen.dedup_by_key(|row| (row.index, row.put));
+        Ok(())
+    }
+
+    /// If an editor has kept the backup of a save for long, the index takes the next content at that path for a new document.
+    fn add_late_backups(
+        &self,
+        past: &Past,
+        documents: &Documents<'_>,
+        (path, end): (&TreePath, u64),
+        choice: &mut Choice,
+    ) -> Result<()> {
+        let mut is_next_chosen = false;
+        for held in past.entries_of(self.ledger, path, usize::MAX).map_err(errors::ledger)? {
+            let document = past.document(self.ledger, held.until, &held.path).map_err(errors::ledger)?;
+            if document.is_some_and(|document| choice.documents.contains(&document)) {
+                is_next_chosen = true;
+                continue;
+            }
+            if !is_next_chosen {
+                continue;
+            }
+
+            let last = self.ledger.transaction_at(held.until).map_err(errors::ledger)?;
+            match last.as_ref().and_then(|last| Some(&last.transaction.as_ref()?.file()?.op)) {
+                Some(FileOp::Rename { from, to }) if *from == held.path && documents.is_temporary(to)? => {
+                    self.add_companion(past, (to.clone(), end), Some(&[held.until..=held.until]), choice)?;
+                }
+                // An earlier save of the same file.
+                Some(FileOp::Put(_)) => {}
+                _ => is_next_chosen = false,
+            }
+        }
         Ok(())
     }
 

@@ -66,8 +66,17 @@ impl Job<'_> {
     }
 
     pub(super) fn end_erasure(&self) -> Result<()> {
+        let erased_xattrs = rows::key(&self.bucket.id, rows::ERASED_XATTRS, &[]);
+        // The bucket's table has had them too.
+        if !notes::scan(self.ledger, &erased_xattrs).map_err(errors::ledger)?.is_empty()
+            && let Err(error) = self.ledger.purge_local(&self.bucket.id.0)
+        {
+            // An erasure must be able to free a full disk.
+            tracing::warn!(%error, "erased attributes stay in the ledger's files until these are merged");
+        }
+
         // Later attributes of these files are kept.
-        self.ledger.clear_local(&rows::key(&self.bucket.id, rows::ERASED_XATTRS, &[])).map_err(errors::ledger)?;
+        self.ledger.clear_local(&erased_xattrs).map_err(errors::ledger)?;
         if self.erasure()? == Some(Erasure::Transaction) {
             self.ledger.purge_local(&rows::prefix(&self.bucket.id)).map_err(errors::ledger)?;
         }

@@ -15,7 +15,7 @@ use crate::node::past::PastTree;
 use crate::node::{PastMounts, errors};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use wizefs_fs::BucketPath;
-use wizefs_ledger::{BucketId, Past, Replaced, TreePath, TxId};
+use wizefs_ledger::{BucketId, FileBody, FileOp, Past, Replaced, Transaction, TreePath, TxId};
 
 /// The versions of each stored path, by why they stay and because of which other path. Those that go have no reason.
 type Plan = BTreeMap<(Option<(WhyKept, TreePath)>, TreePath), (u64, u64)>;
@@ -27,7 +27,7 @@ impl Job<'_> {
     }
 
     pub(super) fn is_put_forgotten(&self, put: &TxId) -> Result<bool> {
-        Ok(self.ledger.local(&self.forgotten_key(put)).map_err(errors::ledger)?.is_some())
+        Versions::of(self.node).is_forgotten(&self.bucket.id, put)
     }
 
     fn forgotten_key(&self, put: &TxId) -> Vec<u8> {
@@ -172,7 +172,13 @@ impl Versions<'_> {
         Holds::of(self.node).refuse(&job.bucket.id)?;
 
         let transaction = self.node.logged(txid)?.and_then(|logged| logged.transaction);
-        let content = transaction.as_ref().and_then(content_put).map(|(content, _)| content);
+        let content = match transaction.as_ref().and_then(Transaction::file) {
+            // After an erased move, only the earlier path leads to the content.
+            Some(FileBody { op: FileOp::Rename { .. }, source: Some(put), .. }) => {
+                self.node.logged(put)?.and_then(|logged| Some(content_put(&logged.transaction?)?.0))
+            }
+            _ => transaction.as_ref().and_then(content_put).map(|(content, _)| content),
+        };
         let other = match content {
             Some((size, blake3)) if size > 0 && job.is_kept(size, &blake3)? => {
                 job.needed_by(&job.past()?, &blake3, &HashSet::from([*txid]))?

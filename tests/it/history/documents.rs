@@ -188,3 +188,34 @@ fn a_restored_folder_has_the_versions_and_the_deleted_files_of_the_lost_one() {
         mv m/other m/renamed; echo saved > m/renamed; wizefs sync; wizefs restore s/other"#,
     );
 }
+
+#[test]
+fn an_erasure_takes_the_saves_of_word_for_mac_and_those_in_late_backups() {
+    run_plain_and_encrypted(
+        r#"mac() { mkdir $1.sb-{1,2}; echo $2 > $1.sb-1/.~WRD0000; mv $1 $1.sb-2/.~WRL0001; mv $1.sb-1/.~WRD0000 $1; rm -r $1.sb-*; wizefs sync; }
+        mkdir m/client; echo first > m/brief; first=$(take); mac m/brief second; second=$(take)
+        mv m/brief m/~WRL0001.tmp; echo third > m/brief; wizefs sync; mv m/brief m/client; wizefs sync; rm m/~WRL0001.tmp
+
+        wizefs list s --deleted | never 1 grep WRL
+        rm -r m/client; wizefs forget --content s/client --yes
+        for at in $first $second; do never 14 wizefs get brief s - --at $at; done"#,
+    );
+}
+
+#[test]
+fn an_erased_move_names_the_path_that_still_has_the_content() {
+    run(
+        PLAIN,
+        r#"echo secret > m/scan; wizefs sync; mv m/scan m/filed; wizefs sync; rm m/filed; wizefs sync
+        wizefs forget $(wizefs log s --json | grep '"rename"' | field txid) --yes 2>&1 | says 'content stays: s/scan'"#,
+    );
+}
+
+#[test]
+fn an_erased_attribute_leaves_the_files_of_the_ledger() {
+    run(
+        PLAIN,
+        r#"echo text > m/f; setfattr -n user.comment -v SECRETstream m/f; take; grep -rl SECRETstream root/ledger
+        rm m/f; take; wizefs forget --content s/f --yes; never 1 grep -rl SECRETstream root"#,
+    );
+}

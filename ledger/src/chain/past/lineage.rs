@@ -372,12 +372,12 @@ impl Replay<'_> {
         Ok(())
     }
 
-    /// Whether a document was renamed within its folder, and removed soon afterwards.
+    /// Whether a document was renamed within its folder or into a subfolder, as on macOS, and removed soon afterwards.
     fn is_backup(&self, removal: &Event, backup: &Event, before: &Event) -> StoreResult<bool> {
         if backup.kind != EventKind::Moved || removal.time_us.abs_diff(backup.time_us) > SAVE_US {
             return Ok(false);
         }
-        Ok(self.folder(&backup.directory)? == self.folder(&before.directory)?)
+        self.is_near(&backup.directory, &before.directory)
     }
 
     pub(super) fn place(&self, directory: &DirectoryId) -> StoreResult<Option<Name>> {

@@ -24,7 +24,7 @@ use crate::store::{Batch, Column, Read, StoreError, SyncMode, Visitor};
 use crate::transaction::{Body, FileBody, FileOp, Nodes, Transaction};
 
 /// Version of the rows. Those of another version are dropped.
-pub(super) const FORMAT: u8 = 4;
+pub(super) const FORMAT: u8 = 5;
 /// Transactions that are replayed at once, and rows from which they are written.
 pub(super) const BATCH: usize = 4_096;
 /// Rows that stay in memory while the disk does not take them.
