@@ -5,6 +5,7 @@
 
 mod ahead;
 mod changes;
+mod databases;
 mod found;
 mod kept;
 mod pass;

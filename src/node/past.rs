@@ -2,6 +2,7 @@
 
 mod children;
 mod content;
+pub(crate) mod databases;
 mod deleted;
 mod diff;
 pub(crate) mod documents;
@@ -391,7 +392,7 @@ fn put_in<'a>(id: &BucketId, logged: &'a Logged) -> Option<&'a Put> {
 }
 
 /// Whether it is a file of which only the size was recorded.
-fn is_unhashed(entry: &Entry) -> bool {
+pub(in crate::node) fn is_unhashed(entry: &Entry) -> bool {
     entry.leaf().is_some_and(|leaf| matches!(leaf.content.file(), Some((_, None))))
 }
 

@@ -4,7 +4,7 @@ use crate::api::{self, Difference};
 use crate::error::{Error, Kind, Result};
 use crate::name::pasted;
 use crate::node::chain::marks::Marks;
-use crate::node::past::restore::journals;
+use crate::node::past::databases::journals_of;
 use crate::node::{Node, OpenBucket, errors};
 use wizefs_fs::{BucketPath, Mark};
 use wizefs_ledger::Entry;
@@ -78,7 +78,7 @@ fn for_unreadable(node: &Node, bucket: &OpenBucket, path: &BucketPath, is_named:
 /// Go back to `good`, unless the file is a database with a journal. That belongs to the later content.
 fn undoing_writes(node: &Node, bucket: &OpenBucket, path: &BucketPath, good: Entry) -> Result<Remedy> {
     let name = &bucket.name;
-    for journal in journals::paths_of(path) {
+    for journal in journals_of(path) {
         // With its suffix, the name may be too long.
         let Ok(Some(found)) = bucket.fs()?.inspect(&journal) else { continue };
         if found.size == 0 {

@@ -1,6 +1,7 @@
 //! `repair`: finds what is damaged, and replaces it with the recorded content from the packs or from other nodes.
 
 use super::changes::differences;
+use super::databases::{self, Damaged};
 use super::remedy::{Remedy, remedy};
 use super::{Check, Verdict};
 use crate::api::{self, Difference, Finding};
@@ -12,7 +13,6 @@ use crate::node::versions::{Versions, unwatched};
 use crate::node::{Node, Replaced, errors};
 use std::collections::BTreeSet;
 use wizefs_fs::{AnyBucket, BucketPath};
-use wizefs_ledger::Entry;
 
 /// Compare a path with the ledger, and replace damaged and missing files. New files stay, and so do foreign ones that programs have written. What is replaced is saved
 /// below `ROOT/replaced` first.
@@ -48,7 +48,7 @@ pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> R
     let fetched = if is_copy { Copies::of(node).wait_for_copy(name, &bucket.id) } else { Ok(()) };
     let mut failures: Vec<Error> = fetched.err().into_iter().collect();
     let mut foreign: Vec<Finding> = Vec::new();
-    let mut damaged: Vec<(BucketPath, Option<Entry>)> = Vec::new();
+    let mut damaged = Damaged::new();
     for finding in found {
         let at = bucket_path(&finding.path.bytes())?;
         let is_named = at == *path || (is_file_named && links.contains(&at));
@@ -59,12 +59,15 @@ pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> R
             Remedy::Refused(error) => failures.push(error),
         }
     }
+    let mut aligned: Vec<api::Inexact> = Vec::new();
     if !is_copy && !damaged.is_empty() {
         // The repair takes owners and ACLs from the last snapshot.
         crate::node::past::record(node, name)?;
+        aligned = databases::align(node, name, &mut damaged, &mut failures)?;
     }
     let copies = Copies::of(node);
     let mut repairs = copies.repairs(&bucket, &replaced)?;
+    repairs.inexact.extend(aligned);
     let mut fetched = Vec::new();
     for (path, good) in damaged {
         if repairs.is_part_of_long_name(&path) {

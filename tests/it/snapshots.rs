@@ -1,6 +1,7 @@
 //! Snapshots: what comes back is a folder that really existed.
 
 mod busy;
+mod databases;
 mod metadata;
 mod postponed;
 mod rights;

@@ -21,6 +21,8 @@ use wizefs_fs::error::FsResult;
 use wizefs_fs::{AnyBucket, Applied, Attributes, BucketPath, FoundKind, Replacing, Restoring, Source};
 use wizefs_ledger::{BucketId, Content, Entry, Hashes, Leaf, TreePath};
 
+const EARLIER: &str = "an earlier version, because the last one was not captured";
+
 /// How long a repair of a copy waits without progress.
 const STUCK: Duration = Duration::from_secs(30);
 
@@ -127,7 +129,7 @@ impl Repairs<'_> {
     ///
     /// # Errors
     /// [`Kind::Unsupported`] if a node that is alone does not keep the content; [`Kind::Unreachable`]; as [`Replaced::save`].
-    pub(crate) fn repair(&mut self, path: &BucketPath, good: Option<Entry>) -> Result<()> {
+    pub(crate) fn repair(&mut self, path: &BucketPath, mut good: Option<Entry>) -> Result<()> {
         let name = &self.bucket.name;
         let stored = self.bucket.stored_path(path)?;
         let used = self.bucket.fs()?;
@@ -137,6 +139,11 @@ impl Repairs<'_> {
 
         let (entry, mut rights, is_alike) = self.prepare(&fs, &files, path)?;
         let marks = marks::Marks::of(&self.copies.node.ledger, &self.bucket.id);
+        if good.is_none() && !is_alike && crate::node::past::is_unhashed(&entry) {
+            // It was lost while it was being written.
+            good = marks.last_hashed(&entry, &tree_path(&stored)?)?;
+            self.inexact.extend(good.is_some().then(|| Inexact { path: path.into(), problem: EARLIER.into() }));
+        }
         if let (Some(present), Some(good)) = (entry.leaf(), good.as_ref().and_then(Entry::leaf)) {
             rights.metadata = rights.metadata.with(repaired_attributes(present, good, marks.is_found(&entry)?));
         }

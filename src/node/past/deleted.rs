@@ -1,13 +1,15 @@
 //! The deleted files of a whole tree, with those in the trash, and the last state of a deleted folder.
 
 use super::documents::Documents;
-use super::special_names::is_of_program;
+use super::special_names::{is_of_program, is_temporary};
 use super::{PastFound, PastTree};
 use crate::clock::{MINUTE, age};
 use crate::error::Result;
+use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use std::collections::{BTreeMap, HashMap};
 use std::ops::ControlFlow;
+use wizefs_fs::BucketPath;
 use wizefs_ledger::state::DirectoryId;
 use wizefs_ledger::{Event, FileOp, TreePath, TxId};
 
@@ -194,6 +196,22 @@ impl PastTree {
         Ok(search.found)
     }
 
+    /// Whether files that this tree lacks were deleted below a path, and can be restored.
+    pub(super) fn lacks_deleted(&self, node: &Node, top: &BucketPath) -> Result<bool> {
+        let now = self.latest(node)?;
+        for (path, file) in now.deleted_files(node, &now.stored_path(top)?)?.files {
+            if self.entry(node, &self.path_then(path))?.is_none() && !now.is_erased(node, &file.found)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Whether the user has erased the content of this version.
+    pub(super) fn is_erased(&self, node: &Node, file: &PastFound) -> Result<bool> {
+        Versions::of(node).is_forgotten(&self.id, &file.entry.content_txid())
+    }
+
     /// The folders that were in a deleted one before it was emptied, by the stored paths that they would have now.
     pub(super) fn deleted_folders(&self, node: &Node, stored: &TreePath) -> Result<Vec<(TreePath, PastFound)>> {
         let Some((end, _)) = self.first_removal_in(node, stored)? else { return Ok(Vec::new()) };
@@ -226,6 +244,8 @@ impl PastTree {
             let is_removal = match op {
                 Some(FileOp::Remove { path } | FileOp::Rmdir { path }) => *path != last.path,
                 Some(FileOp::Rename { from, to }) => *from != last.path && self.documents(node).is_in_trash(to),
+                // A file manager writes its notes into a folder while it empties it.
+                Some(FileOp::Put(put)) => is_temporary(self.opened_path(&put.path).as_bytes()),
                 _ => false,
             };
             if !is_removal || age(first.time_us, logged.time_us) > MINUTE {

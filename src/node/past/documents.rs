@@ -176,6 +176,14 @@ impl<'a> Documents<'a> {
         Ok(None)
     }
 
+    /// The position and the path of an entry before it went into the trash, if it is there.
+    pub(super) fn before_trash(&self, end: u64, path: &TreePath) -> Result<Option<(u64, TreePath)>> {
+        if !self.is_in_trash(path) {
+            return Ok(Some((end, path.clone())));
+        }
+        Ok(self.trashing(end, path)?.map(|trashing| (trashing.index, trashing.before)))
+    }
+
     /// The last transaction before `end` that has set a path, or a folder above it.
     fn last_change_along(&self, end: u64, path: &TreePath) -> Result<Option<Logged>> {
         let mut last: Option<Logged> = None;

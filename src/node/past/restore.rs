@@ -7,7 +7,7 @@ mod access;
 mod account;
 mod compare;
 mod export;
-pub(crate) mod journals;
+mod journals;
 mod links;
 mod moves;
 mod parents;
@@ -43,6 +43,8 @@ use wizefs_fs::sealed::KEY_FILE;
 use wizefs_fs::{AnyBucket, BucketPath, FoundKind, Purpose, Restoring};
 use wizefs_ledger::{BucketId, Content, Entry};
 use workers::Meter;
+
+const OTHERS_DELETED: &str = "it has had other files, which restore --deleted brings back";
 
 /// Gets the lines of a restore. It breaks if nobody reads them any more.
 type Report<'a> = &'a mut dyn FnMut(RestoreLine) -> ControlFlow<()>;
@@ -211,7 +213,11 @@ impl Restore<'_> {
         }
 
         let tree = tree.following(node, path, if query.follow { Follow::Always } else { Follow::IfMissing })?;
-        if query.exact || query.at.is_none() { Ok(tree) } else { tree.for_path(node, &when, path) }
+        match query.at {
+            _ if query.exact => Ok(tree),
+            Some(_) => tree.for_path(node, &when, path),
+            None => tree.for_deleted(node, path),
+        }
     }
 
     fn default_moment(&self, progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>) -> Result<String> {
@@ -234,6 +240,9 @@ impl Restore<'_> {
             result.is_folder = top.entry.is_directory();
             if !result.is_folder {
                 result.journals = journals::of_file(self.node, then, now.filter(|_| !top.was_open), self.path)?;
+            }
+            if result.is_folder && self.query.at.is_none() && then.lacks_deleted(self.node, self.path)? {
+                result.inexact.push(api::Inexact { path: self.path.into(), problem: OTHERS_DELETED.to_owned() });
             }
             if !top.was_open && then.is_partial(self.node, &top)? {
                 result.were_open.push(self.path.into());
@@ -352,6 +361,7 @@ impl Job<'_> {
         differences.extend(self.compare(top, meter)?);
         self.keep_private(&mut differences)?;
         let mut plan = self.plan(differences, path.is_root(), meter)?;
+        plan.journals.extend(self.footprint.iter().flat_map(|footprint| &footprint.unfit_journals).map(Into::into));
         plan.skipped.extend(left_out);
         self.refuse_unless_forced(&plan)?;
         Ok((plan, highest))

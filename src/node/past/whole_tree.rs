@@ -29,6 +29,17 @@ impl PastTree {
             When::Now if Versions::of(node).mode(&self.id) != VersionsMode::Off => self.stand_in(node)?,
             _ => None,
         };
+        self.or_earlier(node, snapshot, path)
+    }
+
+    /// The last state of a deleted folder, unless a database in it needs an earlier snapshot.
+    pub(super) fn for_deleted(self, node: &Node, path: &BucketPath) -> Result<PastTree> {
+        let Some(top) = self.folder(node, path)? else { return Ok(self) };
+        let snapshot = self.snapshot_for_databases(node, &top)?;
+        self.or_earlier(node, snapshot, path)
+    }
+
+    fn or_earlier(self, node: &Node, snapshot: Option<TxId>, path: &BucketPath) -> Result<PastTree> {
         let Some(snapshot) = snapshot else { return Ok(self) };
 
         let mut earlier = moment::locate(node, &self.name, &snapshot.to_string(), &mut unwatched)?;

@@ -53,3 +53,13 @@ fn a_database_that_was_not_captured_gets_no_tick() {
         wizefs restore s --at $at --to back &> said; says 'journal.*: books-wal' < said; never 1 grep ✓ said",
     );
 }
+
+#[test]
+fn a_lost_file_that_was_not_captured_returns_to_its_last_version() {
+    run(
+        "/data/books",
+        "noise 100K > good; cp good m/books; take; echo pread 5 > failing; exec 7>> m/books; echo later >&7; take; exec 7>&-
+        wizefs stop || true; rm failing root/buckets/s/data/books
+        wizefs repair s 2>&1 | says 'an earlier version'; wizefs get books s - | cmp good",
+    );
+}

@@ -62,7 +62,7 @@ fn restoring_all_deleted_files_revives_no_litter_and_skips_what_is_erased() {
         PLAIN,
         r#"mkdir -p m/{live,gone}/.git; for name in {live,gone}/.git/{HEAD,index.lock} db db-journal erased wanted; do echo $name > m/$name; done
         wizefs sync; rm m/{live,gone}/.git/index.lock m/{db-journal,erased,wanted}; echo x > m/gone/.git/config; wizefs sync; rm -r m/gone
-        wizefs forget --content s/erased -y; never 14 wizefs restore s --deleted
+        wizefs forget --content s/erased -y; never 14 wizefs restore s/erased --deleted; wizefs restore s --deleted
         [ "$(cd m; echo $(find . -type f | LC_ALL=C sort))" = './db ./gone/.git/HEAD ./gone/.git/config ./live/.git/HEAD ./wanted' ]"#,
     );
 }
@@ -84,5 +84,23 @@ fn a_file_or_folder_comes_back_from_the_trash_with_its_history() {
         r#"mkdir m/d; echo 1 > m/d/a; echo 1 > m/f; wizefs sync; trash m/d/a; trash m/d; wizefs restore s/d; has m/d/a 1
         echo 2 > m/f; wizefs sync; mv m/f m/.Trash-1000/files/f.2; wizefs sync; rm -r m/.Trash-1000/files/*
         wizefs restore s/f --deleted; mv m/f m/g; wizefs restore s/g; has m/g 1; wizefs list s --deleted --recursive --json | never 1 grep '"f"' "#,
+    );
+}
+
+#[test]
+fn an_erased_folder_does_not_come_back_with_the_deleted_files() {
+    run_plain_and_encrypted(
+        r#"mkdir -p m/client/case; echo secret > m/client/case/f; echo 1 > m/memo; wizefs sync; rm -r m/client m/memo
+        wizefs forget --content s/client --yes; wizefs restore s --deleted; [ $(ls m) = memo ]"#,
+    );
+}
+
+#[test]
+fn a_deleted_folder_comes_back_whole_or_says_what_it_lacks() {
+    run_plain_and_encrypted(
+        r#"mkdir m/{a,b}; echo 1 | tee m/{a,b}/{f,g}; wizefs sync; rm m/{a,b}/f
+        echo view > m/a/.DS_Store; echo 2 > m/b/g; wizefs sync; rm -r m/{a,b}
+        wizefs restore s/a 2>&1 | never 1 grep -e --deleted; has m/a/f 1
+        wizefs restore s/b 2>&1 | says 'restore --deleted'; has m/b/g 2"#,
     );
 }

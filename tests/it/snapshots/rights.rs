@@ -75,12 +75,12 @@ fn an_existing_destination_is_closed_or_named() {
 }
 
 #[test]
-fn undoing_an_account_takes_its_acls_back_and_names_those_of_others() {
+fn undoing_an_account_takes_its_acls_back_and_keeps_those_of_others() {
     with_acls(
         r#"is_root || exit 0
         mkdir m/d; echo good > m/f; chown 5001 m/d m/f; chmod 755 m; setfacl -m u:1234:r m/f; at=$(take)
-        setpriv --reuid 5001 sh -c 'setfacl -m u:1234:rx m/d; echo bad > m/f'; take; setfacl -x u:1234 m/f
-        wizefs restore s --at $at --by 5001 2>&1 | says 'undone: d; f'; grep good m/f; never 1 has_acl m/d"#,
+        setpriv --reuid 5001 sh -c 'setfacl -m u:1234:rx m/d; echo bad > m/f'; take; setfacl -x u:1234 m/f; chmod o-r m/d
+        wizefs restore s --at $at --by 5001 2>&1 | says 'undone: d$'; grep good m/f; never 1 has_acl m/d; never 1 has_acl m/f"#,
     );
 }
 
@@ -157,5 +157,27 @@ fn a_restore_names_restrictions_that_came_later() {
         wizefs restore s --at $at --to all 2>&1 | says 'missing in the copy: hr$'
         wizefs restore s/hr/year --at $at --to year; [ $(stat -c %a year) = 700 ]
         wizefs restore s --at $at --delete 2>&1 | says 'undone: f; hr$'"#,
+    );
+}
+
+#[test]
+fn a_deleted_file_stays_private_if_its_folder_was_opened_or_moved_since() {
+    with_acls(
+        r#"mkdir -p m/{own/case,opened,trashed,.Trash-0,same}; echo pay | tee m/{own/case,opened,trashed,same}/f
+        chmod 700 m/{own,opened,trashed,same}; take
+        rm m/{own/case,opened,same}/f; mv m/trashed/f m/.Trash-0; take
+        mv m/own/case m; chmod 755 m/opened; rmdir m/trashed; mkdir m/trashed; mv m/same m/renamed; take
+        wizefs restore s --deleted; [ $(stat -c %a m/{case,opened,trashed,renamed}/f | paste -sd,) = 600,600,600,644 ]"#,
+    );
+}
+
+#[test]
+fn the_undo_of_one_account_keeps_the_restrictions_of_another() {
+    with_acls(
+        r#"is_root || { echo 'SKIPPED, this test needs root'; exit; }
+        chmod 777 m; mkdir -m 777 m/hr; echo good | tee m/hr/rota m/memo; chmod 666 m/memo; at=$(take)
+        setpriv --reuid 2 --regid 2 --clear-groups sh -c 'rm -r m/hr; echo bad > m/memo'; take
+        mkdir -m 700 m/hr; chmod 600 m/memo; take
+        wizefs restore s --at $at --by bin; grep good m/hr/rota; grep good m/memo; [ $(stat -c %a m/{hr,memo} | paste -sd,) = 700,600 ]"#,
     );
 }

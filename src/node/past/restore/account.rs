@@ -3,6 +3,7 @@
 
 use super::content_of;
 use crate::error::{Error, Kind, Result};
+use crate::node::past::databases::{Fit, database_of, journals_of};
 use crate::node::past::deleted::Deleted;
 use crate::node::past::{PastFound, PastTree};
 use crate::node::{Node, errors};
@@ -21,6 +22,12 @@ pub(super) struct Footprint {
     pub(super) of_others: BTreeSet<Vec<u8>>,
     /// The deleted files that stay away, because their folder is not the one that has its path today.
     pub(super) of_namesakes: Vec<TreePath>,
+    /// The paths whose owners and permissions stay, because others have set them since.
+    pub(super) with_present_access: BTreeSet<Vec<u8>>,
+    /// The databases and journals that come from a snapshot, because their last versions may not fit together.
+    pub(super) from_snapshot: BTreeSet<Vec<u8>>,
+    /// The journals for which there is no such snapshot, by their decrypted paths.
+    pub(super) unfit_journals: Vec<BucketPath>,
 }
 
 fn path_of(bytes: &[u8]) -> Result<TreePath> {
@@ -59,6 +66,7 @@ impl Footprint {
             return Err(error.hint(format!("wizefs log {} shows the accounts", now.name)));
         }
         replay.spare_moved()?;
+        replay.found.align_databases(node, now)?;
         replay.add_folders()?;
         Ok(replay.found)
     }
@@ -84,12 +92,16 @@ impl Footprint {
             found.wanted.insert(stored.as_bytes().to_vec(), Some(file.found.clone()));
         }
         for (path, Deleted { found: file, .. }) in files.into_iter().filter(|_| chosen.is_empty()) {
+            if path != stored_top && now.is_erased(node, &file)? {
+                continue;
+            }
             if path != stored_top && now.documents(node).namesake(file.end, &file.stored_path)?.is_some() {
                 found.of_namesakes.push(path);
             } else {
                 found.wanted.insert(path.as_bytes().to_vec(), Some(file));
             }
         }
+        found.align_databases(node, now)?;
 
         let mut replay = Replay::new(node, Vec::new(), now, found);
         replay.add_folders()?;
@@ -97,6 +109,40 @@ impl Footprint {
             replay.add_empty_folders(&stored_top)?;
         }
         Ok(replay.found)
+    }
+
+    /// Take each wanted database and its journals from one moment.
+    fn align_databases(&mut self, node: &Node, now: &PastTree) -> Result<()> {
+        let mut journals: Vec<(BucketPath, u64)> = Vec::new();
+        for (path, wanted) in &self.wanted {
+            let path = now.opened_path(&path_of(path)?);
+            if let Some(wanted) = wanted.as_ref().filter(|_| database_of(&path).is_some()) {
+                journals.push((path, wanted.end));
+            }
+        }
+
+        for (journal, end) in journals {
+            let Some(database) = database_of(&journal) else { continue };
+            let Some(Some(wanted)) = self.wanted.get(now.stored_path(&database)?.as_bytes()) else { continue };
+            let former = now.opened_path(&wanted.stored_path);
+
+            match now.fit_of(node, &former, end.min(wanted.end))? {
+                Fit::Yes => {}
+                Fit::Unknown => self.unfit_journals.push(journal),
+                Fit::Earlier(snapshot) => {
+                    let pairs = journals_of(&database).zip(journals_of(&former));
+                    for (path, former) in pairs.chain([(database.clone(), former.clone())]) {
+                        let key = now.stored_path(&path)?.as_bytes().to_vec();
+                        let earlier = now.file_at(node, &former, snapshot.index + 1)?;
+                        if earlier.is_some() || self.wanted.contains_key(&key) {
+                            self.from_snapshot.insert(key.clone());
+                            self.wanted.insert(key, earlier);
+                        }
+                    }
+                }
+            }
+        }
+        Ok(())
     }
 
     /// The paths below a folder, each with its rest after that folder.
@@ -121,11 +167,21 @@ struct Replay<'a> {
     found: Footprint,
     /// The files that do not come back, because others have taken their paths.
     displaced: Vec<PastFound>,
+    /// The paths whose permissions or ACLs the account has set.
+    with_own_access: BTreeSet<Vec<u8>>,
 }
 
 impl<'a> Replay<'a> {
     fn new(node: &'a Node, names: Vec<String>, now: &'a PastTree, found: Footprint) -> Replay<'a> {
-        Replay { node, names, now, records: Records::default(), found, displaced: Vec::new() }
+        Replay {
+            node,
+            names,
+            now,
+            records: Records::default(),
+            found,
+            displaced: Vec::new(),
+            with_own_access: BTreeSet::new(),
+        }
     }
 
     fn add(&mut self, logged: &Logged) -> Result<()> {
@@ -144,11 +200,13 @@ impl<'a> Replay<'a> {
                 && accounts.iter().any(|account| !self.names.contains(account))
             {
                 self.add_save(put, index)?;
+                self.found.with_present_access.remove(put.path.as_bytes());
             }
             return Ok(());
         }
         match &body.op {
             FileOp::Put(put) | FileOp::Accept(put) if !accounts.is_empty() => self.add_save(put, index)?,
+            FileOp::Mkdir { path, .. } if !accounts.is_empty() => self.keep_access(path.as_bytes(), index)?,
             FileOp::Rename { from, to } => self.follow(from, to, index)?,
             FileOp::Remove { path } => {
                 // An editor moves the old file aside, and deletes it. It must not come back under that name.
@@ -164,6 +222,13 @@ impl<'a> Replay<'a> {
     }
 
     fn add_own(&mut self, op: &FileOp, index: u64) -> Result<()> {
+        let path = op.paths().0.as_bytes();
+        let sets_access = match op {
+            FileOp::Put(put) => self.before(path, index)?.is_some_and(|it| content_of(&it.entry) == Some(&put.content)),
+            op => matches!(op, FileOp::Mkdir { .. }),
+        };
+        self.with_own_access.extend(sets_access.then(|| path.to_vec()));
+
         match op {
             FileOp::Put(Put { path, .. })
             | FileOp::Accept(Put { path, .. })
@@ -185,6 +250,7 @@ impl<'a> Replay<'a> {
 
     /// Remember what a path had before the account first changed it.
     fn touch(&mut self, path: &[u8], index: u64) -> Result<()> {
+        self.found.with_present_access.remove(path);
         if !self.found.wanted.contains_key(path) {
             self.found.wanted.insert(path.to_vec(), self.before(path, index)?);
             self.found.of_others.remove(path);
@@ -214,8 +280,25 @@ impl<'a> Replay<'a> {
         let is_same =
             |found: &Option<PastFound>| found.as_ref().is_some_and(|it| content_of(&it.entry) == Some(&put.content));
 
-        if !is_same(wanted) && !is_same(&self.before(path, index)?) {
+        if is_same(&self.before(path, index)?) {
+            self.keep_access(path, index)?;
+        } else if !is_same(wanted) {
             self.leave(path);
+        }
+        Ok(())
+    }
+
+    /// Another account has set the permissions of a path. They stay, unless they may include a change that must be undone.
+    fn keep_access(&mut self, path: &[u8], index: u64) -> Result<()> {
+        let Some(wanted) = self.found.wanted.get(path) else { return Ok(()) };
+        let access = |found: &PastFound| found.entry.leaf().map(|leaf| (leaf.mode, leaf.uid, leaf.gid));
+
+        let is_changed = match (wanted, self.before(path, index)?) {
+            (Some(wanted), Some(before)) => access(wanted) != access(&before) || self.with_own_access.contains(path),
+            _ => false,
+        };
+        if !is_changed {
+            self.found.with_present_access.insert(path.to_vec());
         }
         Ok(())
     }
@@ -257,6 +340,9 @@ impl<'a> Replay<'a> {
             if !self.found.wanted.contains_key(&new)
                 && let Some(wanted) = self.found.wanted.remove(&path)
             {
+                if self.found.with_present_access.remove(&path) {
+                    self.found.with_present_access.insert(new.clone());
+                }
                 self.found.wanted.insert(new, wanted);
             }
         }

@@ -8,6 +8,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
 use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
+use crate::node::past::databases::FROM_SNAPSHOT;
 use crate::node::past::{PastFound, PastTree, is_foreign};
 use crate::node::snapshots::{Rights, RightsAt};
 use crate::parallel::in_parallel;
@@ -232,6 +233,15 @@ impl Job<'_> {
         // With `by`, each path has its own moment.
         let all = if *end == self.then.end { &self.rights } else { &RightsAt::new(self.node, &self.now.past, *end)? };
         it.rights = all.of(self.node, stored_path, entry, it.metadata.as_ref())?;
+        if let Some(footprint) = &self.footprint {
+            let path = it.path.as_bytes();
+            if let Some(present) = it.metadata.as_ref().filter(|_| footprint.with_present_access.contains(path)) {
+                it.rights.metadata = it.rights.metadata.clone().with_access_of(present);
+            }
+            if footprint.from_snapshot.contains(path) {
+                it.rights.doubt = Some(FROM_SNAPSHOT);
+            }
+        }
         if entry.is_directory() {
             it.specials = all.specials_in(self.node, stored_path, entry)?;
         }

@@ -4,14 +4,8 @@ use crate::api::WirePath;
 use crate::error::{Kind, Result};
 use crate::node::Node;
 use crate::node::past::PastTree;
+use crate::node::past::databases::{Fit, database_of, journals_of};
 use wizefs_fs::BucketPath;
-
-const SUFFIXES: [&[u8]; 2] = [b"-wal", b"-journal"];
-
-/// The paths at which a database may have a journal.
-pub(crate) fn paths_of(file: &BucketPath) -> impl Iterator<Item = BucketPath> {
-    SUFFIXES.into_iter().flat_map(|suffix| BucketPath::new([file.as_bytes(), suffix].concat()))
-}
 
 /// The hash of a file that is not empty.
 fn hash_in(node: &Node, tree: &PastTree, path: &BucketPath) -> Result<Option<[u8; 32]>> {
@@ -23,20 +17,23 @@ fn hash_in(node: &Node, tree: &PastTree, path: &BucketPath) -> Result<Option<[u8
     }
 }
 
-/// The journals of one restored file that differ between `then` and the place that it is written to.
+/// The journals of one restored file that do not fit it, or differ between `then` and the place that it is written to.
 pub(super) fn of_file(
     node: &Node,
     then: &PastTree,
     now: Option<&PastTree>,
     file: &BucketPath,
 ) -> Result<Vec<WirePath>> {
+    let is_fitting = matches!(then.fit_of(node, file, then.end)?, Fit::Yes);
     let mut journals = Vec::new();
-    for path in paths_of(file) {
+
+    for path in journals_of(file) {
         let present = match now {
             Some(now) => hash_in(node, now, &path)?,
             None => None,
         };
-        if hash_in(node, then, &path)? != present {
+        let wanted = hash_in(node, then, &path)?;
+        if wanted != present || (wanted.is_some() && !is_fitting) {
             journals.push((&path).into());
         }
     }
@@ -53,8 +50,8 @@ pub(super) fn of_uncaptured(node: &Node, then: &PastTree, file: &BucketPath) -> 
 
 /// Whether a newer file is the journal of one that `then` has.
 pub(super) fn is_of_restored(node: &Node, then: &PastTree, newer: &BucketPath) -> Result<bool> {
-    match SUFFIXES.iter().find_map(|suffix| newer.as_bytes().strip_suffix(*suffix)).map(BucketPath::new) {
-        Some(Ok(file)) => Ok(hash_in(node, then, &file)?.is_some()),
-        _ => Ok(false),
+    match database_of(newer) {
+        Some(file) => Ok(hash_in(node, then, &file)?.is_some()),
+        None => Ok(false),
     }
 }

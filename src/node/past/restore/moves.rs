@@ -1,6 +1,7 @@
 //! Lets a restore move a document instead of removing it in one place and writing it in another, which would cut its history.
 
 use super::Job;
+use super::parents::NARROWED;
 use super::steps::{Step, Steps};
 use crate::error::Result;
 use crate::name::bucket_path;
@@ -50,7 +51,9 @@ impl Job<'_> {
 
     fn move_out_of_trash(&self, steps: &mut Steps) -> Result<()> {
         for step in std::mem::take(&mut steps.put) {
-            let trashed = self.arriving(&step)?.filter(|wanted| wanted.end == self.now.end);
+            // A move would keep the permissions.
+            let is_narrowed = matches!(&step, Step::Write(write) if write.rights.doubt == Some(NARROWED));
+            let trashed = self.arriving(&step)?.filter(|wanted| wanted.end == self.now.end && !is_narrowed);
             match trashed.map(|wanted| self.intact(wanted)).transpose()?.flatten() {
                 Some(file) => steps.remove_files.push(Step::Move(file, step.path().clone())),
                 None => steps.put.push(step),

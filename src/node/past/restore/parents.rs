@@ -3,24 +3,32 @@
 use super::Job;
 use super::compare::Difference;
 use crate::error::Result;
+use crate::name::bucket_path;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::past::{PastFound, PastTree};
 use crate::node::snapshots::{RightsAt, blocked_by};
 use crate::node::{Node, errors};
 use std::collections::HashMap;
+use std::collections::hash_map::Entry as Slot;
 use wizefs_fs::{BucketPath, Metadata};
 use wizefs_ledger::{Entry, TreePath, TxId};
 
-const NARROWED: &str = "fewer permissions, because the original was in another, more private folder";
+pub(super) const NARROWED: &str = "fewer permissions, because the original was in a more private folder";
 
-/// The folders that a restore writes, each with its id.
-type Written = HashMap<BucketPath, (TxId, Metadata)>;
+/// The folders that a restore writes.
+type Written = HashMap<BucketPath, Folder>;
 
-/// The permission bits that would admit more accounts if `successor` had to protect an entry instead of `folder`.
-fn blocked_without(folder: &Metadata, successor: &Metadata, is_top: bool) -> u32 {
-    let has_other_acl = folder.access_acl().is_some_and(|acl| successor.access_acl() != Some(acl));
+struct Folder {
+    txid: TxId,
+    metadata: Metadata,
+    is_new: bool,
+}
+
+/// The permission bits that would admit more accounts to `entry` without `folder`.
+fn blocked_without(folder: &Metadata, entry: &Metadata, is_top: bool) -> u32 {
+    let has_other_acl = folder.access_acl().is_some_and(|acl| entry.access_acl() != Some(acl));
     // The top folder of a bucket admits all who use it, so any group below it is narrower.
-    let has_other_group = folder.mode & 0o001 == 0 && folder.gid != successor.gid && !is_top;
+    let has_other_group = folder.mode & 0o001 == 0 && folder.gid != entry.gid && !is_top;
     if has_other_acl || has_other_group { 0o077 } else { blocked_by(folder.mode) }
 }
 
@@ -43,59 +51,93 @@ pub(super) fn blocked_above(
     Ok(blocked & copy.mode)
 }
 
+/// Whether `successor` keeps out all accounts that could not enter `folder`.
+fn is_as_private(successor: &Metadata, folder: &Metadata) -> bool {
+    let has_same_accounts = successor.gid == folder.gid && successor.access_acl() == folder.access_acl();
+    let has_same_owner = successor.uid == folder.uid || folder.mode & 0o010 != 0;
+    has_same_accounts && has_same_owner && successor.mode & !folder.mode & 0o011 == 0
+}
+
+/// The folders above a path, the nearest first.
+fn parents_of(path: &BucketPath) -> impl Iterator<Item = BucketPath> {
+    let parent = |path: &BucketPath| path.split_last().map(|(parent, _)| parent);
+    std::iter::successors(parent(path), parent)
+}
+
 impl Job<'_> {
-    /// Narrow the permissions of missing entries that come back into another folder than their own.
+    /// Narrow the permissions of missing entries whose folders are more open than when they were deleted.
     pub(super) fn keep_private(&self, differences: &mut [Difference]) -> Result<()> {
         let mut written = Written::new();
+        let mut former_folders: HashMap<TxId, Metadata> = HashMap::new();
+
         for it in differences {
             let Some(wanted) = &it.wanted else { continue };
-            // The trash is private, whatever its files were.
-            if it.metadata.is_none() && !self.now.documents(self.node).is_in_trash(&wanted.stored_path) {
-                let blocked = self.blocked_by_former_parents(wanted, &it.path, &written)?;
-                let is_symlink = self.then.target_of(&wanted.entry).is_some();
-                if it.rights.metadata.mode & blocked != 0 && !is_symlink {
+            let is_new = it.metadata.is_none();
+            if is_new && self.then.target_of(&wanted.entry).is_none() {
+                let blocked = self.blocked_by_former_parents(it, wanted, &written, &mut former_folders)?;
+                if it.rights.metadata.mode & blocked != 0 {
                     it.rights.metadata.mode &= !blocked;
                     it.rights.doubt = Some(NARROWED);
                 }
             }
 
-            if let Some(id) = wanted.entry.directory_id() {
-                written.insert(it.path.clone(), (id, it.rights.metadata.clone()));
+            if wanted.entry.is_directory() {
+                let folder = Folder { txid: wanted.entry.txid, metadata: it.rights.metadata.clone(), is_new };
+                written.insert(it.path.clone(), folder);
             }
         }
         Ok(())
     }
 
-    /// Compare the former parents with those of `path`, up to the first that is the same folder.
-    fn blocked_by_former_parents(&self, wanted: &PastFound, path: &BucketPath, written: &Written) -> Result<u32> {
-        let past = &self.now.past;
-        let mut former_path = wanted.stored_path.clone();
-        let mut path = path.clone();
-        let mut blocked = 0;
+    /// What the folders that have changed since have blocked, unless one of the present folders does the same.
+    fn blocked_by_former_parents(
+        &self,
+        it: &Difference,
+        wanted: &PastFound,
+        written: &Written,
+        former_folders: &mut HashMap<TxId, Metadata>,
+    ) -> Result<u32> {
+        let (node, past) = (self.node, &self.now.past);
+        let Some((end, former_path)) = self.now.documents(node).before_trash(wanted.end, &wanted.stored_path)? else {
+            return Ok(0);
+        };
 
-        while let Some((above, _)) = former_path.split().filter(|(above, _)| !above.is_root()) {
-            former_path = above;
-            path = path.split_last().map_or(BucketPath::ROOT, |(parent, _)| parent);
-            let Some(former) = past.entry(&self.node.ledger, wanted.end, &former_path).map_err(errors::ledger)? else {
-                break;
+        let mut parents: Vec<(BucketPath, Option<TxId>)> = Vec::new();
+        for path in parents_of(&it.path) {
+            let txid = match written.get(&path) {
+                Some(folder) => Some(folder.txid),
+                None => self.now.entry(node, &tree_path(&path)?)?.map(|entry| entry.txid),
             };
-            let id = match written.get(&path) {
-                Some((id, _)) => Some(*id),
-                None => self.now.entry(self.node, &tree_path(&path)?)?.as_ref().and_then(Entry::directory_id),
-            };
-            if id == former.directory_id() {
-                break;
+            parents.push((path, txid));
+        }
+
+        let mut blocked = 0;
+        for path in parents_of(&bucket_path(former_path.as_bytes())?).filter(|path| !path.is_root()) {
+            let path = tree_path(&path)?;
+            let Some(former) = past.entry(&node.ledger, end, &path).map_err(errors::ledger)? else { break };
+            match parents.iter().find(|(_, txid)| *txid == Some(former.txid)) {
+                // It has come back too, and was narrowed if that was needed.
+                Some((same, _)) if written.get(same).is_some_and(|folder| folder.is_new) => break,
+                Some(_) => continue,
+                None => {}
             }
 
-            let successor = match written.get(&path) {
-                Some((_, metadata)) => metadata.clone(),
-                None => self.files.metadata(&path).map_err(errors::fs)?,
+            let mut present: Vec<Metadata> = Vec::new();
+            for (path, _) in &parents {
+                present.push(match written.get(path) {
+                    Some(folder) => folder.metadata.clone(),
+                    None => self.files.metadata(path).map_err(errors::fs)?,
+                });
+            }
+            let folder = match former_folders.entry(former.txid) {
+                Slot::Occupied(known) => known.into_mut(),
+                Slot::Vacant(slot) => {
+                    slot.insert(RightsAt::new(node, past, end)?.of(node, &path, &former, present.first())?.metadata)
+                }
             };
-            let folder = RightsAt::new(self.node, past, wanted.end)?
-                .of(self.node, &former_path, &former, Some(&successor))?
-                .metadata;
-            let still_blocked = if folder.has_accounts_of(&successor) { blocked_by(successor.mode) } else { 0 };
-            blocked |= blocked_without(&folder, &successor, false) & !still_blocked;
+            if !present.iter().any(|successor| is_as_private(successor, folder)) {
+                blocked |= blocked_without(folder, &it.rights.metadata, false);
+            }
         }
         Ok(blocked)
     }
