@@ -152,5 +152,6 @@ fn versions(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
         (0, None) => format!("wizefs versions {name}/PATH shows which versions of a file are kept"),
         _ => Versions::of(node).remedy(name)?,
     };
-    Ok(Some(Problem::new(Code::VERSIONS_MISSING, name, format!("{name}: {why}"), remedy)))
+    let problem = Problem::new(Code::VERSIONS_MISSING, name, format!("{name}: {why}"), remedy);
+    Ok(Some(if Versions::of(node).is_storing(name)? { problem.after(10 * MINUTE) } else { problem }))
 }

@@ -138,9 +138,16 @@ impl Versions<'_> {
         self.state_of(&repository)
     }
 
+    /// Whether present contents only wait for the keeper, as in a new copy.
+    pub(in crate::node) fn is_storing(&self, name: &BucketName) -> Result<bool> {
+        let tally = self.repository(&self.named(name)?)?.tally();
+        Ok(tally.unkept > 0 && tally.obstacle == Obstacle::None)
+    }
+
     /// What to do about the present contents that are not kept.
     pub(in crate::node) fn remedy(&self, name: &BucketName) -> Result<String> {
         Ok(match self.repository(&self.named(name)?)?.tally().obstacle {
+            Obstacle::None => format!("wizefs sync {name}"),
             Obstacle::Unreadable => format!("wizefs verify {name} names those files"),
             Obstacle::Disk => "free some space on the disk of the root folder".to_owned(),
             _ => format!(
