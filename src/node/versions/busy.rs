@@ -229,7 +229,9 @@ impl Job<'_> {
     /// Look for busy files again, if the packs have changed enough.
     pub(super) fn limit_busy_files(&self) -> Result<()> {
         let mut retention = self.repository.retention();
-        let capacity = retention.usual_capacity.min(self.repository.space());
+        let space = self.repository.space();
+        // With a store, nothing is swept, so the usual capacity is not measured.
+        let capacity = if self.has_store() { space } else { retention.usual_capacity.min(space) };
         let bytes = self.crowding_bytes();
         let now_us = api::now_us();
 

@@ -104,3 +104,11 @@ fn a_busy_file_leaves_room_for_other_saves_while_the_store_is_away() {
         mv away store; wizefs sync --offsite; wizefs offsite rescue rescue docs/db --to back; cmp db back/db",
     );
 }
+
+#[test]
+fn a_rescued_root_keeps_each_version_of_a_busy_file() {
+    with_store().shell(
+        "rm -r root; wizefs offsite rescue rescue
+        for n in 1 2 3 4 5; do noise 100K $n > db; wizefs put db docs; wizefs sync --strict; done",
+    );
+}
