@@ -17,7 +17,8 @@ use std::cell::LazyCell;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use wizefs_fs::{AnyBucket, MountEntry, UnmountError, clear_stale_mount};
+use std::time::Duration;
+use wizefs_fs::{AnyBucket, Mount, MountEntry, UnmountError, clear_stale_mount};
 
 /// Finishes the mounts that have ended without a request to the node.
 pub(crate) static MOUNT_WATCHER: Worker<Node> = Worker {
@@ -32,6 +33,20 @@ pub(crate) static MOUNT_WATCHER: Worker<Node> = Worker {
 
 /// The lifecycle lock, if other requests may have it while files are hashed.
 type Yielding<'a, 'n> = Option<&'a mut MutexGuard<'n, ()>>;
+
+/// A single `stat` makes a mount busy for a moment, and no process is found for it.
+fn unmount_patiently(mut mount: Mount) -> std::result::Result<Option<Mount>, Box<(Mount, UnmountError)>> {
+    for pause_ms in [10, 50, 200] {
+        match mount.unmount().map_err(|failed| *failed) {
+            Err((busy, UnmountError::Busy { holders, mounts })) if holders.is_empty() && mounts.is_empty() => {
+                mount = busy
+            }
+            result => return result.map_err(Box::new),
+        }
+        std::thread::sleep(Duration::from_millis(pause_ms));
+    }
+    mount.unmount()
+}
 
 impl Node {
     /// Unmount a bucket, then settle and seal the changes made through the mount.
@@ -119,7 +134,7 @@ impl Node {
             clear_aborted(&mounted);
         }
 
-        let in_use = match mounted.mount.unmount().map_err(|failed| *failed) {
+        let in_use = match unmount_patiently(mounted.mount).map_err(|failed| *failed) {
             Ok(in_use) => in_use,
             Err((mount, UnmountError::Busy { .. })) if lazy && mount.detach().is_ok() => Some(mount),
             Err((mount, error)) => {
