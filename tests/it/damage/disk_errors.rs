@@ -58,8 +58,9 @@ fn a_database_that_was_not_captured_gets_no_tick() {
 fn a_lost_file_that_was_not_captured_returns_to_its_last_version() {
     run(
         "/data/books",
-        "noise 100K > good; cp good m/books; take; echo pread 5 > failing; exec 7>> m/books; echo later >&7; take; exec 7>&-
-        wizefs stop || true; rm failing root/buckets/s/data/books
+        "wizefs unmount s; wizefs delete s --yes; mkdir data; wizefs create s --from data; up m
+        noise 100K > good; cp good m/books; take; echo pread 5 > failing; exec 7>> m/books; echo later >&7; take
+        kill_node; exec 7>&-; rm failing; mv data gone; mkdir data; wizefs mount s m --new-backing
         wizefs repair s 2>&1 | says 'an earlier version'; wizefs get books s - | cmp good",
     );
 }
