@@ -31,16 +31,15 @@ fn a_put_comes_after_the_last_close() {
 #[test]
 fn many_writes_of_a_file_at_rest_are_one_put() {
     let driver = Driver::new();
-    let mut times = vec![Instant::now()];
+    let begun = Instant::now();
     for i in 0..100 {
         driver.write("a", &[i]).unwrap();
-        times.push(Instant::now());
     }
 
-    // A busy machine may pause this thread until the file has rested.
-    let pauses = times.windows(3).filter(|times| times[2] - times[0] >= Duration::from_millis(100)).count();
+    // The rest begins with the first close, so it may end during the writes on a busy machine.
+    let rests = begun.elapsed().div_duration_f64(Duration::from_millis(100)) as usize;
     let reported = driver.reported();
-    assert!((1..=1 + pauses).contains(&reported.len()) && reported.iter().all(|op| op == "put a"), "{reported:?}");
+    assert!((1..=1 + rests).contains(&reported.len()) && reported.iter().all(|op| op == "put a"), "{reported:?}");
     driver.assert_recorded_is_there();
 }
 
