@@ -79,7 +79,7 @@ impl Copies<'_> {
         let Some(Choice { snapshot, differences, .. }) = rollback.choose()? else {
             let warning = format!(
                 "{name} has no recent snapshot that is complete here, so files that were open may be inconsistent. \
-                 This takes the last snapshot that has a database: wizefs restore {name}/FOLDER --at {} --delete",
+                 This takes the last snapshot that has a database: wizefs restore {name}/FOLDER --at {} --to DIR",
                 crate::clock::timestamp(latest.time_us)
             );
             return Ok((!snapshots.has_only_commands(latest.index..u64::MAX)?).then_some(warning));
