@@ -35,6 +35,7 @@ mod trusted_clock;
 mod undone;
 
 pub(crate) use archives::Archives;
+pub(crate) use busy::MAX_BUSY_GAP;
 pub(crate) use hold::Holds;
 pub(super) use keeper::KEEPER;
 pub(crate) use remote::{COPY_IS_BEHIND, Remote};

@@ -3,6 +3,8 @@
 //! The new home states the changes that lead back, and its copy then follows them like any others. So this needs no key of an
 //! encrypted bucket, can be repeated after a crash, and is over before a program can write. Later saves remain as versions.
 
+mod databases;
+
 use super::{Copies, sink};
 use crate::api;
 use crate::error::{Result, listed};
@@ -76,25 +78,30 @@ impl Copies<'_> {
             return Ok(None);
         }
 
-        let Some(Choice { snapshot, differences, .. }) = rollback.choose()? else {
-            let warning = format!(
+        let _protection = Versions::of(self.node).protect(&bucket.id);
+        let mut warnings: Vec<String> = Vec::new();
+        let mut is_exact = true;
+        if let Some(Choice { snapshot, differences, .. }) = rollback.choose()? {
+            if !differences.is_empty() {
+                warnings.push(rollback.run(name, &snapshot, &differences)?);
+                rollback.past = self.past_of(&bucket.id)?;
+            }
+            let unsure: Vec<String> =
+                snapshots.unsure_paths(&snapshot)?.iter().map(|path| format!("{name}/{path}")).collect();
+            if !unsure.is_empty() {
+                let paths = named(bucket, &unsure);
+                warnings.push(format!("the snapshot could not capture {paths}, which may not fit the other files"));
+            }
+        } else if !snapshots.has_only_commands(latest.index..u64::MAX)? {
+            is_exact = false;
+            warnings.push(format!(
                 "{name} has no recent snapshot that is complete here, so files that were open may be inconsistent. \
                  This takes the last snapshot that has a database: wizefs restore {name}/FOLDER --at {} --to DIR",
                 crate::clock::timestamp(latest.time_us)
-            );
-            return Ok((!snapshots.has_only_commands(latest.index..u64::MAX)?).then_some(warning));
-        };
+            ));
+        }
 
-        let mut warnings: Vec<String> = Vec::new();
-        if !differences.is_empty() {
-            warnings.push(rollback.run(name, &snapshot, &differences)?);
-        }
-        let unsure: Vec<String> =
-            snapshots.unsure_paths(&snapshot)?.iter().map(|path| format!("{name}/{path}")).collect();
-        if !unsure.is_empty() {
-            let paths = named(bucket, &unsure);
-            warnings.push(format!("the snapshot could not capture {paths}, which may not fit the other files"));
-        }
+        warnings.extend(rollback.align_databases(name, &latest, is_exact)?);
         Ok((!warnings.is_empty()).then(|| warnings.join("; ")))
     }
 
@@ -304,6 +311,23 @@ impl Rollback<'_> {
     }
 
     fn run(&self, name: &BucketName, snapshot: &Snapshot, differences: &[Difference]) -> Result<String> {
+        let paths: Vec<String> = differences.iter().map(|difference| format!("{name}/{}", difference.path)).collect();
+        let block = self.copies.node.height();
+        let time = crate::clock::timestamp(snapshot.time_us);
+        let warning = format!(
+            "{name} is back at its snapshot of {time}. Later contents and permissions are undone: {}. wizefs diff {name} {} {block} lists them, \
+             and wizefs restore PATH --at {block} brings one back",
+            named(self.bucket, &paths),
+            self.snapshots.describe(name, snapshot)?.short(),
+        );
+
+        self.undo(name, snapshot, differences, &warning)?;
+        self.repeat(snapshot)?;
+        Ok(warning)
+    }
+
+    /// Give these paths what a snapshot has, and report that with `warning`.
+    fn undo(&self, name: &BucketName, snapshot: &Snapshot, differences: &[Difference], warning: &str) -> Result<()> {
         let mut changes: Vec<(Cause, FileOp)> = Vec::new();
         for Difference { path, then, now } in differences.iter().rev() {
             let path = path.clone();
@@ -317,7 +341,6 @@ impl Rollback<'_> {
 
         let node = self.copies.node;
         let rights = crate::node::snapshots::RightsAt::new(node, &self.past, snapshot.index + 1)?;
-        let mut paths: Vec<String> = Vec::new();
         for Difference { path, then, .. } in differences {
             if let Some(entry) = then {
                 let mode = match entry.mode() {
@@ -326,25 +349,13 @@ impl Rollback<'_> {
                 };
                 changes.push(self.copies.change_to(path, entry, mode));
             }
-            paths.push(format!("{name}/{path}"));
         }
 
-        let block = node.height();
-        let time = crate::clock::timestamp(snapshot.time_us);
-        let warning = format!(
-            "{name} is back at its snapshot of {time}. Later contents and permissions are undone: {}. wizefs diff {name} {} {block} lists them, \
-             and wizefs restore PATH --at {block} brings one back",
-            named(self.bucket, &paths),
-            self.snapshots.describe(name, snapshot)?.short(),
-        );
         // After a crash, the next attempt would find no difference to name.
-        self.copies.report_recovery(name, &warning)?;
+        self.copies.report_recovery(name, warning)?;
 
-        let _protection = Versions::of(node).protect(&self.bucket.id);
         self.copies.restate(name, self.bucket, changes)?;
-        Versions::of(node).keep_undone(&self.bucket.id, snapshot.index..node.ledger.size())?;
-        self.repeat(snapshot)?;
-        Ok(warning)
+        Versions::of(node).keep_undone(&self.bucket.id, snapshot.index..node.ledger.size())
     }
 
     /// State that the present tree is that of a snapshot, with its manifest.

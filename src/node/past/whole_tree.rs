@@ -2,10 +2,10 @@
 
 use super::{PastTree, moment};
 use crate::api::VersionsMode;
-use crate::clock::{DAY, age};
+use crate::clock::age;
 use crate::error::Result;
 use crate::node::snapshots::Snapshots;
-use crate::node::versions::{Versions, unwatched};
+use crate::node::versions::{MAX_BUSY_GAP, Versions, unwatched};
 use crate::node::{Node, errors};
 use crate::when::When;
 use wizefs_fs::BucketPath;
@@ -66,8 +66,7 @@ impl PastTree {
         Ok(snapshots.stand_in(&snapshots.position(self.end)?)?.map(|snapshot| snapshot.txid))
     }
 
-    /// If a busy file below `top` lacks its content: the last snapshot that has it. Such a file gets a version each day, so the search
-    /// ends after two days.
+    /// If a busy file below `top` lacks its content: the last snapshot that has it.
     fn snapshot_with_busy_files(&self, node: &Node, top: &TreePath) -> Result<Option<TxId>> {
         // Reading a content reports packs that cannot be opened.
         let busy = Versions::of(node).ever_busy(&self.id).unwrap_or_default();
@@ -79,7 +78,7 @@ impl PastTree {
         let mut earlier = snapshots.before(self.end)?;
         let newest_us = earlier.as_ref().map_or(0, |snapshot| snapshot.time_us);
 
-        while let Some(snapshot) = earlier.filter(|snapshot| age(newest_us, snapshot.time_us) < 2 * DAY) {
+        while let Some(snapshot) = earlier.filter(|snapshot| age(newest_us, snapshot.time_us) < MAX_BUSY_GAP) {
             if self.has_all(node, snapshot.index + 1, &busy, top)? {
                 return Ok(Some(snapshot.txid));
             }

@@ -12,9 +12,13 @@ use super::tally::Unkept;
 use crate::api::{self, VersionsMode};
 use crate::clock::{DAY, HOUR, age};
 use crate::error::Result;
+use crate::name::bucket_path;
 use crate::node::errors;
+use crate::node::files::ledger_paths::tree_path;
+use crate::node::past::databases::{database_of, journals_of};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::{HashMap, HashSet};
+use std::time::Duration;
 use wizefs_fs::BucketPath;
 use wizefs_ledger::state::DirectoryId;
 use wizefs_ledger::{Event, EventKind, Past, Replaced, TreePath};
@@ -32,6 +36,8 @@ const MANY_VERSIONS: u64 = 24;
 const SEVERAL_VERSIONS: u64 = 3;
 /// The number of files of which a bucket remembers that they were busy.
 const MAX_REMEMBERED: usize = 32;
+/// A busy file gets a version each day, so a search for one ends after this time.
+pub(crate) const MAX_BUSY_GAP: Duration = DAY.saturating_mul(2);
 
 /// A replaced content.
 pub(super) struct Version {
@@ -195,29 +201,70 @@ impl Job<'_> {
     /// Let the passes keep the busy files whose next version is due, and stop them when one is kept.
     pub(super) fn pace_busy_files(&self) -> Result<()> {
         let mut retention = self.repository.retention();
-        let now_us = api::now_us();
+        let mut folders: HashMap<DirectoryId, Vec<&mut BusyFile>> = HashMap::new();
+        for file in retention.busy.files.iter_mut().filter(|file| file.interval.is_some()) {
+            folders.entry(file.place.0).or_default().push(file);
+        }
 
-        for file in &mut retention.busy.files {
-            match file.due_from {
-                None if file.interval.is_some_and(|interval| age(now_us, file.kept_us).as_secs() >= interval) => {
-                    file.due_from = Some(self.ledger.size());
-                }
-                Some(due_from) if self.has_kept_put(&file.path, due_from)? => {
-                    file.kept_us = now_us;
-                    file.due_from = None;
-                }
-                _ => {}
-            }
+        for files in folders.into_values() {
+            self.pace_folder(files)?;
         }
         self.repository.save_retention(self.ledger, &retention)
     }
 
-    /// Whether the content at a stored path is kept, and was put from a position on.
-    fn has_kept_put(&self, path: &[u8], from: u64) -> Result<bool> {
-        let Ok(path) = TreePath::new(path) else { return Ok(false) };
-        let Some(entry) = self.ledger.entry(&self.bucket.id, &path).map_err(errors::ledger)? else { return Ok(false) };
-        let Some((size, blake3)) = entry.hashed() else { return Ok(false) };
-        Ok(self.is_kept(size, &blake3)? && self.index_of(&entry.content_txid())?.is_none_or(|index| index >= from))
+    /// The files of a folder get their versions together, because a database is useless with the journal of another moment.
+    fn pace_folder(&self, files: Vec<&mut BusyFile>) -> Result<()> {
+        let now_us = api::now_us();
+        let interval = files.iter().filter_map(|file| file.interval).max().unwrap_or(0);
+        let mut kept_us = files.iter().map(|file| file.kept_us).min().unwrap_or(now_us);
+        let mut due_from = files.iter().find_map(|file| file.due_from);
+
+        match due_from {
+            None if age(now_us, kept_us).as_secs() >= interval => due_from = Some(self.ledger.size()),
+            Some(from) if self.has_new_versions(&files, from)? => {
+                kept_us = now_us;
+                due_from = None;
+            }
+            _ => {}
+        }
+
+        for file in files {
+            file.kept_us = kept_us;
+            file.due_from = due_from;
+        }
+        Ok(())
+    }
+
+    /// Whether all these files are kept as of one moment, and one of them was put from a position on.
+    fn has_new_versions(&self, files: &[&mut BusyFile], from: u64) -> Result<bool> {
+        let past = self.past()?;
+        let paths: Vec<BucketPath> = files.iter().map(|file| bucket_path(&file.path)).collect::<Result<_>>()?;
+        let end = match &paths[..] {
+            [only] if !self.is_part_of_database(only)? => past.end(),
+            _ => self.needed_from()?.min(past.end()),
+        };
+
+        let mut is_new = false;
+        for path in &paths {
+            let Some(entry) = past.entry(self.ledger, end, &tree_path(path)?).map_err(errors::ledger)? else {
+                continue;
+            };
+            let Some((size, blake3)) = entry.hashed() else { continue };
+            if !self.is_kept(size, &blake3)? {
+                return Ok(false);
+            }
+            is_new |= self.index_of(&entry.content_txid())?.is_none_or(|index| index >= from);
+        }
+        Ok(is_new)
+    }
+
+    fn is_part_of_database(&self, path: &BucketPath) -> Result<bool> {
+        for other in journals_of(path).chain(database_of(path)) {
+            if self.ledger.entry(&self.bucket.id, &tree_path(&other)?).map_err(errors::ledger)?.is_some() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// The bytes that cannot leave the disk. An offsite store takes the others, unless it is away.

@@ -1,5 +1,6 @@
 //! What gives way when the versions of a bucket are full, and what is left after years.
 
+use crate::cluster::machines;
 use crate::disk_full::disk;
 use crate::failing_disk::library;
 use crate::root::TestRoot;
@@ -206,4 +207,53 @@ fn small_files_get_copies_and_versions_beside_photos_also_under_a_hold() {
         wizefs bucket hold s case; for n in $(seq 21 26); do noise 1100K $n > m/photo$n; done; wizefs sync
         for n in 1 2 3; do noise 100K held $n > m/contract1; good=$(take); done
         echo spoilt > m/contract1; wizefs sync; wizefs get contract1 s - --at $good | cmp - <(noise 100K held 3)"#);
+}
+
+/// Both files of a database have become busy. `write N` overwrites them, and leaves them open.
+const BUSY_DATABASE: &str = r#"wizefs bucket versions s --space 8M
+    overwrite() { noise $2 $3 | python3 -c "import os, sys; os.pwrite($1, sys.stdin.buffer.read(), 0)"; }
+    write() { overwrite 7 150K $1; overwrite 8 120K $1; }
+    is_from() { cmp $1/db <(noise 150K $2) && cmp $1/db-wal <(noise 120K $2); }
+    for n in $(seq 24); do noise 150K $n > m/db; noise 120K $n > m/db-wal; wizefs sync > /dev/null; done
+    wizefs bucket versions s 2>&1 | says 'busy .*db-wal'; exec 7<> m/db 8<> m/db-wal
+"#;
+
+// docs: VERSIONS#space
+#[test]
+fn a_busy_database_and_its_journal_get_their_versions_in_one_snapshot() {
+    run(&format!(
+        r#"{BUSY_DATABASE} day 1 1; wizefs sync
+        # Paced one by one, the two files would be half a day apart from here on.
+        overwrite 7 150K alone; wizefs sync; day 1 13; write both; wizefs sync
+
+        day 2 2; wizefs sync; write due; wizefs sync
+        write late; wizefs sync; moment=$(now); write last; wizefs sync
+        wizefs restore s --at $moment --to back; is_from back due"#
+    ));
+}
+
+// docs: VERSIONS#snapshots
+#[test]
+fn a_takeover_returns_a_busy_database_to_its_last_version_and_keeps_later_documents() {
+    let Some(_) = TestRoot::with_fuse() else { return };
+    let roots = machines(&["office", "lab", "vault"]);
+    let [office, lab, vault] = [0, 1, 2].map(|number| roots[number].path("").display().to_string());
+
+    // The nodes restart to get the clock. The journal then changes too fast to be copied.
+    let script = format!(
+        r#"for root in {lab} {vault} {office}; do wizefs --root $root stop; wizefs --root $root node; done; eventually up m
+        {BUSY_DATABASE} wizefs sync --copies 3
+        python3 -c '
+import itertools, os
+for n in itertools.count(): os.pwrite(8, b"%d" % n, 0); open("begun", "w")' & writer=$!
+        trap "kill $writer || true" EXIT; eventually test -e begun
+        overwrite 7 150K later; wizefs sync; eventually cmp m/db {lab}/buckets/s/data/db
+        day 0 2; echo late > m/letter; wizefs sync; eventually grep late {lab}/buckets/s/data/letter
+        later=$(take); kill_node
+
+        export WIZEFS_ROOT={lab}; eventually wizefs hand s lab --force 2> said; says 'the database s/db is back' < said
+        up new; is_from new 24; grep late new/letter; wizefs verify s
+        wizefs get db s - --at $later | cmp - <(noise 150K later)"#
+    );
+    run_with_clock(&roots[0], &script);
 }
