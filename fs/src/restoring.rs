@@ -80,6 +80,11 @@ fn set_below(vfs: &dyn Vfs, path: &BucketPath, set: SetAttr) -> FsResult<()> {
     result
 }
 
+fn metadata_of(bucket: &LoopbackBucket, path: &BucketPath) -> FsResult<Metadata> {
+    let (inode, stat) = bucket.find(path)?;
+    Metadata::readable(inode.fd()?, &stat, inode.id)
+}
+
 impl Restoring {
     /// Begin to change `bucket`.
     ///
@@ -111,8 +116,15 @@ impl Restoring {
     /// # Errors
     /// `ENOENT`.
     pub fn metadata(&self, path: &BucketPath) -> FsResult<Metadata> {
-        let (inode, stat) = self.inner.find(path)?;
-        Metadata::readable(inode.fd()?, &stat, inode.id)
+        metadata_of(&self.inner, path)
+    }
+
+    /// The same for a bucket that need not accept changes. `None` for a zip bucket.
+    ///
+    /// # Errors
+    /// `ENOENT`.
+    pub fn metadata_in(bucket: &AnyBucket, path: &BucketPath) -> FsResult<Option<Metadata>> {
+        bucket.inner().map(|inner| metadata_of(inner, path)).transpose()
     }
 
     /// Look at what a listing of the [stored](AnyBucket::stored) files has found.

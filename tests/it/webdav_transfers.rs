@@ -293,4 +293,10 @@ fn a_copy_is_as_private_as_its_original() {
     );
     assert_eq!(rest.transfer("COPY", "docs/own", "/dav/docs/copy", ""), 201);
     rest.root.shell("diff <(getfacl -cn m/own m/own/f) <(getfacl -cn m/copy m/copy/f); wizefs verify docs");
+
+    rest.root.shell(
+        "wizefs unmount docs; wizefs mount docs m --read-only; wizefs create other; mkdir o; wizefs mount other o",
+    );
+    assert_eq!(rest.transfer("COPY", "docs/own", "/dav/other/copy", ""), 201);
+    rest.root.shell("diff <(getfacl -cn m/own m/own/f) <(getfacl -cn o/copy o/copy/f)");
 }

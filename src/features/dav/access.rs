@@ -9,8 +9,7 @@ use wizefs_fs::{BucketPath, Metadata, Replacing, Restoring, Source};
 pub(super) fn of(node: &Node, name: &BucketName, path: &BucketPath) -> Result<Option<Metadata>> {
     let bucket = node.bucket(name)?;
     let fs = bucket.fs()?;
-    let Ok(files) = Restoring::of(&fs) else { return Ok(None) };
-    files.metadata(&bucket.stored_path(path)?).map(Some).map_err(errors::fs)
+    Restoring::metadata_in(&fs, &bucket.stored_path(path)?).map_err(errors::fs)
 }
 
 /// The copy keeps its owner.
