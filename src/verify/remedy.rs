@@ -6,7 +6,8 @@ use crate::name::pasted;
 use crate::node::chain::marks::Marks;
 use crate::node::past::databases::journals_of;
 use crate::node::{Node, OpenBucket, errors};
-use wizefs_fs::{BucketPath, Mark};
+use rustix::io::Errno;
+use wizefs_fs::{BucketPath, FoundKind, Mark};
 use wizefs_ledger::Entry;
 
 /// What a repair puts at a path.
@@ -79,10 +80,11 @@ fn for_unreadable(node: &Node, bucket: &OpenBucket, path: &BucketPath, is_named:
 fn undoing_writes(node: &Node, bucket: &OpenBucket, path: &BucketPath, good: Entry) -> Result<Remedy> {
     let name = &bucket.name;
     for journal in journals_of(path) {
-        // With its suffix, the name may be too long.
-        let Ok(Some(found)) = bucket.fs()?.inspect(&journal) else { continue };
-        if found.size == 0 {
-            continue;
+        match bucket.fs()?.inspect(&journal) {
+            Ok(Some(found)) if found.size > 0 || found.kind == FoundKind::Unreadable => {}
+            Ok(_) => continue,
+            Err(error) if error.errno() == Errno::NAMETOOLONG => continue,
+            Err(error) => return Ok(Remedy::Refused(errors::cannot("inspect", name, &journal, error))),
         }
 
         let folder = path.split_last().map_or(BucketPath::ROOT, |(folder, _)| folder);

@@ -9,6 +9,7 @@ use crate::error::{Result, listed};
 use crate::features::evidence;
 use crate::name::bucket_path;
 use crate::node::chain::notes::Notes;
+use crate::node::past::databases::journals_of;
 use crate::node::snapshots::Snapshots;
 use crate::node::{Foreign, errors};
 use crate::package::exceptions::{Code, Exceptions};
@@ -232,9 +233,8 @@ impl Export {
     /// Whether the part is a single SQLite database, whose last transactions are in a file beside it.
     fn lacks_journal(&self) -> Result<bool> {
         let path = self.then.opened_path(&self.top.stored_path);
-        for end in [&b"-wal"[..], b"-journal"].into_iter().filter(|_| !self.top.entry.is_directory()) {
+        for journal in journals_of(&path).filter(|_| !self.top.entry.is_directory()) {
             // The longer name may be invalid.
-            let Ok(journal) = bucket_path(&[path.as_bytes(), end].concat()) else { continue };
             if self.then.stored_path(&journal).is_ok() && self.then.find(&self.node, &journal)?.is_some() {
                 return Ok(true);
             }
