@@ -2,6 +2,7 @@
 
 use super::settings::{self, Settings};
 use crate::error::{Error, Kind, Result};
+use crate::name::pasted;
 use crate::root::Root;
 use crate::text_file;
 use crate::web::Certificates;
@@ -18,7 +19,7 @@ const KEY_CHARS: usize = 74;
 
 #[derive(Clone)]
 pub(crate) struct Recovery {
-    pub(super) identity: Identity,
+    pub(crate) identity: Identity,
     pub(crate) store: Option<String>,
     pub(crate) region: Option<String>,
     /// The verifier key of the log.
@@ -99,7 +100,12 @@ impl Recovery {
     }
 
     pub(crate) fn load(root: &Root) -> Result<Recovery> {
-        Recovery::read(&Recovery::path(root))
+        Recovery::read(&Recovery::path(root)).map_err(|error| {
+            error.hint(format!(
+                "replace it with your recovery file: install -m 600 FILE {}",
+                pasted(Recovery::path(root))
+            ))
+        })
     }
 
     pub(crate) fn save(&self, root: &Root) -> Result<()> {

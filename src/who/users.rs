@@ -117,8 +117,15 @@ pub(crate) struct Users {
 }
 
 impl Users {
+    /// The name of their file in the root.
+    pub(crate) const FILE: &str = "user-tokens";
+
+    pub(crate) fn are_valid(file: &[u8]) -> bool {
+        text_file::json::<Vec<Stored>>(file).is_ok()
+    }
+
     pub(crate) fn open(root: &Root) -> Users {
-        let path = root.path().join("user-tokens");
+        let path = root.path().join(Users::FILE);
         Users { all: RwLock::new(read(&path)), path }
     }
 

@@ -150,3 +150,23 @@ fn a_rescue_sets_invalid_settings_aside() {
         wizefs offsite rescue rescue 2>&1 | grep node.conf.invalid; wizefs verify docs",
     );
 }
+
+#[test]
+fn damaged_tokens_are_reported_and_do_not_replace_those_in_the_store() {
+    with_store().shell(
+        "wizefs node; wizefs user add ann --role read; wizefs sync --offsite; cp root/user-tokens good
+        truncate -s 9 root/user-tokens; echo later > b; wizefs put b docs; wizefs sync --offsite
+        never 1 wizefs problems | grep 'no named token'
+
+        wizefs stop; rm -r root; wizefs offsite rescue rescue; cmp good root/user-tokens; wizefs get b docs - | cmp - b",
+    );
+}
+
+#[test]
+fn the_hint_for_a_damaged_key_of_the_store_resumes_the_backup() {
+    with_store().shell(
+        r#"truncate -s 9 root/offsite/recovery; wizefs node; echo later > b; wizefs put b docs
+        never 2 wizefs sync --offsite 2> said; cp rescue FILE; eval "$(grep -o -m 1 'install [^;]*' said)"
+        wizefs sync --offsite; wizefs offsite rescue rescue docs/b --to back; cmp b back/b"#,
+    );
+}
