@@ -109,10 +109,13 @@ impl Cluster<'_> {
         let name = &other.name;
         let answers = links.heard(other.number).0;
 
+        let restart = format!("on {name}, start the node if it is stopped, and run wizefs doctor");
         let remedy = if answers && links.fitness(other.number).is_only_skewed() {
             "run date on both machines, and set the wrong clock: sudo timedatectl set-ntp true".to_owned()
+        } else if answers {
+            restart
         } else {
-            format!("on {name}, start the node if it is stopped, and run wizefs doctor")
+            format!("{restart}. If it is gone for good: wizefs leave {name}")
         };
 
         // A node that has heard nobody since its start does not know that all is well.

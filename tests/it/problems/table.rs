@@ -471,6 +471,12 @@ rows! {
         cause: "join_other; other stop",
         repair: "advises 'on lab, start the node'; other node",
     }
+    machine_gone_for_good {
+        code: "machine-down",
+        subject: "lab",
+        cause: "join_other; other stop",
+        repair: "advises 'for good: wizefs leave lab'; wizefs leave lab --yes",
+    }
     only_copy_away {
         code: "copy-incomplete",
         subject: "docs",

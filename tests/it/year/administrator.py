@@ -14,7 +14,7 @@ from .system import require
 COMMAND = re.compile(r"wizefs ((?:'[^']*'|[^,;()'])*?)(?=\. | shows | says | names | lists |[,;()]|$)")
 ACKNOWLEDGEMENT = re.compile(r" \(to acknowledge it: wizefs (.*)\)$")
 # These conditions never hold here.
-ALTERNATIVE = re.compile(r"\. (If they are gone for good|To keep the changes).*")
+ALTERNATIVE = re.compile(r"\. (If (they are|it is) gone for good|To keep the changes).*")
 # These report an event, and stay until they are acknowledged.
 EVENTS = {"unclean-stop", "mass-change", "versions-damaged", "replica-damaged", "recovery-differs"}
 
