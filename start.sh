@@ -12,6 +12,7 @@
 #   ./start.sh bench    runs a quick round of each benchmark
 #   ./start.sh figures  measures the ledger for docs/PERFORMANCE.md: a million transactions, 100,000 mounted files; some minutes
 #   ./start.sh soak     runs an hour of load, fsx and kills, and other tests at full size; WIZEFS_SOAK_MINUTES sets the time
+#   ./start.sh fuzz     runs cargo-fuzz on the parsers, ten minutes for each target; with names, only those targets
 #   ./start.sh deb      builds the Debian package, and prints its path
 #   ./start.sh systemd  boots a Debian with the package in a container, and tests its units and fstab; some minutes
 #   ./start.sh docker   builds the container and runs the node in it

@@ -20,6 +20,8 @@ pub mod config;
 pub mod error;
 mod features;
 mod former_names;
+#[cfg(any(test, fuzzing))]
+pub mod fuzzing;
 pub mod grpc;
 mod http;
 pub mod metrics;

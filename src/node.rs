@@ -12,7 +12,7 @@ pub(crate) mod errors;
 pub(crate) mod files;
 pub(crate) mod health;
 mod listeners;
-mod mounts;
+pub(crate) mod mounts;
 pub(crate) mod past;
 mod sessions;
 mod settings;

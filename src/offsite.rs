@@ -10,7 +10,7 @@ pub(crate) mod format;
 pub(crate) mod notes;
 pub(crate) mod rebuild;
 pub(crate) mod recovery;
-mod s3;
+pub(crate) mod s3;
 pub(crate) mod settings;
 pub(crate) mod small_files;
 pub(crate) mod spool;

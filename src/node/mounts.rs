@@ -3,7 +3,7 @@
 pub(super) mod attempts;
 mod bare;
 pub(super) mod ending;
-mod fstab;
+pub(crate) mod fstab;
 pub(super) mod guard;
 pub(super) mod in_place;
 pub(super) mod mountpoint;

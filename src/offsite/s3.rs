@@ -1,6 +1,6 @@
 //! A store in an S3 bucket. The signature is in the query of each address, so no message has an address of a request.
 
-mod listing;
+pub(crate) mod listing;
 mod refusal;
 mod transfer;
 

@@ -126,7 +126,7 @@ impl Exceptions {
     }
 
     /// Add a line of that text. None if it is malformed.
-    pub(super) fn read(&mut self, line: &[u8]) -> Option<()> {
+    pub(crate) fn read(&mut self, line: &[u8]) -> Option<()> {
         let (word, rest) = str::from_utf8(line).ok()?.strip_suffix('\n')?.split_once(' ')?;
         let name = word.strip_suffix(':').unwrap_or(word);
         let (code, ..) = CODES.iter().find(|(_, known, _)| *known == name)?;

@@ -47,7 +47,9 @@ pub(crate) fn sources() -> Vec<Source> {
     let read = |path: PathBuf| {
         let text = fs::read_to_string(&path).unwrap();
         let path = path.strip_prefix(top()).unwrap().to_str().unwrap().to_owned();
-        Source { is_test: format!("/{path}").contains("/tests/") || path.starts_with("tidy/"), path, text }
+        let is_test =
+            format!("/{path}").contains("/tests/") || path.starts_with("tidy/") || path.starts_with("src/fuzzing");
+        Source { is_test, path, text }
     };
     let mut sources: Vec<Source> = found.into_iter().map(read).collect();
     let test_modules: Vec<PathBuf> = sources.iter().flat_map(Source::test_modules).collect();

@@ -12,7 +12,7 @@ pub(super) fn lines_of(root: &Path) -> Vec<(BucketName, MountRequest)> {
     String::from_utf8_lossy(&fstab).lines().filter_map(|line| parse(line, root)).collect()
 }
 
-fn parse(line: &str, root: &Path) -> Option<(BucketName, MountRequest)> {
+pub(crate) fn parse(line: &str, root: &Path) -> Option<(BucketName, MountRequest)> {
     let fields: Vec<&str> = line.split_whitespace().collect();
     let [source, place, "wizefs" | "fuse.wizefs", options, ..] = fields[..] else { return None };
     let path = |field: &str| PathBuf::from(field.replace("\\040", " "));

@@ -9,7 +9,7 @@ use xml::reader::{EventReader, XmlEvent};
 const COLD_CLASSES: [&str; 2] = ["GLACIER", "DEEP_ARCHIVE"];
 const MAX_DEPTH: usize = 16;
 
-pub(super) struct Page {
+pub(crate) struct Page {
     pub(super) objects: Vec<(String, Listed)>,
     /// What asks for the next page.
     pub(super) token: Option<String>,
@@ -26,7 +26,7 @@ fn object(mut fields: Fields) -> Option<(String, Listed)> {
 }
 
 /// `None` if the listing is invalid, or cannot be continued.
-pub(super) fn parse(body: &[u8]) -> Option<Page> {
+pub(crate) fn parse(body: &[u8]) -> Option<Page> {
     let mut open: Vec<String> = Vec::new();
     let mut of_page = Fields::new();
     let mut of_object = Fields::new();
