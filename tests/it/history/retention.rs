@@ -241,7 +241,7 @@ fn a_takeover_returns_a_busy_database_to_its_last_version_and_keeps_later_docume
 
     // The nodes restart to get the clock. The journal then changes too fast to be copied.
     let script = format!(
-        r#"for root in {lab} {vault} {office}; do wizefs --root $root stop; wizefs --root $root node; done; eventually up m
+        r#"for root in {lab} {vault} {office}; do export WIZEFS_ROOT=$root; wizefs stop; wizefs node; done; eventually up m
         {BUSY_DATABASE} wizefs sync --copies 3
         python3 -c '
 import itertools, os
