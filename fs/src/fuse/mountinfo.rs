@@ -24,7 +24,13 @@ pub struct MountEntry {
 /// # Errors
 /// `/proc/self/mountinfo` cannot be read.
 pub fn mount_table() -> std::io::Result<Vec<MountEntry>> {
-    Ok(std::fs::read("/proc/self/mountinfo")?.split(|byte| *byte == b'\n').filter_map(parse).collect())
+    Ok(parse_mount_table(&std::fs::read("/proc/self/mountinfo")?))
+}
+
+/// The mounts in a text with the format of `/proc/self/mountinfo`.
+#[doc(hidden)]
+pub fn parse_mount_table(text: &[u8]) -> Vec<MountEntry> {
+    text.split(|byte| *byte == b'\n').filter_map(parse).collect()
 }
 
 /// The mount to which a path without symbolic links leads. Mounts that others cover do not count.
@@ -37,15 +43,17 @@ pub fn mount_holding<'t>(table: &'t [MountEntry], path: &Path) -> Option<&'t Mou
     };
 
     let mut reached: Option<&MountEntry> = None;
-    loop {
+    // The table is not read at one moment and the kernel reuses ids, so the parents can form a cycle.
+    for _ in &on_path {
         let parent = reached.map(|entry| entry.id);
         let children = on_path.iter().rev().filter(|entry| parent_of(entry) == parent);
         // A lookup enters the first mount on its way.
         match children.min_by_key(|entry| entry.mountpoint.as_os_str().len()) {
             Some(child) => reached = Some(child),
-            None => return reached,
+            None => break,
         }
     }
+    reached
 }
 
 /// The mount that programs see at `path` itself.
@@ -98,6 +106,12 @@ mod tests {
             assert_eq!(mount_holding(&table, Path::new(path)).unwrap().id, id, "{path}");
         }
         assert_eq!(mount_holding(&table[..2], Path::new("/srv/docs/a")).unwrap().id, 6);
+    }
+
+    #[test]
+    fn a_reused_id_does_not_cause_an_endless_search() {
+        let table = parse_mount_table(b"5 1 0:1 / / - ext4 a\n6 5 0:2 / /a - ext4 b\n5 6 0:3 / /a/b - ext4 c\n");
+        assert_eq!(mount_holding(&table, Path::new("/a/b")), Some(&table[2]));
     }
 
     #[test]

@@ -197,6 +197,8 @@ fn decode(path: &Path, bytes: &[u8]) -> FsResult<Option<Note>> {
     }
 
     let note = bytes.get(MAGIC.len()..).and_then(|body| Note::try_from_slice(body).ok());
+    // Intents are numbered from the clock's microseconds, so a number that could overflow comes from damage.
+    let note = note.filter(|note| note.next_intent < u64::MAX / 2);
     if note.is_none() {
         tracing::warn!(path = %path.display(), "this file is damaged, so it is ignored");
     }
@@ -246,6 +248,9 @@ mod tests {
         assert_eq!(with(b"wizXes\0\x01").unwrap(), note);
         assert_eq!(with(&[0; 50]).unwrap(), None);
         assert!(with(b"wizses\0\x02").is_err());
+
+        let overflowing = (MAGIC, Note { next_intent: u64::MAX, ..note.unwrap() });
+        assert_eq!(decode(Path::new(""), &borsh::to_vec(&overflowing).unwrap()).unwrap(), None);
     }
 
     #[test]
