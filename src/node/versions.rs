@@ -148,9 +148,14 @@ impl<'n> Versions<'n> {
 
     /// Bring the new contents of a bucket to the disk. A failure keeps no change from its block: the content counts as not kept.
     pub(super) fn persist(&self, id: &BucketId) {
-        if let Some(Err(error)) = self.packs(id).map(|packs| packs.sync()) {
+        if let Err(error) = self.try_persist(id) {
             tracing::warn!(%error, "new contents may not be kept");
         }
+    }
+
+    /// As [`Versions::persist`], for a caller that is about to replace the originals.
+    pub(super) fn try_persist(&self, id: &BucketId) -> Result<()> {
+        self.repository(id)?.packs.sync().map_err(errors::fs)
     }
 
     /// Which contents of a bucket this machine keeps.

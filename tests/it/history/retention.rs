@@ -232,6 +232,22 @@ fn a_busy_database_and_its_journal_get_their_versions_in_one_snapshot() {
     ));
 }
 
+// docs: VERSIONS#space
+#[test]
+fn unrelated_busy_files_of_one_folder_each_get_a_daily_version() {
+    run(r#"wizefs bucket versions s --space 8M
+        for n in $(seq 24); do noise 150K $n > m/early; noise 120K $n > m/late; wizefs sync > /dev/null; done
+        wizefs bucket versions s 2>&1 | says 'busy .*late'
+
+        for n in 1 2 3; do
+            day $n $n; wizefs sync; noise 50K early $n > m/early; wizefs sync
+            noise 50K late $n > m/late; at[n]=$(take)
+        done
+        for n in 1 2; do
+            for name in early late; do wizefs get $name s - --at ${at[n]} | cmp - <(noise 50K $name $n); done
+        done"#);
+}
+
 // docs: VERSIONS#snapshots
 #[test]
 fn a_takeover_returns_a_busy_database_to_its_last_version_and_keeps_later_documents() {
@@ -253,6 +269,7 @@ for n in itertools.count(): os.pwrite(8, b"%d" % n, 0); open("begun", "w")' & wr
 
         export WIZEFS_ROOT={lab}; eventually wizefs hand s lab --force 2> said; says 'the database s/db is back' < said
         up new; is_from new 24; grep late new/letter; wizefs verify s
+        says 'wizefs versions s/db' < said; wizefs versions s/db
         wizefs get db s - --at $later | cmp - <(noise 150K later)"#
     );
     run_with_clock(&roots[0], &script);

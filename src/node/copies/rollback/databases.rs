@@ -7,7 +7,7 @@ use super::{Difference, Rollback};
 use crate::api::VersionsMode;
 use crate::clock::timestamp;
 use crate::error::Result;
-use crate::name::{BucketName, bucket_path};
+use crate::name::{BucketName, bucket_path, pasted};
 use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::past::databases::{database_of, journals_of};
@@ -50,8 +50,9 @@ impl Rollback<'_> {
                 Some((snapshot, differences)) => {
                     let warning = format!(
                         "the database {name}/{database} is back at its content and permissions of {}, \
-                         because no later snapshot of it is complete here",
-                        timestamp(snapshot.time_us)
+                         because no later snapshot of it is complete here. This lists its later contents: wizefs versions {}",
+                        timestamp(snapshot.time_us),
+                        pasted(format!("{name}/{database}"))
                     );
                     self.undo(name, &snapshot, &differences, &warning)?;
                     warnings.push(warning);
@@ -116,8 +117,7 @@ impl Rollback<'_> {
                 Err(error) => return Err(errors::fs(error)),
             }
         }
-        Versions::of(node).persist(&self.bucket.id);
-        Ok(())
+        Versions::of(node).try_persist(&self.bucket.id)
     }
 
     /// The last snapshot from `start` on of which all these files are here, and how they differ from it.
