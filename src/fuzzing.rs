@@ -20,12 +20,13 @@ const TARGETS: &[(&str, Setup)] = &[
     ("package", evidence::package),
     ("zip", evidence::zip),
     ("store", stored::store),
+    ("pack", stored::pack),
     ("manifest", stored::manifest),
     ("intents", stored::intents),
     ("packet", stored::packet),
     ("when", text::when),
     ("settings", text::settings),
-    ("s3-listing", text::s3_listing),
+    ("s3", text::s3),
 ];
 
 /// A parser, and valid inputs for it.

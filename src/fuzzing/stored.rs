@@ -10,6 +10,7 @@ use wizefs_cluster::stake::Packet;
 use wizefs_fs::Metadata;
 use wizefs_fs::intent::{Intent, Intents, Record};
 use wizefs_fs::manifest::{Manifest, Part};
+use wizefs_fs::packs::Import;
 use wizefs_fs::recover::Session;
 
 /// Steps and parts of a base. An input is not compressed, because few mutations would get past zstd.
@@ -32,6 +33,27 @@ pub(super) fn store(samples: &Path) -> Target {
             Some((name, waiting)) => format::is_own_name(&name) && waiting.until_us() > 0,
             None => false,
         })
+    })
+}
+
+/// The scan of a damaged pack. An input is a record, and gets a correct checksum of its header. An intact record follows it.
+pub(super) fn pack(_: &Path) -> Target {
+    let piece = [b'a'; 100];
+    let record =
+        |kind: u8, body: &[u8]| borsh::to_vec(&(b"wzv1", kind, blake3::hash(&piece).as_bytes(), body)).unwrap();
+    let seeds = vec![record(0, &piece), record(1, &zstd::bulk::compress(&piece, 1).unwrap()), record(2, &[1; 80])];
+
+    let with_checksum = |record: &[u8]| {
+        let (header, body) = record.split_at(record.len().min(41));
+        [header, &blake3::hash(header).as_bytes()[..4], body].concat()
+    };
+    let intact = with_checksum(&seeds[0]);
+
+    Target::new(seeds, move |input| {
+        let rows = Import::rows_of("1-0000000000000001", &[&with_checksum(input), &intact[..]].concat()).unwrap();
+        let count: u32 = borsh::from_slice(&rows[..4]).unwrap();
+        assert!(count > 0);
+        count > 1
     })
 }
 

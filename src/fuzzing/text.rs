@@ -2,14 +2,19 @@
 
 use super::{Target, read};
 use crate::node::mounts::fstab;
+use crate::node::snapshots::Record;
 use crate::offsite::credentials::Credentials;
 use crate::offsite::recovery::Recovery;
-use crate::offsite::s3::listing;
+use crate::offsite::s3::transfer::Reply;
+use crate::offsite::s3::{listing, refusal};
 use crate::offsite::settings::Address;
 use crate::package::exceptions::Exceptions;
 use crate::when::When;
 use crate::who::Users;
+use reqwest::StatusCode;
+use reqwest::header::HeaderMap;
 use std::path::Path;
+use wizefs_fs::fuse::{mount_holding, parse_mount_table};
 use wizefs_ledger::Policy;
 
 fn bytes_of(texts: &[&str]) -> Vec<Vec<u8>> {
@@ -50,6 +55,8 @@ pub(super) fn settings(samples: &Path) -> Target {
         "https://storage.invalid:9000/bucket/prefix",
         "wizefs:a /my\\040docs wizefs root=/r,ro,allow_other,passfile=/p 0 0",
         "old-format 2\n",
+        "5 1 8:1 / / rw - ext4 /dev/a rw\n6 5 0:40 / /my\\040docs rw shared:1 - fuse.wizefs wizefs:a rw\n",
+        &format!(r#"{{"change":9,"since":2,"gaps":[[3,5]],"unsure":[4],"manifest":["{}",7]}}"#, "ab".repeat(32)),
     ]);
     seeds.extend(["ann.rescue", "stake.policy", "../ann/user-tokens"].map(|name| read(samples, name)));
 
@@ -63,6 +70,8 @@ pub(super) fn settings(samples: &Path) -> Target {
             Users::are_valid(input),
             fstab::parse(&text, Path::new("/r")).is_some(),
             Exceptions::default().read(input).is_some(),
+            mount_holding(&parse_mount_table(input), Path::new("/my docs/a")).is_some(),
+            Record::parse(input).is_some_and(|record| record.head().is_some()),
         ];
         results.contains(&true)
     })
@@ -82,9 +91,21 @@ fn are_credentials(input: &[u8]) -> bool {
     true
 }
 
-pub(super) fn s3_listing(_: &Path) -> Target {
+/// Listings and error replies. A server must not get control characters onto a terminal.
+pub(super) fn s3(_: &Path) -> Target {
     let page = "<?xml version='1.0' encoding='UTF-8'?><ListBucketResult xmlns='urn:a'><IsTruncated>true</IsTruncated>\
         <NextContinuationToken><![CDATA[a]]></NextContinuationToken>\
         <Contents><Key>a%2F&amp;</Key><Size>7</Size><StorageClass>GLACIER</StorageClass></Contents></ListBucketResult>";
-    Target::new(bytes_of(&[page]), |input| listing::parse(input).is_some())
+    let error = "<Error><Code>RequestTimeout</Code><Message>expecting 'auto'</Message><Endpoint>a</Endpoint></Error>";
+
+    Target::new(bytes_of(&[page, error]), |input| {
+        let mut is_retried = false;
+        for status in [StatusCode::MOVED_PERMANENTLY, StatusCode::BAD_REQUEST, StatusCode::FORBIDDEN] {
+            let reply = Reply { status, headers: HeaderMap::new(), body: input.to_vec() };
+            let error = refusal::error(&reply, "the server", "region");
+            assert!(!error.message.contains(char::is_control) && !error.hint.unwrap().contains(char::is_control));
+            is_retried |= refusal::may_pass(&reply);
+        }
+        listing::parse(input).is_some() || is_retried
+    })
 }

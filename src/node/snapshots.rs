@@ -8,7 +8,8 @@ mod rights;
 mod source;
 
 pub(crate) use first::FIRST_SNAPSHOTS;
-pub(in crate::node) use record::{Record, submit};
+pub(crate) use record::Record;
+pub(in crate::node) use record::submit;
 pub(crate) use report::{delaying_files, inspect, latest_of, replace_manifest, request};
 pub(crate) use rights::{Rights, RightsAt, blocked_by};
 

@@ -1,8 +1,8 @@
 //! A store in an S3 bucket. The signature is in the query of each address, so no message has an address of a request.
 
 pub(crate) mod listing;
-mod refusal;
-mod transfer;
+pub(crate) mod refusal;
+pub(crate) mod transfer;
 
 use super::credentials::Credentials;
 use super::settings::Settings;

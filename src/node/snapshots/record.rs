@@ -15,7 +15,7 @@ const MAX_PUTS: usize = 100;
 /// FORMAT.md describes the fields.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(in crate::node) struct Record {
+pub(crate) struct Record {
     pub(in crate::node) change: u64,
     pub(in crate::node) since: u64,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -41,7 +41,7 @@ pub(super) fn neighbour(bucket: &BucketId, key: &[u8], direction: Direction) -> 
 
 impl Record {
     /// Any node can state a value, so one that is no record is skipped.
-    pub(super) fn parse(value: &[u8]) -> Option<Record> {
+    pub(crate) fn parse(value: &[u8]) -> Option<Record> {
         serde_json::from_slice(value).ok()
     }
 
@@ -58,7 +58,7 @@ impl Record {
     }
 
     /// The head of its manifest.
-    pub(in crate::node) fn head(&self) -> Option<Part> {
+    pub(crate) fn head(&self) -> Option<Part> {
         let (hash, size) = self.manifest.as_ref()?;
         Some(Part::new(hash.parse::<Hash>().ok()?.0, *size))
     }

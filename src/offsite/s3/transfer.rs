@@ -23,10 +23,10 @@ const TICK: Duration = Duration::from_millis(100);
 /// The bytes that are handed to the connection at once.
 const CHUNK: usize = 64 << 10;
 
-pub(super) struct Reply {
-    pub(super) status: StatusCode,
-    pub(super) headers: HeaderMap,
-    pub(super) body: Vec<u8>,
+pub(crate) struct Reply {
+    pub(crate) status: StatusCode,
+    pub(crate) headers: HeaderMap,
+    pub(crate) body: Vec<u8>,
 }
 
 impl Reply {
