@@ -94,8 +94,6 @@ pub(super) struct State {
     dropping: Mutex<()>,
     /// The buckets whose missing versions are to be fetched, and whether their packs are checked first.
     fetching: Mutex<BTreeMap<BucketId, bool>>,
-    /// The new copies, which fetch the old versions when they have the present files.
-    without_history: Mutex<std::collections::BTreeSet<BucketId>>,
     /// The buckets that this machine is about to give up. `None` stands for all.
     withdrawals: Mutex<Vec<Option<BucketId>>>,
     /// The buckets that are being handed over, each with the token that cancels that.
@@ -225,7 +223,21 @@ impl<'a> Copies<'a> {
         } else {
             is_wanted || is_here && !self.is_private(&bucket)?
         };
-        if follows { self.follow_home(&name, &bucket) } else { Ok(true) }
+        if !follows {
+            return Ok(true);
+        }
+
+        let is_done = self.follow_home(&name, &bucket)?;
+        if !self.awaits_history(id)? {
+            return Ok(is_done);
+        }
+
+        // The present files come first, and the mode for versions must be known.
+        let is_ready = self.copied_or_kept(id)?.is_some() && !Versions::of(self.node).is_unasked(id)?;
+        if is_ready && self.is_home_reachable(&bucket) {
+            self.state.fetching.lock().entry(*id).or_insert(false);
+        }
+        Ok(false)
     }
 
     /// Whether this machine has a folder for a bucket. An earlier bucket of the same name does not count.
@@ -274,9 +286,6 @@ impl<'a> Copies<'a> {
                 self.make_folder(name, bucket)
             })?;
         }
-        if Versions::of(self.node).is_unasked(&bucket.id)? {
-            self.state.without_history.lock().insert(bucket.id);
-        }
         Versions::of(self.node).begin_copy(&bucket.id, || self.ask_for_keeping(bucket))?;
         let is_leaving = self.was_home(&bucket.id)? || !self.is_copy(&bucket.id)?;
         if !is_leaving {
@@ -297,9 +306,6 @@ impl<'a> Copies<'a> {
         };
         if is_done {
             self.state.metadata.complete(&bucket.id);
-            if self.state.without_history.lock().remove(&bucket.id) {
-                self.state.fetching.lock().entry(bucket.id).or_insert(false);
-            }
         }
 
         // A new home needs the snapshots most when files are missing.
@@ -383,7 +389,8 @@ impl<'a> Copies<'a> {
     fn make_folder(&self, name: &BucketName, bucket: &Bucket) -> Result<()> {
         let (size, id) = (self.node.ledger.size(), &bucket.id);
         // These rows make it a copy, so they are written before anybody can open the bucket.
-        let rows = [&sink::rows_of_new_copy(id, size)[..], &[Versions::row_of_new_copy(id)]].concat();
+        let mut rows = sink::rows_of_new_copy(id, size).to_vec();
+        rows.extend([Versions::row_of_new_copy(id), (sink::history_row(id), Some(Vec::new()))]);
         self.node.ledger.write_local(&rows).map_err(errors::ledger)?;
         let backing = self.node.registry.lock().own_backing(name, BucketKind::Loopback);
         self.node.registry.lock().make_state_dir(name)?;

@@ -144,6 +144,44 @@ fn a_copy_is_rebuilt_gives_versions_back_and_is_dropped_unless_it_is_the_last() 
 }
 
 #[test]
+fn a_former_reader_drops_its_copy_unless_it_has_the_last_one_of_a_version() {
+    let [office, lab] = &named(["office", "lab"]);
+    office.shell(
+        "for name in kept lost; do
+            wizefs create $name --copies 1; wizefs bucket readers $name lab; printf '' | wizefs put - $name/empty
+            for v in one two; do printf $name-$v | wizefs put - $name/a; wizefs sync $name --copies 2; done
+            wizefs bucket readers $name --none
+        done
+        wizefs stop; rm $(grep -rl lost-one root/versions); wizefs node; wizefs verify lost --versions || true",
+    );
+
+    lab.shell("eventually wizefs mine; wizefs delete kept --copy -y");
+    let said = lab.run_long("delete lost --copy -y").expect(1).stderr;
+    assert!(said.contains("1 old version of lost") && said.contains("name lab again"), "{said}");
+
+    office.shell("wizefs bucket readers lost lab; wizefs sync lost --copies 2");
+    lab.run_long("delete lost --copy -y").expect(0);
+    office.shell("grep -r lost-one root/versions");
+}
+
+// docs: VERSIONS#copies
+#[test]
+fn a_new_copy_fetches_the_old_versions_after_a_restart() {
+    let [office, lab] = &named(["office", "lab"]);
+    // The large file gets no versions. So the history has a gap, and the copy stays incomplete while that file is away.
+    office.shell(
+        "wizefs create docs --copies 1; wizefs bucket versions docs --space 1M
+        for v in first second; do printf $v | wizefs put - docs/a; wizefs sync; done
+        for n in 1 2; do noise 2M $n | wizefs put - docs/large; wizefs sync; done
+        wizefs stop; mv root/buckets/docs/data/large .; wizefs node; wizefs bucket copies docs 2",
+    );
+    lab.shell("eventually grep second root/buckets/docs/data/a; wizefs stop; never 1 grep -r first root/versions");
+
+    office.shell("mv large root/buckets/docs/data");
+    lab.shell("wizefs node; eventually grep -r first root/versions");
+}
+
+#[test]
 fn nothing_is_erased_while_a_hold_may_be_unknown_and_a_held_bucket_survives_force() {
     let [office, lab] = &named(["office", "lab"]);
     lab.shell(

@@ -3,7 +3,8 @@
 use super::Copies;
 use super::mirror::bucket_path;
 use super::rollback::is_key_file;
-use crate::api::VersionsMode;
+use super::sink::history_row;
+use crate::api::{self, VersionsMode};
 use crate::clock::SECOND;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -53,11 +54,22 @@ impl Elsewhere {
 }
 
 impl Copies<'_> {
-    /// Say which of these versions this machine has.
-    pub(crate) fn own_holdings(&self, id: &BucketId, items: &[Item]) -> Result<Vec<Holding>> {
+    /// Tell the node with the number `asker` which of these versions this machine has.
+    pub(crate) fn own_holdings(&self, id: &BucketId, asker: u64, items: &[Item]) -> Result<Vec<Holding>> {
         let (_, bucket) = self.bucket_by_id(id)?;
-        let mut holdings =
-            items.iter().take(PAGE).map(|item| self.holding(&bucket, item)).collect::<Result<Vec<Holding>>>()?;
+        let is_reader = match super::Readers::of(self.node).expect_reader(id, asker) {
+            Ok(()) => true,
+            Err(error) if error.kind == Kind::Unauthorised => false,
+            Err(error) => return Err(error),
+        };
+
+        let mut holdings: Vec<Holding> = Vec::new();
+        for item in items.iter().take(PAGE) {
+            // The packs also have pieces of files. Only a reader may learn whether a guessed one is there.
+            let may_know = is_reader || self.is_on_chain(id, item)?;
+            holdings.push(if may_know { self.holding(&bucket, item)? } else { Holding::Missing });
+        }
+
         if self.state.withdrawals.lock().iter().any(|bucket| bucket.is_none_or(|bucket| bucket == *id)) {
             holdings
                 .iter_mut()
@@ -65,6 +77,11 @@ impl Copies<'_> {
                 .for_each(|holding| *holding = Holding::Leaving);
         }
         Ok(holdings)
+    }
+
+    fn is_on_chain(&self, id: &BucketId, item: &Item) -> Result<bool> {
+        let puts = self.past_of(id)?.puts_with_hash(&self.node.ledger, &api::hex(&item.blake3));
+        Ok(item.size == 0 || !puts.map_err(errors::ledger)?.is_empty())
     }
 
     /// While `work` runs, report the contents of one bucket, or of all, as leaving. So two machines cannot drop the last two copies at once.
@@ -322,6 +339,20 @@ impl Copies<'_> {
         self.state.fetching.lock().contains_key(id)
     }
 
+    /// Whether this is a new copy that has not fetched the old versions yet.
+    pub(super) fn awaits_history(&self, id: &BucketId) -> Result<bool> {
+        Ok(self.node.ledger.local(&history_row(id)).map_err(errors::ledger)?.is_some())
+    }
+
+    /// A new copy has tried to fetch the old versions. That counts only if neither machine has stopped meanwhile.
+    fn end_wait_for_history(&self, id: &BucketId) -> Result<()> {
+        if !self.awaits_history(id)? || self.node.is_stopping() {
+            return Ok(());
+        }
+        self.expect_answer_of_home(&self.bucket_by_id(id)?.1)?;
+        self.node.ledger.write_local(&[(history_row(id), None)]).map_err(errors::ledger)
+    }
+
     fn check_packs(&self, id: &BucketId) -> Result<()> {
         let watch = |_| {
             self.state.updated.fetch_add(1, Ordering::Relaxed);
@@ -334,7 +365,9 @@ impl Copies<'_> {
         let requested = self.state.fetching.lock().clone();
         for (id, checks) in requested {
             let checked = if checks { self.check_packs(&id) } else { Ok(()) };
-            if let Err(error) = self.fetch_versions(&id).and(checked) {
+            let fetched = self.fetch_versions(&id);
+            let noted = self.end_wait_for_history(&id);
+            if let Err(error) = fetched.and(checked).and(noted) {
                 // Whoever has asked for them compares the versions afterwards.
                 tracing::warn!(bucket = %id, %error, "not all versions are fetched");
             }

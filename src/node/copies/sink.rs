@@ -22,6 +22,11 @@ const LAST: u8 = b'f';
 /// Row with [`HasMetadata`].
 const METADATA: u8 = b'm';
 
+/// The key of the row that a new copy has until it has fetched the old versions.
+pub(super) fn history_row(bucket: &BucketId) -> Vec<u8> {
+    bucket_key(bucket, b'h', &[])
+}
+
 /// For which paths a copy has got metadata from other nodes, or will when its marked paths are done.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum HasMetadata {

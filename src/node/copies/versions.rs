@@ -44,14 +44,6 @@ impl Copies<'_> {
         Cluster::of(self.node).reachable_others().iter().any(|node| node.wallet == bucket.record.owner)
     }
 
-    /// Whether the home says that it has all files. It also tells a machine that is no reader.
-    pub(in crate::node) fn is_home_complete(&self, bucket: &Bucket) -> Result<bool> {
-        let nodes = self.node.ledger.nodes().unwrap_or_default();
-        let Some(home) = nodes.of(&bucket.record.owner) else { return Ok(false) };
-        let reported = self.ask_for_copies(&nodes)?.remove(&home.number).unwrap_or_default();
-        Ok(matches!(reported.get(&bucket.id.to_string()), Some(Some(_))))
-    }
-
     /// Fail if the home of a bucket cannot be asked now, although it may have been heard a moment ago.
     pub(in crate::node) fn expect_answer_of_home(&self, bucket: &Bucket) -> Result<()> {
         let cluster = Cluster::of(self.node);

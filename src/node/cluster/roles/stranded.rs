@@ -254,22 +254,13 @@ impl Roles<'_> {
         let copies = Copies::of(self.node);
         let nodes = self.node.ledger.nodes().unwrap_or_default();
         let reachable = Cluster::of(self.node).reachable_others();
-        // A former reader cannot ask for single files, and the home has chosen to do without it.
-        let is_given_up =
-            bucket.record.closed || copies.is_frozen(&nodes, &bucket.id)? && copies.is_home_complete(bucket)?;
-        if is_given_up && Holds::of(self.node).get(&bucket.id)?.is_none() {
+        if bucket.record.closed && Holds::of(self.node).get(&bucket.id)?.is_none() {
             return Ok(Vec::new());
         }
 
         let name = &bucket.record.name;
         let own = self.own_name();
-        if is_given_up && !bucket.record.closed {
-            let what = format!("{name} is under a hold, and its former reader {own} cannot ask who else has its files");
-            return Ok(vec![Risk {
-                what,
-                remedy: format!("on its home, name {own} again: wizefs bucket readers {name} NODE..."),
-            }]);
-        }
+        let is_former_reader = !bucket.record.closed && copies.is_frozen(&nodes, &bucket.id)?;
 
         let mut others = copies.machines_with_files(bucket)?;
         others.retain(|node| reachable.contains(node));
@@ -283,7 +274,9 @@ impl Roles<'_> {
             if files.is_empty() && versions.is_empty() {
                 break;
             }
-            match copies.pass_versions(bucket, &node) {
+            // No machine fetches from a former reader.
+            let passed = if is_former_reader { Ok(()) } else { copies.pass_versions(bucket, &node) };
+            match passed {
                 Ok(()) => {
                     checked.push(node);
                     files = copies.files_only_here(bucket, &checked)?;
@@ -305,6 +298,9 @@ impl Roles<'_> {
             Some(home) if home.wallet == *self.node.wallet.public() => format!("on {own}: wizefs hand {name} NODE"),
             Some(home) if !reachable.contains(home) => {
                 format!("start {}; if it is gone for good: wizefs hand {name} NODE --force", home.name)
+            }
+            Some(home) if is_former_reader => {
+                format!("on {}, name {own} again: wizefs bucket readers {name} NODE...", home.name)
             }
             Some(home) if files.is_empty() => {
                 format!("on {}: wizefs bucket versions {name} on --space SIZE", home.name)
