@@ -1,5 +1,6 @@
 //! The OpenAPI document contains every route, and schemathesis finds no server errors with requests made from it.
 
+use crate::crash::parameter;
 use crate::rest::Service;
 use crate::root::{TestRoot, finish_within};
 use crate::seed::seed;
@@ -115,7 +116,7 @@ fn schemathesis() -> Option<PathBuf> {
 }
 
 /// Number of examples for each operation. `start.sh soak` uses more.
-const EXAMPLES: &str = "5";
+const EXAMPLES: u64 = 5;
 
 // docs: SECURITY#limits-of-the-services
 #[test]
@@ -130,7 +131,7 @@ fn schemathesis_finds_no_failure_of_the_server() {
     let work = rest.root.outside().join("schemathesis");
     std::fs::create_dir(&work).unwrap();
     std::fs::write(work.join("hooks.py"), include_str!("openapi_hooks.py")).unwrap();
-    let examples = std::env::var("WIZEFS_TEST_EXAMPLES").unwrap_or_else(|_| EXAMPLES.to_owned());
+    let examples = parameter("WIZEFS_TEST_EXAMPLES").unwrap_or(EXAMPLES);
     let run = Command::new(program)
         .current_dir(&work)
         .env("SCHEMATHESIS_HOOKS", "hooks")
@@ -150,12 +151,13 @@ fn schemathesis_finds_no_failure_of_the_server() {
             "--phases",
             "examples,coverage,fuzzing",
         ])
-        .args(["--max-examples", &examples, "--request-timeout", "20", "--seed", &seed().to_string(), "--no-color"])
+        .args(["--max-examples", &examples.to_string()])
+        .args(["--request-timeout", "20", "--seed", &seed().to_string(), "--no-color"])
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
-    let ran = finish_within(Duration::from_secs(900), run);
+    let ran = finish_within(Duration::from_secs(750 + 30 * examples), run);
     assert_eq!(ran.code, 0, "{}\n{}", ran.stdout, ran.stderr);
     println!("{}", ran.stdout);
     assert_eq!(rest.ask("GET", "/readyz", "", "").0, 200);

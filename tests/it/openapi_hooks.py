@@ -1,5 +1,8 @@
 """Keeps the requests of schemathesis away from the rest of the machine, and directs them to existing names."""
 
+from urllib.parse import urljoin
+
+import requests
 import schemathesis
 
 # A followed log does not end. The other fields would adopt, read or mount paths of the machine that runs this test.
@@ -36,3 +39,11 @@ def before_load_schema(context, raw_schema):
                 there = {"bucket": ["docs", "work"], "path": ["a/b.txt", "a"]}.get(parameter["name"])
                 if there and parameter["in"] == "path" and not (method == "delete" and path in ENDS):
                     parameter["schema"] = {"anyOf": [{"enum": there}, parameter["schema"]]}
+
+
+@schemathesis.hook
+def after_call(context, case, response):
+    """Fetch each offered download, as a browser does. The node refuses new ones while too many wait."""
+    if case.method.upper() == "POST" and b'"url":"/v1/downloads/' in response.content:
+        download = requests.get(urljoin(response.request.url, response.json()["url"]), timeout=20)
+        assert download.status_code < 500, download.text

@@ -10,6 +10,7 @@ use crate::role_changes::named;
 use crate::root::TestRoot;
 use crate::seed::seed;
 use crate::stake::{Consortium, NAMES, request, requested, stakes};
+use std::collections::BTreeSet;
 
 struct Version {
     file: String,
@@ -17,6 +18,8 @@ struct Version {
     content: String,
     block: u64,
     is_erased: bool,
+    /// Only a machine that is gone was allowed to have it.
+    is_gone: bool,
 }
 
 struct Model {
@@ -81,7 +84,7 @@ impl Model {
         let home = &self.roots[self.home];
         home.shell(&format!("printf {content} > {file}; eventually wizefs put {file} docs"));
         let block = home.run_long("sync --json").expect(0).json()["height"].as_u64().unwrap();
-        self.versions.push(Version { file, content, block, is_erased: false });
+        self.versions.push(Version { file, content, block, is_erased: false, is_gone: false });
     }
 
     fn name_reader(&mut self) -> usize {
@@ -107,9 +110,23 @@ impl Model {
         self.roots[new].shell("eventually wizefs sync docs --copies 2");
     }
 
+    /// A reader gets nothing that was replaced before it was named, and under stake the old home does not return.
+    fn give_up_withheld_versions(&mut self) {
+        let mut files: BTreeSet<&str> = BTreeSet::new();
+        for Version { file, block, is_gone, .. } in self.versions.iter_mut().rev() {
+            let is_replaced = !files.insert(file);
+            if is_replaced {
+                *is_gone |= self.roots[self.home].run_long(&format!("get {file} docs - --at {block}")).code != 0;
+            }
+        }
+    }
+
     fn fail_over(&mut self) {
         let new = self.name_reader();
         let old = std::mem::replace(&mut self.home, new);
+        if self.is_staked {
+            self.give_up_withheld_versions();
+        }
         self.roots[old].kill_node();
         if self.is_staked {
             self.decide(&requested(self.roots[new].run_long(&format!("leave {} -y", NAMES[old]))), Some(old));
@@ -157,11 +174,11 @@ impl Model {
     }
 
     fn expect_versions(&self) {
-        for Version { file, content, block, is_erased } in &self.versions {
+        for Version { file, content, block, is_erased, is_gone } in &self.versions {
             let read = || self.roots[self.home].run_long(&format!("get {file} docs - --at {block}"));
             if *is_erased {
                 read().expect(14);
-            } else {
+            } else if !is_gone {
                 eventually(&format!("{file} of block {block}"), || read().stdout == *content);
             }
         }
