@@ -11,7 +11,7 @@
 #   ./start.sh desktop  builds the window for the interface and its Debian package, and tries it on a virtual screen
 #   ./start.sh bench    runs a quick round of each benchmark
 #   ./start.sh figures  measures the ledger for docs/PERFORMANCE.md: a million transactions, 100,000 mounted files; some minutes
-#   ./start.sh soak     runs an hour of load, fsx and kills, and other tests at full size; WIZEFS_SOAK_MINUTES sets the time
+#   ./start.sh soak     runs the long tests at full size, for many hours; with names, only those parts
 #   ./start.sh fuzz     runs cargo-fuzz on the parsers, ten minutes for each target; with names, only those targets
 #   ./start.sh deb      builds the Debian package, and prints its path
 #   ./start.sh systemd  boots a Debian with the package in a container, and tests its units and fstab; some minutes

@@ -6,11 +6,7 @@ source scripts/lib/build.sh
 source scripts/lib/steps.sh
 source scripts/lib/tools.sh
 
-mapfile -t targets < <(sed -n 's/^    ("\([a-z0-9-]*\)", .*/\1/p' src/fuzzing.rs)
-for name in "$@"; do
-    [[ " ${targets[*]} " == *" $name "* ]] || die "$name is not a target: ${targets[*]}"
-done
-[ $# = 0 ] || targets=("$@")
+choose "$(sed -n 's/^    ("\([a-z0-9-]*\)", .*/\1/p' src/fuzzing.rs | xargs)" "$@"
 
 # The parsers have no unsafe code, and a sanitizer would need a nightly Rust.
 cargo_fuzz() {
@@ -31,7 +27,7 @@ gate "install cargo-fuzz" install_crate cargo-fuzz 0.13.2
 cp Cargo.lock tests/fuzz/
 gate "build" cargo_fuzz build
 
-for name in "${targets[@]}"; do
+for name in "${chosen[@]}"; do
     step "$name" fuzz "$name"
 done
 report

@@ -90,7 +90,7 @@ run_as_user() {
 
 expect_no_mount() { ! mounts | sed 's/^/a mount was left behind: /' | grep .; }
 
-if [[ "${CARGO_PKG_NAME:-}" != wizefs || "${1##*/}" != it-* ]]; then
+if [[ "${CARGO_PKG_NAME:-}" != wizefs || "${1##*/}" != it-* || -n "${WIZEFS_TEST_ONLY_ROOT:-}" ]]; then
     accounts=root
 elif [[ -z "${WIZEFS_TEST_EXHAUSTIVE:-}" && " $* " =~ \ ($long_as_root)\  ]]; then
     accounts=root

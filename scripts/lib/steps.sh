@@ -8,6 +8,16 @@ step_logs=()
 step_statuses=()
 step_seconds=()
 
+# choose "KNOWN..." [NAME...] sets the array `chosen` to the names, or to all known ones.
+choose() {
+    local name
+    read -ra chosen <<<"$1"
+    for name in "${@:2}"; do
+        [[ "$name" != *" "* && " $1 " == *" $name "* ]] || die "$name is not one of: ${chosen[*]}"
+    done
+    [ $# = 1 ] || chosen=("${@:2}")
+}
+
 create_logs() {
     logs="$CARGO_TARGET_DIR/logs/$(date -u +%Y%m%d-%H%M%S)-$(basename "$0" .sh)-$$"
     mkdir -p "$logs"
