@@ -56,7 +56,12 @@ impl When {
     }
 
     fn parse_at(text: &str, now: &Zoned) -> Result<When> {
-        When::read(Reader { typed: text.trim(), now, wants_start: false })
+        let reader = Reader { typed: text.trim(), now, wants_start: false };
+        match When::read(reader)? {
+            // The node could not read the text of a negative year.
+            When::Time(time) if TimeZone::UTC.to_datetime(time).year() < 0 => Err(reader.too_early()),
+            when => Ok(when),
+        }
     }
 
     fn read(reader: Reader<'_>) -> Result<When> {
@@ -110,6 +115,7 @@ fn has_form(text: &str, form: &str) -> bool {
 }
 
 /// Reads times and spans.
+#[derive(Clone, Copy)]
 struct Reader<'a> {
     /// The text for messages.
     typed: &'a str,
@@ -121,6 +127,10 @@ struct Reader<'a> {
 impl Reader<'_> {
     fn refusal(&self, problem: &str) -> Error {
         Error::new(Kind::Usage, format!("{:?} {problem}", self.typed)).hint(FORMS)
+    }
+
+    fn too_early(&self) -> Error {
+        self.refusal("is before every bucket")
     }
 
     fn future(&self) -> Error {
@@ -202,7 +212,7 @@ impl Reader<'_> {
         if text.starts_with('+') {
             return Err(self.future());
         }
-        let time = self.now.checked_sub(span.abs()).map_err(|_| self.refusal("is before every bucket"))?;
+        let time = self.now.checked_sub(span.abs()).map_err(|_| self.too_early())?;
         Ok(When::Time(time.timestamp()))
     }
 
@@ -315,6 +325,8 @@ mod tests {
             ("2026-12-2ü", "not a valid date"),
             ("7be1c09a", "12 to 64"),
             ("19000y", "before every bucket"),
+            ("3000y", "before every bucket"),
+            ("0000-01-01 00:00+02:00", "before every bucket"),
             ("", "not a block"),
             ("soon", "not a block"),
         ] {
