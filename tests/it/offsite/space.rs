@@ -12,26 +12,44 @@ const ALL_COME_BACK: &str = "all_come_back() {
     done | cmp - sums
 }";
 
+const USUAL_VERSIONS: u64 = 12;
+
+fn version_count() -> u64 {
+    parameter("WIZEFS_TEST_ROUNDS").unwrap_or(USUAL_VERSIONS)
+}
+
+/// Run a script whose work grows with the number of versions.
+#[track_caller]
+fn long_shell(root: &TestRoot, script: &str) {
+    root.try_shell(version_count().div_ceil(USUAL_VERSIONS) as u32, script).expect(0);
+}
+
 /// A root with `count` versions of 8 MiB, and space for five of them.
 fn outgrown(count: u64) -> TestRoot {
     let root = with_store();
-    root.shell(&format!(
-        "wizefs bucket versions docs --space 40M --days 0
+    long_shell(
+        &root,
+        &format!(
+            "wizefs bucket versions docs --space 40M --days 0
         for n in $(seq {count}); do
             noise 8M $n > big; sha256sum < big >> sums; wizefs put big docs; wizefs sync --offsite
         done"
-    ));
+        ),
+    );
     root
 }
 
 // docs: OFFSITE#a-history-that-outgrows-the-disk
 #[test]
 fn all_versions_come_back_through_a_small_space_also_after_a_rescue() {
-    let root = outgrown(parameter("WIZEFS_TEST_ROUNDS").unwrap_or(12));
+    let root = outgrown(version_count());
     assert!(offsite(&root)["only_there"].as_u64() > Some(50 << 20));
-    root.shell(&format!("{ALL_COME_BACK}; space=40; all_come_back; wizefs verify --versions; wizefs sync --strict"));
+    long_shell(
+        &root,
+        &format!("{ALL_COME_BACK}; space=40; all_come_back; wizefs verify --versions; wizefs sync --strict"),
+    );
     let (new, _) = drill(&root, 0);
-    new.shell(&format!("{ALL_COME_BACK}; space=40; cp {}/sums .; all_come_back", root.outside().display()));
+    long_shell(&new, &format!("{ALL_COME_BACK}; space=40; cp {}/sums .; all_come_back", root.outside().display()));
 
     // A store that is away costs no version.
     let first =
@@ -40,12 +58,15 @@ fn all_versions_come_back_through_a_small_space_also_after_a_rescue() {
     assert!(root.run(&format!("get big docs - --at {first}")).expect(60).stderr.contains("offsite store"));
     root.run_long("offsite remove").expect(60);
     root.shell("wizefs bucket hold docs Case; never 1 wizefs offsite remove --force; wizefs bucket hold docs --end");
-    root.shell(&format!(
-        "{ALL_COME_BACK}; wizefs put a docs/other; wizefs verify --versions; mv away store
+    long_shell(
+        &root,
+        &format!(
+            "{ALL_COME_BACK}; wizefs put a docs/other; wizefs verify --versions; mv away store
         for pack in root/versions/*/0*; do printf XY | dd of=$pack bs=1 seek=100000 conv=notrunc; done
         space=40; all_come_back
         wizefs bucket versions docs --space 10G; wizefs offsite remove; rm -r store; space=10000; all_come_back"
-    ));
+        ),
+    );
 }
 
 // docs: OFFSITE#a-history-that-outgrows-the-disk, OFFSITE#checking, OFFSITE#erasing
