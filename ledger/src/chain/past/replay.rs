@@ -12,7 +12,7 @@ use super::StoreResult;
 use super::calendar::Runs;
 use super::lineage::Departures;
 use super::rows::{Found, Rows, Tag, Value, trail};
-use super::search::{Stub, block_of, effects};
+use super::search::{Stub, block_of, effects, may_be_void};
 use crate::block::Block;
 use crate::chain::index::{bucket_of, bucket_prefix, index_in};
 use crate::chain::{Ledger, Space};
@@ -22,9 +22,10 @@ use crate::reserve::LOW;
 use crate::state::{BucketRecord, DirectoryId, Entry, Look, Sealed, View, row, stored};
 use crate::store::{Batch, Column, Read, StoreError, SyncMode, Visitor};
 use crate::transaction::{Body, FileBody, FileOp, Nodes, Transaction};
+use crate::wallet::PublicKey;
 
 /// Version of the rows. Those of another version are dropped.
-pub(super) const FORMAT: u8 = 5;
+pub(super) const FORMAT: u8 = 6;
 /// Transactions that are replayed at once, and rows from which they are written.
 pub(super) const BATCH: usize = 4_096;
 /// Rows that stay in memory while the disk does not take them.
@@ -208,7 +209,7 @@ impl<'a> Replay<'a> {
         let step = Step { index, txid, time_us: time_us.max(self.sealed_us(index)?), own_time_us: time_us, is_move };
         let took_effect = match transaction.body() {
             Some(Body::File(file)) => self.change(&step, &transaction, file)?,
-            Some(Body::Hand { .. }) => self.hand(&step, &transaction)?,
+            Some(Body::Hand { owner, .. }) => self.hand(&step, &transaction, owner)?,
             Some(Body::Token(_)) => true,
             _ => self.apply(&step, &transaction, None)?,
         };
@@ -220,9 +221,15 @@ impl<'a> Replay<'a> {
     }
 
     /// Replay the statement of a new home. Returns whether it took effect.
-    fn hand(&mut self, step: &Step, transaction: &Transaction) -> StoreResult<bool> {
+    fn hand(&mut self, step: &Step, transaction: &Transaction, owner: &PublicKey) -> StoreResult<bool> {
         let nodes = self.ledger.pasts.search.nodes(self.rows.store, step.index)?;
-        let took_effect = self.apply(step, transaction, nodes.as_ref())?;
+        let took_effect = match &mut self.status.record {
+            Some(record) if !may_be_void(nodes.as_ref()) => {
+                record.owner = *owner;
+                true
+            }
+            _ => self.apply(step, transaction, nodes.as_ref())?,
+        };
         self.status.change.take_if(|_| took_effect);
         Ok(took_effect)
     }

@@ -15,7 +15,7 @@ use crate::hash::TxId;
 use crate::state::apply::{ApplyError, apply};
 use crate::state::{Effect, EntryVersion, KeyRecord, Sealed, View, row, stored};
 use crate::store::{Column, Direction, Read, StoreError, Visitor};
-use crate::transaction::{Body, Envelope, Erased, NodeRecord, Nodes, Transaction};
+use crate::transaction::{Body, Envelope, Erased, Nodes, Transaction};
 
 /// An erased change of some bucket.
 #[derive(Clone, Copy, BorshSerialize, BorshDeserialize)]
@@ -78,13 +78,19 @@ impl Search {
         })?;
         for (index, nodes, txid, transaction) in statements {
             let before = lists.range(..index).next_back().map(|(_, before)| before);
-            if effects(read, &Sealed(read), before, txid, &transaction)?.is_some() {
+            if !may_be_void(before) || effects(read, &Sealed(read), before, txid, &transaction)?.is_some() {
                 lists.insert(index, nodes);
             }
         }
         *searched = end.max(*searched);
         Ok(lists.range(..end).next_back().map(|(_, nodes)| nodes.clone()))
     }
+}
+
+/// Whether a final statement must be judged again. From rules 2 on, the log has only what took effect. It could not be judged under
+/// stake either, because the agreements and the locked coins of that time are unknown.
+pub(super) fn may_be_void(nodes: Option<&Nodes>) -> bool {
+    nodes.is_none_or(|nodes| !nodes.has_rules_2())
 }
 
 /// Visit index and bytes of the entries in a part of the log.
@@ -144,11 +150,7 @@ impl View for Then<'_> {
     fn get(&self, row: &[u8]) -> StoreResult<Option<Vec<u8>>> {
         match row.first() {
             Some(&row::AUTHOR) => Ok(Some(encode(&self.sequence))),
-            // The agreements of that time are unknown, but a block has checked them. So the rules without stake judge it.
-            Some(&row::NODES) => Ok(self.nodes.map(|nodes| {
-                let list = nodes.list.iter().map(|node| NodeRecord { stake: 0, ..node.clone() }).collect();
-                encode(&(EntryVersion::V1, Nodes { list, ..nodes.clone() }))
-            })),
+            Some(&row::NODES) => Ok(self.nodes.map(|nodes| encode(&(EntryVersion::V1, nodes)))),
             Some(&row::KEY) => {
                 let record = Sealed(self.read).get(row)?.as_deref().map(stored::<KeyRecord>).transpose()?;
                 Ok(record.map(|record| encode(&KeyRecord { retired: None, ..record })))

@@ -68,6 +68,29 @@ fn a_bucket_moves_only_if_its_new_home_agrees_and_is_taken_only_from_a_removed_h
 }
 
 #[test]
+fn the_past_follows_a_takeover_by_a_node_that_has_joined_under_stake() {
+    let chain = Staked::new(&[10; 5]);
+    let ledger = chain.ledger(1);
+    let bucket = create_as(chain.ledger(5), &wallet(5), "docs");
+    chain.settle();
+
+    let mut nodes = ledger.nodes().unwrap().without(5).unwrap();
+    nodes.last = 10;
+    nodes.list.push(NodeRecord { number: 10, ..super::super::merged::nodes(&[6]).list.remove(0) });
+    chain.decide(&Request::Nodes(nodes), &[1, 2, 3, 4]).unwrap();
+
+    let owner = *wallet(1).public();
+    chain.agree(&Request::Hand { bucket, owner }, &[1, 2, 3]);
+    chain.vote_on(&[vec![chain.forged(6, Body::Hand { bucket, owner })]]).unwrap();
+    ledger.submit_own(vec![drafted(bucket, 1, put("a", 1))], &[]).unwrap();
+    chain.settle();
+
+    let present = ledger.entry(&bucket, &path("a")).unwrap().unwrap();
+    let past = ledger.past(&bucket, &mut |_| ControlFlow::Continue(())).unwrap().unwrap();
+    assert_eq!(past.entry(ledger, past.end(), &path("a")).unwrap(), Some(present));
+}
+
+#[test]
 fn only_the_home_names_the_readers() {
     let chain = Staked::new(&[10; 4]);
     let bucket = create_as(chain.ledger(1), &wallet(1), "docs");
