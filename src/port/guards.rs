@@ -117,7 +117,11 @@ pub(super) async fn reader(
     next: Next,
 ) -> Result<Response> {
     let bucket = hash_in(&String::from_utf8_lossy(&segment(request.uri(), 2)))?;
-    if Readers::of(&node).is_private(&bucket)? {
+    // A former reader needs these routes before it drops its copy. They send no content, but a stranger could abuse them.
+    let is_for_last_copy = matches!(&segment(request.uri(), 1)[..], b"holdings" | b"fetch" | b"lacking");
+    let is_open = is_for_last_copy && !node.ledger().has_strangers();
+
+    if !is_open && Readers::of(&node).is_private(&bucket)? {
         blocking(move || Readers::of(&node).expect_reader(&bucket, caller.number(&node)?)).await?;
     }
     Ok(next.run(request).await)

@@ -93,7 +93,6 @@ pub(super) fn router(node: Arc<Node>) -> Router {
         .route(VOTES_ROUTE, post(votes))
         .merge(without_stake)
         .merge(readers)
-        .merge(super::versions::router_for_members())
         .route_layer(from_fn_with_state(Arc::clone(&node), guards::single))
         .route("/peer/version", post(version))
         .route_layer(from_fn_with_state(Arc::clone(&node), guards::member));

@@ -19,27 +19,14 @@ type Shared = State<Arc<Node>>;
 
 pub(super) fn router() -> Router<Arc<Node>> {
     Router::new()
+        .route("/peer/holdings/{bucket}", post(holdings).layer(DefaultBodyLimit::max(MAX_LIST)))
         .route("/peer/settings/{bucket}/{is_successor}", post(settings))
         .route("/peer/settings/{bucket}", get(home_settings))
         .route("/peer/fetch/{bucket}/{begin}", post(fetch))
 }
 
-/// A former reader must be able to ask this before it drops its copy.
-pub(super) fn router_for_members() -> Router<Arc<Node>> {
-    Router::new().route("/peer/holdings/{bucket}", post(holdings).layer(DefaultBodyLimit::max(MAX_LIST)))
-}
-
-async fn holdings(
-    State(node): Shared,
-    Extension(caller): Extension<Caller>,
-    Path(bucket): Path<String>,
-    body: Bytes,
-) -> Result<Vec<u8>> {
-    blocking(move || {
-        let items: Vec<Item> = decode(&body)?;
-        encode(&Copies::of(&node).own_holdings(&hash_in(&bucket)?, caller.number(&node)?, &items)?)
-    })
-    .await
+async fn holdings(State(node): Shared, Path(bucket): Path<String>, body: Bytes) -> Result<Vec<u8>> {
+    blocking(move || encode(&Copies::of(&node).own_holdings(&hash_in(&bucket)?, &decode::<Vec<Item>>(&body)?)?)).await
 }
 
 async fn settings(

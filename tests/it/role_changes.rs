@@ -152,7 +152,7 @@ fn a_former_reader_drops_its_copy_unless_it_has_the_last_one_of_a_version() {
             for v in one two; do printf $name-$v | wizefs put - $name/a; wizefs sync $name --copies 2; done
             wizefs bucket readers $name --none
         done
-        wizefs stop; rm $(grep -rl lost-one root/versions); wizefs node; wizefs verify lost --versions || true",
+        wizefs stop; sed -i s/lost-one/lost-bad/ $(grep -rl lost-one root/versions); wizefs node",
     );
 
     lab.shell("eventually wizefs mine; wizefs delete kept --copy -y");

@@ -70,28 +70,6 @@ fn value(key: &str, text: &str) -> Body {
     Body::KeyValue(Pair::setting(key.as_bytes(), Some(text.as_bytes())).unwrap().remove(0))
 }
 
-#[test]
-fn only_a_reader_learns_whether_a_guessed_piece_is_kept() {
-    let all = Consortium::new();
-    let court = Court::of(&all);
-    let office = &all.roots[0];
-    office.shell("head -c 1M /dev/zero | tr '\\0' x | wizefs put - docs/b; wizefs sync");
-
-    let route = format!("/peer/holdings/{}", court.ledger.bucket_named("docs").unwrap().unwrap().id);
-    let is_kept = |size: usize| {
-        let item = ([0_u8; 32], "b", size as u64, *blake3::hash(&vec![b'x'; size]).as_bytes());
-        let body = borsh::to_vec(&vec![item]).unwrap();
-        let (address, key) = place(office);
-        let asking = async { ask(&mut court.liar.connect(address, key).await, "POST", &route, body).await.1 };
-        borsh::from_slice::<Vec<bool>>(court.liar.runtime.block_on(asking).as_ref()).unwrap()[0]
-    };
-
-    assert!(is_kept(1 << 20), "the hash of the whole file is on the chain");
-    assert!(!is_kept(256 << 10));
-    office.run_long("bucket readers docs court").expect(0);
-    assert!(is_kept(256 << 10));
-}
-
 // docs: STAKE#files
 #[test]
 fn the_routes_that_trust_a_member_are_closed_to_it() {
@@ -108,6 +86,8 @@ fn the_routes_that_trust_a_member_are_closed_to_it() {
         format!("POST /peer/metadata/{id}"),
         format!("POST /peer/compare/{id}/1"),
         format!("POST /peer/copied/{id}"),
+        format!("POST /peer/holdings/{id}"),
+        format!("POST /peer/fetch/{id}/true"),
         format!("GET /peer/lacking/{id}/true"),
         format!("GET /peer/keeping/{id}"),
     ];

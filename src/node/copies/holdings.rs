@@ -4,7 +4,8 @@ use super::Copies;
 use super::mirror::bucket_path;
 use super::rollback::is_key_file;
 use super::sink::history_row;
-use crate::api::{self, VersionsMode};
+use super::versions::is_away;
+use crate::api::VersionsMode;
 use crate::clock::SECOND;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -54,22 +55,11 @@ impl Elsewhere {
 }
 
 impl Copies<'_> {
-    /// Tell the node with the number `asker` which of these versions this machine has.
-    pub(crate) fn own_holdings(&self, id: &BucketId, asker: u64, items: &[Item]) -> Result<Vec<Holding>> {
+    /// Say which of these versions this machine has.
+    pub(crate) fn own_holdings(&self, id: &BucketId, items: &[Item]) -> Result<Vec<Holding>> {
         let (_, bucket) = self.bucket_by_id(id)?;
-        let is_reader = match super::Readers::of(self.node).expect_reader(id, asker) {
-            Ok(()) => true,
-            Err(error) if error.kind == Kind::Unauthorised => false,
-            Err(error) => return Err(error),
-        };
-
-        let mut holdings: Vec<Holding> = Vec::new();
-        for item in items.iter().take(PAGE) {
-            // The packs also have pieces of files. Only a reader may learn whether a guessed one is there.
-            let may_know = is_reader || self.is_on_chain(id, item)?;
-            holdings.push(if may_know { self.holding(&bucket, item)? } else { Holding::Missing });
-        }
-
+        let mut holdings =
+            items.iter().take(PAGE).map(|item| self.holding(&bucket, item)).collect::<Result<Vec<Holding>>>()?;
         if self.state.withdrawals.lock().iter().any(|bucket| bucket.is_none_or(|bucket| bucket == *id)) {
             holdings
                 .iter_mut()
@@ -77,11 +67,6 @@ impl Copies<'_> {
                 .for_each(|holding| *holding = Holding::Leaving);
         }
         Ok(holdings)
-    }
-
-    fn is_on_chain(&self, id: &BucketId, item: &Item) -> Result<bool> {
-        let puts = self.past_of(id)?.puts_with_hash(&self.node.ledger, &api::hex(&item.blake3));
-        Ok(item.size == 0 || !puts.map_err(errors::ledger)?.is_empty())
     }
 
     /// While `work` runs, report the contents of one bucket, or of all, as leaving. So two machines cannot drop the last two copies at once.
@@ -366,7 +351,10 @@ impl Copies<'_> {
         for (id, checks) in requested {
             let checked = if checks { self.check_packs(&id) } else { Ok(()) };
             let fetched = self.fetch_versions(&id);
-            let noted = self.end_wait_for_history(&id);
+            let noted = match &fetched {
+                Err(error) if is_away(error) => Ok(()),
+                _ => self.end_wait_for_history(&id),
+            };
             if let Err(error) = fetched.and(checked).and(noted) {
                 // Whoever has asked for them compares the versions afterwards.
                 tracing::warn!(bucket = %id, %error, "not all versions are fetched");

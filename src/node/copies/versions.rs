@@ -13,6 +13,11 @@ use crate::peer::copying::{Keeping, Source};
 use std::io::{Cursor, Read, Seek};
 use wizefs_ledger::{Bucket, TreePath};
 
+/// Whether a request to another machine may succeed later.
+pub(super) fn is_away(error: &Error) -> bool {
+    matches!(error.kind, Kind::Unreachable | Kind::Stopping | Kind::Overloaded)
+}
+
 impl Copies<'_> {
     /// The position in the log from which this node may have the contents of a bucket.
     pub(super) fn reader_since(&self, id: &wizefs_ledger::BucketId) -> Result<u64> {
@@ -52,7 +57,7 @@ impl Copies<'_> {
         };
         let source = Source { links: self.links(), node: home.number, bucket: &bucket.id };
         match cluster.runtime()?.block_on(source.keeping()) {
-            Err(error) if matches!(error.kind, Kind::Unreachable | Kind::Stopping | Kind::Overloaded) => Err(error),
+            Err(error) if is_away(&error) => Err(error),
             _ => Ok(()),
         }
     }

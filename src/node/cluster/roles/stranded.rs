@@ -274,9 +274,7 @@ impl Roles<'_> {
             if files.is_empty() && versions.is_empty() {
                 break;
             }
-            // No machine fetches from a former reader.
-            let passed = if is_former_reader { Ok(()) } else { copies.pass_versions(bucket, &node) };
-            match passed {
+            match copies.pass_versions(bucket, &node) {
                 Ok(()) => {
                     checked.push(node);
                     files = copies.files_only_here(bucket, &checked)?;
@@ -311,7 +309,12 @@ impl Roles<'_> {
         let mut risks: Vec<Risk> = Vec::new();
         for (items, noun) in [(files, "file"), (versions, "old version")] {
             if !items.is_empty() {
-                let what = format!("no reachable machine besides {own} has {}", described(bucket, &items, noun));
+                let items = described(bucket, &items, noun);
+                let what = if is_former_reader && checked.is_empty() {
+                    format!("{own} is no longer a reader, and no machine has told it who else has {items}")
+                } else {
+                    format!("no reachable machine besides {own} has {items}")
+                };
                 risks.push(Risk { what, remedy: remedy.clone() });
             }
         }
