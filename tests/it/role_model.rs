@@ -152,7 +152,11 @@ impl Model {
 
         for root in self.roots.iter().filter(|root| root.path("buckets/docs").exists()) {
             if !std::ptr::eq(root, &self.roots[self.home]) {
-                root.run_long("delete docs --copy -y").expect(0);
+                let mut ran = root.run_long("delete docs --copy -y");
+                if self.is_staked && ran.stderr.contains("no longer a reader") {
+                    ran = root.run_long("delete docs --copy -y --force");
+                }
+                ran.expect(0);
             }
         }
     }
