@@ -213,11 +213,24 @@ impl<'a> Replay<'a> {
             Some(Body::Token(_)) => true,
             _ => self.apply(&step, &transaction, None)?,
         };
+        if !took_effect && transaction.file().is_some() {
+            self.expect_void(index)?;
+        }
         if took_effect {
             self.status.runs.add(&mut self.rows, index, time_us);
             self.status.after_last = index + 1;
         }
         Ok(())
+    }
+
+    /// Fail if the change at `index` must have taken effect. The replay then differs from the state, and would show wrong files.
+    fn expect_void(&self, index: u64) -> StoreResult<()> {
+        if may_be_void(self.ledger.pasts.search.nodes(self.rows.store, index)?.as_ref()) {
+            return Ok(());
+        }
+
+        // The log is sound. So this is not `Corrupt`, which would stop all recording.
+        Err(StoreError::Io(format!("transaction {index} does not match the index of its bucket's history")))
     }
 
     /// Replay the statement of a new home. Returns whether it took effect.

@@ -87,10 +87,10 @@ impl Search {
     }
 }
 
-/// Whether a final statement must be judged again. From rules 2 on, the log has only what took effect. It could not be judged under
-/// stake either, because the agreements and the locked coins of that time are unknown.
+/// Whether a final statement must be judged again. Only a cluster with rules 1 seals statements that have no effect. Under stake,
+/// it could not be judged either, because the agreements and the locked coins of that time are unknown.
 pub(super) fn may_be_void(nodes: Option<&Nodes>) -> bool {
-    nodes.is_none_or(|nodes| !nodes.has_rules_2())
+    nodes.is_some_and(|nodes| !nodes.has_rules_2())
 }
 
 /// Visit index and bytes of the entries in a part of the log.

@@ -107,6 +107,32 @@ fn times_lead_to_positions_also_when_the_clock_went_back() {
 }
 
 #[test]
+fn an_index_that_has_missed_a_change_is_refused_and_recording_continues() {
+    let (mut fixture, _) = sealed(vec![put("a", 1)]);
+    past_of(&fixture.ledger, &fixture.bucket);
+
+    // Only the first row stays, which says how far the replay has come.
+    let mut rows = Vec::new();
+    let mut collect = |key: &[u8], _: &[u8]| {
+        rows.push((key.to_vec(), None));
+        ControlFlow::Continue(())
+    };
+    fixture.ledger.local_scan(b"past", &mut collect).unwrap();
+    fixture.ledger.write_local(&rows[1..]).unwrap();
+
+    fixture.submit(vec![put("a", 2)]);
+    fixture.seal();
+    let error = fixture.ledger.past(&fixture.bucket, &mut |_| ControlFlow::Continue(())).unwrap_err();
+    assert!(error.to_string().contains("does not match the index"), "{error}");
+
+    fixture.submit(vec![put("a", 3)]);
+    fixture.seal();
+    let Fixture { ledger, bucket, .. } = &fixture;
+    ledger.drop_past(bucket).unwrap();
+    assert_eq!(tree_at(ledger, &past_of(ledger, bucket), u64::MAX), present(ledger, bucket));
+}
+
+#[test]
 fn an_open_file_has_its_last_hashes_through_renames() {
     let (Fixture { ledger, bucket, .. }, txids) = sealed(vec![
         put("d/log", 1),
