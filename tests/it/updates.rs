@@ -59,27 +59,34 @@ fn programs(release: &str) -> Option<(PathBuf, PathBuf)> {
     Some((Path::new(&released).join(release).join("wizefs"), wizefs_bin().into()))
 }
 
+/// A cluster of the program `old`. Each machine has locked coins, and a bucket with its name.
+fn four_machines(old: &Path, is_staked: bool) -> [TestRoot; 4] {
+    let names = crate::stake::NAMES;
+    let roots = names.map(|_| TestRoot::new());
+    for at in 1..4 {
+        join((old, &roots[0]), (old, &roots[at]), names[at]).expect(0);
+        run(old, &roots[0], &format!("send default {} 1000 --minenow", names[at])).expect(0);
+    }
+    eventually("three votes", || run(old, &roots[0], "nodes --json").stdout.matches("\"voter\"").count() == 2);
+    for (root, name) in roots.iter().zip(names) {
+        for line in [&format!("create {name}"), "sync --copies 3", "stake 1000"] {
+            run(old, root, line).expect(0);
+        }
+    }
+    if is_staked {
+        let requests = run(old, &roots[3], "agree --json").expect(0).json();
+        for root in &roots {
+            run(old, root, &format!("agree {} -y", requests["requests"][0]["id"].as_str().unwrap())).expect(0);
+        }
+    }
+    roots
+}
+
 /// Update four machines of e8cf72c one after the other, while the three others store files.
 fn update_four(is_staked: bool) {
     let Some((old, new)) = programs("e8cf72c") else { return };
     let names = crate::stake::NAMES;
-    let roots = names.map(|_| TestRoot::new());
-    for at in 1..4 {
-        join((&old, &roots[0]), (&old, &roots[at]), names[at]).expect(0);
-        run(&old, &roots[0], &format!("send default {} 1000 --minenow", names[at])).expect(0);
-    }
-    eventually("three votes", || run(&old, &roots[0], "nodes --json").stdout.matches("\"voter\"").count() == 2);
-    for (root, name) in roots.iter().zip(names) {
-        for line in [&format!("create {name}"), "sync --copies 3", "stake 1000"] {
-            run(&old, root, line).expect(0);
-        }
-    }
-    if is_staked {
-        let requests = run(&old, &roots[3], "agree --json").expect(0).json();
-        for root in &roots {
-            run(&old, root, &format!("agree {} -y", requests["requests"][0]["id"].as_str().unwrap())).expect(0);
-        }
-    }
+    let roots = four_machines(&old, is_staked);
 
     let stored = Mutex::new(Vec::new());
     let more_files = || {
@@ -126,6 +133,48 @@ fn a_raft_cluster_of_the_last_release_is_updated_under_load() {
 #[test]
 fn voters_of_the_last_release_are_updated_under_load() {
     update_four(true);
+}
+
+#[test]
+fn versions_that_the_last_release_has_dropped_after_a_hand_are_no_longer_counted() {
+    let Some((old, _)) = programs("e8cf72c") else { return };
+    let roots = four_machines(&old, true);
+    let annex = TestRoot::new();
+    let put = |root: &TestRoot, path: &str, text: &str| {
+        fs::write(root.outside().join("new"), text).unwrap();
+        run(&old, root, &format!("put new office/{path} --json")).expect(0).json()
+    };
+
+    // That program's index ignores a machine that joins under stake.
+    let line = run(&old, &roots[0], "invite --at 127.0.0.1:0").expect(0).stdout;
+    let joining = format!("{} --as annex", line.trim().strip_prefix("wizefs ").unwrap());
+    let id = crate::stake::requested(run(&old, &annex, &joining));
+    for root in &roots[..3] {
+        run(&old, root, &format!("agree {id} -y")).expect(0);
+    }
+    run(&old, &annex, &joining).expect(0);
+
+    for text in ["one", "two"] {
+        put(&roots[0], "erased", text);
+    }
+    let id = crate::stake::requested(run(&old, &roots[0], "hand office annex"));
+    run(&old, &annex, &format!("agree {id} -y")).expect(0);
+    run(&old, &roots[0], "hand office annex").expect(0);
+
+    let dropped = put(&annex, "a", "first");
+    put(&annex, "a", "second");
+    run(&old, &annex, "forget --content office/erased -y").expect(0);
+    let complete_since = |ran: Ran| ran.expect(0).json()["complete_since"].as_u64();
+    assert!(
+        complete_since(run(&old, &annex, "bucket versions office --json")).unwrap()
+            <= dropped["block"].as_u64().unwrap()
+    );
+
+    run(&old, &annex, "stop").expect(0);
+    annex.shell("never 1 grep -r first root/versions; wizefs node; test $(wizefs get a office - --at now) = second");
+    eventually("a correct count", || {
+        complete_since(annex.run("bucket versions office --json")) > dropped["block"].as_u64()
+    });
 }
 
 #[test]

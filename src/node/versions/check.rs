@@ -2,6 +2,7 @@
 
 use super::Versions;
 use super::job::{Effort, Job, stopped};
+use super::rows;
 use super::tally::Tally;
 use crate::api::lines::Watch;
 use crate::api::{self, VersionsMode};
@@ -27,6 +28,18 @@ impl Job<'_> {
             })?;
         }
         Ok(count)
+    }
+
+    /// Under stake, the index of e8cf72c could miss all changes after a `hand`. So the tally may count versions that a sweep
+    /// has dropped.
+    pub(super) fn recount_after_upgrade(&self) -> Result<()> {
+        let key = rows::key(&self.bucket.id, rows::RECOUNTED, &[]);
+        if !self.ledger.has_strangers() || self.ledger.local(&key).map_err(errors::ledger)?.is_some() {
+            return Ok(());
+        }
+
+        self.recount()?;
+        self.ledger.write_local(&[(key, Some(Vec::new()))]).map_err(errors::ledger)
     }
 
     /// Count all of the history again, because records may have come back. That misses no more versions than before.

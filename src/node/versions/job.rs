@@ -130,6 +130,7 @@ impl<'a> Job<'a> {
         }
         self.count()?;
         self.finish_erasure()?;
+        self.recount_after_upgrade()?;
         if settings.mode == VersionsMode::Present && effort != Effort::Background && self.has_droppable()? {
             self.erase_replaced()?;
         }

@@ -29,6 +29,8 @@ pub(super) const CHECKPOINTS: u8 = b'c';
 pub(super) const UNDONE: u8 = b'r';
 /// The row of a copy that has not learnt the mode of its home yet.
 pub(super) const UNASKED: u8 = b'a';
+/// The row of a bucket that was counted again with a correct index of the past.
+pub(super) const RECOUNTED: u8 = b'p';
 /// Begins the row of a bucket whose packs may still have bytes that were erased. The bucket's id follows.
 const ERASURE: &[u8] = b"erasure";
 
