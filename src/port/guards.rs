@@ -117,12 +117,21 @@ pub(super) async fn reader(
     next: Next,
 ) -> Result<Response> {
     let bucket = hash_in(&String::from_utf8_lossy(&segment(request.uri(), 2)))?;
-    // A former reader needs these routes before it drops its copy. They send no content, but a stranger could abuse them.
-    let is_for_last_copy = matches!(&segment(request.uri(), 1)[..], b"holdings" | b"fetch" | b"lacking");
-    let is_open = is_for_last_copy && !node.ledger().has_strangers();
-
-    if !is_open && Readers::of(&node).is_private(&bucket)? {
+    if Readers::of(&node).is_private(&bucket)? {
         blocking(move || Readers::of(&node).expect_reader(&bucket, caller.number(&node)?)).await?;
+    }
+    Ok(next.run(request).await)
+}
+
+/// As [`reader`], but only on a chain with strangers. Otherwise, each member is trusted with a route that sends no content.
+pub(super) async fn reader_or_trusted(
+    State(node): Shared,
+    caller: Extension<Caller>,
+    request: Request,
+    next: Next,
+) -> Result<Response> {
+    if node.ledger().has_strangers() {
+        return reader(State(node), caller, request, next).await;
     }
     Ok(next.run(request).await)
 }

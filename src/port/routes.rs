@@ -79,10 +79,13 @@ pub(super) fn router(node: Arc<Node>) -> Router {
         .route("/peer/metadata/{bucket}", post(metadata).layer(DefaultBodyLimit::max(MAX_PATHS)))
         .route("/peer/compare/{bucket}/{number}", post(compare))
         .route("/peer/copied/{bucket}", get(copied))
-        .route("/peer/lacking/{bucket}/{contents_only}", get(lacking))
         .route("/peer/keeping/{bucket}", get(keeping))
-        .merge(super::versions::router())
+        .merge(super::versions::settings_router())
         .route_layer(from_fn_with_state(Arc::clone(&node), guards::reader));
+    // A former reader needs these before it drops its copy.
+    let last_copy = super::versions::holdings_router()
+        .route("/peer/lacking/{bucket}/{contents_only}", get(lacking))
+        .route_layer(from_fn_with_state(Arc::clone(&node), guards::reader_or_trusted));
     let members = Router::new()
         .route("/peer/tx/{id}", get(transaction))
         .route("/peer/inv", get(inventory))
@@ -93,6 +96,7 @@ pub(super) fn router(node: Arc<Node>) -> Router {
         .route(VOTES_ROUTE, post(votes))
         .merge(without_stake)
         .merge(readers)
+        .merge(last_copy)
         .route_layer(from_fn_with_state(Arc::clone(&node), guards::single))
         .route("/peer/version", post(version))
         .route_layer(from_fn_with_state(Arc::clone(&node), guards::member));

@@ -17,12 +17,16 @@ const MAX_LIST: usize = 5 << 20;
 
 type Shared = State<Arc<Node>>;
 
-pub(super) fn router() -> Router<Arc<Node>> {
+pub(super) fn holdings_router() -> Router<Arc<Node>> {
     Router::new()
         .route("/peer/holdings/{bucket}", post(holdings).layer(DefaultBodyLimit::max(MAX_LIST)))
+        .route("/peer/fetch/{bucket}/{begin}", post(fetch))
+}
+
+pub(super) fn settings_router() -> Router<Arc<Node>> {
+    Router::new()
         .route("/peer/settings/{bucket}/{is_successor}", post(settings))
         .route("/peer/settings/{bucket}", get(home_settings))
-        .route("/peer/fetch/{bucket}/{begin}", post(fetch))
 }
 
 async fn holdings(State(node): Shared, Path(bucket): Path<String>, body: Bytes) -> Result<Vec<u8>> {

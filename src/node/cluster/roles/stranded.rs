@@ -311,7 +311,7 @@ impl Roles<'_> {
             if !items.is_empty() {
                 let items = described(bucket, &items, noun);
                 let what = if is_former_reader && checked.is_empty() {
-                    format!("{own} is no longer a reader, and no machine has told it who else has {items}")
+                    format!("{own} is no longer a reader, so it cannot check whether another machine has {items}")
                 } else {
                     format!("no reachable machine besides {own} has {items}")
                 };
