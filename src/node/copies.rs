@@ -6,7 +6,9 @@ mod compare;
 mod deleted;
 pub(super) mod distrust;
 mod download;
+mod fetching;
 mod final_rights;
+mod first_history;
 mod flaws;
 mod former_home;
 mod health;
@@ -31,8 +33,8 @@ mod survivor;
 mod versions;
 mod waiting;
 
+pub(super) use fetching::FETCHER;
 pub(super) use health::SURVEY;
-pub(super) use holdings::FETCHER;
 pub(crate) use readers::Readers;
 
 use super::buckets::conf::bucket_id;
@@ -94,6 +96,7 @@ pub(super) struct State {
     dropping: Mutex<()>,
     /// The buckets whose missing versions are to be fetched, and whether their packs are checked first.
     fetching: Mutex<BTreeMap<BucketId, bool>>,
+    first_histories: Mutex<first_history::FirstHistories>,
     /// The buckets that this machine is about to give up. `None` stands for all.
     withdrawals: Mutex<Vec<Option<BucketId>>>,
     /// The buckets that are being handed over, each with the token that cancels that.
@@ -228,16 +231,7 @@ impl<'a> Copies<'a> {
         }
 
         let is_done = self.follow_home(&name, &bucket)?;
-        if !self.awaits_history(id)? {
-            return Ok(is_done);
-        }
-
-        // The present files come first, and the mode for versions must be known.
-        let is_ready = self.copied_or_kept(id)?.is_some() && !Versions::of(self.node).is_unasked(id)?;
-        if is_ready && self.is_home_reachable(&bucket) {
-            self.state.fetching.lock().entry(*id).or_insert(false);
-        }
-        Ok(false)
+        Ok(self.request_first_history(id)? && is_done)
     }
 
     /// Whether this machine has a folder for a bucket. An earlier bucket of the same name does not count.
@@ -392,6 +386,7 @@ impl<'a> Copies<'a> {
         let mut rows = sink::rows_of_new_copy(id, size).to_vec();
         rows.extend([Versions::row_of_new_copy(id), (sink::history_row(id), Some(Vec::new()))]);
         self.node.ledger.write_local(&rows).map_err(errors::ledger)?;
+        self.state.first_histories.lock().remove(id);
         let backing = self.node.registry.lock().own_backing(name, BucketKind::Loopback);
         self.node.registry.lock().make_state_dir(name)?;
         super::buckets::backing::make(BucketKind::Loopback, &backing)?;

@@ -182,6 +182,24 @@ fn a_new_copy_fetches_the_old_versions_after_a_restart() {
 }
 
 #[test]
+fn a_new_copy_fetches_the_old_versions_from_another_copy_while_the_home_is_away() {
+    let [office, lab, vault] = &named(["office", "lab", "vault"]);
+    office.shell(
+        "wizefs create docs --copies 2
+        for v in first second; do printf $v | wizefs put - docs/a; wizefs sync docs --copies 2; done",
+    );
+    let (old, new) = if lab.path("buckets/docs").exists() { (lab, vault) } else { (vault, lab) };
+
+    // The large file gets no versions there, so the history has a gap.
+    old.shell("wizefs bucket versions docs --space 1M");
+    new.shell("wizefs stop");
+    office.shell("for n in 1 2; do noise 2M $n | wizefs put - docs/large; wizefs sync docs --copies 2; done");
+    office.shell("wizefs bucket copies docs 3; wizefs stop");
+
+    new.shell("wizefs node; eventually grep -r first root/versions");
+}
+
+#[test]
 fn nothing_is_erased_while_a_hold_may_be_unknown_and_a_held_bucket_survives_force() {
     let [office, lab] = &named(["office", "lab"]);
     lab.shell(

@@ -1,42 +1,21 @@
-//! Which machine has which version. Any machine fetches a missing one from the others, unless it was erased.
+//! Which machine has which version.
 
 use super::Copies;
 use super::mirror::bucket_path;
 use super::rollback::is_key_file;
-use super::sink::history_row;
 use super::versions::is_away;
 use crate::api::VersionsMode;
-use crate::clock::SECOND;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::Node;
+use crate::error::Result;
 use crate::node::cluster::Cluster;
 use crate::node::errors;
 use crate::node::files::stored::StoredFiles;
 use crate::node::versions::{Holds, Versions};
 use crate::peer::copying::{Holding, Item, Source};
-use crate::problem::Problem;
-use crate::runner::{ONLY, Pace, Worker, only_if};
 use std::ops::ControlFlow;
-use std::sync::atomic::Ordering;
 use wizefs_ledger::{Bucket, BucketId, NodeRecord, TxId};
 
 /// The number of versions in one question.
 const PAGE: usize = 256;
-
-/// Fetches versions beside the copier, because a long history must not delay the copies of new files.
-pub(in crate::node) static FETCHER: Worker<Node> = Worker {
-    name: "version-fetch",
-    pace: Pace::every(SECOND),
-    backoff: |_| SECOND..=SECOND,
-    due: |node, _| Ok(only_if(!node.copies.fetching.lock().is_empty())),
-    run: |node, _| {
-        Copies::of(node).fetch_requested_versions();
-        Ok(())
-    },
-    problem: |_, error| Problem::task_failed("version-fetch", "missing versions are not fetched", error),
-    finish: None,
-};
 
 /// What some other machines say about one version.
 #[derive(Clone, Copy, Default)]
@@ -44,6 +23,8 @@ pub(super) struct Elsewhere {
     pub(super) is_kept: bool,
     /// Whether it can be fetched, if only from a machine that is leaving.
     pub(super) is_offered: bool,
+    /// Whether one of the machines went away before it answered.
+    pub(super) is_unanswered: bool,
     has_tombstone: bool,
 }
 
@@ -81,7 +62,7 @@ impl Copies<'_> {
         result
     }
 
-    fn holding(&self, bucket: &Bucket, item: &Item) -> Result<Holding> {
+    pub(super) fn holding(&self, bucket: &Bucket, item: &Item) -> Result<Holding> {
         let versions = Versions::of(self.node);
         if item.size == 0 || versions.is_kept(&bucket.id, item.size, &item.blake3)? || self.has_as_file(bucket, item)? {
             return Ok(Holding::Kept);
@@ -123,9 +104,16 @@ impl Copies<'_> {
                 continue;
             }
             let source = Source { links: self.links(), node: node.number, bucket: &bucket.id };
-            for (page, found) in items.chunks(PAGE).zip(found.chunks_mut(PAGE)) {
-                let Ok(holdings) = Cluster::of(self.node).runtime()?.block_on(source.holdings(page)) else { break };
-                for (found, holding) in found.iter_mut().zip(holdings) {
+            for (number, page) in items.chunks(PAGE).enumerate() {
+                let remaining = &mut found[number * PAGE..];
+                let holdings = match Cluster::of(self.node).runtime()?.block_on(source.holdings(page)) {
+                    Ok(holdings) => holdings,
+                    Err(error) => {
+                        remaining.iter_mut().for_each(|found| found.is_unanswered |= is_away(&error));
+                        break;
+                    }
+                };
+                for (found, holding) in remaining[..page.len()].iter_mut().zip(holdings) {
                     found.is_kept |= holding == Holding::Kept;
                     found.is_offered |= matches!(holding, Holding::Kept | Holding::Leaving);
                 }
@@ -135,7 +123,7 @@ impl Copies<'_> {
     }
 
     /// The old versions that are in the state `holding` on this machine.
-    fn versions_that_are(&self, bucket: &Bucket, holding: Holding) -> Result<Vec<Item>> {
+    pub(super) fn versions_that_are(&self, bucket: &Bucket, holding: Holding) -> Result<Vec<Item>> {
         // Under a hold, the mode `present` keeps replaced contents too.
         if Versions::of(self.node).mode(&bucket.id) != VersionsMode::On && !self.is_held(bucket)? {
             return Ok(Vec::new());
@@ -232,138 +220,5 @@ impl Copies<'_> {
             .filter(|(_, found)| found.is_kept && found.has_tombstone)
             .map(|(item, _)| item)
             .collect())
-    }
-
-    /// Fetch a version into the packs, unless it is erased.
-    pub(super) fn keep_version(&self, bucket: &Bucket, item: &Item) -> Result<()> {
-        if self.is_erased(bucket, &item.put)? {
-            return Ok(());
-        }
-
-        self.keep_content(bucket, &item.path, item.wanted())?;
-        if self.is_erased(bucket, &item.put)? {
-            Versions::of(self.node).erase_soon(&bucket.id, Vec::new())?;
-        }
-        Ok(())
-    }
-
-    /// Fetch missing versions into the packs, newest first, as far as they fit. Returns whether one has arrived, and the last failure.
-    fn fetch_items(&self, bucket: &Bucket, items: &[Item]) -> Result<(bool, Option<Error>)> {
-        let mut has_fetched = false;
-        let mut failure: Option<Error> = None;
-        let found = self.elsewhere(bucket, &self.heard_others(), items)?;
-        for (item, found) in items.iter().zip(found).rev() {
-            self.state.updated.fetch_add(1, Ordering::Relaxed);
-            if !found.is_offered || self.holding(bucket, item)? != Holding::Missing {
-                continue;
-            }
-            match self.keep_version(bucket, item) {
-                Ok(()) => has_fetched = true,
-                Err(error) if error.kind == Kind::NoSpace || self.node.is_stopping() => break,
-                Err(error) => {
-                    let message = format!("an old version in {} has not arrived: {error}", bucket.record.name);
-                    failure = Some(Error { message, ..error });
-                }
-            }
-        }
-        Ok((has_fetched, failure))
-    }
-
-    fn can_fetch(&self, id: &BucketId) -> bool {
-        Cluster::of(self.node).has_others() && Versions::of(self.node).mode(id) == VersionsMode::On
-    }
-
-    /// Fetch a version that somebody wants to read. Returns whether it has arrived.
-    pub(in crate::node) fn fetch_version(&self, id: &BucketId, item: Item) -> Result<bool> {
-        if !self.can_fetch(id) {
-            return Ok(false);
-        }
-        let (_, bucket) = self.bucket_by_id(id)?;
-        // After a failure, the caller reports that the version is not kept.
-        Ok(!is_key_file(&bucket, &item.path) && self.fetch_items(&bucket, &[item])?.0)
-    }
-
-    /// Fetch all versions and manifests that this machine lacks and another one has.
-    pub(crate) fn fetch_versions(&self, id: &BucketId) -> Result<()> {
-        if !self.can_fetch(id) {
-            return Ok(());
-        }
-        let (_, bucket) = self.bucket_by_id(id)?;
-        let (has_fetched, failure) = self.fetch_items(&bucket, &self.versions_that_are(&bucket, Holding::Missing)?)?;
-        self.fetch_old_manifests(&bucket)?;
-        if has_fetched {
-            Versions::of(self.node).note_fetched(id)?;
-        }
-        failure.map_or(Ok(()), Err)
-    }
-
-    /// Fetch from the other machines, in the background, what this one has lost together with its store.
-    pub(crate) fn fetch_lost_versions(&self) -> Result<()> {
-        for bucket in self.node.ledger.buckets().map_err(errors::ledger)? {
-            if self.can_fetch(&bucket.id) {
-                self.fetches_versions(&bucket.id, true);
-            }
-        }
-        Ok(())
-    }
-
-    /// The remedy for lost versions, if another machine may have them.
-    pub(crate) fn fetch_hint(&self, name: &BucketName) -> Option<String> {
-        Cluster::of(self.node)
-            .has_others()
-            .then(|| format!("fetch lost versions from the other machines: wizefs repair {name}"))
-    }
-
-    /// Whether [`Copies::fetch_versions`] is due or runs in the background. With `begin`, it is due from now on, after a check of the packs:
-    /// the caller is about to give up its own versions.
-    pub(crate) fn fetches_versions(&self, id: &BucketId, begin: bool) -> bool {
-        if begin {
-            self.state.fetching.lock().insert(*id, true);
-            self.node.runner.hurry(&FETCHER, ONLY);
-        }
-        self.state.fetching.lock().contains_key(id)
-    }
-
-    /// Whether this is a new copy that has not fetched the old versions yet.
-    pub(super) fn awaits_history(&self, id: &BucketId) -> Result<bool> {
-        Ok(self.node.ledger.local(&history_row(id)).map_err(errors::ledger)?.is_some())
-    }
-
-    /// A new copy has tried to fetch the old versions. That counts only if neither machine has stopped meanwhile.
-    fn end_wait_for_history(&self, id: &BucketId) -> Result<()> {
-        if !self.awaits_history(id)? || self.node.is_stopping() {
-            return Ok(());
-        }
-        self.expect_answer_of_home(&self.bucket_by_id(id)?.1)?;
-        self.node.ledger.write_local(&[(history_row(id), None)]).map_err(errors::ledger)
-    }
-
-    fn check_packs(&self, id: &BucketId) -> Result<()> {
-        let watch = |_| {
-            self.state.updated.fetch_add(1, Ordering::Relaxed);
-            ControlFlow::Continue(())
-        };
-        Versions::of(self.node).check(&self.bucket_by_id(id)?.0, &watch).map(drop)
-    }
-
-    fn fetch_requested_versions(&self) {
-        let requested = self.state.fetching.lock().clone();
-        for (id, checks) in requested {
-            let checked = if checks { self.check_packs(&id) } else { Ok(()) };
-            let fetched = self.fetch_versions(&id);
-            let noted = match &fetched {
-                Err(error) if is_away(error) => Ok(()),
-                _ => self.end_wait_for_history(&id),
-            };
-            if let Err(error) = fetched.and(checked).and(noted) {
-                // Whoever has asked for them compares the versions afterwards.
-                tracing::warn!(bucket = %id, %error, "not all versions are fetched");
-            }
-            if checks {
-                let own = Cluster::of(self.node).own_number();
-                self.state.successors.lock().retain(|other, number| (*other, Some(*number)) != (id, own));
-            }
-            self.state.fetching.lock().retain(|other, other_checks| (*other, *other_checks) != (id, checks));
-        }
     }
 }

@@ -2,6 +2,7 @@
 //! since the last one.
 
 use super::Copies;
+use super::versions::is_away;
 use crate::api::{VersionsMode, now_us};
 use crate::clock::age;
 use crate::error::{Error, Kind, Result};
@@ -18,7 +19,7 @@ use std::io::Read;
 use std::ops::ControlFlow;
 use wizefs_fs::FsError;
 use wizefs_fs::manifest::{MAX_PART_BYTES, Manifest, Part};
-use wizefs_ledger::{Bucket, BucketId, Past, TreePath};
+use wizefs_ledger::{Bucket, BucketId, NodeRecord, Past, TreePath};
 
 /// A copy that is further behind fetches only this many manifests.
 const MAX_MANIFESTS: usize = 200;
@@ -137,8 +138,8 @@ impl Copies<'_> {
         Ok(self.ask_for_keeping(bucket)?.is_some_and(|keeping| keeping.mode != VersionsMode::Off))
     }
 
-    /// Fetch the manifests that this machine lacks and another one has.
-    pub(super) fn fetch_old_manifests(&self, bucket: &Bucket) -> Result<()> {
+    /// Fetch the manifests that this machine lacks and one of `nodes` has. Returns false if a machine went away meanwhile.
+    pub(super) fn fetch_old_manifests(&self, bucket: &Bucket, nodes: &[NodeRecord]) -> Result<bool> {
         let versions = Versions::of(self.node);
         let mut missing: Vec<Snapshot> = Vec::new();
         let mut heads: Vec<Item> = Vec::new();
@@ -153,16 +154,18 @@ impl Copies<'_> {
             }
         }
 
-        let found = self.elsewhere(bucket, &self.heard_others(), &heads)?;
+        let found = self.elsewhere(bucket, nodes, &heads)?;
+        let mut is_interrupted = found.iter().any(|found| found.is_unanswered);
         for (snapshot, _) in missing.iter().zip(found).rev().filter(|(_, found)| found.is_offered) {
             self.state.updated.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
             if let Err(error) = self.fetch_snapshot(bucket, snapshot, false) {
                 // A restore warns if it lacks the manifest, and the next repair retries it.
                 tracing::warn!(bucket = %bucket.record.name, %error, "the permissions of an old snapshot are not fetched");
+                is_interrupted |= is_away(&error);
             }
         }
         versions.persist(&bucket.id);
-        Ok(())
+        Ok(!is_interrupted)
     }
 
     fn is_at_home(&self, bucket: &Bucket, part: Part) -> Result<bool> {
