@@ -40,11 +40,11 @@ campaign() { WIZEFS_TEST_ONLY_ROOT=1 program_tests "$@"; }
 
 run_part() {
     case "$1" in
-    load) campaign soak:: suites:: listing:: large_tree:: openapi:: versions_space:: ;;
-    kills) campaign kills_under_load encrypted:: box_kills:: versions_kills:: ;;
-    cluster) campaign cluster_kills:: copy_model:: role_model:: key_history:: faulty_machines:: stake_kills:: shards::kills ;;
+    load) campaign soak suites listing large_tree openapi versions_space ;;
+    kills) campaign kills_under_load encrypted box_kills versions_kills ;;
+    cluster) campaign cluster_kills copy_model role_model key_history faulty stake_kills shards::kills ;;
     offsite) campaign offsite:: ;;
-    damage) WIZEFS_TEST_DAMAGE="${WIZEFS_TEST_DAMAGE:-50}" campaign damage::model ledger_damage:: ;;
+    damage) WIZEFS_TEST_DAMAGE="${WIZEFS_TEST_DAMAGE:-50}" campaign damage::model ledger_damage ;;
     snapshots) WIZEFS_TEST_SNAPSHOTS="${WIZEFS_TEST_SNAPSHOTS:-100}" campaign snapshots::busy ;;
     updates)
         build_release 078c19e
