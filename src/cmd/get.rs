@@ -138,9 +138,10 @@ fn fetch(
         let text = format!("{}/{} changed while it was read", stored.bucket, stored.path.text());
         return Err(Error::new(Kind::Damaged, text).hint("try again"));
     }
-    let mode = head.get("wizefs-mode").and_then(|value| value.to_str().ok()).and_then(|text| text.parse().ok());
+    let number = |field: &str| -> Option<u32> { head.get(field)?.to_str().ok()?.parse().ok() };
+    let mode = number("wizefs-mode").unwrap_or(0o644) & !number("wizefs-umask").unwrap_or(0);
     let past = head.get("wizefs-past").and_then(|value| serde_json::from_slice(value.as_bytes()).ok());
-    Ok(Fetched { stored, past, mode: mode.unwrap_or(0o644) })
+    Ok(Fetched { stored, past, mode })
 }
 
 /// Fetch a file into a new one, or to standard output for `-`.

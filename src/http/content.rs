@@ -22,6 +22,8 @@ use wizefs_fs::{BucketPath, Piece, Pieces, Verified};
 
 /// Prevents a file from running as a page of this node, because anybody may have written it.
 const SANDBOX: &str = "sandbox; default-src 'none'";
+/// The permissions that a copy must not get, because it lacks the file's ACL. Only a reply with `check_first` has it.
+const UMASK: HeaderName = HeaderName::from_static("wizefs-umask");
 
 /// Reply with the requested part of the file at `path`, which is compared with the ledger. With `check_first`, all of it is
 /// compared before the reply begins.
@@ -36,6 +38,7 @@ pub(crate) async fn reply(
     check_first: bool,
 ) -> Result<Response> {
     let asked_for = hot_files::HotFile { bucket: name.clone(), path: path.clone() };
+    let umask = if check_first { Some(umask(Arc::clone(&node), name.clone(), path.clone()).await?) } else { None };
     let before = asked_for.before();
     let known = |said: &Arc<KnownReply>| node.get_at_once(&name, &path, &said.recorded);
     let (opened, recorded) = match before.as_ref().and_then(known) {
@@ -64,7 +67,16 @@ pub(crate) async fn reply(
     let said =
         same.unwrap_or_else(|| Arc::new(KnownReply { head: describe(&recorded), recorded: Arc::clone(&recorded) }));
     asked_for.served(Arc::clone(&said));
-    respond(&said.head, &recorded, opened)
+
+    let mut response = respond(&said.head, &recorded, opened)?;
+    if let Some(umask) = umask {
+        set(response.headers_mut(), UMASK, &umask.to_string());
+    }
+    Ok(response)
+}
+
+async fn umask(node: Arc<Node>, name: BucketName, path: BucketPath) -> Result<u32> {
+    blocking(move || Ok(node.umask_for_copy(&name, &path))).await
 }
 
 /// As [`reply`], with the file as it was. This blocks.
@@ -82,6 +94,10 @@ pub(crate) fn past_reply(
     let (recorded, about) = tree.recorded(node, path, &found)?;
     let mut head = describe(&recorded);
     set(&mut head, HeaderName::from_static("wizefs-past"), &serde_json::to_string(&about).unwrap_or_default());
+    if check_first {
+        set(&mut head, UMASK, &node.umask_for_version(tree, &found).to_string());
+    }
+
     let mut check = if check_first { Verified::check } else { Verified::check_beginning };
     respond(&head, &recorded, opened(headers, &recorded, tree.open_checked(node, &found, &mut check)?)?)
 }

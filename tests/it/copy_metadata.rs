@@ -27,6 +27,19 @@ fn has_lists(root: &TestRoot) -> bool {
     has_lists
 }
 
+#[test]
+fn get_does_not_give_the_mask_of_an_acl_to_the_group() {
+    let Some(root) = TestRoot::with_fuse().filter(has_lists) else { return };
+    root.shell(
+        "wizefs create docs --mount; cd root/mnt/docs
+        for name in plain secret; do echo $name > $name; chmod 640 $name; done
+        setfacl -m g::-,u:1001:r secret; wizefs sync docs; cd -
+
+        for name in plain secret; do wizefs get $name docs $name; wizefs get $name docs $name.old --at now; done
+        test \"$(stat -c %a root/mnt/docs/secret secret secret.old plain plain.old | xargs)\" = '640 600 600 640 640'",
+    );
+}
+
 // docs: CLUSTER#a-new-home
 #[test]
 fn a_planned_hand_loses_nothing() {

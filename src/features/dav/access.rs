@@ -5,13 +5,6 @@ use crate::name::BucketName;
 use crate::node::{Node, errors};
 use wizefs_fs::{BucketPath, Metadata, Replacing, Restoring, Source};
 
-/// The metadata of an entry. `None` in a read-only archive, which has no ACLs.
-pub(super) fn of(node: &Node, name: &BucketName, path: &BucketPath) -> Result<Option<Metadata>> {
-    let bucket = node.bucket(name)?;
-    let fs = bucket.fs()?;
-    Restoring::metadata_in(&fs, &bucket.stored_path(path)?).map_err(errors::fs)
-}
-
 /// The copy keeps its owner.
 pub(super) fn give(node: &Node, name: &BucketName, path: &BucketPath, original: &Metadata) -> Result<()> {
     let bucket = node.bucket(name)?;

@@ -126,7 +126,7 @@ impl<'a> Tree<'a> {
     fn copy_item(self, item: &Item, target: Tree<'_>) -> Result<Item> {
         let below = &item.path.as_bytes()[self.top.as_bytes().len()..];
         let path = bucket_path(&[target.top.as_bytes(), below].concat())?;
-        let mut original = access::of(self.node, self.name, &item.path)?;
+        let mut original = self.node.metadata(self.name, &item.path)?;
 
         if item.is_folder {
             self.node.make_dir(target.name, &path)?;
@@ -139,7 +139,7 @@ impl<'a> Tree<'a> {
 
             // Most files need only their mode. The others are private until they have their group and their ACL.
             let folder = path.split_last().map_or(BucketPath::ROOT, |(folder, _)| folder);
-            let group = access::of(self.node, target.name, &folder)?.map(|folder| folder.gid);
+            let group = self.node.metadata(target.name, &folder)?.map(|folder| folder.gid);
             original = original.filter(|file| file.has_acl() || (Some(file.gid) != group && file.mode & 0o004 == 0));
             original.iter_mut().for_each(|file| file.mode &= 0o777);
 

@@ -71,7 +71,7 @@ impl Node {
             None => None,
             Some(found) if found.kind != FoundKind::File => Some(String::new()),
             Some(_) if !files::establish(fs, path)? => Some(String::new()),
-            Some(_) => match self.last_recorded(bucket, path, super::OutsideEdit::Refuse) {
+            Some(_) => match self.last_recorded(bucket, path, super::reading::OutsideEdit::Refuse) {
                 Ok(recorded) => Some(recorded.tag()),
                 Err(error) if matches!(error.kind, Kind::Busy | Kind::Damaged) => Some(String::new()),
                 Err(error) => return Err(error),

@@ -1,0 +1,93 @@
+//! `sync`: makes the changes of programs final.
+
+use crate::api;
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::{Node, errors};
+use wizefs_fs::BucketPath;
+
+/// Files that a barrier recorded by their size, as `ORIGIN/PATH`.
+#[derive(Default)]
+struct Unhashed {
+    open_writers: Vec<String>,
+    hashing: Vec<String>,
+}
+
+impl Node {
+    /// Make everything final that programs did in one bucket, or in all, except for files that are still being written. If one
+    /// bucket fails, the others are synced nevertheless.
+    ///
+    /// # Errors
+    /// If `strict`, [`Kind::Busy`] names those files; [`Kind::BucketUnknown`]; [`Kind::Passphrase`] for a locked bucket, but only
+    /// if a killed node left changes in it; the first failure of a bucket.
+    pub fn sync(&self, name: Option<&BucketName>, strict: bool) -> Result<api::Synced> {
+        let (mut unhashed, mut failed) = (Unhashed::default(), None);
+        match name {
+            Some(name) => self.sync_bucket(name, &mut unhashed)?,
+            // Buckets that are not open may have changes that a killed node left.
+            None => {
+                for name in
+                    self.bucket_names().into_iter().filter(|name| !self.is_closed_cleanly(name).unwrap_or(false))
+                {
+                    match self.sync_bucket(&name, &mut unhashed) {
+                        Ok(()) => {}
+                        // The bucket was deleted at this moment.
+                        Err(error) if error.kind == Kind::BucketUnknown => {}
+                        Err(error) => failed = failed.or(Some(error)),
+                    }
+                }
+            }
+        }
+        let pending = self.ledger.pending_changes(self.ledger.pending().next);
+        self.seal()?;
+        for (id, _) in pending {
+            let Some(taken) = self.taken_over(&id)?.filter(|it| name.is_none_or(|name| name.as_str() == it)) else {
+                continue;
+            };
+            let text = format!("the last changes in {taken} are not recorded, because it has just got another home");
+            failed = failed.or(Some(
+                Error::new(Kind::Refused, text).hint("wizefs problems names the folder in which they are set aside"),
+            ));
+        }
+        if let Some(error) = failed {
+            return Err(error);
+        }
+        let Unhashed { open_writers, hashing } = unhashed;
+        for (what, files) in [("written", &open_writers), ("hashed", &hashing)] {
+            if strict && !files.is_empty() {
+                return Err(Error::new(Kind::Busy, format!("still being {what}: {}", files.join(", "))));
+            }
+        }
+        let (height, transactions) = (self.ledger.tip().header.height, self.ledger.size());
+        Ok(api::Synced { v: api::V, height, transactions, open_writers, hashing })
+    }
+
+    /// Record the last changes of a bucket, and leave them pending. Returns the files that are still being written.
+    pub(in crate::node) fn sync_unsealed(&self, name: &BucketName) -> Result<Vec<String>> {
+        let mut unhashed = Unhashed::default();
+        self.sync_bucket(name, &mut unhashed).map(|()| unhashed.open_writers)
+    }
+
+    /// Sync a bucket, and add the files that are still being written or hashed.
+    fn sync_bucket(&self, name: &BucketName, unhashed: &mut Unhashed) -> Result<()> {
+        let bucket = match self.bucket(name) {
+            Err(error) if error.kind == Kind::Passphrase && !self.has_unrecorded(name)? => return Ok(()),
+            Err(error) if error.kind == Kind::Passphrase => {
+                let text = format!("{name} is locked, and may have changes that a killed node has not recorded");
+                let hint = format!("wizefs mount {name}; wizefs unmount {name}");
+                return Err(Error::new(Kind::Passphrase, text).hint(hint));
+            }
+            bucket => bucket?,
+        };
+        if self.is_comparing(name) {
+            self.keep_outside_edits(name);
+        }
+        // A bucket that was closed in between was synced by that.
+        let Ok(fs) = bucket.fs() else { return Ok(()) };
+        let report = fs.sync().map_err(errors::fs)?;
+        let named = |path: &BucketPath| format!("{name}/{path}");
+        unhashed.open_writers.extend(report.open_writers.iter().filter(|path| fs.is_pending(path)).map(named));
+        unhashed.hashing.extend(report.hashing.iter().map(named));
+        Ok(())
+    }
+}
