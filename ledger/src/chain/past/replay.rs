@@ -213,8 +213,11 @@ impl<'a> Replay<'a> {
             Some(Body::Token(_)) => true,
             _ => self.apply(&step, &transaction, None)?,
         };
-        if !took_effect && transaction.file().is_some() {
-            self.expect_void(index)?;
+        if !took_effect && transaction.file().is_some() && !self.may_be_void(index)? {
+            // The replay differs from the state, and would show wrong files. The log is sound, and `Corrupt` would stop all recording.
+            return Err(StoreError::Io(format!(
+                "transaction {index} does not match the index of its bucket's history"
+            )));
         }
         if took_effect {
             self.status.runs.add(&mut self.rows, index, time_us);
@@ -223,14 +226,8 @@ impl<'a> Replay<'a> {
         Ok(())
     }
 
-    /// Fail if the change at `index` must have taken effect. The replay then differs from the state, and would show wrong files.
-    fn expect_void(&self, index: u64) -> StoreResult<()> {
-        if may_be_void(self.ledger.pasts.search.nodes(self.rows.store, index)?.as_ref()) {
-            return Ok(());
-        }
-
-        // The log is sound. So this is not `Corrupt`, which would stop all recording.
-        Err(StoreError::Io(format!("transaction {index} does not match the index of its bucket's history")))
+    fn may_be_void(&self, index: u64) -> StoreResult<bool> {
+        Ok(may_be_void(self.ledger.pasts.search.nodes(self.rows.store, index)?.as_ref()))
     }
 
     /// Replay the statement of a new home. Returns whether it took effect.
@@ -258,8 +255,16 @@ impl<'a> Replay<'a> {
             return Ok(false);
         }
         self.note_number(step.index, file.change)?;
+        if self.status.stubs.is_empty() && self.apply(step, transaction, None)? {
+            return Ok(true);
+        }
+
+        if self.status.stubs.is_empty() && !self.may_be_void(step.index)? {
+            // A rescued root may have reused the number of an erased last change. No gap shows that erasure then.
+            self.status.stubs = self.ledger.pasts.search.stubs(self.rows.store, 0..step.index)?;
+        }
         if self.status.stubs.is_empty() {
-            return self.apply(step, transaction, None);
+            return Ok(false);
         }
         self.apply_after_erasure(step, transaction, file)?;
         Ok(true)

@@ -356,6 +356,20 @@ fn an_erased_removal_ends_its_file_and_other_buckets_lose_nothing() {
 }
 
 #[test]
+fn an_erasure_is_found_although_its_number_was_reused() {
+    let (mut fixture, txids) = sealed(vec![put("a", 1), put("b", 2), remove("a")]);
+    fixture.ledger.forget(&txids[2]).unwrap();
+    fixture.change -= 1;
+    fixture.submit(vec![put("c", 3), put("a", 4)]);
+    fixture.seal();
+
+    let Fixture { ledger, bucket, .. } = &fixture;
+    let past = past_of(ledger, bucket);
+    assert_eq!(tree_at(ledger, &past, past.end()), present(ledger, bucket));
+    assert_eq!(past.entry(ledger, index_of(ledger, &txids[2]) + 1, &path("a")).unwrap(), None);
+}
+
+#[test]
 fn an_erased_move_does_not_let_one_entry_pass_for_another() {
     let exchange = |a, b| FileOp::Exchange { a: path(a), b: path(b) };
     // One transaction sets both files called f. The replay implies the directory x/d, where the file y/d then arrives.
