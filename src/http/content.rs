@@ -38,7 +38,7 @@ pub(crate) async fn reply(
     check_first: bool,
 ) -> Result<Response> {
     let asked_for = hot_files::HotFile { bucket: name.clone(), path: path.clone() };
-    let umask = if check_first { Some(umask(Arc::clone(&node), name.clone(), path.clone()).await?) } else { None };
+    let for_umask = check_first.then(|| (Arc::clone(&node), name.clone(), path.clone()));
     let before = asked_for.before();
     let known = |said: &Arc<KnownReply>| node.get_at_once(&name, &path, &said.recorded);
     let (opened, recorded) = match before.as_ref().and_then(known) {
@@ -69,14 +69,11 @@ pub(crate) async fn reply(
     asked_for.served(Arc::clone(&said));
 
     let mut response = respond(&said.head, &recorded, opened)?;
-    if let Some(umask) = umask {
+    if let Some((node, name, path)) = for_umask {
+        let umask = blocking(move || Ok(node.umask_for_copy(&name, &path))).await?;
         set(response.headers_mut(), UMASK, &umask.to_string());
     }
     Ok(response)
-}
-
-async fn umask(node: Arc<Node>, name: BucketName, path: BucketPath) -> Result<u32> {
-    blocking(move || Ok(node.umask_for_copy(&name, &path))).await
 }
 
 /// As [`reply`], with the file as it was. This blocks.
