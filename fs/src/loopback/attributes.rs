@@ -12,7 +12,7 @@ use crate::lease::through_procfs;
 use crate::metadata::{ACCESS_LIST, Metadata, is_of_access};
 use crate::owner_access::outside_grants;
 use crate::privilege::set_id_lost;
-use crate::recorder::{Alteration, Purpose, at_of};
+use crate::recorder::{Alteration, Purpose, Recorder, at_of};
 use crate::stat::{Id, Kind, Stat};
 use crate::table::{self, InodeRow};
 use crate::vfs::{Attr, Caller, Fh, Ino, NODE, SetAttr, SetTime};
@@ -136,7 +136,7 @@ impl LoopbackFs {
             inode: inode.id.0,
             at: inode.names().first().map_or((0, Vec::new()), at_of),
             sealed: row.as_ref().map(|row| (row.size, row.ctime_ns)),
-            foreign: !row.as_ref().is_some_and(|row| row.matches(&before)),
+            foreign: Recorder::present_mark(row.as_ref(), &before).is_foreign(),
         };
         let mut ids = vec![self.recorder.intents.note(intent, who.uid, who.pid)?];
         if inode.kind == Kind::File {

@@ -92,8 +92,12 @@ impl LoopbackFs {
             Some((target, _)) if !same => Some(target.writing.lock()),
             _ => None,
         };
+        let mut target_noted = None;
         if let (Some((target, replaced)), Some(writing)) = (&target, &mut target_writing) {
             self.recorder.keep_saves(&names, target, writing, replaced);
+            if exchanges {
+                target_noted = Some(self.recorder.note_if_changed(target, writing, replaced)?);
+            }
         }
         let noted = self.recorder.note_if_changed(&inode, &writing, &before)?;
         let intent = Intent::Rename { from: from.at(), to: to.at(), inode: inode.id.0 };
@@ -124,6 +128,9 @@ impl LoopbackFs {
             target => self.renamed(&done, moved, target)?,
         }
         noted.end_with_report(&mut writing);
+        if let (Some(noted), Some(writing)) = (target_noted, &mut target_writing) {
+            noted.end_with_report(writing);
+        }
         Ok(())
     }
 

@@ -328,7 +328,7 @@ impl Stage {
         let _writing = inode.writing.lock();
         let before = inode.stat()?;
         let row = recorder.inode_row(inode.id)?;
-        let foreign = !row.as_ref().is_some_and(|row| row.matches(&before));
+        let foreign = Recorder::present_mark(row.as_ref(), &before).is_foreign();
         let at = inode.names().first().map_or((0, Vec::new()), at_of);
         let sealed = row.as_ref().map(|row| (row.size, row.ctime_ns));
         let intent = Intent::Write { inode: inode.id.0, at, sealed, foreign };

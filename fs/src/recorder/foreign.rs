@@ -39,7 +39,8 @@ impl Drop for ForeignIntent<'_> {
 }
 
 impl Recorder {
-    /// Call this before a file gets another name. Otherwise a recovery would blame that operation for foreign content.
+    /// Call this before a file gets another name. Otherwise a recovery would blame that operation for foreign content. A mark in
+    /// the file's row is not enough, because a kill may take a row that is not delivered yet.
     ///
     /// # Errors
     /// The intent cannot be written, or the table cannot be read.
@@ -47,7 +48,7 @@ impl Recorder {
         let mut noted = ForeignIntent { recorder: self, id: None };
         if inode.kind == Kind::File && writing.dirty.is_none() {
             let row = self.inode_row(inode.id)?;
-            if !row.as_ref().is_some_and(|row| row.matches(stat)) {
+            if Recorder::present_mark(row.as_ref(), stat).is_foreign() {
                 noted.id = Some(self.note_write(inode, row.as_ref().map(InodeRow::left), true, NODE)?);
             }
         }

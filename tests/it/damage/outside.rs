@@ -19,6 +19,31 @@ fn work_in_an_unmounted_folder_is_kept_backed_up_and_stays_foreign() {
 }
 
 #[test]
+fn a_kill_after_the_first_use_of_a_replaced_file_does_not_sign_it() {
+    let first_uses = [
+        "os.rename('m/a', 'm/b')",
+        "os.link('m/a', 'm/b')",
+        "os.chmod('m/a', 0o600)",
+        "os.utime('m/a', (7, 7))",
+        // RENAME_EXCHANGE, with the file as its target.
+        "assert ctypes.CDLL(None).renameat2(-100, b'm/other', -100, b'm/a', 2) == 0",
+    ];
+    for kind in [PLAIN, ADOPTED] {
+        for first_use in first_uses {
+            run(
+                kind,
+                &format!(
+                    r#"echo good | tee m/a m/other; take; wizefs stop; echo theirs > new; mv new $back/a; up m
+                    python3 -c "import ctypes, os; {first_use}; os.kill($(cat root/node.lock), 9)"
+                    eventually never 1 stat -f m; fusermount3 -uz m; up m; wizefs sync; never 26 wizefs verify s
+                    wizefs log s --json | grep '"size":7' > puts || true; never 1 grep -v '"cause":"foreign"' puts"#
+                ),
+            );
+        }
+    }
+}
+
+#[test]
 fn an_outside_change_that_is_taken_back_leaves_only_a_version() {
     run(
         ADOPTED,
