@@ -7,6 +7,8 @@ use crate::error::{FsError, FsResult};
 use crate::listing::Part;
 use crate::path::BucketPath;
 use crate::verified::Verified;
+#[cfg(doc)]
+use crate::{bucket::LoopbackBucket, zip::ZipBucket};
 use rustix::io::Errno;
 use std::fs::File;
 use std::io::Read;
