@@ -56,7 +56,7 @@ use parking_lot::{Mutex, MutexGuard, RwLock, RwLockReadGuard};
 use rustix::io::Errno;
 use saves::Saves;
 use snapshots::Snapshots;
-use std::collections::HashMap;
+use std::collections::{HashMap, VecDeque};
 use std::ffi::OsStr;
 use std::fs::File;
 use std::os::unix::ffi::OsStrExt;
@@ -109,6 +109,8 @@ pub struct Recorder {
     orphans: Mutex<Vec<lost_names::Orphan>>,
     /// Held while those are recorded.
     keeping_orphans: Mutex<()>,
+    /// The puts of found contents that the sink may lack, oldest first: their numbers and inodes.
+    found_puts: Mutex<VecDeque<(u64, Id)>>,
     /// Set before the last sync. A later write would look like one that a crash has left.
     pub(crate) is_closing: AtomicBool,
     pub(crate) snapshots: Snapshots,
@@ -206,6 +208,7 @@ impl Recorder {
             open_files: OpenFiles::default(),
             orphans: Mutex::default(),
             keeping_orphans: Mutex::default(),
+            found_puts: Mutex::default(),
             is_closing: AtomicBool::new(false),
             snapshots: Snapshots::default(),
             saves: Saves::default(),

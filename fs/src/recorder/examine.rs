@@ -82,6 +82,14 @@ impl Recorder {
     }
 
     pub(crate) fn try_examine(&self, inode: &Arc<Inode>, purpose: Purpose) -> FsResult<()> {
+        let compared = self.compare_with_record(inode, purpose);
+        if purpose.destroys() {
+            self.wait_for_found(inode.id)?;
+        }
+        compared
+    }
+
+    fn compare_with_record(&self, inode: &Arc<Inode>, purpose: Purpose) -> FsResult<()> {
         match inode.kind {
             Kind::File => {
                 if self.needs_reading(inode, purpose)?.is_some() {
@@ -101,6 +109,9 @@ impl Recorder {
 
     /// Whether a rename or removal needs no examination of an inode with these attributes. This makes no system call.
     pub(crate) fn is_untouched(&self, inode: &Inode, stat: &Stat) -> FsResult<bool> {
+        if self.found_put_of(inode.id).is_some() {
+            return Ok(false);
+        }
         if inode.kind != Kind::File {
             return self.is_in_place(inode);
         }

@@ -3,9 +3,9 @@
 //! An edit becomes a foreign version at once. Damage is only noted, so the ledger, copies and backups keep the good content as the
 //! present one. It becomes a version when its bytes are about to be changed or removed.
 
-use super::Recorder;
 use super::examine::{Link, Purpose, Suspect};
 use super::puts::Puts;
+use super::{Namespace, Recorder};
 use crate::actor::Actors;
 use crate::change::{Cause, Evidence, Hashes, Mark, Op, Row};
 use crate::content::Aside;
@@ -16,6 +16,8 @@ use crate::mark::{Notice, Provenance};
 use crate::path::BucketPath;
 use crate::stat::{Id, Kind, Stat};
 use crate::table::{self, InodeRow, Settled};
+use parking_lot::MutexGuard;
+use std::collections::VecDeque;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::sync::Arc;
@@ -256,7 +258,7 @@ impl Recorder {
         let _unreported = hashed.inner.unreported();
         let had_writes = self.has_foreign_writes(link.recorded.as_ref().map(|(_, row)| row))?;
 
-        let number = self.if_unchanged(suspect, |names, writing| {
+        self.if_unchanged(suspect, |names, writing| {
             let links = self.current_links(inode, suspect.idle.row.as_ref())?;
             let row = InodeRow::of_file(stat, content, &links, 0).marked(mark);
             let has_writes = had_writes
@@ -274,6 +276,7 @@ impl Recorder {
                 pending: None,
             };
             let number = self.emit_puts(names, (inode, stat), &links, &row, puts)?;
+            self.note_found(names, inode.id, number);
             // A rescue returns to the last snapshot.
             self.snapshots.note_change(true);
 
@@ -283,9 +286,8 @@ impl Recorder {
                 inode.edits().tracking.lock().close();
                 self.begin_tracking(inode, Some(&row), mark)?;
             }
-            Ok(number)
-        })?;
-        self.finish_found(number, suspect.purpose)
+            Ok(())
+        })
     }
 
     /// The rows of the inode that had a name before `inode`.
@@ -301,8 +303,35 @@ impl Recorder {
         Ok(rows)
     }
 
-    pub(super) fn finish_found(&self, number: u64, purpose: Purpose) -> FsResult<()> {
-        // A kill must not take the version after its bytes are gone.
-        if purpose.destroys() { self.stream.wait(number) } else { Ok(()) }
+    /// The change with this number is the put of a content that was found in this inode.
+    pub(super) fn note_found(&self, _names: &Namespace<'_>, id: Id, number: u64) {
+        self.undelivered_found().push_back((number, id));
+    }
+
+    /// The number of the last such put of an inode, unless the sink has it.
+    pub(super) fn found_put_of(&self, id: Id) -> Option<u64> {
+        let puts = self.undelivered_found();
+        let (number, _) = puts.iter().rfind(|(_, found_in)| *found_in == id)?;
+        Some(*number)
+    }
+
+    /// Call this before the bytes of an inode are destroyed. Any earlier use may have found them, and a kill must not lose that put.
+    pub(super) fn wait_for_found(&self, id: Id) -> FsResult<()> {
+        match self.found_put_of(id) {
+            Some(number) => self.stream.wait(number),
+            None => Ok(()),
+        }
+    }
+
+    fn undelivered_found(&self) -> MutexGuard<'_, VecDeque<(u64, Id)>> {
+        let mut puts = self.found_puts.lock();
+        while let Some((number, _)) = puts.front() {
+            // A new sink may have lower numbers.
+            if self.stream.delivered() < *number && *number <= self.stream.last() {
+                break;
+            }
+            puts.pop_front();
+        }
+        puts
     }
 }

@@ -70,7 +70,7 @@ impl Recorder {
 
         let put = table::put(link.path, Content::Symlink { target }, &stat, Evidence::Lease);
         let number = self.emit(&names, Cause::Foreign, Op::Put(put), rows, Vec::new());
-        drop(names);
-        self.finish_found(number, purpose)
+        self.note_found(&names, inode.id, number);
+        Ok(())
     }
 }

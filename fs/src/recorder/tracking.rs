@@ -110,6 +110,11 @@ impl Recorder {
         if !only_appends(flags) && size <= most && self.vouches_for(inode).is_ok_and(|vouches| vouches) {
             self.examine(inode, Purpose::Check);
         }
+
+        if let Err(error) = self.wait_for_found(inode.id) {
+            // The ledger's problem is reported elsewhere, and must not make a file unwritable.
+            tracing::debug!(ino = inode.ino.0, %error, "cannot wait for the version of a found content");
+        }
     }
 
     /// A handle with these flags may write without a request.

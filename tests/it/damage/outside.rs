@@ -44,6 +44,30 @@ fn a_kill_after_the_first_use_of_a_replaced_file_does_not_sign_it() {
 }
 
 #[test]
+fn a_kill_after_an_outside_edit_is_opened_and_destroyed_does_not_lose_it() {
+    let destructions = [
+        "os.write(file, b'mine')",
+        "os.ftruncate(file, 2)",
+        "os.ftruncate(file, 0)",
+        "mmap.mmap(file, 7)[:4] = b'mine'",
+        "os.unlink('m/a')",
+        "os.rename('m/other', 'm/a')",
+    ];
+    for kind in [PLAIN, ADOPTED] {
+        for destruction in destructions {
+            run(
+                kind,
+                &format!(
+                    r#"echo good | tee m/a m/other; take; sleep 0.03; echo theirs > $back/a
+                    python3 -c "import mmap, os; file = os.open('m/a', os.O_RDWR); {destruction}; os.kill($(cat root/node.lock), 9)"
+                    eventually never 1 stat -f m; fusermount3 -uz m; up m; wizefs sync; contents a | says theirs"#
+                ),
+            );
+        }
+    }
+}
+
+#[test]
 fn an_outside_change_that_is_taken_back_leaves_only_a_version() {
     run(
         ADOPTED,
