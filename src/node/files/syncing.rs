@@ -82,8 +82,10 @@ impl Node {
         if self.is_comparing(name) {
             self.keep_outside_edits(name);
         }
-        // A bucket that was closed in between was synced by that.
-        let Ok(fs) = bucket.fs() else { return Ok(()) };
+        let Ok(fs) = bucket.fs() else {
+            // The bucket was just closed. If that failed, opening it again records the rest.
+            return self.sync_bucket(name, unhashed);
+        };
         let report = fs.sync().map_err(errors::fs)?;
         let named = |path: &BucketPath| format!("{name}/{path}");
         unhashed.open_writers.extend(report.open_writers.iter().filter(|path| fs.is_pending(path)).map(named));
