@@ -37,7 +37,7 @@ pub(in crate::node) static FETCHER: Worker<Node> = Worker {
 #[derive(Default)]
 struct Attempt {
     has_fetched: bool,
-    /// Whether a machine went away meanwhile, so that another attempt may get more.
+    /// Whether a machine became unreachable, so that a retry may get more.
     is_interrupted: bool,
     last_failure: Option<Error>,
 }

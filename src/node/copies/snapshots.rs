@@ -138,7 +138,7 @@ impl Copies<'_> {
         Ok(self.ask_for_keeping(bucket)?.is_some_and(|keeping| keeping.mode != VersionsMode::Off))
     }
 
-    /// Fetch the manifests that this machine lacks and one of `nodes` has. Returns false if a machine went away meanwhile.
+    /// Fetch the manifests that this machine lacks and one of `nodes` has. Returns false if a machine became unreachable.
     pub(super) fn fetch_old_manifests(&self, bucket: &Bucket, nodes: &[NodeRecord]) -> Result<bool> {
         let versions = Versions::of(self.node);
         let mut missing: Vec<Snapshot> = Vec::new();
