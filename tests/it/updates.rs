@@ -2,7 +2,7 @@
 
 use crate::agreement::{Finals, eventually, expect_agreement};
 use crate::places::wizefs_bin;
-use crate::root::{PATIENCE, Ran, TestRoot, finish_within};
+use crate::root::{PATIENCE, Ran, STAMP_BITS, TestRoot, finish_within};
 use crate::rules::{stamp_of_a_put, under_load};
 use std::fs;
 use std::ops::ControlFlow;
@@ -248,7 +248,7 @@ fn the_released_program_joins_a_new_chain_and_the_rules_wait_for_it() {
     let [office, lab] = [TestRoot::new(), TestRoot::new()];
     join((&new, &office), (&old, &lab), "lab").expect(0);
     office.run_long("create docs").expect(0);
-    assert_eq!(stamp_of_a_put(&office, "docs"), 16);
+    assert_eq!(stamp_of_a_put(&office, "docs"), STAMP_BITS);
     eventually("the file on the other machine", || run(&old, &lab, "get stamped docs -").stdout == "stamped");
     assert!(office.run_long("stake 5").expect(9).stderr.contains("a newer wizefs on lab"));
     run(&old, &lab, "stop").expect(0);
