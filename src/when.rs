@@ -86,7 +86,7 @@ impl When {
             _ if is_transaction(&text) => Ok(When::Transaction(text)),
             _ if has_form(&text, "0000-00") => reader.period(&text),
             _ => match text.parse() {
-                Ok(height) if is_hex(&text) => Ok(When::Block(height)),
+                Ok(height) if is_hex(&text) && text.len() < TRANSACTION_DIGITS => Ok(When::Block(height)),
                 _ => reader.span(&text),
             },
         }
@@ -324,6 +324,7 @@ mod tests {
             ("2026-02-30", "not a valid date"),
             ("2026-12-2ü", "not a valid date"),
             ("7be1c09a", "12 to 64"),
+            (&format!("{:0>65}", u64::MAX), "12 to 64"),
             ("19000y", "before every bucket"),
             ("3000y", "before every bucket"),
             ("0000-01-01 00:00+02:00", "before every bucket"),
