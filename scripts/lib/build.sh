@@ -24,9 +24,21 @@ prepare() {
     install_missing "$1"
     find_rust
     use_rocksdb
+    claim_target_folder
     [ "$1" != test ] || skip_python_shim
     # For jemalloc's Makefile, which otherwise builds a second library and debug information that wizefs does not use.
     export MAKEFLAGS="${MAKEFLAGS:-} C_OBJS= EXTRA_CFLAGS=-g0"
+}
+
+# cargo compares only file times. So it would reuse what another checkout has built into the same folder, with its code and its path.
+claim_target_folder() {
+    local note="$CARGO_TARGET_DIR/checkout"
+    if [ -e "$note" ] && [ "$(cat "$note")" != "$(pwd -P)" ]; then
+        find . -name node_modules -prune -o -path "./${CARGO_TARGET_DIR#"$PWD"/}" -prune -o -name '*.rs' -exec touch {} + ||
+            die "another checkout has built into $CARGO_TARGET_DIR: set CARGO_TARGET_DIR to a new folder"
+    fi
+    mkdir -p "$CARGO_TARGET_DIR"
+    pwd -P >"$note"
 }
 
 find_rust() {

@@ -27,6 +27,7 @@ check_python() {
 check_structure() {
     install_missing linker
     find_rust
+    claim_target_folder
     RUST_BACKTRACE=0 cargo test --quiet --locked --package wizefs-tidy --target-dir "$CARGO_TARGET_DIR/tidy"
 }
 
