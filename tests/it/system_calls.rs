@@ -2,6 +2,7 @@
 
 use crate::root::TestRoot;
 use rustix::process::{Pid, Signal, kill_process};
+use std::collections::BTreeMap;
 use std::fs;
 use std::io::{BufRead, BufReader, Read};
 use std::path::Path;
@@ -55,7 +56,8 @@ fn calls(trace: &Path, threads: &str) -> Vec<String> {
     started.map(str::to_owned).collect()
 }
 
-/// The caller's identity and the free space of the ledger's disk are cached for this long. Reading both takes eight calls.
+/// The caller's identity and the free space of the ledger's disk are cached for this long. Reading both takes eight calls. Each thread
+/// has its own cache of the identity.
 const CACHED_MILLIS: usize = 100;
 const REFRESH_CALLS: usize = 8;
 
@@ -121,9 +123,15 @@ fn expect_few_calls(versions: &str, added: &[(&str, usize)]) {
 
         // A slow machine refreshes its caches more often, so those calls have their own bound.
         let answering = calls(&trace, "fuser");
-        let refreshing = answering.iter().filter(|call| is_refresh(call)).count();
+        let mut by_thread = BTreeMap::new();
+        for call in answering.iter().filter(|call| is_refresh(call)) {
+            *by_thread.entry(call.split('<').next()).or_insert(0) += 1;
+        }
         let periods = began.elapsed().as_millis() as usize / CACHED_MILLIS + 2;
-        assert!(refreshing <= 2 * periods * REFRESH_CALLS, "{name}: {refreshing} calls in {periods} periods");
+        let is_cached = by_thread.values().all(|calls| *calls <= periods * REFRESH_CALLS);
+        assert!(is_cached, "{name}: {by_thread:?} in {periods} periods");
+
+        let refreshing: usize = by_thread.values().sum();
         found.push((name, answering.len() - refreshing, most, calls(&trace, "settle").len()));
     }
     eprintln!("{found:#?}");
