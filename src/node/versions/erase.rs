@@ -12,7 +12,7 @@ use crate::node::copies::Copies;
 use crate::node::{PastMounts, errors};
 use crate::offsite::notes::{self, Erased};
 use std::io::ErrorKind;
-use wizefs_ledger::{BucketId, Row};
+use wizefs_ledger::BucketId;
 
 /// What an erasure is for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, borsh::BorshSerialize, borsh::BorshDeserialize)]
@@ -89,12 +89,13 @@ impl Job<'_> {
         self.repository.packs.erase().map_err(errors::fs)?;
         self.repository.save_retention(self.ledger, &Retention::default())?;
 
-        let forgotten = notes::scan(self.ledger, &Remote::forgotten_rows(&self.bucket.id)).map_err(errors::ledger)?;
-        self.ledger.clear_local(&rows::prefix(&self.bucket.id)).map_err(errors::ledger)?;
-        // A former offsite store may still have these contents, and must not bring them back.
-        if !self.bucket.record.closed && !forgotten.is_empty() {
-            let rows: Vec<Row> = forgotten.into_iter().map(|(key, value)| (key, Some(value))).collect();
-            self.ledger.write_local(&rows).map_err(errors::ledger)?;
+        // The marks of erased versions stay. A former offsite store may still have these contents, and must not bring them back.
+        let marks = Remote::forgotten_rows(&self.bucket.id);
+        for tag in 0..=u8::MAX {
+            let prefix = rows::key(&self.bucket.id, tag, &[]);
+            if prefix != marks || self.bucket.record.closed {
+                self.ledger.clear_local(&prefix).map_err(errors::ledger)?;
+            }
         }
         self.end_erasure()
     }
