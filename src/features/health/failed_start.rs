@@ -3,14 +3,13 @@
 use super::BOOK_FILE;
 use super::book::Book;
 use super::notify::Hook;
-use super::settings::Settings;
+use super::settings::{Settings, is_own, spare_command};
 use crate::api::now_us;
 use crate::error::{Error, Result};
 use crate::problem::Problem;
 use crate::root::Root;
 use crate::state_file;
 use std::fs::File;
-use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 
 pub(crate) fn announce(root: &Root, cause: &Error) {
@@ -22,11 +21,14 @@ pub(crate) fn announce(root: &Root, cause: &Error) {
 
 fn try_to_announce(root: &Root, cause: &Error) -> Result<()> {
     // The start may have failed because this is the root folder of another account.
-    let own = rustix::process::geteuid().as_raw();
-    if !Settings::path(root).metadata().is_ok_and(|file| file.uid() == own) {
+    if !is_own(&Settings::path(root)) {
         return Ok(());
     }
-    let Some(command) = Settings::load(root)?.notify else { return Ok(()) };
+    let command = match Settings::load(root) {
+        Ok(Settings { notify: Some(command), .. }) => command,
+        Ok(_) => return Ok(()),
+        Err(error) => spare_command(root).ok_or(error)?,
+    };
 
     let path = root.health_file(BOOK_FILE);
     // A damaged book only repeats messages.

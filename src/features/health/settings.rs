@@ -14,9 +14,11 @@ use crate::state_file;
 use crate::web::web_url;
 use serde::{Deserialize, Serialize};
 use std::os::unix::fs::MetadataExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 const MAX_COMMAND: usize = 4096;
+/// The health file with a copy of the last valid notify command. It reports settings that are damaged at a start.
+const SPARE_FILE: &str = "notify";
 
 #[derive(Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
@@ -39,18 +41,21 @@ impl Settings {
     }
 
     pub(super) fn load(root: &Root) -> Result<Settings> {
-        let path = Settings::path(root);
+        Settings::load_from(&Settings::path(root))
+    }
+
+    fn load_from(path: &Path) -> Result<Settings> {
         // `load` reports a file that cannot be opened.
         if path.metadata().is_ok_and(|found| found.mode() & 0o022 != 0) {
             let error = Error::new(Kind::ConfigOpen, format!("others can change the command in {}", path.display()));
-            return Err(error.hint(format!("read the file, and then run: chmod 600 {}", pasted(&path))));
+            return Err(error.hint(format!("read the file, and then run: chmod 600 {}", pasted(path))));
         }
 
-        let settings: Settings = state_file::load(&path).map_err(|error| {
+        let settings: Settings = state_file::load(path).map_err(|error| {
             error.hint("repair the file; or remove it, and run wizefs notify and wizefs heartbeat again")
         })?;
         match settings.flaw() {
-            Some(flaw) => Err(crate::config::unreadable(&path, &flaw)),
+            Some(flaw) => Err(crate::config::unreadable(path, &flaw)),
             None => Ok(settings),
         }
     }
@@ -77,10 +82,41 @@ impl Settings {
     }
 }
 
+/// Whether this account owns the file. Nobody runs the command of another account.
+pub(super) fn is_own(path: &Path) -> bool {
+    path.metadata().is_ok_and(|file| file.uid() == rustix::process::geteuid().as_raw())
+}
+
+/// The copy of the last valid notify command.
+pub(super) fn spare_command(root: &Root) -> Option<String> {
+    let path = root.health_file(SPARE_FILE);
+    if !is_own(&path) {
+        return None;
+    }
+
+    // A damaged copy is written again from the settings, or their own error is reported.
+    Settings::load_from(&path).ok()?.notify
+}
+
+fn keep_spare(root: &Root, command: Option<&String>) {
+    if spare_command(root).as_ref() == command {
+        return;
+    }
+
+    let spare = Settings { notify: command.cloned(), ..Settings::default() };
+    if let Err(error) = state_file::save(&root.health_file(SPARE_FILE), &spare) {
+        // A full disk must still be notified. The next reading retries.
+        tracing::debug!(%error, "cannot keep a copy of the notify command");
+    }
+}
+
 impl Health<'_> {
     pub(super) fn settings(&self) -> Result<Settings> {
+        let mut last_command = self.state.last_command.lock();
         let settings = Settings::load(self.node.root())?;
-        self.state.last_command.lock().clone_from(&settings.notify);
+
+        last_command.clone_from(&settings.notify);
+        keep_spare(self.node.root(), settings.notify.as_ref());
         Ok(settings)
     }
 
@@ -88,14 +124,21 @@ impl Health<'_> {
     pub(super) fn command(&self) -> Result<Option<String>> {
         match self.settings() {
             Ok(settings) => Ok(settings.notify),
-            Err(error) => self.state.last_command.lock().clone().map(Some).ok_or(error),
+            Err(error) => {
+                let last = self.state.last_command.lock().clone();
+                last.or_else(|| spare_command(self.node.root())).map(Some).ok_or(error)
+            }
         }
     }
 
     /// A node with a hook does not end with its last mount.
     pub(super) fn stay_for_hooks(&self) {
-        // Settings that cannot be read are in the list of problems.
-        if self.settings().is_ok_and(|settings| settings.has_hook()) {
+        let has_hook = match self.settings() {
+            Ok(settings) => settings.has_hook(),
+            // The error is in the list of problems, which the last valid command must hear.
+            Err(_) => self.command().is_ok(),
+        };
+        if has_hook {
             self.node.stay();
         }
     }

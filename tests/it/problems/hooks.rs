@@ -143,6 +143,24 @@ fn a_start_that_fails_for_a_setting_is_announced() {
 }
 
 #[test]
+fn alert_settings_that_are_damaged_at_a_start_are_announced() {
+    let office = Office::new();
+    office.shell("wizefs stop; echo '{' > root/alerts.conf; wizefs node");
+    office.wait_for("the message", || office.events("unreadable", "alerts") == ["began"]);
+
+    office.shell("wizefs stop; mv root/ledger/CURRENT .; never 26 wizefs node --fg");
+    assert_eq!(office.events("unreadable", ""), ["began"]);
+}
+
+#[test]
+fn a_removed_command_leaves_no_copy() {
+    Office::new().shell(
+        "wizefs notify 'true secret-word'; grep -r secret-word root/health.*
+        wizefs stop; rm root/alerts.conf; wizefs node; never 1 grep -r secret-word root/health.*",
+    );
+}
+
+#[test]
 fn lost_settings_come_back_or_are_announced() {
     let office = Office::new();
     office.shell("add_store; wizefs stop; rm root/wizedb.conf root/offsite/settings; wizefs node; wizefs verify docs; pass_days 1");
