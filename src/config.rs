@@ -269,9 +269,7 @@ impl Config {
         for listen in [listen, grpc_listen, chain_listen, key_listen] {
             permit(listen, token_file.is_some(), tls, insecure)?;
         }
-        if let Some(problem) = file.names.iter().find_map(|name| host_name(name).err()) {
-            return Err(unreadable(&file::path(&root), &problem));
-        }
+        check_names(&root, &file.names)?;
         // An empty variable gives an empty name.
         let names = flags.names.iter().chain(&file.names).filter(|name| !name.is_empty()).cloned().collect();
         Ok(Config {
@@ -295,11 +293,7 @@ impl Config {
 
 /// The work for a block of a new chain. `WIZEFS_STAMP_BITS` overrides the setting in `node.conf`.
 fn stamp_bits(root: &Path, configured: Option<u8>) -> Result<u8> {
-    let configured = configured.unwrap_or(DEFAULT_STAMP_BITS);
-    if configured > MAX_STAMP_BITS {
-        let text = format!("{}: stamp-bits is at most {MAX_STAMP_BITS}", file::path(root).display());
-        return Err(Error::new(Kind::ConfigParse, text));
-    }
+    let configured = configured_stamp_bits(root, configured)?;
 
     let variable = std::env::var_os("WIZEFS_STAMP_BITS").unwrap_or_default();
     if variable.is_empty() {
@@ -308,6 +302,33 @@ fn stamp_bits(root: &Path, configured: Option<u8>) -> Result<u8> {
     match variable.to_string_lossy().trim().parse() {
         Ok(bits) if bits <= MAX_STAMP_BITS => Ok(bits),
         _ => Err(Error::new(Kind::Usage, format!("WIZEFS_STAMP_BITS must be a number from 0 to {MAX_STAMP_BITS}"))),
+    }
+}
+
+fn configured_stamp_bits(root: &Path, configured: Option<u8>) -> Result<u8> {
+    let configured = configured.unwrap_or(DEFAULT_STAMP_BITS);
+    if configured > MAX_STAMP_BITS {
+        let text = format!("{}: stamp-bits is at most {MAX_STAMP_BITS}", file::path(root).display());
+        return Err(Error::new(Kind::ConfigParse, text));
+    }
+    Ok(configured)
+}
+
+/// Check the values that [`Config::load`] would refuse.
+fn check_values(root: &Path, file: &file::File) -> Result<()> {
+    let file::File { listen, grpc_listen, chain_listen, key_listen, peer_listen, site_listen, .. } = file;
+    for address in [listen, grpc_listen, chain_listen, key_listen, peer_listen, site_listen] {
+        from_file(root, address.as_deref(), "off")?;
+    }
+
+    configured_stamp_bits(root, file.stamp_bits)?;
+    check_names(root, &file.names)
+}
+
+fn check_names(root: &Path, names: &[String]) -> Result<()> {
+    match names.iter().find_map(|name| host_name(name).err()) {
+        Some(problem) => Err(unreadable(&file::path(root), &problem)),
+        None => Ok(()),
     }
 }
 

@@ -1,6 +1,6 @@
 //! Reads and changes `<root>/node.conf`. No other code opens it.
 
-use super::{save, unreadable};
+use super::{check_values, save, unreadable};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::text_file;
@@ -10,6 +10,9 @@ use serde_json::{Map, Value, json};
 use std::net::SocketAddr;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+
+/// The name of the file in the root.
+pub(crate) const NAME: &str = "node.conf";
 
 /// The mode of a new file. A file that is changed gets no wider one.
 const MODE: u32 = 0o644;
@@ -111,15 +114,18 @@ impl Setting<'_> {
 }
 
 pub(super) fn path(root: &Path) -> PathBuf {
-    root.join("node.conf")
+    root.join(NAME)
 }
 
 pub(super) fn read(root: &Path) -> Result<File> {
     let path = path(root);
-    let text = content(&path)?;
+    parse(&path, &content(&path)?)
+}
+
+fn parse(path: &Path, text: &[u8]) -> Result<File> {
     // The first error is reported, because it has the line.
-    text_file::json(&text).or_else(|problem| {
-        let settings = settings(&text).map_err(|_| unreadable(&path, &problem))?;
+    text_file::json(text).or_else(|problem| {
+        let settings = settings(text).map_err(|_| unreadable(path, &problem))?;
         serde_json::from_value(settings.clone().into()).map_err(|_| {
             let alone = |(name, value): &(String, Value)| serde_json::from_value::<File>(json!({ name: value }));
             let named = settings.into_iter().find_map(|setting| Some((alone(&setting).err()?, setting.0)));
@@ -127,15 +133,26 @@ pub(super) fn read(root: &Path) -> Result<File> {
                 true => format!("the setting {name}: {problem}"),
                 false => format!("the setting {name}: {why}"),
             });
-            unreadable(&path, &named.unwrap_or(problem))
+            unreadable(path, &named.unwrap_or(problem))
         })
     })
 }
 
-/// This file, and those with secrets that it names. A relative path is below the root.
-pub(crate) fn own_files(root: &Path) -> Vec<PathBuf> {
-    let File { token_file, relay, .. } = read(root).unwrap_or_default();
-    [path(Path::new(""))].into_iter().chain(token_file).chain(relay.map(|relay| relay.secret_file)).collect()
+/// Check the syntax and the values.
+pub(crate) fn check(root: &Path) -> Result<()> {
+    check_values(root, &read(root)?)
+}
+
+/// Whether this content would pass [`check`].
+pub(crate) fn is_valid(text: &[u8]) -> bool {
+    parse(Path::new(NAME), text).is_ok_and(|file| check_values(Path::new(""), &file).is_ok())
+}
+
+/// The files with secrets that this content names. A relative path is below the root.
+pub(crate) fn secret_files(text: &[u8]) -> Vec<PathBuf> {
+    // An invalid content names none.
+    let File { token_file, relay, .. } = parse(Path::new(NAME), text).unwrap_or_default();
+    token_file.into_iter().chain(relay.map(|relay| relay.secret_file)).collect()
 }
 
 /// Replace all settings, so that the node takes no port, mountpoint or witness of the root that they were for.
@@ -150,9 +167,9 @@ pub(crate) fn invalid_path(root: &Path) -> PathBuf {
 
 /// Replace a file that cannot be understood by the defaults.
 pub(crate) fn set_aside_if_invalid(root: &Path) -> Result<()> {
-    match read(root) {
+    match check(root) {
         Err(error) if error.kind == Kind::ConfigParse => {}
-        other => return other.map(drop),
+        other => return other,
     }
 
     let moved = std::fs::rename(path(root), invalid_path(root));

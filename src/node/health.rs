@@ -126,7 +126,7 @@ pub(crate) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
     found.extend(buckets::inspect(node, status));
     found.extend(incidents::inspect(node));
 
-    if let Err(error) = crate::config::file::verify_every(node.root.path()) {
+    if let Err(error) = crate::config::file::check(node.root.path()) {
         found.push(Problem::unreadable("node", "settings", "the node cannot start again", &error));
     }
     if let Err(error) = expect_keys(node) {

@@ -12,12 +12,11 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Component, Path};
 
 /// Their paths below the root. `*` is any name.
-const PATTERNS: [&str; 13] = [
+const PATTERNS: [&str; 12] = [
     "wallets/*",
     "tls/*",
     "witnessed/*",
     "users",
-    "user-tokens",
     "stake.keys",
     "buckets/*/wizefs.conf",
     "buckets/*/wizefs.key",
@@ -78,10 +77,14 @@ fn add(root: &Path, path: String, found: &mut SmallFiles) -> io::Result<()> {
     }
 }
 
-/// Read all of them.
-pub(crate) fn read(root: &Root) -> Result<SmallFiles> {
-    let (mut found, named) = (SmallFiles::new(), config::file::own_files(root.path()));
-    let named = named.iter().filter(|path| is_below(path)).filter_map(|path| path.to_str());
+/// Read all except the settings and the tokens, which `found` has already.
+pub(crate) fn read(root: &Root, mut found: SmallFiles) -> Result<SmallFiles> {
+    let secrets = match found.get(config::file::NAME) {
+        Some(settings) => config::file::secret_files(&settings.bytes),
+        None => Vec::new(),
+    };
+
+    let named = secrets.iter().filter(|path| is_below(path)).filter_map(|path| path.to_str());
     for pattern in PATTERNS.into_iter().chain(named) {
         let failed =
             |e| Error::io(Kind::ConfigOpen, format!("cannot read {}", root.path().join(pattern).display()), &e);

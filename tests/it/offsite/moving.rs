@@ -142,12 +142,41 @@ fn an_old_copy_of_the_root_reports_itself_without_a_change() {
 #[test]
 fn a_rescue_sets_invalid_settings_aside() {
     with_store().shell(
-        "wizefs node; wizefs offsite add store --every 1; echo '{,}' > root/node.conf
+        "rm -f root/node.conf; wizefs node; wizefs offsite add store --every 1; wizefs sync --offsite; echo '{,}' > root/node.conf
         curl -fsS --unix-socket root/node.sock -T a http://localhost/v1/buckets/docs/files/newer
         eventually wizefs --root other offsite rescue rescue docs/newer --to back
         pid=$(cat root/node.lock); kill $pid; eventually never 1 test -s /proc/$pid/exe; rm -r root
 
         wizefs offsite rescue rescue 2>&1 | grep node.conf.invalid; wizefs verify docs",
+    );
+}
+
+#[test]
+fn damaged_settings_do_not_replace_those_in_the_store() {
+    with_store().shell(
+        r#"noise 30 | base32 > root/secret; chmod 600 root/secret; echo '{"token-file": "secret"}' > root/node.conf
+        mkdir good; cp root/{secret,node.conf} good
+        wizefs node; wizefs offsite add store --every 1; wizefs sync --offsite
+        for damage in '{,}' '{"site-listen": "ofg"}'; do
+            echo "$damage" > root/node.conf; name=newer${#damage}
+            curl -fsS --unix-socket root/node.sock http://localhost/v1/problems | grep 'cannot start again'
+            curl -fsS --unix-socket root/node.sock -T a http://localhost/v1/buckets/docs/files/$name
+            eventually wizefs --root other offsite rescue rescue docs/$name --to $name
+        done
+        pid=$(cat root/node.lock); kill $pid; eventually never 1 test -s /proc/$pid/exe; rm -r root
+
+        wizefs offsite rescue rescue; cmp good/node.conf root/node.conf; cmp good/secret root/secret"#,
+    );
+}
+
+#[test]
+fn damaged_tokens_keep_a_removal_that_the_store_has_missed() {
+    with_store().shell(
+        "wizefs user add ben --role read; wizefs sync --offsite; wizefs offsite remove
+        wizefs user remove ben; cp root/user-tokens good; truncate -s 5M root/user-tokens
+        wizefs offsite add store --take-over --recovery rescue; wizefs sync --offsite
+
+        wizefs stop; rm -r root; wizefs offsite rescue rescue; cmp good root/user-tokens",
     );
 }
 
@@ -158,6 +187,8 @@ fn damaged_tokens_are_reported_and_do_not_replace_those_in_the_store() {
         truncate -s 9 root/user-tokens; echo later > b; wizefs put b docs; wizefs sync --offsite
         never 1 wizefs problems | grep 'no named token'
 
+        # A new key causes a new base.
+        wizefs wallet new spare; wizefs sync --offsite
         wizefs stop; rm -r root; wizefs offsite rescue rescue; cmp good root/user-tokens; wizefs get b docs - | cmp - b",
     );
 }
