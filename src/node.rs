@@ -285,6 +285,7 @@ impl Node {
         node.finish_rotations();
         node.sealer.start()?;
         if role != Role::Command {
+            wizefs_fs::threads::fix_priority().map_err(|e| Error::io(Kind::Failed, "cannot start a thread", &e))?;
             WantedMounts::of(&node).plan_all();
             node.runner.start(&versions::KEEPER)?;
         }

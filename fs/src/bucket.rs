@@ -201,15 +201,15 @@ impl LoopbackBucket {
         let mut threads = self.threads.lock();
         for _ in 0..cores.div_ceil(2).max(2) {
             let recorder = self.recorder.clone();
-            threads.push(std::thread::Builder::new().name("settle".into()).spawn(move || recorder.work())?);
+            threads.push(crate::threads::spawn("settle", move || recorder.work())?);
         }
         for (name, run) in [("saves", Recorder::save_in_time as fn(&Recorder)), ("snapshots", Recorder::take_snapshots)]
         {
             let recorder = self.recorder.clone();
-            threads.push(std::thread::Builder::new().name(name.into()).spawn(move || run(&recorder))?);
+            threads.push(crate::threads::spawn(name, move || run(&recorder))?);
         }
         let (recorder, session) = (self.recorder.clone(), self.session.clone());
-        threads.push(std::thread::Builder::new().name("pulse".into()).spawn(move || beat(&recorder, &session))?);
+        threads.push(crate::threads::spawn("pulse", move || beat(&recorder, &session))?);
         Ok(())
     }
 

@@ -59,6 +59,8 @@ pub mod stat;
 pub mod stream;
 pub mod sync_errors;
 pub mod table;
+#[doc(hidden)]
+pub mod threads;
 mod upload;
 pub mod verified;
 pub mod vfs;

@@ -128,7 +128,7 @@ impl Stream {
             touched: Touched::default(),
         });
         let run = stream.clone();
-        let thread = std::thread::Builder::new().name("deliver".into()).spawn(move || run.deliver())?;
+        let thread = crate::threads::spawn("deliver", move || run.deliver())?;
         *stream.deliverer.lock() = Some(thread);
         Ok(stream)
     }
@@ -439,8 +439,8 @@ impl Stream {
         }
     }
 
+    /// Runs at normal priority, and yields only to the busy signal. At a lower priority, busy programs would make it miss its deadlines.
     fn deliver(&self) {
-        yield_to_programs();
         loop {
             let items = {
                 let mut state = self.state.lock();

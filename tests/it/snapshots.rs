@@ -187,3 +187,18 @@ fn a_large_file_is_named_while_it_is_hashed_and_does_not_block_a_download() {
         is_skipped() { wizefs status 2>&1 | grep 'could not capture image'; }; eventually is_skipped; truncate -s 0 m/image"#,
     );
 }
+
+#[test]
+fn delivery_has_the_priority_of_the_threads_that_feed_it() {
+    run(
+        PLAIN,
+        r#"nice_of() { cat /proc/$(cat root/node.lock)/task/*/stat | awk -v name="^.$1" '$2 ~ name { print $19 }' | sort -u; }
+        echo text > m/f; take
+        [ "$(nice_of deliver)" = $(nice) ]; [ "$(nice_of fuser)" = $(nice) ]
+
+        # This time a background check opens the bucket.
+        wizefs stop; echo null > root/buckets/s/files-checking; wizefs node
+        eventually test ! -e root/buckets/s/files-checking
+        [ "$(nice_of deliver)" = $(nice) ]; [ "$(nice_of snapshots)" = $(nice) ]"#,
+    );
+}

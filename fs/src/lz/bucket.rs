@@ -100,7 +100,7 @@ impl LzBucket {
             stage.touched.note(BucketPath::ROOT, true, 0);
         }
         let follower = Arc::clone(&stage);
-        let thread = std::thread::Builder::new().name("archive".into()).spawn(move || follower.follow())?;
+        let thread = crate::threads::spawn("archive", move || follower.follow())?;
         let fs = Arc::new(LzFs::new(StageFs::new(bucket.vfs(), Arc::clone(&stage)), Arc::clone(&stage)));
         let own_references = Arc::strong_count(&stage);
         Ok((
