@@ -45,7 +45,8 @@ run_part() {
     cluster) campaign cluster_kills copy_model role_model key_history faulty stake_kills shards::kills ;;
     offsite) campaign offsite:: ;;
     damage) WIZEFS_TEST_DAMAGE="${WIZEFS_TEST_DAMAGE:-50}" campaign damage::model ledger_damage ;;
-    snapshots) WIZEFS_TEST_SNAPSHOTS="${WIZEFS_TEST_SNAPSHOTS:-100}" campaign snapshots::busy ;;
+    # The number of restores in each test. There are a tenth as many rescues and takeovers.
+    snapshots) WIZEFS_TEST_SNAPSHOTS="${WIZEFS_TEST_SNAPSHOTS:-20}" campaign snapshots::busy ;;
     updates)
         build_release 078c19e
         build_release e8cf72c

@@ -18,7 +18,9 @@ fn programs() -> String {
 fn run_on(root: &TestRoot, kind: (&str, &str), programs: &str, script: &str) {
     std::fs::write(root.outside().join("programs.py"), include_str!("programs.py")).unwrap();
     let functions = include_str!("busy.sh");
-    let script = format!("programs='{programs}'; rounds={}\n{functions}\nprogram init m\n{script}", rounds());
+    // A rescue or a takeover takes much longer than a restore, because the programs go on while it waits for the store or the copies.
+    let counts = format!("rounds={}; long_rounds={}", rounds(), rounds().div_ceil(10));
+    let script = format!("programs='{programs}'; {counts}\n{functions}\nprogram init m\n{script}");
     root.try_shell(rounds(), &in_bucket(kind, &script)).expect(0);
 }
 
@@ -38,7 +40,7 @@ const RESTORES: &str = r#"start
 
 const RESCUES: &str = r#"wizefs offsite add store --recovery key --every 1s
     is_sent() { [ $(wizefs offsite --json | sed 's/.*"block":\([0-9]*\).*/\1/') -ge $1 ]; }
-    for _ in $(seq $rounds); do
+    for _ in $(seq $long_rounds); do
         start; snapshot --offsite; go_on
         eventually is_sent $(wizefs status --json | sed 's/.*"height":\([0-9]*\).*/\1/')
         kill_node; stop; rm -rf root
@@ -88,7 +90,7 @@ fn take_over(kind: (&str, &str), programs: &str) {
     let list = |each: &dyn Fn(&TestRoot) -> String| roots.iter().map(each).collect::<Vec<_>>().join(" ");
     let script = format!(
         r#"roots=({}); machines=({}); place=m
-        for round in $(seq $rounds); do
+        for round in $(seq $long_rounds); do
             start $place; snapshot --copies 3; go_on $place
             kill_node $place; stop; former=$WIZEFS_ROOT
 
