@@ -306,9 +306,6 @@ impl<'a> Offsite<'a> {
 
     /// Upload a restriction at once. Returns a warning if a rescue would lift it.
     pub(crate) fn secure_restriction(&self) -> Option<String> {
-        // The tokens could be damaged before the next upload, which must then have this state. An upload reports the same error.
-        drop(last_valid::refresh(self.node));
-
         let error = self.flush().err()?;
         Some(format!("the backup lacks this change, so a rescue would undo it: {error}; wizefs sync --offsite retries"))
     }

@@ -12,11 +12,12 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Component, Path};
 
 /// Their paths below the root. `*` is any name.
-const PATTERNS: [&str; 12] = [
+const PATTERNS: [&str; 13] = [
     "wallets/*",
     "tls/*",
     "witnessed/*",
     "users",
+    "user-tokens",
     "stake.keys",
     "buckets/*/wizefs.conf",
     "buckets/*/wizefs.key",
@@ -77,7 +78,7 @@ fn add(root: &Path, path: String, found: &mut SmallFiles) -> io::Result<()> {
     }
 }
 
-/// Read all except the settings and the tokens, which `found` has already.
+/// Read all except the settings, which `found` has already.
 pub(crate) fn read(root: &Root, mut found: SmallFiles) -> Result<SmallFiles> {
     let secrets = match found.get(config::file::NAME) {
         Some(settings) => config::file::secret_files(&settings.bytes),

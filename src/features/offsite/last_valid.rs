@@ -1,34 +1,20 @@
-//! The last valid contents of `node.conf` and `user-tokens`. The store gets these instead of damaged ones, which the list of problems reports.
+//! The last valid content of `node.conf`. The store gets it instead of a damaged one, which the list of problems reports.
 
-use crate::config;
+use crate::config::file::{NAME, is_valid};
 use crate::error::{Error, Kind, Result};
 use crate::node::{Node, errors};
 use crate::offsite::format::SmallFile;
 use crate::offsite::small_files::SmallFiles;
-use crate::who::Users;
-use parking_lot::Mutex;
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
-/// Begins the private row of a file, whose name follows. It outlasts `offsite remove`, because the store may be added again.
-const ROW: &[u8] = b"last-valid/";
+/// Its private row. It outlasts `offsite remove`, because the store may be added again.
+const ROW: &[u8] = b"last-valid/node.conf";
 
-/// Keeps an older reading from replacing a newer one.
-static READING: Mutex<()> = Mutex::new(());
-
-/// Read both files. A valid content is remembered, and a damaged one is replaced.
-pub(super) fn refresh(node: &Node) -> Result<SmallFiles> {
-    let _reading = READING.lock();
-    let mut files = SmallFiles::new();
-
-    add(node, config::file::NAME, config::file::is_valid, &mut files)?;
-    add(node, Users::FILE, Users::are_valid, &mut files)?;
-    Ok(files)
-}
-
-fn add(node: &Node, name: &str, is_valid: fn(&[u8]) -> bool, files: &mut SmallFiles) -> Result<()> {
-    let path = node.root().path().join(name);
+/// Read the file. A valid content is remembered, and a damaged one is replaced.
+pub(super) fn settings(node: &Node) -> Result<SmallFiles> {
+    let path = node.root().path().join(NAME);
     let mut file = match read(&path) {
         Ok(file) => Some(file),
         Err(e) if e.kind() == ErrorKind::NotFound => None,
@@ -36,8 +22,7 @@ fn add(node: &Node, name: &str, is_valid: fn(&[u8]) -> bool, files: &mut SmallFi
     };
 
     let ledger = node.ledger();
-    let key = [ROW, name.as_bytes()].concat();
-    let last = ledger.local(&key).map_err(errors::ledger)?;
+    let last = ledger.local(ROW).map_err(errors::ledger)?;
 
     if let Some(damaged) = file.as_mut().filter(|file| !is_valid(&file.bytes)) {
         if let Some(last) = last {
@@ -46,13 +31,12 @@ fn add(node: &Node, name: &str, is_valid: fn(&[u8]) -> bool, files: &mut SmallFi
     } else {
         let valid = file.as_ref().map(|file| file.bytes.clone());
         if valid != last {
-            ledger.write_local(&[(key, valid)]).map_err(errors::ledger)?;
+            ledger.write_local(&[(ROW.to_vec(), valid)]).map_err(errors::ledger)?;
             ledger.sync().map_err(errors::ledger)?;
         }
     }
 
-    files.extend(file.map(|file| (name.to_owned(), file)));
-    Ok(())
+    Ok(file.into_iter().map(|file| (NAME.to_owned(), file)).collect())
 }
 
 fn read(path: &Path) -> io::Result<SmallFile> {
