@@ -24,6 +24,7 @@ mod former_names;
 pub mod fuzzing;
 pub mod grpc;
 mod http;
+mod last_valid;
 pub mod metrics;
 pub mod name;
 pub mod node;

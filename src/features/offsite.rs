@@ -7,7 +7,6 @@ mod check;
 mod deletion;
 mod erasing;
 mod journal;
-mod last_valid;
 mod problems;
 mod reattach;
 mod repair;

@@ -3,8 +3,10 @@
 use super::format::SmallFile;
 use crate::config;
 use crate::error::{Error, Kind, Result};
+use crate::last_valid;
 use crate::name::BucketName;
 use crate::root::{Root, make_folder};
+use crate::who::Users;
 use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
@@ -12,12 +14,11 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Component, Path};
 
 /// Their paths below the root. `*` is any name.
-const PATTERNS: [&str; 13] = [
+const PATTERNS: [&str; 12] = [
     "wallets/*",
     "tls/*",
     "witnessed/*",
     "users",
-    "user-tokens",
     "stake.keys",
     "buckets/*/wizefs.conf",
     "buckets/*/wizefs.key",
@@ -27,6 +28,10 @@ const PATTERNS: [&str; 13] = [
     "buckets/*/backing.json",
     "versions/*/settings",
 ];
+type Validity = fn(&[u8]) -> bool;
+/// The files that are reported when they are damaged. They must then not replace the good ones in the store.
+const VALIDATED: [(&str, Validity); 2] =
+    [(config::file::NAME, config::file::is_valid), (Users::FILE, Users::are_valid)];
 /// A larger file is none of ours, in bytes.
 const MAX_BYTES: u64 = 4 << 20;
 
@@ -78,8 +83,31 @@ fn add(root: &Path, path: String, found: &mut SmallFiles) -> io::Result<()> {
     }
 }
 
-/// Read all except the settings, which `found` has already.
-pub(crate) fn read(root: &Root, mut found: SmallFiles) -> Result<SmallFiles> {
+/// Whether this is one of the validated files, and valid. `None` for the others.
+pub(crate) fn is_valid(path: &str, file: &SmallFile) -> Option<bool> {
+    let (_, is_valid) = VALIDATED.iter().find(|(name, _)| *name == path)?;
+    Some(is_valid(&file.bytes))
+}
+
+fn add_last_valid(root: &Path, name: &str, is_valid: Validity, found: &mut SmallFiles) -> io::Result<()> {
+    let path = root.join(name);
+    if let Some(bytes) = last_valid::read(&path, is_valid)? {
+        found.insert(name.to_owned(), SmallFile { mode: path.metadata()?.mode() & 0o666, bytes });
+    }
+    Ok(())
+}
+
+/// Read all of them.
+pub(crate) fn read(root: &Root) -> Result<SmallFiles> {
+    let failed = |name: &str, e: io::Error| {
+        Error::io(Kind::ConfigOpen, format!("cannot read {}", root.path().join(name).display()), &e)
+    };
+    let mut found = SmallFiles::new();
+
+    for (name, is_valid) in VALIDATED {
+        add_last_valid(root.path(), name, is_valid, &mut found).map_err(|e| failed(name, e))?;
+    }
+
     let secrets = match found.get(config::file::NAME) {
         Some(settings) => config::file::secret_files(&settings.bytes),
         None => Vec::new(),
@@ -87,9 +115,7 @@ pub(crate) fn read(root: &Root, mut found: SmallFiles) -> Result<SmallFiles> {
 
     let named = secrets.iter().filter(|path| is_below(path)).filter_map(|path| path.to_str());
     for pattern in PATTERNS.into_iter().chain(named) {
-        let failed =
-            |e| Error::io(Kind::ConfigOpen, format!("cannot read {}", root.path().join(pattern).display()), &e);
-        collect(root.path(), pattern, &mut found).map_err(failed)?;
+        collect(root.path(), pattern, &mut found).map_err(|e| failed(pattern, e))?;
     }
     Ok(found)
 }
@@ -101,9 +127,14 @@ pub(crate) fn write(root: &Root, path: &str, file: &SmallFile) -> Result<()> {
             Error::new(Kind::Damaged, format!("the store has a file outside the root: {path:?}")).without_hint()
         );
     }
-    let path = root.path().join(path);
-    make_folder(path.parent().unwrap_or(&path), 0o700)?;
-    config::save(&path, &file.bytes, file.mode)
+    let place = root.path().join(path);
+    make_folder(place.parent().unwrap_or(&place), 0o700)?;
+    config::save(&place, &file.bytes, file.mode)?;
+
+    if is_valid(path, file) == Some(true) {
+        last_valid::keep(&place, Some(&file.bytes));
+    }
+    Ok(())
 }
 
 /// An adopted path and the folders above it, each with the name of the small file for its rights.

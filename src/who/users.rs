@@ -4,6 +4,8 @@ use super::accounts;
 use crate::api::{self, BucketIds, Permissions, UserRole};
 use crate::config;
 use crate::error::{Error, Kind, Result};
+use crate::last_valid;
+use crate::name::pasted;
 use crate::problem::{Code, Problem};
 use crate::root::Root;
 use crate::text_file;
@@ -101,7 +103,12 @@ fn read(path: &Path) -> Result<Vec<Stored>> {
     match std::fs::read(path) {
         Ok(bytes) => text_file::json(&bytes).map_err(|why| {
             let error = Error::new(Kind::ConfigParse, format!("{} cannot be read: {why}", path.display()));
-            error.hint("restore it from a copy, and start the node again")
+            let copy = last_valid::copy_of(path);
+            if copy.exists() {
+                error.hint(format!("restore it, and start the node again: cp {} {}", pasted(&copy), pasted(path)))
+            } else {
+                error.hint("restore it from a copy, and start the node again")
+            }
         }),
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => Ok(Vec::new()),
         Err(e) => Err(Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e)),
@@ -126,6 +133,8 @@ impl Users {
 
     pub(crate) fn open(root: &Root) -> Users {
         let path = root.path().join(Users::FILE);
+        // The copy must follow an edit by hand. `read` reports a file that cannot be read.
+        drop(last_valid::read(&path, Users::are_valid));
         Users { all: RwLock::new(read(&path)), path }
     }
 
@@ -223,7 +232,10 @@ impl Users {
         let mut all = self.all.write();
         let mut new = all.clone()?;
         change(&mut new)?;
-        config::save(&self.path, format!("{:#}\n", serde_json::json!(new)).as_bytes(), 0o600)?;
+
+        let text = format!("{:#}\n", serde_json::json!(new));
+        config::save(&self.path, text.as_bytes(), 0o600)?;
+        last_valid::keep(&self.path, Some(text.as_bytes()));
         *all = Ok(new);
         Ok(())
     }

@@ -7,6 +7,7 @@ use super::{HEARTBEAT, Health, NOTIFIER};
 use crate::api::{self, Alerts, AlertsChange};
 use crate::clock::timestamp;
 use crate::error::{Error, Kind, Result};
+use crate::last_valid;
 use crate::name::pasted;
 use crate::root::Root;
 use crate::runner::ONLY;
@@ -17,8 +18,6 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 const MAX_COMMAND: usize = 4096;
-/// The health file with a copy of the last valid notify command. It reports settings that are damaged at a start.
-const SPARE_FILE: &str = "notify";
 
 #[derive(Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
@@ -87,9 +86,9 @@ pub(super) fn is_own(path: &Path) -> bool {
     path.metadata().is_ok_and(|file| file.uid() == rustix::process::geteuid().as_raw())
 }
 
-/// The copy of the last valid notify command.
+/// The last valid notify command. It reports settings that are damaged at a start.
 pub(super) fn spare_command(root: &Root) -> Option<String> {
-    let path = root.health_file(SPARE_FILE);
+    let path = last_valid::copy_of(&Settings::path(root));
     if !is_own(&path) {
         return None;
     }
@@ -98,25 +97,14 @@ pub(super) fn spare_command(root: &Root) -> Option<String> {
     Settings::load_from(&path).ok()?.notify
 }
 
-fn keep_spare(root: &Root, command: Option<&String>) {
-    if spare_command(root).as_ref() == command {
-        return;
-    }
-
-    let spare = Settings { notify: command.cloned(), ..Settings::default() };
-    if let Err(error) = state_file::save(&root.health_file(SPARE_FILE), &spare) {
-        // A full disk must still be notified. The next reading retries.
-        tracing::debug!(%error, "cannot keep a copy of the notify command");
-    }
-}
-
 impl Health<'_> {
     pub(super) fn settings(&self) -> Result<Settings> {
         let mut last_command = self.state.last_command.lock();
         let settings = Settings::load(self.node.root())?;
 
         last_command.clone_from(&settings.notify);
-        keep_spare(self.node.root(), settings.notify.as_ref());
+        let spare = settings.notify.as_ref().map(|command| serde_json::json!({ "notify": command }).to_string());
+        last_valid::keep(&Settings::path(self.node.root()), spare.as_deref().map(str::as_bytes));
         Ok(settings)
     }
 

@@ -18,7 +18,6 @@ use crate::offsite::small_files::{self, SmallFiles};
 use crate::offsite::spool::Spool;
 use crate::offsite::waiting::{self, Reason, Waiting};
 use crate::registry::BucketConf;
-use crate::who::Users;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -124,7 +123,7 @@ fn upload(journal: &mut Journal<'_>) -> Result<()> {
 impl Round<'_, '_> {
     fn files(&self) -> Result<SmallFiles> {
         let root = self.journal.offsite.node.root();
-        let mut files = small_files::read(root, super::last_valid::settings(self.journal.offsite.node)?)?;
+        let mut files = small_files::read(root)?;
         // A damaged key would count as a rotation, and replace the good one in the store.
         crate::node::health::expect_keys(self.journal.offsite.node)?;
         let mut peers = crate::peer::address_rows(self.ledger)?;
@@ -308,11 +307,13 @@ impl Round<'_, '_> {
         let hashes = files.iter().map(|(path, file)| (path.clone(), hash(file))).collect();
         let old = std::mem::replace(&mut self.position.files, hashes);
 
-        // Damaged tokens are in the list of problems, and must not replace the good ones.
-        if files.get(Users::FILE).is_some_and(|file| !Users::are_valid(&file.bytes))
-            && let Some(good) = old.get(Users::FILE)
-        {
-            self.position.files.insert(Users::FILE.to_owned(), *good);
+        // Without a valid copy here, the store keeps what it has until the next base.
+        for (path, file) in &files {
+            if small_files::is_valid(path, file) == Some(false)
+                && let Some(stored) = old.get(path)
+            {
+                self.position.files.insert(path.clone(), *stored);
+            }
         }
 
         let removed = old.keys().filter(|path| !files.contains_key(*path)).map(|path| (path.clone(), None));

@@ -170,12 +170,37 @@ fn damaged_settings_do_not_replace_those_in_the_store() {
 }
 
 #[test]
+fn damaged_tokens_keep_a_removal_that_the_store_has_missed() {
+    with_store().shell(
+        "wizefs user add ben --role read; wizefs sync --offsite; wizefs offsite remove
+        wizefs user remove ben; cp root/user-tokens good; truncate -s 5M root/user-tokens
+        wizefs offsite add store --take-over --recovery rescue; wizefs sync --offsite
+
+        wizefs stop; rm -r root; wizefs offsite rescue rescue; cmp good root/user-tokens",
+    );
+}
+
+#[test]
+fn damaged_tokens_stay_out_of_the_store_without_their_copy_and_after_a_rescue() {
+    with_store().shell(
+        "wizefs user add ann --role read; wizefs sync --offsite; cp root/user-tokens good
+        rm root/user-tokens.last-valid; echo garbage > root/user-tokens; wizefs sync --offsite
+        rm -r root; wizefs offsite rescue rescue; cmp good root/user-tokens
+
+        wizefs stop; echo garbage > root/user-tokens; wizefs wallet new spare; wizefs sync --offsite
+        rm -r root; wizefs offsite rescue rescue; cmp good root/user-tokens",
+    );
+}
+
+#[test]
 fn damaged_tokens_are_reported_and_do_not_replace_those_in_the_store() {
     with_store().shell(
         "wizefs node; wizefs user add ann --role read; wizefs sync --offsite; cp root/user-tokens good
         truncate -s 9 root/user-tokens; echo later > b; wizefs put b docs; wizefs sync --offsite
         never 1 wizefs problems | grep 'no named token'
 
+        # A new key causes a new base.
+        wizefs wallet new spare; wizefs sync --offsite
         wizefs stop; rm -r root; wizefs offsite rescue rescue; cmp good root/user-tokens; wizefs get b docs - | cmp - b",
     );
 }

@@ -155,8 +155,8 @@ fn alert_settings_that_are_damaged_at_a_start_are_announced() {
 #[test]
 fn a_removed_command_leaves_no_copy() {
     Office::new().shell(
-        "wizefs notify 'true secret-word'; grep -r secret-word root/health.*
-        wizefs stop; rm root/alerts.conf; wizefs node; never 1 grep -r secret-word root/health.*",
+        "wizefs notify 'true secret-word'; grep -r secret-word root/alerts.conf.last-valid
+        wizefs stop; rm root/alerts.conf; wizefs node; never 1 grep -r -D skip secret-word root",
     );
 }
 
