@@ -108,7 +108,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
 /// An adopted folder stays, but its versions may have the only good content of some files.
 fn warn_of_damage(context: &Context, bucket: &BucketStatus) {
     let files = bucket.checked.as_ref().map_or(0, |checked| checked.damaged + checked.missing);
-    if files > 0 && !context.out.json {
+    if files > 0 {
         let name = &bucket.origin;
         context.out.alert(&format!(
             "{name} has damaged or missing files ({files}), and a delete erases the versions that could repair them"

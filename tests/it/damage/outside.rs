@@ -310,3 +310,12 @@ fn a_folder_that_a_passing_file_has_replaced_stays_missing() {
         contents d | says file; rm $back/d; finds missing d"#,
     );
 }
+
+#[test]
+fn a_delete_warns_a_script_of_the_damage_that_its_versions_could_repair() {
+    run(
+        ADOPTED,
+        r#"echo letter > m/a; take; wizefs unmount s; rm $back/a; finds missing a
+        wizefs delete s --json > deleted 2> said; says 'could repair them' < said; never 1 grep 'could repair' deleted"#,
+    );
+}
