@@ -219,7 +219,7 @@ impl Node {
     }
 
     pub fn expect_copies(&self, name: Option<&BucketName>, copies: u8) -> Result<()> {
-        Copies::of(self).expect_copies(name, copies)
+        Copies::of(self).expect_copies(name, copies).map(drop)
     }
 
     pub fn copy_list(&self) -> Result<api::CopyList> {

@@ -221,8 +221,12 @@ impl SyncQuery {
             let error = Error::new(Kind::Refused, format!("the ledger has refused a change in {name}"));
             return Err(error.hint(format!("wizefs verify {name} names the files that are not recorded")));
         }
-        self.copies.map_or(Ok(()), |copies| Copies::of(node).expect_copies(name, copies))?;
-        let not_kept = Versions::of(node).sync(name)?;
+        let gaps = match self.copies {
+            Some(copies) => Copies::of(node).expect_copies(name, copies)?,
+            None => Vec::new(),
+        };
+        let mut not_kept = Versions::of(node).sync(name)?;
+        not_kept.extend(gaps);
         if let Some(first) = not_kept.first().filter(|_| self.strict) {
             let problems: Vec<String> = not_kept.iter().map(ToString::to_string).collect();
             let error = Error::new(Kind::NOT_KEPT, format!("everything is final, but not kept: {}", listed(&problems)));

@@ -47,6 +47,33 @@ fn a_copy_begins_with_the_mode_of_its_home_and_then_has_its_own_settings() {
 
 // docs: VERSIONS#copies
 #[test]
+fn sync_names_a_copy_without_room_for_the_last_snapshot() {
+    let roots = joined(vec![with_docs(""), TestRoot::new()], &["office", "lab"]);
+    let (office, lab) = (&roots[0], &roots[1]);
+    for seed in [0, 1] {
+        Version::put(office, "docs/a", seed, 3_000_000);
+        office.run_long("sync docs --copies 2 --strict").expect(0);
+    }
+
+    // The replaced version is too young to be dropped.
+    lab.run("bucket versions docs --space 1M");
+    Version::put(office, "docs/b", 2, 3000);
+    let synced = office.run_long("sync docs --copies 2").expect(0);
+    assert!(synced.stderr.contains("lab has all files, but not the last snapshot"), "{synced:?}");
+    office.run_long("sync docs --copies 2 --strict").expect(14);
+    office.run_long("sync docs --copies 1 --strict").expect(0);
+
+    lab.run("bucket versions docs --space 100M").expect(0);
+    office.run_long("sync docs --copies 2 --strict").expect(0);
+
+    for mode in ["off", "present"] {
+        lab.run(&format!("bucket versions docs {mode} --yes")).expect(0);
+        office.run_long("sync docs --copies 2 --strict").expect(0);
+    }
+}
+
+// docs: VERSIONS#copies
+#[test]
 fn a_copy_fetches_the_versions_that_it_has_missed() {
     let office = with_docs("");
     let before_joining = [(1, 3000), (2, 3_000_000)].map(|(seed, size)| Version::put(&office, "docs/a", seed, size));

@@ -96,6 +96,7 @@ impl Copies<'_> {
 
     /// Fetch all versions and manifests that this machine lacks and another one has.
     pub(crate) fn fetch_versions(&self, id: &BucketId) -> Result<()> {
+        self.retry_last_snapshot(id)?;
         self.fetch_versions_from(id, &self.heard_others())?.last_failure.map_or(Ok(()), Err)
     }
 

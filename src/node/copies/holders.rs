@@ -174,11 +174,12 @@ impl Copies<'_> {
         self.node.ledger.submit_own(vec![Draft { time_us, statement }], &[]).map(drop).map_err(errors::ledger)
     }
 
-    /// Wait until this number of machines have everything that is now in a bucket, or in all buckets of this node.
+    /// Wait until this number of machines have all files that are now in a bucket, or in all buckets of this node. Returns what
+    /// else they lack for a takeover, unless enough of them lack nothing.
     ///
     /// # Errors
     /// [`Kind::Usage`] if fewer machines have copies; [`Kind::NotFinal`] says which ones are away or stuck.
-    pub(crate) fn expect_copies(&self, name: Option<&BucketName>, copies: u8) -> Result<()> {
+    pub(crate) fn expect_copies(&self, name: Option<&BucketName>, copies: u8) -> Result<Vec<api::NotKept>> {
         let buckets = match name {
             Some(name) => vec![self.known(name)?],
             None => {
@@ -194,10 +195,29 @@ impl Copies<'_> {
         }
         self.spread_settings()?;
         let positions = buckets.iter().map(|bucket| self.end_with_snapshot(&bucket.id)).collect::<Result<Vec<_>>>()?;
-        buckets.iter().zip(positions).try_for_each(|(bucket, position)| self.expect_copies_of(bucket, copies, position))
+
+        let mut gaps: Vec<api::NotKept> = Vec::new();
+        for (bucket, position) in buckets.iter().zip(positions) {
+            let complete = self.expect_copies_of(bucket, copies, position)?;
+            let mut messages: Vec<String> = Vec::new();
+            for node in &complete {
+                messages.extend(self.gap_of_successor(bucket, node, position)?);
+            }
+
+            if complete.len() - messages.len() < usize::from(copies) {
+                let name = BucketName::new(bucket.record.name.as_str())?;
+                gaps.extend(messages.into_iter().map(|message| api::NotKept {
+                    bucket: name.clone(),
+                    files: 0,
+                    message,
+                }));
+            }
+        }
+        Ok(gaps)
     }
 
-    fn expect_copies_of(&self, bucket: &Bucket, copies: u8, position: u64) -> Result<()> {
+    /// Returns the machines that are complete.
+    fn expect_copies_of(&self, bucket: &Bucket, copies: u8, position: u64) -> Result<Vec<NodeRecord>> {
         let (name, wanted, machines) = (&bucket.record.name, usize::from(copies), self.machines_of(bucket)?);
         let most = machines.iter().filter(|node| node.wallet != bucket.record.owner).count() + 1;
         if wanted > most {
@@ -230,7 +250,8 @@ impl Copies<'_> {
             let complete = machines.len() - open.len();
             // A node that is alone has no list.
             if machines.is_empty() || complete >= wanted {
-                return Ok(());
+                let is_open = |node: &NodeRecord| open.iter().any(|(other, ..)| other.number == node.number);
+                return Ok(machines.iter().filter(|node| !is_open(node)).cloned().collect());
             }
             if self.node.is_stopping() || machines.len() - hopeless.len() < wanted {
                 let reasons = hopeless.into_iter().collect::<Result<Vec<_>>>()?;

@@ -6,11 +6,12 @@ use super::versions::is_away;
 use crate::api::{VersionsMode, now_us};
 use crate::clock::age;
 use crate::error::{Error, Kind, Result};
+use crate::node::cluster::Cluster;
 use crate::node::errors;
 use crate::node::snapshots::{Snapshot, Snapshots};
 use crate::node::versions::Versions;
 use crate::peer::Wanted;
-use crate::peer::copying::Item;
+use crate::peer::copying::{Holding, Item, Source};
 use crate::root::rows;
 use rustix::io::Errno;
 use std::cell::RefCell;
@@ -124,6 +125,48 @@ impl Copies<'_> {
         let row = (rows::fetched(&bucket.id), Some((latest.index + 1).to_be_bytes().to_vec()));
         self.node.ledger.write_local(&[row]).map_err(errors::ledger)?;
         Ok(true)
+    }
+
+    /// Let a copy fetch its last snapshot again if it lacks the manifest. It may have got room, or have kept no versions before.
+    pub(in crate::node) fn retry_last_snapshot(&self, id: &BucketId) -> Result<()> {
+        let versions = Versions::of(self.node);
+        if !self.is_copy(id)? || versions.mode(id) == VersionsMode::Off {
+            return Ok(());
+        }
+        let Some(last) = Snapshots::of(self.node, id).latest()? else { return Ok(()) };
+        let Some(head) = last.record.head() else { return Ok(()) };
+        if versions.is_kept(id, head.size, &head.blake3)? {
+            return Ok(());
+        }
+
+        let until = self.fetched_until(id)?.min(last.index);
+        let row = (rows::fetched(id), Some(until.to_be_bytes().to_vec()));
+        self.node.ledger.write_local(&[row]).map_err(errors::ledger)?;
+        self.wake_copying();
+        Ok(())
+    }
+
+    /// Whether a copy that keeps versions has given up the manifest of the last snapshot before `end`, which this home has.
+    pub(super) fn lacks_last_snapshot(&self, bucket: &Bucket, node: &NodeRecord, end: u64) -> Result<bool> {
+        let snapshots = Snapshots::of(self.node, &bucket.id);
+        let Some(last) = snapshots.before(end)? else { return Ok(false) };
+        let Some(head) = last.record.head() else { return Ok(false) };
+        if !Versions::of(self.node).is_kept(&bucket.id, head.size, &head.blake3)? {
+            return Ok(false);
+        }
+
+        // A machine that has just reported all files fails to answer only if it is too old for the question, or has gone since.
+        let runtime = Cluster::of(self.node).runtime()?;
+        let source = Source { links: self.links(), node: node.number, bucket: &bucket.id };
+        let Ok(holdings) = runtime.block_on(source.holdings(&[item_of(head)?])) else { return Ok(false) };
+        if holdings != [Holding::Missing] {
+            return Ok(false);
+        }
+        let Ok(Some(keeping)) = runtime.block_on(source.keeping()) else { return Ok(false) };
+
+        // In the mode `present`, a newer manifest replaces this one.
+        let is_replaced = keeping.mode == VersionsMode::Present && snapshots.from(last.index + 1)?.is_some();
+        Ok(keeping.mode != VersionsMode::Off && !is_replaced)
     }
 
     /// Whether the manifest of a new snapshot is missing here although the home should have it.

@@ -73,6 +73,27 @@ impl Copies<'_> {
         Ok(())
     }
 
+    /// What a machine with all files up to `position` still lacks to continue a bucket of this one, as a sentence.
+    pub(super) fn gap_of_successor(&self, bucket: &Bucket, node: &NodeRecord, position: u64) -> Result<Option<String>> {
+        let own = *self.node.wallet.public();
+        if bucket.record.owner != own || node.wallet == own || self.links().is_set_back() {
+            return Ok(None);
+        }
+
+        match self.send_settings(&bucket.id, node, false) {
+            Ok(()) => {}
+            // Releases before 0.2.0 have neither these settings nor snapshots.
+            Err(error) if error.kind == Kind::Unsupported => return Ok(None),
+            Err(error) => return Ok(Some(format!("{} has not received the settings of versions: {error}", node.name))),
+        }
+
+        if !self.lacks_last_snapshot(bucket, node, position)? {
+            return Ok(None);
+        }
+        let remedy = format!("check its space for versions, and run there: wizefs repair {}", bucket.record.name);
+        Ok(Some(format!("{} has all files, but not the last snapshot; {remedy}", node.name)))
+    }
+
     /// Take the settings that the node `from` has sent. Those of a stranger wait until this machine is the home.
     pub(crate) fn take_settings(
         &self,

@@ -10,6 +10,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::node::buckets::conf::bucket_id;
 use crate::node::cluster::roles::{Roles, Step};
+use crate::node::copies::Copies;
 use crate::node::{PastMounts, past};
 use crate::registry::BucketConf;
 use crate::text_file;
@@ -141,7 +142,9 @@ impl Versions<'_> {
             conf.zip(request.mode).map_or(Ok(()), |(conf, mode)| refuse_for_letters(&conf, mode))?;
             past::record(self.node, name)?;
             self.node.seal_or_keep()?;
-            return self.configure_one(&id, request, watch);
+            let reply = self.configure_one(&id, request, watch)?;
+            Copies::of(self.node).retry_last_snapshot(&id)?;
+            return Ok(reply);
         }
         let replies = self.deleted(name)?.into_iter().map(|id| self.configure_one(&id, request, watch));
         let worst = replies.collect::<Result<Vec<_>>>()?.into_iter().max_by_key(|reply| reply.state.problem.is_some());
