@@ -188,10 +188,10 @@ pub(super) fn show_status(out: &Terminal, status: &OffsiteStatus) -> Result<()> 
     out.line(&format!("offsite {}   has {}", status.store.as_deref().unwrap_or_default(), has(out, status)))
 }
 
-/// Send all that is final. Fails if the store lacks a content of this bucket, or of any.
+/// Send all that is final. Fails if the store has lost an object, or lacks a content of this bucket, or of any.
 pub(super) fn sync(out: &Terminal, client: &Client, bucket: Option<&BucketName>) -> Result<OffsiteStatus> {
     let progress = Progress::start(out, "sending to the store", Measure::Bytes, None);
-    let status: OffsiteStatus = client.work(Method::POST, "/v1/offsite/sync", None::<&()>, &progress)?;
+    let status: OffsiteStatus = client.work(Method::POST, "/v1/offsite/sync?list=true", None::<&()>, &progress)?;
     let lacks: Vec<String> =
         status.lacks.iter().filter(|line| bucket.is_none_or(|name| is_about(line, name))).cloned().collect();
     let error = Error::new(Kind::NOT_KEPT, format!("the rest is in the store, but it lacks {}", listed(&lacks)));

@@ -355,7 +355,7 @@ impl<'a> Offsite<'a> {
             }
 
             if lists {
-                self.note_missing_packs(stop)?;
+                self.expect_complete_listing(stop)?;
             }
             self.status()
         })

@@ -116,12 +116,12 @@ fn node_facts(status: &StatusReply) -> Vec<Finding> {
         facts.push(Finding::ok("shard", format!("{} has {} to anchor", shard.main, count(shard.unanchored, "change"))));
     }
     if let Some(block) = status.offsite.as_ref().and_then(|store| store.block) {
-        let mut finding = Finding::ok("offsite", format!("the store has everything up to block {block}"));
         if status.offsite.as_ref().is_some_and(|store| store.same_disk) {
-            finding.hint =
-                Some("it is on the same disk as your files, so check that the backup disk is mounted".to_owned());
+            let text = "the store is on the same disk as your files, so both can be lost together";
+            facts.push(Finding::warning("offsite", text, "check that the backup disk is mounted"));
+        } else {
+            facts.push(Finding::ok("offsite", format!("the store has everything up to block {block}")));
         }
-        facts.push(finding);
     }
     facts
 }

@@ -117,6 +117,14 @@ fn described(checked: &OffsiteChecked) -> String {
     format!("{objects} in the offsite store{loss}")
 }
 
+impl Journal<'_> {
+    /// The names of the steps and parts that the store must have.
+    fn ledger_objects(&self) -> Result<Vec<String>> {
+        let has_spares = self.ledger().local(HAS_SPARES).map_err(errors::ledger)?.is_some();
+        Ok(self.position.objects().into_iter().filter(|name| has_spares || !name.starts_with(SPARE)).collect())
+    }
+}
+
 impl Offsite<'_> {
     fn is_check_due(&self, now_us: u64) -> Result<bool> {
         if !settings::is_set(self.node.root()) {
@@ -196,19 +204,25 @@ impl Offsite<'_> {
         }
     }
 
-    /// Compare only the names and sizes of the packs. The problem lasts until a check has repaired them.
-    pub(super) fn note_missing_packs(&self, stop: &Stop) -> Result<()> {
+    /// Compare only the names of the objects, and the sizes of the packs. The problem lasts until a check has repaired them.
+    pub(super) fn expect_complete_listing(&self, stop: &Stop) -> Result<()> {
         let _writing = self.lock(stop)?;
-        let listing = self.journal(stop)?.store.list()?;
-        let mut missing = self.wanted_packs()?;
-        missing.retain(|pack, stored| listing.get(&pack.object()).is_none_or(|it| it.size != stored.object.size));
-        if missing.is_empty() {
+        let journal = self.journal(stop)?;
+        let listing = journal.store.list()?;
+
+        let mut packs = self.wanted_packs()?;
+        packs.retain(|pack, stored| listing.get(&pack.object()).is_none_or(|it| it.size != stored.object.size));
+        let mut of_ledger = journal.ledger_objects()?;
+        of_ledger.retain(|name| !listing.contains_key(name));
+        let missing = packs.len() + of_ledger.len();
+        if missing == 0 {
             return Ok(());
         }
 
-        let error = damaged(format!("the store has lost {}", count(missing.len() as u64, "pack")));
+        let error = damaged(format!("the store has lost {}", count(missing as u64, "object")));
         let error = error.hint("test the backup, which uploads them again: wizefs offsite check");
-        Health::change(self.node, |health| health.damage = Some(ErrorBody::from(&error).error))
+        Health::change(self.node, |health| health.damage = Some(ErrorBody::from(&error).error))?;
+        Err(error)
     }
 
     /// A full store may have deleted packs that its ledger still needs.
@@ -323,9 +337,7 @@ impl Offsite<'_> {
             journal.expect_writer()?;
         }
 
-        let has_spares = journal.ledger().local(HAS_SPARES).map_err(errors::ledger)?.is_some();
-        let names =
-            Vec::from_iter(position.objects().into_iter().filter(|name| has_spares || !name.starts_with(SPARE)));
+        let names = journal.ledger_objects()?;
         let findings = workers::each(&names, |name| match parts.get(name.trim_start_matches(SPARE)) {
             Some(part) => finding(journal.store.get_exact(name, &part.hash)),
             None => finding(journal.store.step_in(name)),

@@ -68,7 +68,7 @@ struct PruneQuery {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(default)]
 struct SyncQuery {
-    /// Also list the store, and report earlier packs that it has lost.
+    /// Also list the store, and fail if it has lost earlier objects.
     list: bool,
 }
 

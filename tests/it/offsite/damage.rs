@@ -57,16 +57,31 @@ fn each_swapped_object_is_named_and_costs_only_its_own_files() {
 }
 
 #[test]
-fn an_idle_node_notices_that_its_store_is_gone_and_a_listing_finds_lost_packs() {
+fn an_idle_node_notices_that_its_store_is_gone_and_a_listing_finds_lost_objects() {
     let root = with_store();
     root.shell("wizefs offsite add store --every 1s; wizefs sync --offsite; mv store away");
     eventually("the problem", || offsite(&root)["problem"]["kind"] == "unreachable");
     root.shell("mv away store");
     eventually("its end", || offsite(&root)["problem"].is_null());
 
-    let sync = "curl -sf -X POST --unix-socket root/node.sock 'http://localhost/v1/offsite/sync?list=true'";
-    root.shell(&format!("{sync}; wizefs problems; rm store/packs/*; {sync}; never 1 wizefs problems"));
-    root.shell("never 26 wizefs offsite check; wizefs problems");
+    root.shell(
+        "for kind in packs bases; do
+            wizefs sync --offsite; wizefs problems; rm -r store/$kind/*
+            never 26 wizefs sync --offsite; never 1 wizefs problems; never 26 wizefs offsite check
+        done
+        wizefs problems; wizefs sync --offsite",
+    );
+}
+
+#[test]
+fn doctor_warns_of_a_store_on_the_disk_of_the_files() {
+    let root = with_store();
+    root.run("node").expect(0);
+
+    let report = root.run("doctor --strict --json").expect(1).json();
+    let store = report["checks"].as_array().unwrap().iter().find(|check| check["check"] == "offsite").unwrap();
+    assert_eq!(store["status"], "warning");
+    assert!(store["message"].as_str().unwrap().contains("same disk"), "{store}");
 }
 
 #[test]
