@@ -8,6 +8,7 @@ restic makes one backup a day, which leaves it few packs. The rescues are trials
 WIZEFS_FILES (3000), WIZEFS_DAYS (22), WIZEFS_SAVES (60 a day) and WIZEFS_LOAD_ROUNDS (5) change how long it takes.
 """
 
+import json
 import math
 import os
 import random
@@ -32,6 +33,13 @@ def call(*line: str | Path) -> None:
     subprocess.run(line, check=True, stdout=subprocess.DEVNULL)
 
 
+def upload(root: Path) -> None:
+    """Like an automatic upload. `sync --offsite` would also list the store."""
+    request: Line = ["curl", "-sf", "-X", "POST", "--unix-socket", root / "node.sock", "http://localhost/v1/offsite/sync"]
+    reply = json.loads(subprocess.check_output(request).splitlines()[-1])
+    assert reply["block"], reply
+
+
 def save(folder: Path, number: int) -> int:
     path = folder / f"{number // 50}/{number}.docx"
     path.parent.mkdir(parents=True, exist_ok=True)
@@ -49,7 +57,7 @@ def work(wizefs: Line, restic: Line, mount: Path, data: Path) -> int:
             is_new = turn % 4 == 0
             saved += save(mount, files if is_new else GENERATOR.choice(in_use))
             files += is_new
-            call(*wizefs, "sync", "--offsite")
+            upload(mount.parents[1])
 
         call(*wizefs, "offsite", "prune", "work", "--yes")
         call(*restic, "backup", data)

@@ -120,9 +120,15 @@ fn an_idle_node_makes_no_request_and_nobody_waits_for_a_store_that_stalls() {
     // No round begins by itself while the requests of one are counted.
     root.shell(&format!("{} --every 1h; wizefs mount docs; wizefs sync --offsite", server.add("a")));
     server.requests();
-    root.shell("echo b > root/mnt/docs/b; wizefs sync --offsite");
+    root.shell(
+        "echo b > root/mnt/docs/b; curl -sf -X POST --unix-socket root/node.sock http://localhost/v1/offsite/sync",
+    );
     let round = server.requests();
     assert!(round.matches("PUT").count() == 3 && !round.contains("list"), "{round}");
+
+    root.run("sync --offsite").expect(0);
+    let asked = server.requests();
+    assert!(asked.contains("list") && !asked.contains("PUT"), "{asked}");
 
     root.shell(&format!("wizefs offsite add {}/a --keyfile s3.key --every 1s; wizefs sync --offsite", server.proxy));
     server.requests();
