@@ -61,6 +61,8 @@ pub(super) async fn beside<T: Send + 'static>(work: impl FnOnce() -> Result<T> +
 pub(super) struct State {
     links: Arc<Links>,
     invitations: Invitations,
+    /// The numbers of the nodes that were on the chain when this one started.
+    nodes_at_start: Vec<u64>,
     consensus: RwLock<Option<Arc<Consensus>>>,
     /// Takes the place of raft under stake.
     voting: RwLock<Option<Arc<Voting>>>,
@@ -96,6 +98,7 @@ impl State {
         State {
             links: Links::new(root.clone(), Arc::clone(ledger)),
             invitations: Invitations::default(),
+            nodes_at_start: ledger.nodes().unwrap_or_default().list.iter().map(|node| node.number).collect(),
             consensus: RwLock::default(),
             voting: RwLock::default(),
             ready: AtomicU64::new(0),

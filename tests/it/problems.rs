@@ -2,6 +2,7 @@
 
 mod checks;
 mod hooks;
+mod machines;
 mod mass_changes;
 mod table;
 

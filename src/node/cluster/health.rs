@@ -119,10 +119,24 @@ impl Cluster<'_> {
         };
 
         // A node that has heard nobody since its start does not know that all is well.
-        let has_heard_nobody = self.others().iter().all(|other| links.heard(other.number) == (false, None));
-        let is_certain = answers && self.fault_of(other).is_some();
-        let tolerance = if is_certain || has_heard_nobody { Duration::ZERO } else { RESTART };
+        let tolerance = if self.has_heard_nobody() {
+            self.time_for_first_start()
+        } else if answers && self.fault_of(other).is_some() {
+            Duration::ZERO
+        } else {
+            RESTART
+        };
         Problem::new(Code::MACHINE_DOWN, name, message, remedy).after(tolerance)
+    }
+
+    fn has_heard_nobody(&self) -> bool {
+        self.others().iter().all(|other| self.links().heard(other.number) == (false, None))
+    }
+
+    /// How long it is normal that no other machine answers. That is zero, unless they have all just joined and not started yet.
+    pub(in crate::node) fn time_for_first_start(&self) -> Duration {
+        let are_all_new = self.others().iter().all(|other| !self.state.nodes_at_start.contains(&other.number));
+        if are_all_new && self.has_heard_nobody() { RESTART } else { Duration::ZERO }
     }
 
     pub(in crate::node) fn problems(&self) -> Vec<Problem> {

@@ -73,6 +73,7 @@ impl Copies<'_> {
         }
 
         let is_reachable = |name: &str| status.nodes.iter().any(|node| node.name == name && node.reachable);
+        let time_for_first_start = Cluster::of(self.node).time_for_first_start();
         let survey = self.state.survey.lock();
         for surveyed in survey.buckets.iter().filter(|surveyed| !surveyed.copies.is_empty()) {
             let reachable: Vec<CopyState> =
@@ -85,7 +86,7 @@ impl Copies<'_> {
             let name = surveyed.bucket.as_str();
             let home = surveyed.home.as_deref().unwrap_or("its home");
             let problem = incomplete(name, format!("no reachable machine besides {home} has all files of {name}"));
-            found.push(if reachable.is_empty() { problem } else { problem.after(COPYING) });
+            found.push(problem.after(if reachable.is_empty() { time_for_first_start } else { COPYING }));
         }
         Ok(found)
     }

@@ -31,7 +31,7 @@ acknowledge() { follow 'wizefs problems --ack [^)]*'; }
 # Run the line that another machine has printed, on the other root.
 paste_on_other() { WIZEFS_ROOT="${other_root:?}" eval "$*"; }
 
-join_other() { paste_on_other "$(wizefs invite --at 127.0.0.1:0 --as office)" --as lab; }
+join_other() { paste_on_other "$(wizefs invite --at 127.0.0.1:0 --as office)" --as lab "$@"; }
 
 # serve wizefs|other starts that node with a public port, which is the same each time.
 serve() {
