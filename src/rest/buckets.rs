@@ -226,11 +226,16 @@ impl SyncQuery {
             None => Vec::new(),
         };
         let mut not_kept = Versions::of(node).sync(name)?;
+        // The message about a copy has its own remedy.
+        let hint = not_kept.first().map(|first| format!("wizefs bucket versions {}", first.bucket));
         not_kept.extend(gaps);
-        if let Some(first) = not_kept.first().filter(|_| self.strict) {
+        if self.strict && !not_kept.is_empty() {
             let problems: Vec<String> = not_kept.iter().map(ToString::to_string).collect();
             let error = Error::new(Kind::NOT_KEPT, format!("everything is final, but not kept: {}", listed(&problems)));
-            return Err(error.hint(format!("wizefs bucket versions {}", first.bucket)));
+            return Err(match hint {
+                Some(hint) => error.hint(hint),
+                None => error.without_hint(),
+            });
         }
         let mut snapshots = snapshots::latest_of(node, name, u64::MAX)?;
         snapshots.retain(|snapshot| !outdated.contains(&snapshot.bucket));

@@ -60,7 +60,11 @@ fn sync_names_a_copy_without_room_for_the_last_snapshot() {
     Version::put(office, "docs/b", 2, 3000);
     let synced = office.run_long("sync docs --copies 2").expect(0);
     assert!(synced.stderr.contains("lab has all files, but not the last snapshot"), "{synced:?}");
-    office.run_long("sync docs --copies 2 --strict").expect(14);
+    let refused = office.run_long("sync docs --copies 2 --strict").expect(14);
+    assert!(
+        refused.stderr.contains("run there: wizefs repair docs") && !refused.stderr.contains("hint:"),
+        "{refused:?}"
+    );
     office.run_long("sync docs --copies 1 --strict").expect(0);
 
     lab.run("bucket versions docs --space 100M").expect(0);

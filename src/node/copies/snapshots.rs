@@ -155,14 +155,12 @@ impl Copies<'_> {
             return Ok(false);
         }
 
-        // A machine that has just reported all files fails to answer only if it is too old for the question, or has gone since.
         let runtime = Cluster::of(self.node).runtime()?;
         let source = Source { links: self.links(), node: node.number, bucket: &bucket.id };
-        let Ok(holdings) = runtime.block_on(source.holdings(&[item_of(head)?])) else { return Ok(false) };
-        if holdings != [Holding::Missing] {
+        if runtime.block_on(source.holdings(&[item_of(head)?]))? != [Holding::Missing] {
             return Ok(false);
         }
-        let Ok(Some(keeping)) = runtime.block_on(source.keeping()) else { return Ok(false) };
+        let Some(keeping) = runtime.block_on(source.keeping())? else { return Ok(false) };
 
         // In the mode `present`, a newer manifest replaces this one.
         let is_replaced = keeping.mode == VersionsMode::Present && snapshots.from(last.index + 1)?.is_some();

@@ -87,11 +87,13 @@ impl Copies<'_> {
             Err(error) => return Ok(Some(format!("{} has not received the settings of versions: {error}", node.name))),
         }
 
-        if !self.lacks_last_snapshot(bucket, node, position)? {
-            return Ok(None);
-        }
         let remedy = format!("check its space for versions, and run there: wizefs repair {}", bucket.record.name);
-        Ok(Some(format!("{} has all files, but not the last snapshot; {remedy}", node.name)))
+        match self.lacks_last_snapshot(bucket, node, position) {
+            Ok(false) => Ok(None),
+            Ok(true) => Ok(Some(format!("{} has all files, but not the last snapshot; {remedy}", node.name))),
+            Err(error) if error.kind == Kind::Unsupported => Ok(None),
+            Err(error) => Ok(Some(format!("cannot check whether {} has the last snapshot: {error}", node.name))),
+        }
     }
 
     /// Take the settings that the node `from` has sent. Those of a stranger wait until this machine is the home.
