@@ -19,7 +19,7 @@ pub(crate) fn keep(file: &Path, content: Option<&[u8]>) {
     update(&copy_of(file), content);
 }
 
-/// Read a file, and remember a valid content. A damaged content is returned only if there is no valid copy.
+/// Read a file. If it is valid, update its copy. If it is damaged, return the copy instead, unless that is missing or damaged too.
 pub(crate) fn read(file: &Path, is_valid: fn(&[u8]) -> bool) -> io::Result<Option<Vec<u8>>> {
     let _writing = WRITING.lock();
     let copy = copy_of(file);
@@ -44,7 +44,7 @@ fn read_if_present(path: &Path) -> io::Result<Option<Vec<u8>>> {
     }
 }
 
-/// Failures are only logged, because alerts and uploads must work on a full or failing disk. That disk is a problem of its own.
+/// Failures are only logged, because alerts and uploads must work on a full or failing disk.
 fn update(copy: &Path, content: Option<&[u8]>) {
     if read_if_present(copy).is_ok_and(|kept| kept.as_deref() == content) {
         return;
@@ -58,10 +58,10 @@ fn update(copy: &Path, content: Option<&[u8]>) {
     }
 
     // An outdated copy could bring back a removed token or command.
-    if let Err(error) = fs::remove_file(copy)
-        && error.kind() != ErrorKind::NotFound
+    if copy.exists()
+        && let Err(error) = fs::remove_file(copy)
     {
-        tracing::debug!(%error, "cannot remove {}", copy.display());
+        tracing::warn!(%error, "{} is out of date, and cannot be removed", copy.display());
     }
 }
 
