@@ -101,7 +101,8 @@ fn a_shortage_of_the_disk_drops_nothing_if_it_is_brief_or_dropping_cannot_end_it
 
         leave 252; echo brief > m/g; wizefs sync; [ $(bytes) -ge $before ]
         leave 150; day 401; echo hopeless > m/g; wizefs sync; day 402; wizefs sync; [ $(bytes) -ge $before ]
-        leave 252; day 403; wizefs sync; [ $(bytes) -ge $before ]; day 403 2; wizefs sync; [ $(bytes) -lt $before ]
+        # The clock moves first, or a background job could see this shortage on the day before.
+        day 403; leave 252; wizefs sync; [ $(bytes) -ge $before ]; day 403 2; wizefs sync; [ $(bytes) -lt $before ]
         wizefs status 2>&1 | says 'dropped .* old version'; wizefs get g s - --at now | says hopeless"#,
     );
 }
