@@ -96,8 +96,9 @@ const steps = {
 };
 
 /** What the page says when it refuses something. */
-const refusal = async (page) => {
-  const trouble = page.locator('.trouble').first();
+const refusal = async (page, { step }) => {
+  // The panel of a deleted file can say that the file is gone before the dialog has closed.
+  const trouble = page.locator(step === 'remove' ? '.trouble:not(aside > .trouble)' : '.trouble').first();
   await trouble.waitFor();
   return trouble.textContent();
 };
@@ -108,7 +109,8 @@ try {
     const details = JSON.parse(line);
     const page = await open(browser, details.link);
     await page.locator('h1').waitFor();
-    const answer = await Promise.race([steps[details.step](page, details), refusal(page)]).catch(async (error) => {
+    const outcomes = [steps[details.step](page, details), refusal(page, details)];
+    const answer = await Promise.race(outcomes).catch(async (error) => {
       throw new Error(`the page says: ${await page.locator('body').innerText()}`, { cause: error });
     });
     await page.context().close();
