@@ -492,7 +492,8 @@ fn if_lost(request: &Request<Body>) -> fn(Error) -> Error {
 fn is_repeatable(request: &Request<Body>) -> bool {
     // A file or a bucket may have the name of an action.
     let segments: Vec<&str> = request.uri().path().split('/').skip(1).collect();
-    let is_action = matches!(segments[..], ["v1", "sync"] | ["v1", "buckets", _, "mount" | "unmount" | "sync"]);
+    let is_action =
+        matches!(segments[..], ["v1", "sync"] | ["v1", "buckets", _, "mount" | "unmount" | "sync" | "backing"]);
     request.method() == Method::GET || (request.method() == Method::POST && is_action)
 }
 
@@ -519,6 +520,7 @@ mod tests {
         assert!(
             is_repeated(Method::POST, "/v1/buckets/docs/mount?at_start=true") && is_repeated(Method::POST, "/v1/sync")
         );
+        assert!(is_repeated(Method::POST, "/v1/buckets/docs/backing"));
         assert!(!is_repeated(Method::DELETE, "/v1/buckets/docs/files/sync"));
         assert!(!is_repeated(Method::DELETE, "/v1/buckets/mount"));
     }

@@ -25,4 +25,7 @@ eventually() {
     return 1
 }
 
+# has_ended PID succeeds when all threads are gone. The last one holds the sockets and locks of the process.
+has_ended() { ! grep -qs '^State:.[^Z]' "/proc/$1"/task/*/status; }
+
 is_mounted() { findmnt --types fuse.wizefs --mountpoint "$PWD/$1"; }

@@ -24,7 +24,7 @@ pub(crate) fn in_bucket((create, mount): (&str, &str), script: &str) -> String {
         take() {{ wizefs sync s --json "$@" | field at; }}
         says() {{ tee /dev/stderr | grep "$1"; }}
         now() {{ date -u +%FT%T.%6NZ; }}
-        kill_node() {{ local pid=$(wizefs status --json | sed 's/.*"pid":\([0-9]*\).*/\1/'); kill -9 $pid; eventually never 1 test -s /proc/$pid/exe; fusermount3 -uz ${{1:-m}}; }}
+        kill_node() {{ local pid=$(wizefs status --json | sed 's/.*"pid":\([0-9]*\).*/\1/'); kill -9 $pid; eventually has_ended $pid; fusermount3 -uz ${{1:-m}}; }}
         wizefs create s {create}; up m
         {script}"#
     )

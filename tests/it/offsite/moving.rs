@@ -145,7 +145,7 @@ fn a_rescue_sets_invalid_settings_aside() {
         "rm -f root/node.conf; wizefs node; wizefs offsite add store --every 1; wizefs sync --offsite; echo '{,}' > root/node.conf
         curl -fsS --unix-socket root/node.sock -T a http://localhost/v1/buckets/docs/files/newer
         eventually wizefs --root other offsite rescue rescue docs/newer --to back
-        pid=$(cat root/node.lock); kill $pid; eventually never 1 test -s /proc/$pid/exe; rm -r root
+        pid=$(cat root/node.lock); kill $pid; eventually has_ended $pid; rm -r root
 
         wizefs offsite rescue rescue 2>&1 | grep node.conf.invalid; wizefs verify docs",
     );
@@ -163,7 +163,7 @@ fn damaged_settings_do_not_replace_those_in_the_store() {
             curl -fsS --unix-socket root/node.sock -T a http://localhost/v1/buckets/docs/files/$name
             eventually wizefs --root other offsite rescue rescue docs/$name --to $name
         done
-        pid=$(cat root/node.lock); kill $pid; eventually never 1 test -s /proc/$pid/exe; rm -r root
+        pid=$(cat root/node.lock); kill $pid; eventually has_ended $pid; rm -r root
 
         wizefs offsite rescue rescue; cmp good/node.conf root/node.conf; cmp good/secret root/secret"#,
     );
