@@ -74,6 +74,23 @@ fn a_slow_disk_delays_blocks_and_loses_none() {
     expect_agreement(&all, &finals);
 }
 
+#[test]
+fn a_new_home_with_a_slow_disk_takes_changes_as_soon_as_hand_ends() {
+    let lab = TestRoot::new();
+    let slow = lab.outside().join("slow");
+    let mut node = lab.command(&["node"]);
+    node.env("LD_PRELOAD", library(&lab, "failing_disk.c")).env("FAILING", &slow);
+    let roots = joined(vec![TestRoot::new(), lab, TestRoot::new()], &NAMES);
+    roots[1].run("stop").expect(0);
+    finish(node.spawn().unwrap()).expect(0);
+    with_buckets(&roots);
+
+    // The two others make the handover final before the new home has it.
+    fs::write(&slow, "fdatasync -500").unwrap();
+    roots[0].run_long("hand office lab").expect(0);
+    put(&roots[1], "office", "first").expect(0);
+}
+
 // docs: CLUSTER#what-to-know
 #[test]
 fn a_clock_that_is_ten_seconds_ahead_is_reported_and_stops_nobody() {

@@ -1,18 +1,18 @@
 //! Moves a bucket to another home.
 
 use super::Copies;
-use super::waiting::TIMEOUT;
+use super::waiting::{POLL_INTERVAL, TIMEOUT};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
-use crate::node::cluster::Cluster;
 use crate::node::cluster::roles::{Roles, Step};
+use crate::node::cluster::{Cluster, PATIENCE};
 use crate::node::copies::Readers;
 use crate::node::snapshots::Snapshots;
 use crate::node::stake::Requests;
 use crate::peer::copying::Lacking;
 use std::collections::btree_map::Entry;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio_util::sync::CancellationToken;
 use wizefs_ledger::stake::Request;
 use wizefs_ledger::{Bucket, BucketId, Draft, NodeRecord, Statement};
@@ -97,7 +97,12 @@ impl Copies<'_> {
 
         self.state_hand(name, &bucket, new)?;
         tracing::info!(bucket = %name, %node, force, "handed over");
-        self.wait_until_writable(name)?;
+        if new.wallet == *self.node.wallet.public() {
+            self.wait_until_writable(name)?;
+        } else if lacking.count == 0 {
+            self.wait_for_new_home(name, new)?;
+        }
+
         if lacking.paths.iter().all(|lack| lack.path.is_root())
             && new.wallet == *self.node.wallet.public()
             && self.copied(&bucket.id)?.is_some()
@@ -151,6 +156,22 @@ impl Copies<'_> {
         let time_us = api::now_us();
         self.node.state_all(statements.into_iter().map(|statement| Draft { time_us, statement }).collect())?;
         self.node.seal()
+    }
+
+    /// Wait until the new home has the block that makes it the home. Before that, it passes changes on to the old one, which refuses them.
+    fn wait_for_new_home(&self, name: &BucketName, new: &NodeRecord) -> Result<()> {
+        let bucket = self.known(name)?;
+        let position = self.end_of(&bucket.id)?;
+        let deadline = Instant::now() + PATIENCE;
+
+        // An error ends only the wait, because the handover is final whether or not the new home answers.
+        while let Ok(false) = self.has_all(new, &bucket, position) {
+            if Instant::now() > deadline || self.node.is_stopping() {
+                break;
+            }
+            std::thread::sleep(POLL_INTERVAL);
+        }
+        Ok(())
     }
 
     /// The reply for a bucket that has its new home already. With `counts`, it says which files that lacks.
