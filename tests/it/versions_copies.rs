@@ -231,3 +231,14 @@ print(flush=True); sys.stdin.read()";
     let rows = lab.shell("sqlite3 back/rows.db 'select count(*) from rows; pragma integrity_check'");
     assert_eq!(rows.stdout, "5000\nok\n");
 }
+
+#[test]
+fn a_copy_gives_its_files_time_to_arrive_before_it_misses_their_versions() {
+    let office = TestRoot::new();
+    office.shell("wizefs create docs; echo text | wizefs put - docs/f; rm -r root/buckets/docs/data/f root/versions");
+    let roots = joined(vec![office, TestRoot::new()], &["office", "lab"]);
+
+    eventually("the count of the copy", || roots[1].run_long("sync").expect(0).stderr.contains("files are missing"));
+    let problems = roots[1].run("problems --json").stdout;
+    assert!(problems.contains("problems") && !problems.contains("versions-missing"), "{problems}");
+}

@@ -8,6 +8,7 @@ use super::{Holds, Versions, unwatched};
 use crate::api::{self, VersionsMode};
 use crate::error::Result;
 use crate::name::BucketName;
+use crate::node::copies::Copies;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::{PastMounts, Role, errors};
 use crate::terminal::{count, size};
@@ -19,7 +20,7 @@ fn reason(repository: &Repository, obstacle: Obstacle) -> String {
     let space = size(repository.space());
     match obstacle {
         Obstacle::None => "they are not stored yet".to_owned(),
-        Obstacle::Unreadable => "their files cannot be read, or differ from the ledger".to_owned(),
+        Obstacle::Unreadable => "their files are missing, cannot be read, or differ from the ledger".to_owned(),
         Obstacle::Half | Obstacle::Space if repository.packs.has_store() => {
             format!("the {space} for versions are full until the offsite store has taken them")
         }
@@ -138,10 +139,13 @@ impl Versions<'_> {
         self.state_of(&repository)
     }
 
-    /// Whether present contents only wait for the keeper, as in a new copy.
+    /// Whether present contents only wait for the keeper, or for the files of a copy that lags behind its home.
     pub(in crate::node) fn is_storing(&self, name: &BucketName) -> Result<bool> {
-        let tally = self.repository(&self.named(name)?)?.tally();
-        Ok(tally.unkept > 0 && tally.obstacle == Obstacle::None)
+        let id = self.named(name)?;
+        let tally = self.repository(&id)?.tally();
+        let may_arrive = tally.obstacle == Obstacle::Unreadable && Copies::of(self.node).is_copy(&id)?;
+
+        Ok(tally.unkept > 0 && (tally.obstacle == Obstacle::None || may_arrive))
     }
 
     /// What to do about the present contents that are not kept.
