@@ -150,6 +150,7 @@ impl Recorder {
     fn pending(&self, holder: Arc<Mutex<Option<Arc<Inode>>>>, frozen: &Arc<Frozen>) -> Pending {
         let recorder = self.this.get().cloned().unwrap_or_default();
         let is_slow = frozen.is_large();
+        let is_save = !frozen.occasion.is_snapshot();
         let bytes = frozen.view.size.min(LARGE_BYTES);
         let frozen = Arc::clone(frozen);
 
@@ -169,7 +170,7 @@ impl Recorder {
                 None => Outcome::GivenUp,
             }
         };
-        Pending::Hashes { bytes, is_slow, compute: Box::new(compute) }
+        Pending::Hashes { bytes, is_slow, is_save, compute: Box::new(compute) }
     }
 
     /// The paths of the large frozen files. Later changes wait for their hashes.

@@ -2,6 +2,7 @@
 
 use super::{Item, Pending, QUEUE_MAX, Queued, State, Stream, Then};
 use crate::busy::{self, Backlog};
+use crate::inode::LARGE_BYTES;
 use parking_lot::MutexGuard;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -18,11 +19,20 @@ const LATE: Duration = Duration::from_secs(2);
 pub(super) const BACKLOG_MAX: usize = QUEUE_MAX / 4 * 3;
 /// Replaces [`LATE`] for frozen saves. Their delivery includes hashing, so it waits as long as the workers do.
 const LATE_IF_FROZEN: Duration = Duration::from_secs(4);
+/// Operations are slowed down while frozen saves keep delivery this far behind its deadline.
+const MAX_LAG: Duration = Duration::from_secs(10);
 
 impl Item {
     pub(super) fn frozen_bytes(&self) -> u64 {
         match self.pending {
             Some(Pending::Hashes { bytes, .. }) => bytes,
+            _ => 0,
+        }
+    }
+
+    pub(super) fn save_bytes(&self) -> u64 {
+        match self.pending {
+            Some(Pending::Hashes { bytes, is_slow: false, is_save: true, .. }) => bytes,
             _ => 0,
         }
     }
@@ -59,7 +69,20 @@ impl State {
             earlier.deadline = deadline;
         }
         self.frozen_bytes += item.frozen_bytes();
+        self.save_bytes += item.save_bytes();
         self.queue.push_back(Queued { item: Arc::new(item), then: Vec::from_iter(then), since: now, deadline });
+    }
+
+    /// Whether programs save faster than their saves are hashed. The length of the queue does not show that, because a few
+    /// hundred saves of a database can be minutes of work.
+    pub(super) fn is_outpaced(&self, now: Instant) -> bool {
+        let Some(first) = self.queue.front() else { return false };
+
+        // Programs could wait for minutes behind one of these.
+        if matches!(first.item.pending, Some(Pending::Snapshot(_) | Pending::Hashes { is_slow: true, .. })) {
+            return false;
+        }
+        self.save_bytes >= LARGE_BYTES && now > first.deadline + MAX_LAG
     }
 
     /// After an error, programs are refused until a delivery succeeds.
@@ -99,8 +122,12 @@ mod tests {
     fn add(state: &mut State, is_frozen: bool, at: Instant) {
         let op = Op::Remove { path: BucketPath::new(b"file".to_vec()).unwrap() };
         let changes = vec![Change { number: 1, time_us: 1, cause: Cause::Mount, op }];
-        let pending =
-            is_frozen.then(|| Pending::Hashes { bytes: 1, is_slow: false, compute: Box::new(|| Outcome::GivenUp) });
+        let pending = is_frozen.then(|| Pending::Hashes {
+            bytes: 1,
+            is_slow: false,
+            is_save: true,
+            compute: Box::new(|| Outcome::GivenUp),
+        });
         state.handed += 1;
         state.enqueue(Item { changes, pending, ..Item::default() }, None, at);
     }
@@ -117,6 +144,27 @@ mod tests {
 
         add(&mut state, false, start + Duration::from_secs(1));
         assert_eq!(state.next_turn(always_busy), Some(start + Duration::from_secs(3)));
+    }
+
+    #[test]
+    fn programs_wait_only_for_many_overdue_bytes_and_never_for_a_large_file() {
+        let start = Instant::now();
+        let is_outpaced = |views: &[u64], is_save, seconds| {
+            let mut state = State::default();
+            for &bytes in views {
+                let is_slow = bytes >= LARGE_BYTES;
+                let pending = Some(Pending::Hashes { bytes, is_slow, is_save, compute: Box::new(|| Outcome::GivenUp) });
+                state.enqueue(Item { pending, ..Item::default() }, None, start);
+            }
+            state.is_outpaced(start + Duration::from_secs(seconds))
+        };
+        let tables = [13 << 20; 5];
+
+        assert!(is_outpaced(&tables, true, 15));
+        assert!(!is_outpaced(&tables, true, 13), "a burst is not slowed down");
+        assert!(!is_outpaced(&tables, false, 600), "a snapshot of many open files slows nobody down");
+        assert!(!is_outpaced(&[1 << 20, LARGE_BYTES], true, 600), "a large file does not count");
+        assert!(!is_outpaced(&[LARGE_BYTES, 40 << 20, 40 << 20], true, 600), "nobody waits behind it");
     }
 
     #[test]

@@ -12,7 +12,7 @@ const BATCH_TIME: Duration = Duration::from_millis(200);
 
 pub(crate) enum Pending {
     /// The hashes of the item's puts. Without them, the puts have only a size.
-    Hashes { bytes: u64, is_slow: bool, compute: Box<dyn Fn() -> Outcome + Send + Sync> },
+    Hashes { bytes: u64, is_slow: bool, is_save: bool, compute: Box<dyn Fn() -> Outcome + Send + Sync> },
     /// The record of a snapshot, unless that is given up.
     Snapshot(Arc<OnceLock<Option<Snapshot>>>),
 }
