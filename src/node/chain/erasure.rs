@@ -11,7 +11,7 @@ use crate::node::versions::{Holds, Versions};
 use crate::node::{Node, errors};
 use crate::notary::Notary;
 use crate::when::When;
-use wizefs_ledger::{BucketId, Standing};
+use wizefs_ledger::{BucketId, Standing, Transaction, TxId};
 
 impl Node {
     /// Erase the content of a transaction. With `dry_run`, only check whether that is possible.
@@ -20,6 +20,21 @@ impl Node {
     /// [`Kind::Refused`] for a transaction that is unknown, pending, current or not about a file.
     pub fn forget(&self, txid: &str, dry_run: bool) -> Result<api::Forgotten> {
         self.forget_with_content(txid, dry_run).map(|reply| reply.forgotten)
+    }
+
+    /// Wait until the ledger has all queued changes of a transaction's bucket, however long their hashes take.
+    fn drain_bucket_of(&self, txid: &TxId) -> Result<()> {
+        let transaction = self.logged(txid)?.and_then(|logged| logged.transaction);
+        let Some(file) = transaction.as_ref().and_then(Transaction::file) else { return Ok(()) };
+
+        if let Some(bucket) = self.open_bucket(&file.bucket)
+            && let Some(fs) = bucket.fs_at_once()
+            && let Err(error) = fs.drain()
+        {
+            // An erasure must work on a full disk.
+            tracing::debug!(%error, "changes stay undelivered before an erasure");
+        }
+        Ok(())
     }
 
     /// As [`Node::forget`], and say if the kept content stays for another version.
@@ -32,6 +47,7 @@ impl Node {
 
         // A recent save may have replaced this version, or have the same content.
         self.deliver_postponed(None);
+        self.drain_bucket_of(&txid)?;
         if !self.ledger.pending_changes(u64::MAX).is_empty()
             && let Err(error) = self.seal()
         {

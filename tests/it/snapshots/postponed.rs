@@ -112,3 +112,16 @@ assert ops.index("hold") < ops.index("put"), ops
 "#;
     run(PLAIN, &while_postponed(100, python, ""));
 }
+
+#[test]
+fn an_erasure_sees_a_save_that_waits_behind_a_large_file() {
+    run(
+        PLAIN,
+        r#"echo secret > m/letter; take; old=$(wizefs log s/letter --json -n 1 | field txid); echo other > m/letter; take
+        exec 7> m/image; truncate -s 1G m/image; wizefs sync s &
+        is_named() { wizefs status 2>&1 | grep 'hashing s/image'; }; until is_named || ! kill -0 $!; do sleep 0.1; done
+        # Opening it again queues the save, even if the node's threads are late.
+        echo secret > m/again; sleep 1; : >> m/again
+        wizefs forget $old --yes 2>&1 | says 'the content stays: .*again'"#,
+    );
+}
