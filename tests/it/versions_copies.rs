@@ -242,3 +242,24 @@ fn a_copy_gives_its_files_time_to_arrive_before_it_misses_their_versions() {
     let problems = roots[1].run("problems --json").stdout;
     assert!(problems.contains("problems") && !problems.contains("versions-missing"), "{problems}");
 }
+
+// docs: VERSIONS#copies
+#[test]
+fn concurrent_readers_all_get_a_version_that_must_be_fetched() {
+    let roots = machines(&["office", "lab"]);
+    let (office, lab) = (&roots[0], &roots[1]);
+    office.shell("wizefs create docs; for file in {1..20}; do echo old $file | wizefs put - docs/$file; done");
+    let block = &office.run_long("sync --copies 2 --json").expect(0).json()["height"];
+    office.shell("for file in {1..20}; do echo new | wizefs put - docs/$file; done");
+    complete_since(office, lab, "docs");
+    office.shell("wizefs stop; rm -r root/versions; wizefs node; wizefs sync --copies 2");
+
+    for file in 1..=20 {
+        let read = || office.run_long(&format!("get {file} docs - --at {block}")).expect(0).stdout;
+        std::thread::scope(|scope| {
+            for _ in 0..16 {
+                scope.spawn(|| assert_eq!(read(), format!("old {file}\n")));
+            }
+        });
+    }
+}

@@ -84,14 +84,19 @@ impl Copies<'_> {
         Cluster::of(self.node).has_others() && Versions::of(self.node).mode(id) == VersionsMode::On
     }
 
-    /// Fetch a version that somebody wants to read. Returns whether it has arrived.
+    /// Fetch a version that somebody wants to read. Returns whether the packs have it afterwards.
     pub(in crate::node) fn fetch_version(&self, id: &BucketId, item: Item) -> Result<bool> {
         if !self.can_fetch(id) {
             return Ok(false);
         }
         let (_, bucket) = self.bucket_by_id(id)?;
-        // After a failure, the caller reports that the version is not kept.
-        Ok(!is_key_file(&bucket, &item.path) && self.fetch_items(&bucket, &self.heard_others(), &[item])?.has_fetched)
+        if is_key_file(&bucket, &item.path) {
+            return Ok(false);
+        }
+
+        // The result of this attempt does not decide, because another reader or a background job may have fetched it meanwhile.
+        self.fetch_items(&bucket, &self.heard_others(), std::slice::from_ref(&item))?;
+        Versions::of(self.node).is_kept(id, item.size, &item.blake3)
     }
 
     /// Fetch all versions and manifests that this machine lacks and another one has.

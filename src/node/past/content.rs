@@ -29,7 +29,7 @@ impl PastTree {
         Ok(Versions::of(node).is_kept(&self.id, size, &blake3)? || self.present_path(node, found)?.is_some())
     }
 
-    /// Get a content that this machine lacks from another one. Returns whether it has arrived.
+    /// Get a content that this machine lacks from another one. Returns whether it is kept afterwards.
     pub(super) fn fetch(&self, node: &Node, found: &PastFound) -> Result<bool> {
         match Item::of(&found.stored_path, &found.entry) {
             Some(item) => Copies::of(node).fetch_version(&self.id, item),
@@ -114,8 +114,8 @@ impl PastTree {
         prepare: &mut dyn FnMut(Verified) -> FsResult<Verified>,
     ) -> Result<Verified> {
         let (size, blake3) = self.expect_content(found)?;
-        let kept = Versions::of(node).open(&self.id, size, &blake3);
-        let packs_error = match kept.and_then(|content| prepare(content).map_err(errors::fs)) {
+        let open_kept = || Versions::of(node).open(&self.id, size, &blake3);
+        let mut packs_error = match open_kept().and_then(|content| prepare(content).map_err(errors::fs)) {
             Ok(content) => return Ok(content),
             Err(error) => error,
         };
@@ -124,12 +124,21 @@ impl PastTree {
             let content = node.stored_bucket(&self.name)?.fs()?.stored().open_for_parts(&path, size, &blake3);
             content.and_then(&mut *prepare).map_err(errors::fs)
         });
-        let error = match present {
+        let present_error = match present {
             Some(Ok(content)) => return Ok(content),
-            _ if self.fetch(node, found)? => {
-                return prepare(Versions::of(node).open(&self.id, size, &blake3)?).map_err(errors::fs);
+            Some(Err(error)) => Some(error),
+            None => None,
+        };
+
+        if self.fetch(node, found)? {
+            match open_kept().and_then(|content| prepare(content).map_err(errors::fs)) {
+                Ok(content) => return Ok(content),
+                Err(error) => packs_error = error,
             }
-            Some(Err(error)) if packs_error.kind == Kind::NOT_KEPT && error.kind != Kind::FileMissing => error,
+        }
+
+        let error = match present_error {
+            Some(error) if packs_error.kind == Kind::NOT_KEPT && error.kind != Kind::FileMissing => error,
             _ if packs_error.kind == Kind::NOT_KEPT => return Err(self.not_kept(node, found)),
             _ => packs_error,
         };
