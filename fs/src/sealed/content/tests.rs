@@ -145,6 +145,8 @@ struct History {
     /// The file when it was last synced, and all contents since then.
     synced: State,
     contents: Vec<Vec<u8>>,
+    /// The contents that killed changes would have made. If a power cut undoes a truncation, their bytes can appear.
+    interrupted: Vec<Vec<u8>>,
 }
 
 impl History {
@@ -157,6 +159,7 @@ impl History {
             expected: Vec::new(),
             synced: State::default(),
             contents: vec![Vec::new()],
+            interrupted: Vec::new(),
         }
     }
 
@@ -164,6 +167,7 @@ impl History {
         self.synced = self.disk.state.borrow().clone();
         self.disk.steps.borrow_mut().clear();
         self.contents = vec![self.expected.clone()];
+        self.interrupted.clear();
     }
 
     /// Change the file; after each step of that, it must open.
@@ -196,6 +200,7 @@ impl History {
         let killed_at = if self.random.below(4) == 0 { self.random.below(steps.len() as u64 + 1) } else { u64::MAX };
         for (number, step) in (0..).zip(&steps) {
             if number == killed_at {
+                self.interrupted.push(self.expected.clone());
                 // The next session continues from here.
                 self.expected = opened(&self.keys, &state);
                 self.disk.steps.borrow_mut().truncate(known + number as usize);
@@ -240,7 +245,7 @@ impl History {
         let state = self.cut_power();
         let found = opened(&self.keys, &state);
         for (at, byte) in found.iter().enumerate() {
-            let known = self.contents.iter().any(|content| content.get(at) == Some(byte));
+            let known = self.contents.iter().chain(&self.interrupted).any(|content| content.get(at) == Some(byte));
             assert!(*byte == 0 || known, "history {seed} has an invented byte at {at}");
         }
         let shortest = self.contents.iter().map(Vec::len).min().unwrap();
