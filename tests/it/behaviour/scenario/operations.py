@@ -1,0 +1,51 @@
+"""The node, its alerts, and its backup."""
+
+from ..session import Session
+
+
+def node(s: Session) -> None:
+    s.shell("wizefs create docs")
+    s.run("stop")
+    s.run("node --listen 127.0.0.1:0")
+    s.run("node --grpc-listen 127.0.0.1:0")
+    s.run("status")
+    s.run("ui --print")
+    s.run("ui --save-checker check.html")
+    s.run("user add ann --role read --bucket docs --until 2999-12-31")
+    s.keep("token", "token")
+    s.run("user add ann --role read")
+    s.run("user set ann --role write")
+    s.run("user list")
+    s.run("user remove ann")
+    s.run("user record off")
+    s.run("problems")
+    s.run("doctor", varies="TEXT checks")
+    s.run("notify true")
+    s.run("notify --test")
+    s.run("notify --off")
+    s.run("heartbeat")
+    s.run("verify --every 0", varies="users login")
+    s.run("stop")
+    s.run("problems")
+    s.run("problems --ack checks-off")
+    s.run("completions bash", varies="TEXT script")
+    s.run("completions unknown")
+    s.run("man pages", varies="files")
+
+
+def backup(s: Session) -> None:
+    s.shell("wizefs create docs; echo one | wizefs put - docs/a.txt")
+    s.shell("wizefs create old; echo two | wizefs put - old/b.txt")
+    s.run("offsite")
+    s.run("offsite add ./store --recovery office.rescue")
+    s.run("sync --offsite")
+    s.run("offsite", varies="SIZES bytes")
+    s.run("offsite check --read", varies="objects merged bytes")
+    s.shell("wizefs delete old; wizefs sync --offsite")
+    s.run("offsite rescue office.rescue old --to deleted")
+    s.look("cat deleted/b.txt")
+    s.run("offsite prune old --yes")
+    s.run("--root trial offsite rescue office.rescue --trial")
+    s.run("--root trial get a.txt docs -")
+    s.run("offsite rescue office.rescue")
+    s.run("offsite remove", varies="left")
