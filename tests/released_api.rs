@@ -1,7 +1,7 @@
 //! Programs that were written against a release still compile.
 //!
 //! `data/released/` uses each public path, function, field and variant of all five packages, with the types that rustdoc gave for that
-//! release. The files of c4bf21e and e8cf72c have only the lines that 078c19e lacks. Those of e8cf72c also build each struct and
+//! release. The file of 078c19e is complete, and each other has only new lines. Since e8cf72c, they also build each struct and
 //! match each enum that other programs can. Do not change a line to make it compile: bring the item back.
 
 #![allow(
@@ -22,6 +22,7 @@ macro_rules! field {
 include!("data/released/078c19e.inc");
 include!("data/released/c4bf21e.inc");
 include!("data/released/e8cf72c.inc");
+include!("data/released/338ce39.inc");
 
 #[test]
 fn a_claim_of_c4bf21e_is_checked() {

@@ -293,7 +293,7 @@ fn the_letter_opens_and_the_rotated_key_signs_the_next(commit: &str) {
     expect_whole(&bob, 0);
 }
 
-fn each_machine_of_the_cluster_can_be_read(commit: &str) {
+fn each_machine_of_the_cluster_can_be_read_as_root(commit: &str) {
     let Some(network) = loopback_network() else { return };
     let roots = ["office", "lab", "vault"].map(|name| named(TestRoot::new(), commit, name));
     network.within(|| {
@@ -314,28 +314,28 @@ fn each_machine_of_the_cluster_can_be_read(commit: &str) {
     });
 }
 
-/// A module for each function, with one test for each release.
+/// A module for each function, with one test for each of these releases.
 macro_rules! for_each_release {
-    ($($check:ident),*) => {$(
-        mod $check {
+    ($releases:tt: $($check:ident),* $(,)?) => {
+        $(for_each_release!(@ $check $releases);)*
+    };
+    (@ $check:ident [$($release:ident),*]) => {
+        mod $check {$(
             #[test]
-            fn of_078c19e() {
-                super::$check("078c19e");
+            fn $release() {
+                super::$check(stringify!($release).trim_start_matches("of_"));
             }
-
-            #[test]
-            fn of_e8cf72c() {
-                super::$check("e8cf72c");
-            }
-        }
-    )*};
+        )*}
+    };
 }
+use for_each_release;
 
 for_each_release!(
+    [of_078c19e, of_e8cf72c, of_338ce39]:
     a_root_opens_whole_and_is_used_on,
     the_log_and_the_encrypted_bucket_are_whole,
     the_site_is_served_and_followed,
     the_token_is_still_lent,
     the_letter_opens_and_the_rotated_key_signs_the_next,
-    each_machine_of_the_cluster_can_be_read
+    each_machine_of_the_cluster_can_be_read_as_root
 );

@@ -5,3 +5,4 @@
 
 include!("../../tests/data/released/078c19e-zip.inc");
 include!("../../tests/data/released/e8cf72c-zip.inc");
+include!("../../tests/data/released/338ce39-zip.inc");

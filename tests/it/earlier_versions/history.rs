@@ -1,6 +1,6 @@
-//! What e8cf72c added to the formats: versions, holds, time stamps, packages, the offsite store, stake and shards.
+//! The formats since e8cf72c: versions, snapshots, holds, time stamps, packages, the offsite store, stake and shards.
 
-use super::{expect_same_log, expect_whole, loopback_network, relocate, unpack};
+use super::{expect_same_log, expect_whole, for_each_release, loopback_network, relocate, said, unpack};
 use crate::rest::Service;
 use crate::root::TestRoot;
 use std::fs;
@@ -13,22 +13,21 @@ const READ_VERSIONS: &str = "for bucket in docs diary notes.zip; do
     wizefs get b/plan $bucket - | cmp - second.txt
 done";
 
-fn named(root: TestRoot, name: &str) -> TestRoot {
-    unpack(&root, "history-e8cf72c", WRITTEN_IN, name);
+fn named(root: TestRoot, commit: &str, name: &str) -> TestRoot {
+    unpack(&root, &format!("history-{commit}"), WRITTEN_IN, name);
     root
 }
 
-fn ann() -> Option<TestRoot> {
-    let root = named(TestRoot::with_fuse()?, "ann");
+fn ann(commit: &str) -> Option<TestRoot> {
+    let root = named(TestRoot::with_fuse()?, commit, "ann");
     for file in ["offsite/settings", "offsite/recovery"] {
         relocate(&root, &root.path(file), WRITTEN_IN, "ann");
     }
     Some(root)
 }
 
-#[test]
-fn versions_are_restored_and_the_hold_still_protects_them() {
-    let Some(ann) = ann() else { return };
+fn versions_are_restored_and_the_hold_still_protects_them(commit: &str) {
+    let Some(ann) = ann(commit) else { return };
     // Without the store, each version must come from the local packs.
     fs::remove_dir_all(ann.outside().join("store")).unwrap();
     ann.run("mount diary --passfile pass").expect(0);
@@ -50,8 +49,19 @@ fn versions_are_restored_and_the_hold_still_protects_them() {
 }
 
 #[test]
-fn the_named_token_still_names_its_user() {
-    let Some(ann) = ann() else { return };
+fn a_snapshot_of_338ce39_is_restored_with_its_manifest() {
+    let Some(ann) = ann("338ce39") else { return };
+    let log = said(&ann, "log.ann");
+    let first = log.iter().rfind(|line| line["op"] == "snapshot" && line["bucket"] == "docs").unwrap();
+
+    // Without the manifest, the command warns that the permissions are unknown.
+    let restored = ann.run(&format!("restore docs --at {} --to then", first["txid"].as_str().unwrap())).expect(0);
+    assert!(!restored.stderr.contains("warning"), "{restored:?}");
+    ann.shell("cmp then/a/plan first.txt");
+}
+
+fn the_named_token_still_names_its_user(commit: &str) {
+    let Some(ann) = ann(commit) else { return };
     let token = fs::read_to_string(ann.outside().join("said/carl.token")).unwrap();
     let rest = Service::start(ann);
 
@@ -63,22 +73,21 @@ fn the_named_token_still_names_its_user() {
     assert_eq!(log[0]["by"][0]["user"], "carl", "{log:?}");
 }
 
-#[test]
-fn the_time_stamp_and_the_package_verify() {
-    let Some(ann) = ann() else { return };
-    ann.shell(
-        "trust='--policy said/ann.key --ca said/ca.pem --before 2026-12-30T00:00:00Z'
+fn the_time_stamp_and_the_package_verify(commit: &str) {
+    let Some(ann) = ann(commit) else { return };
+    let day_after_stamp = if commit == "e8cf72c" { "2026-12-30" } else { "2027-01-05" };
+    ann.shell(&format!(
+        "trust='--policy said/ann.key --ca said/ca.pem --before {day_after_stamp}T00:00:00Z'
         wizefs verify second.txt --proof said/stamped.proof $trust
         never 26 wizefs verify first.txt --proof said/stamped.proof $trust
         wizefs verify --export said/case.zip $trust
         wizefs proof docs/b/plan -o new.proof
-        wizefs verify second.txt --proof new.proof $trust",
-    );
+        wizefs verify second.txt --proof new.proof $trust"
+    ));
 }
 
-#[test]
-fn the_root_is_rescued_from_its_store() {
-    let Some(ann) = ann() else { return };
+fn the_root_is_rescued_from_its_store(commit: &str) {
+    let Some(ann) = ann(commit) else { return };
     ann.shell("rm -r root; wizefs offsite rescue said/ann.rescue --from store; wizefs mount diary --passfile pass");
 
     expect_same_log(&ann, "log.ann", &[]);
@@ -86,9 +95,8 @@ fn the_root_is_rescued_from_its_store() {
     expect_whole(&ann, 0);
 }
 
-#[test]
-fn the_backup_continues_in_the_old_store() {
-    let Some(ann) = ann() else { return };
+fn the_backup_continues_in_the_old_store(commit: &str) {
+    let Some(ann) = ann(commit) else { return };
     ann.shell("wizefs offsite check --read; wizefs put pass docs; wizefs sync --offsite");
 
     ann.shell("rm -r root; wizefs offsite rescue said/ann.rescue --from store; wizefs mount diary --passfile pass");
@@ -96,11 +104,10 @@ fn the_backup_continues_in_the_old_store() {
     ann.shell(READ_VERSIONS);
 }
 
-#[test]
-fn the_voters_and_their_shard_continue_under_the_old_policies() {
+fn the_voters_and_their_shard_continue_under_the_old_policies_as_root(commit: &str) {
     let Some(network) = loopback_network() else { return };
-    let voters = ["office", "lab", "vault", "court"].map(|name| named(TestRoot::new(), name));
-    let branch = named(TestRoot::new(), "branch");
+    let voters = ["office", "lab", "vault", "court"].map(|name| named(TestRoot::new(), commit, name));
+    let branch = named(TestRoot::new(), commit, "branch");
     let lab = &voters[1];
 
     network.within(|| {
@@ -127,3 +134,13 @@ fn the_voters_and_their_shard_continue_under_the_old_policies() {
         }
     });
 }
+
+for_each_release!(
+    [of_e8cf72c, of_338ce39]:
+    versions_are_restored_and_the_hold_still_protects_them,
+    the_named_token_still_names_its_user,
+    the_time_stamp_and_the_package_verify,
+    the_root_is_rescued_from_its_store,
+    the_backup_continues_in_the_old_store,
+    the_voters_and_their_shard_continue_under_the_old_policies_as_root,
+);

@@ -1,0 +1,13 @@
+use wizefs_zip::reader::strict::RawMember as _;
+const _: () = { fn _f(a: &wizefs_zip::reader::strict::RawMember) { let _r: &Vec<String> = &a.names; } };
+const _: () = { fn _f(a: &wizefs_zip::reader::strict::RawMember) { let _r: &Option<wizefs_zip::reader::Member> = &a.content; } };
+const _: () = { fn _f(a: wizefs_zip::reader::strict::RawMember) -> impl Send + Sync + std::fmt::Debug { a } };
+use wizefs_zip::reader::strict::Listing as _;
+const _: () = { fn _f(a: &wizefs_zip::reader::strict::Listing) { let _r: &Vec<wizefs_zip::reader::strict::RawMember> = &a.members; } };
+const _: () = { fn _f(a: &wizefs_zip::reader::strict::Listing) { let _r: &bool = &a.has_stray_bytes; } };
+const _: () = { fn _f(a: wizefs_zip::reader::strict::Listing) -> impl Send + Sync + std::fmt::Debug { a } };
+use wizefs_zip::reader::strict::list as _;
+const _: () = { fn _f(a: std::fs::File) { let _r: wizefs_zip::error::ZipResult<wizefs_zip::reader::strict::Listing> = wizefs_zip::reader::strict::list(a); } };
+const _: () = { fn _f(a: &wizefs_zip::reader::Member, b: Option<&[u8]>) { let _r: wizefs_zip::error::ZipResult<()> = wizefs_zip::reader::Member::check_passphrase(a, b); } };
+const _: () = { fn _f(a: &wizefs_zip::reader::Member, b: Option<&[u8]>, c: &mut dyn FnMut(&[u8]) -> std::ops::ControlFlow<()>) { let _r: wizefs_zip::error::ZipResult<()> = wizefs_zip::reader::Member::unpack_exactly(a, b, c); } };
+const _: () = { fn _f(a: &wizefs_zip::reader::Member, b: Option<&[u8]>) { let _r: wizefs_zip::error::ZipResult<bool> = wizefs_zip::reader::Member::may_hide_member(a, b); } };
