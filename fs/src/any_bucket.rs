@@ -336,6 +336,23 @@ impl AnyBucket {
         self.inner().map_or(Ok(()), |bucket| bucket.recorder().take_snapshot(crate::recorder::Occasion::Request))
     }
 
+    /// Return when the automatic snapshot that is due has been taken. For tests that have moved the clock.
+    #[doc(hidden)]
+    pub fn take_due_snapshot(&self) {
+        if let Some(bucket) = self.inner() {
+            bucket.recorder().take_due_snapshot();
+            bucket.recorder().snapshots.wait_for_present();
+        }
+    }
+
+    /// End the pause after each `close` and `fsync` so far, which makes them saves. For tests.
+    #[doc(hidden)]
+    pub fn end_pauses(&self) {
+        if let Some(bucket) = self.inner() {
+            bucket.recorder().end_pauses();
+        }
+    }
+
     /// Let the next sync take a snapshot, even if only commands have made changes.
     pub fn request_snapshot(&self) {
         if let Some(bucket) = self.inner()

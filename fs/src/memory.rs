@@ -1,14 +1,17 @@
 //! A [`ChangeSink`] in memory, for tests and examples without a ledger.
 
-use crate::change::{Change, ChangeSink, Row, RowVisitor, SinkError};
+mod entries;
+
+use crate::change::{Change, ChangeSink, ContentWriter, LedgerEntry, Row, RowVisitor, SinkError};
 use crate::path::BucketPath;
 use parking_lot::{Condvar, Mutex};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// Keeps all changes and rows that it receives.
 #[derive(Debug, Default)]
 pub struct MemorySink {
-    kept: Mutex<Kept>,
+    kept: Arc<Mutex<Kept>>,
     released: Condvar,
 }
 
@@ -16,6 +19,9 @@ pub struct MemorySink {
 struct Kept {
     changes: Vec<Change>,
     rows: BTreeMap<Vec<u8>, Vec<u8>>,
+    has_versions: bool,
+    /// With versions: each content that was hashed, by its BLAKE3.
+    contents: BTreeMap<[u8; 32], Arc<[u8]>>,
     problem: Option<SinkError>,
     held_back: bool,
     /// Number of sealed changes.
@@ -32,7 +38,48 @@ impl Kept {
     }
 }
 
+/// A content on its way into [`Kept::contents`].
+#[derive(Debug)]
+struct Writer {
+    bytes: Mutex<Vec<u8>>,
+    kept: Arc<Mutex<Kept>>,
+}
+
+impl ContentWriter for Writer {
+    fn write(&self, bytes: &[u8]) {
+        self.bytes.lock().extend_from_slice(bytes);
+    }
+
+    fn finish(&self, blake3: &[u8; 32]) {
+        let content = std::mem::take(&mut *self.bytes.lock());
+        self.kept.lock().contents.insert(*blake3, content.into());
+    }
+}
+
 impl MemorySink {
+    /// A sink that asks for snapshots and a version of each save, and keeps all contents and the tree.
+    #[doc(hidden)]
+    pub fn with_versions() -> Self {
+        let mut kept = Kept { has_versions: true, ..Kept::default() };
+        kept.last();
+        Self::with(kept)
+    }
+
+    /// The kept content with this BLAKE3.
+    #[doc(hidden)]
+    pub fn content(&self, blake3: &[u8; 32]) -> Option<Arc<[u8]>> {
+        self.kept.lock().contents.get(blake3).cloned()
+    }
+
+    fn entries(&self, path: &BucketPath) -> Vec<Option<LedgerEntry>> {
+        let kept = self.kept.lock();
+        if kept.has_versions { entries::of_file(&kept.changes, path) } else { Vec::new() }
+    }
+
+    fn has_versions(&self) -> bool {
+        self.kept.lock().has_versions
+    }
+
     /// The accepted changes, oldest first.
     pub fn changes(&self) -> Vec<Change> {
         self.kept.lock().changes.clone()
@@ -75,7 +122,7 @@ impl MemorySink {
 
     fn with(mut kept: Kept) -> Self {
         (kept.problem, kept.held_back) = (None, false);
-        Self { kept: Mutex::new(kept), released: Condvar::new() }
+        Self { kept: Arc::new(Mutex::new(kept)), released: Condvar::new() }
     }
 }
 
@@ -137,5 +184,36 @@ impl ChangeSink for MemorySink {
         let kept = self.kept.lock().clone();
         kept.changes[kept.sealed..].iter().flat_map(|change| change.op.paths()).for_each(visit);
         Ok(())
+    }
+
+    fn entry(&self, path: &BucketPath) -> Result<Option<LedgerEntry>, SinkError> {
+        Ok(self.entries(path).into_iter().next().flatten())
+    }
+
+    fn last_vouched(&self, path: &BucketPath) -> Result<Option<LedgerEntry>, SinkError> {
+        Ok(self.entries(path).into_iter().flatten().find(|entry| !entry.mark.is_foreign()))
+    }
+
+    fn has_room_for_found(&self, _file: &std::fs::File) -> bool {
+        self.has_versions()
+    }
+
+    fn content_writer(&self) -> Option<Arc<dyn ContentWriter>> {
+        if !self.has_versions() {
+            return None;
+        }
+        Some(Arc::new(Writer { bytes: Mutex::default(), kept: Arc::clone(&self.kept) }))
+    }
+
+    fn keeps(&self, _size: u64, blake3: &[u8; 32]) -> bool {
+        self.content(blake3).is_some()
+    }
+
+    fn keeps_replaced(&self) -> bool {
+        self.has_versions()
+    }
+
+    fn takes_snapshots(&self) -> bool {
+        self.has_versions()
     }
 }

@@ -112,6 +112,15 @@ impl Recorder {
         self.saves.schedule(inode, &mut state.scheduled, at);
     }
 
+    /// Act as if the pause after each `close` and `fsync` so far were over.
+    pub(crate) fn end_pauses(&self) {
+        for inode in self.dirty_inodes() {
+            if let Some(save_at) = &mut inode.edits().state.lock().save_at {
+                *save_at = Instant::now();
+            }
+        }
+    }
+
     /// The saver thread. It does not yield to programs, because the time of a put must be that of its save.
     pub(crate) fn save_in_time(&self) {
         while let Some(files) = self.saves.expired() {

@@ -338,7 +338,7 @@ fn a_file_recorded_while_it_was_open_gets_its_content_after_a_kill() {
     for name in ["a", "b"] {
         driver.hold(name, b'1').unwrap();
     }
-    driver.held.borrow().iter().for_each(|fh| driver.fsync(*fh));
+    driver.fsync_held();
     driver.write_fh(driver.held.borrow()[1], 0, b"more");
     let driver = driver.crash("boot", Lost::default());
     driver.assert_recorded_is_there();

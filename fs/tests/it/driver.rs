@@ -1,12 +1,15 @@
 //! A bucket in temporary folders. Tests use it by path, through its `Vfs`.
 
 use crate::fold::Fold;
+use crate::observer::Observer;
+use parking_lot::Mutex;
 use rustix::fs::RenameFlags;
 use rustix::io::Errno;
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::ffi::OsStr;
 use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use wizefs_fs::cipher::BucketKeys;
@@ -16,6 +19,7 @@ use wizefs_fs::stat::Kind;
 use wizefs_fs::vfs::{Attr, Caller, Dirent, Fh, Ino, Opened, SetAttr, Vfs};
 use wizefs_fs::{
     AnyBucket, BucketOptions, BucketPath, Change, Durability, FoundKind, LoopbackBucket, LzBucket, MemorySink, Op,
+    SyncReport,
 };
 
 /// The caller of every operation.
@@ -49,20 +53,37 @@ pub(crate) const SECRET: [u8; 32] = [1; 32];
 /// A bucket of kind loopback.
 pub(crate) type Driver = Driven<LOOPBACK>;
 
-/// A bucket on a directory, on an archive, or on a directory with encrypted files.
-pub(crate) struct Driven<const KIND: u8> {
+/// What outlasts the sessions of a bucket.
+struct Folder {
+    dir: tempfile::TempDir,
+    observer: Mutex<Observer>,
+}
+
+impl Folder {
+    fn path(&self) -> &Path {
+        self.dir.path()
+    }
+}
+
+/// A bucket on a directory, on an archive, or on a directory with encrypted files. With `VERSIONS`, it gets snapshots and a version of
+/// each save, and each sync checks the invariants of [`Observer`].
+pub(crate) struct Driven<const KIND: u8, const VERSIONS: bool = false> {
     pub(crate) bucket: AnyBucket,
     pub(crate) sink: Arc<MemorySink>,
     pub(crate) vfs: Arc<dyn Vfs>,
-    folder: Arc<tempfile::TempDir>,
+    folder: Arc<Folder>,
     state: PathBuf,
     durability: Durability,
     boot: String,
     /// Files that stay open for several steps.
     pub(crate) held: RefCell<Vec<Fh>>,
+    /// Their inodes in the backing.
+    held_inodes: RefCell<Vec<u64>>,
+    /// Whether no content has changed since their last `fsync`.
+    are_held_synced: Cell<bool>,
 }
 
-impl<const KIND: u8> Driven<KIND> {
+impl<const KIND: u8, const VERSIONS: bool> Driven<KIND, VERSIONS> {
     /// Whether the kind has hard links.
     pub(crate) const LINKS: bool = KIND != LZ;
     /// Whether the mount opens what somebody else changed behind it.
@@ -78,31 +99,29 @@ impl<const KIND: u8> Driven<KIND> {
     }
 
     pub(crate) fn with(durability: Durability) -> Self {
-        let folder = Arc::new(tempfile::tempdir().unwrap());
-        if KIND == LZ {
-            Archive::create(&folder.path().join("backing")).unwrap();
-        } else {
-            std::fs::create_dir(folder.path().join("backing")).unwrap();
-        }
-        let state = folder.path().join("state");
-        Self::open(folder, state, Arc::default(), durability, "boot")
+        Self::begin(durability, |backing| {
+            if KIND == LZ {
+                Archive::create(backing).unwrap();
+            } else {
+                std::fs::create_dir(backing).unwrap();
+            }
+        })
     }
 
     /// Open a bucket on a backing that `make` creates.
     pub(crate) fn on(make: impl FnOnce(&Path)) -> Self {
-        let folder = Arc::new(tempfile::tempdir().unwrap());
-        make(&folder.path().join("backing"));
-        let state = folder.path().join("state");
-        Self::open(folder, state, Arc::default(), Durability::Relaxed, "boot")
+        Self::begin(Durability::Relaxed, make)
     }
 
-    fn open(
-        folder: Arc<tempfile::TempDir>,
-        state: PathBuf,
-        sink: Arc<MemorySink>,
-        durability: Durability,
-        boot: &str,
-    ) -> Self {
+    fn begin(durability: Durability, make: impl FnOnce(&Path)) -> Self {
+        let folder = Arc::new(Folder { dir: tempfile::tempdir().unwrap(), observer: Mutex::default() });
+        make(&folder.path().join("backing"));
+        let state = folder.path().join("state");
+        let sink = if VERSIONS { MemorySink::with_versions() } else { MemorySink::default() };
+        Self::open(folder, state, Arc::new(sink), durability, "boot")
+    }
+
+    fn open(folder: Arc<Folder>, state: PathBuf, sink: Arc<MemorySink>, durability: Durability, boot: &str) -> Self {
         let options = BucketOptions {
             backing: folder.path().join("backing"),
             state: state.clone(),
@@ -121,8 +140,18 @@ impl<const KIND: u8> Driven<KIND> {
             let (bucket, _) = LoopbackBucket::open_in_boot(options, sink.clone(), boot).unwrap();
             (AnyBucket::Loopback(bucket.clone()), bucket.vfs())
         };
-        let held = RefCell::default();
-        let driver = Self { vfs, bucket, sink, folder, state, durability, boot: boot.to_owned(), held };
+        let driver = Self {
+            vfs,
+            bucket,
+            sink,
+            folder,
+            state,
+            durability,
+            boot: boot.to_owned(),
+            held: RefCell::default(),
+            held_inodes: RefCell::default(),
+            are_held_synced: Cell::new(false),
+        };
         driver.intents_reach_the_disk();
         driver
     }
@@ -147,6 +176,7 @@ impl<const KIND: u8> Driven<KIND> {
     /// Open the same backing after a kill of the node. Changes that were not delivered to the sink are lost, but the intents are
     /// not. In another boot (after a power cut), intents and unsealed changes may be lost too.
     pub(crate) fn crash(self, boot: &str, lost: Lost) -> Self {
+        self.folder.observer.lock().note_crash();
         let power_cut = boot != self.boot;
         let sink = Arc::new(if power_cut { self.sink.after_power_cut(lost.unsealed) } else { self.sink.after_kill() });
         let number = std::fs::read_dir(self.folder.path()).unwrap().count();
@@ -236,6 +266,28 @@ impl<const KIND: u8> Driven<KIND> {
 
     pub(crate) fn write_fh(&self, fh: Fh, offset: u64, data: &[u8]) {
         assert_eq!(self.vfs.write(fh, offset, data, false).unwrap(), data.len());
+        self.note_new_content();
+    }
+
+    /// Call this after each change of a content.
+    pub(crate) fn note_new_content(&self) {
+        self.are_held_synced.set(false);
+        if VERSIONS {
+            self.folder.observer.lock().look(&self.backing(""));
+        }
+    }
+
+    /// Let the moment pass after which a `close` or an `fsync` is a save.
+    pub(crate) fn pause(&self) {
+        self.bucket.end_pauses();
+        if !VERSIONS {
+            return;
+        }
+        self.folder.observer.lock().note_saves(&self.backing(""), |file| {
+            let is_being_written = self.held_inodes.borrow().contains(&file.inode) && !self.are_held_synced.get();
+            let may_be_unfilled = KIND == LZ && file.bytes.iter().all(|byte| *byte == 0);
+            !is_being_written && !may_be_unfilled
+        });
     }
 
     pub(crate) fn close(&self, fh: Fh) {
@@ -279,6 +331,7 @@ impl<const KIND: u8> Driven<KIND> {
         };
         self.write_fh(fh, 0, &[byte]);
         self.held.borrow_mut().push(fh);
+        self.held_inodes.borrow_mut().push(std::fs::metadata(self.backing(path)).unwrap().ino());
         if self.held.borrow().len() > 3 {
             self.let_go(0);
         }
@@ -292,21 +345,30 @@ impl<const KIND: u8> Driven<KIND> {
         }
     }
 
+    pub(crate) fn fsync_held(&self) {
+        self.held.borrow().iter().for_each(|fh| self.fsync(*fh));
+        self.are_held_synced.set(true);
+    }
+
     /// Close one of the files that are kept open.
     pub(crate) fn let_go(&self, which: usize) {
         let mut held = self.held.borrow_mut();
         if !held.is_empty() {
             let which = which % held.len();
             self.close(held.remove(which));
+            self.held_inodes.borrow_mut().remove(which);
         }
     }
 
     pub(crate) fn let_all_go(&self) {
         self.held.borrow_mut().drain(..).for_each(|fh| self.close(fh));
+        self.held_inodes.borrow_mut().clear();
     }
 
     pub(crate) fn truncate(&self, path: &str, size: u64) -> Done {
-        self.set(path, SetAttr { size: Some(size), ..SetAttr::default() })
+        self.set(path, SetAttr { size: Some(size), ..SetAttr::default() })?;
+        self.note_new_content();
+        Ok(())
     }
 
     pub(crate) fn chmod(&self, path: &str, mode: u32) -> Done {
@@ -355,8 +417,20 @@ impl<const KIND: u8> Driven<KIND> {
     }
 
     pub(crate) fn sync(&self) {
-        let report = self.bucket.sync().unwrap();
+        let report = self.sync_while_open();
         assert!(report.open_writers.is_empty(), "open: {:?}", report.open_writers);
+    }
+
+    /// A sync during which files may be open.
+    pub(crate) fn sync_while_open(&self) -> SyncReport {
+        let report = self.bucket.sync().unwrap();
+        if VERSIONS {
+            let mut observer = self.folder.observer.lock();
+            // A test may have changed a file behind the mount.
+            observer.look(&self.backing(""));
+            observer.check(&self.sink);
+        }
+        report
     }
 
     /// Settle one file. Others stay in the queue.
@@ -372,7 +446,9 @@ impl<const KIND: u8> Driven<KIND> {
     pub(crate) fn put(&self, path: &str, data: &[u8]) -> Done {
         self.sink.hold_back(false);
         let path = wizefs_fs::BucketPath::new(path).unwrap();
-        self.bucket.put(&path, None, &mut &data[..]).map(drop).map_err(|e| e.errno())
+        self.bucket.put(&path, None, &mut &data[..]).map_err(|e| e.errno())?;
+        self.note_new_content();
+        Ok(())
     }
 
     /// Remove a file through the node itself. Waits for the sink.
@@ -392,7 +468,7 @@ impl<const KIND: u8> Driven<KIND> {
 
     /// All changes after a sync, in short form.
     pub(crate) fn reported(&self) -> Vec<String> {
-        self.bucket.sync().unwrap();
+        self.sync_while_open();
         let keys = (KIND == SEALED).then(|| BucketKeys::new(&SECRET));
         self.sink.changes().iter().map(|change| short(change, keys.as_ref())).collect()
     }
@@ -443,6 +519,17 @@ impl<const KIND: u8> Driven<KIND> {
         }
     }
 
+    /// Check that a snapshot has the files as they are, also the open ones.
+    pub(crate) fn assert_snapshot_is_exact(&self) {
+        self.bucket.snapshot().unwrap();
+        self.bucket.drain().unwrap();
+        // An archive gets a file only when it is closed.
+        if VERSIONS && KIND != LZ {
+            let changes = self.sink.changes();
+            assert_eq!(Fold::of(&changes), Fold::of_tree(&self.backing("")), "changes: {changes:#?}");
+        }
+    }
+
     /// Nothing that came through the bucket is taken for something foreign.
     fn assert_all_opens(&self, dir: Ino) {
         let (fh, mut names) = (self.vfs.opendir(dir).unwrap(), Vec::new());
@@ -464,7 +551,7 @@ impl<const KIND: u8> Driven<KIND> {
     }
 }
 
-impl<const KIND: u8> Drop for Driven<KIND> {
+impl<const KIND: u8, const VERSIONS: bool> Drop for Driven<KIND, VERSIONS> {
     fn drop(&mut self) {
         // This ends its threads. Changes that it could not report do not matter here.
         let _ignored = self.bucket.close();

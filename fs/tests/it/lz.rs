@@ -11,6 +11,7 @@ mod others;
 mod own;
 mod power;
 mod updates;
+mod versions;
 
 #[expect(clippy::duplicate_mod, reason = "the same tests of another kind")]
 #[path = "crash.rs"]

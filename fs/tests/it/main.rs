@@ -13,6 +13,7 @@ mod former_names;
 mod handmade;
 mod holes;
 mod lz;
+mod observer;
 mod operations;
 mod random_operations;
 mod restoring;
@@ -21,6 +22,7 @@ mod sealed;
 mod seed;
 #[path = "../../../tests/it/sweep.rs"]
 mod sweep;
+mod versions;
 #[path = "../../../zip/tests/it/wait.rs"]
 mod wait;
 mod zip;

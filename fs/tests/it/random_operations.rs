@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use rustix::fs::RenameFlags;
 
 #[derive(Debug, Clone)]
-enum Step {
+pub(super) enum Step {
     Write(String, Vec<u8>),
     Append(String, u8),
     Truncate(String, u8),
@@ -24,7 +24,11 @@ enum Step {
     /// Open a file, write to it, and keep it open.
     Hold(String, u8),
     WriteHeld(u8),
+    FsyncHeld,
     LetGo(usize),
+    /// Nothing is written for so long that each `close` and `fsync` becomes a save.
+    Pause,
+    Snapshot,
     /// A sync while files are open.
     Barrier,
     /// Settle one file while others wait.
@@ -44,14 +48,14 @@ enum Step {
     },
 }
 
-fn path() -> impl Strategy<Value = String> {
+pub(super) fn path() -> impl Strategy<Value = String> {
     let name = prop_oneof![Just("a"), Just("b"), Just("c")];
     // Most paths are shallow, because operations on deep ones are usually refused.
     let depth = prop_oneof![5 => 1..2usize, 3 => 2..3usize, 1 => 3..4usize];
     depth.prop_flat_map(move |depth| prop::collection::vec(name.clone(), depth)).prop_map(|names| names.join("/"))
 }
 
-fn step() -> impl Strategy<Value = Step> {
+pub(super) fn step() -> impl Strategy<Value = Step> {
     prop_oneof![
         6 => (path(), prop::collection::vec(any::<u8>(), 0..40)).prop_map(|(p, d)| Step::Write(p, d)),
         3 => (path(), any::<u8>()).prop_map(|(p, b)| Step::Append(p, b)),
@@ -69,6 +73,9 @@ fn step() -> impl Strategy<Value = Step> {
         2 => (path(), any::<u8>()).prop_map(|(p, b)| Step::Hold(p, b)),
         1 => any::<u8>().prop_map(Step::WriteHeld),
         1 => any::<usize>().prop_map(Step::LetGo),
+        1 => Just(Step::FsyncHeld),
+        5 => Just(Step::Pause),
+        2 => Just(Step::Snapshot),
         1 => Just(Step::Barrier),
         3 => path().prop_map(Step::Settle),
         2 => Just(Step::Drain),
@@ -81,9 +88,48 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-fn run(driver: Driver, step: &Step, boots: &mut u32) -> Driver {
-    // Operations may be refused (no such file, not empty). That is tested elsewhere.
-    let _refused: Done = match step {
+pub(super) fn run(driver: Driver, step: &Step, boots: &mut u32) -> Driver {
+    match step {
+        Step::WriteHeld(byte) => driver.write_held(*byte),
+        Step::FsyncHeld => driver.fsync_held(),
+        Step::LetGo(which) => driver.let_go(*which),
+        Step::Pause => driver.pause(),
+        Step::Snapshot => {
+            driver.sink.hold_back(false);
+            driver.assert_snapshot_is_exact();
+        }
+        Step::Barrier => {
+            driver.sink.hold_back(false);
+            driver.sync_while_open();
+        }
+        Step::Drain => {
+            driver.sink.hold_back(false);
+            driver.bucket.drain().unwrap();
+        }
+        Step::Seal => driver.seal(),
+        Step::Sync => {
+            driver.sink.hold_back(false);
+            driver.let_all_go();
+            driver.assert_recorded_is_there();
+        }
+        Step::HoldBack => driver.hold_back(),
+        Step::Reopen => {
+            driver.sink.hold_back(false);
+            return driver.reopen();
+        }
+        Step::Kill => return driver.crash(&format!("boot {boots}"), Lost::default()),
+        Step::PowerCut { intents, unsealed } => {
+            *boots += 1;
+            return driver.crash(&format!("boot {boots}"), Lost { intents: *intents, unsealed: *unsealed });
+        }
+        // Operations may be refused (no such file, not empty). That is tested elsewhere.
+        operation => _ = operate(&driver, operation),
+    }
+    driver
+}
+
+fn operate(driver: &Driver, operation: &Step) -> Done {
+    match operation {
         Step::Write(path, data) => driver.write(path, data),
         Step::Append(path, byte) => driver.append(path, &[*byte]),
         Step::Truncate(path, size) => driver.truncate(path, u64::from(*size)),
@@ -98,53 +144,17 @@ fn run(driver: Driver, step: &Step, boots: &mut u32) -> Driver {
         Step::Put(path, byte) => driver.put(path, &[*byte]),
         Step::Remove(path) => driver.remove(path),
         Step::Hold(path, byte) => driver.hold(path, *byte),
-        Step::WriteHeld(byte) => {
-            driver.write_held(*byte);
-            Ok(())
-        }
-        Step::LetGo(which) => {
-            driver.let_go(*which);
-            Ok(())
-        }
-        Step::Barrier => {
-            driver.sink.hold_back(false);
-            driver.bucket.sync().unwrap();
-            Ok(())
-        }
         Step::Settle(path) => {
             driver.sink.hold_back(false);
             driver.settle(path)
         }
-        Step::Drain => {
-            driver.sink.hold_back(false);
-            driver.bucket.drain().unwrap();
-            Ok(())
-        }
-        Step::Seal => {
-            driver.seal();
-            Ok(())
-        }
-        Step::Sync => {
-            driver.sink.hold_back(false);
-            driver.let_all_go();
-            driver.assert_recorded_is_there();
-            Ok(())
-        }
-        Step::HoldBack => {
-            driver.hold_back();
-            Ok(())
-        }
-        Step::Reopen => {
-            driver.sink.hold_back(false);
-            return driver.reopen();
-        }
-        Step::Kill => return driver.crash(&format!("boot {boots}"), Lost::default()),
-        Step::PowerCut { intents, unsealed } => {
-            *boots += 1;
-            return driver.crash(&format!("boot {boots}"), Lost { intents: *intents, unsealed: *unsealed });
-        }
-    };
-    driver
+        other => unreachable!("{other:?} names no path"),
+    }
+}
+
+/// A bucket whose first crash names the boot that [`run`] counts as 0.
+pub(super) fn begin() -> Driver {
+    Driver::new().crash("boot 0", Lost::default())
 }
 
 proptest! {
@@ -154,14 +164,14 @@ proptest! {
     #[test]
     fn what_was_reported_is_what_is_there(steps in prop::collection::vec(step(), 1..40)) {
         let mut boots = 0;
-        let mut driver = Driver::new();
-        // The first crash names the same boot as this session.
-        driver = driver.crash("boot 0", Lost::default());
+        let mut driver = begin();
         for step in &steps {
             driver = run(driver, step, &mut boots);
         }
         driver.sink.hold_back(false);
         driver.let_all_go();
         driver.assert_recorded_is_there();
+        let foreign: Vec<_> = driver.reported().into_iter().filter(|change| change.starts_with("foreign")).collect();
+        assert!(foreign.is_empty(), "{foreign:?}");
     }
 }

@@ -43,6 +43,7 @@ mod attacks;
 mod damage;
 mod format;
 mod own;
+mod versions;
 
 #[expect(clippy::duplicate_mod, reason = "the same tests of another kind")]
 #[path = "crash.rs"]

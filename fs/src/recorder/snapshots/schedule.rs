@@ -1,8 +1,11 @@
 //! Decides when a bucket gets its next automatic snapshot.
+//!
+//! It follows the wall clock, as all background work of a node does.
 
 use crate::recorder::{Occasion, Recorder};
+use crate::stream::now_us;
 use parking_lot::{Condvar, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// A snapshot follows when programs have been quiet this long,
 const QUIET: Duration = Duration::from_secs(2);
@@ -22,39 +25,53 @@ pub(crate) struct Schedule {
 #[derive(Debug, Default)]
 struct Times {
     /// The first change since the last snapshot.
-    first_change: Option<Instant>,
-    last_of_program: Option<Instant>,
-    not_before: Option<Instant>,
+    first_change_us: Option<u64>,
+    last_of_program_us: Option<u64>,
+    /// No snapshot is due for `pause` from this moment on.
+    paused_us: u64,
+    pause: Duration,
     /// Of the large files in the last snapshot.
     hash_time: Duration,
     is_urgent: bool,
     is_stopping: bool,
 }
 
+/// How long ago a moment was. One far in the future counts as long ago, so that a wrong clock cannot postpone a snapshot for ever.
+fn age(now_us: u64, then_us: u64) -> Duration {
+    Duration::from_micros(now_us.abs_diff(then_us))
+}
+
 impl Times {
-    fn due(&self) -> Option<Instant> {
+    /// The time until the next snapshot is due. `None` if nothing has changed.
+    fn time_left(&self, now_us: u64) -> Option<Duration> {
+        let first_us = self.first_change_us?;
         if self.is_urgent {
-            return self.first_change;
+            return Some(Duration::ZERO);
         }
-        let mut due = self.first_change? + MAX_INTERVAL;
-        if let Some(last) = self.last_of_program {
-            due = due.min(last + QUIET);
+
+        let mut left = MAX_INTERVAL.saturating_sub(age(now_us, first_us));
+        if let Some(last_us) = self.last_of_program_us {
+            left = left.min(QUIET.saturating_sub(age(now_us, last_us)));
         }
-        Some(due).max(self.not_before)
+        Some(left.max(self.pause_left(now_us)))
+    }
+
+    fn pause_left(&self, now_us: u64) -> Duration {
+        self.pause.saturating_sub(age(now_us, self.paused_us))
     }
 }
 
 impl Schedule {
     pub(super) fn note_change(&self, is_of_program: bool) {
-        let now = Instant::now();
+        let now_us = now_us();
         let mut times = self.times.lock();
-        if times.first_change.is_none() || (is_of_program && times.last_of_program.is_none()) {
+        if times.first_change_us.is_none() || (is_of_program && times.last_of_program_us.is_none()) {
             self.changed.notify_one();
         }
 
-        times.first_change.get_or_insert(now);
+        times.first_change_us.get_or_insert(now_us);
         if is_of_program {
-            times.last_of_program = Some(now);
+            times.last_of_program_us = Some(now_us);
         }
     }
 
@@ -66,9 +83,9 @@ impl Schedule {
 
     pub(super) fn note_snapshot(&self) {
         let mut times = self.times.lock();
-        times.first_change = None;
+        times.first_change_us = None;
         times.is_urgent = false;
-        times.last_of_program = None;
+        times.last_of_program_us = None;
         times.hash_time = Duration::ZERO;
         drop(times);
         self.pause(MIN_INTERVAL);
@@ -84,29 +101,40 @@ impl Schedule {
     }
 
     fn pause(&self, duration: Duration) {
+        let now_us = now_us();
         let mut times = self.times.lock();
-        times.not_before = times.not_before.max(Some(Instant::now() + duration));
+        times.pause = times.pause_left(now_us).max(duration);
+        times.paused_us = now_us;
     }
 
     /// Whether programs have changed anything since the last snapshot.
     pub(crate) fn has_changes_of_programs(&self) -> bool {
-        self.times.lock().last_of_program.is_some()
+        self.times.lock().last_of_program_us.is_some()
     }
 
-    /// Wait until a snapshot is due. Returns the age of the first change, or `None` when the bucket closes.
-    fn wait(&self) -> Option<Duration> {
+    /// If a snapshot is due, the age of its first change.
+    fn take_due(&self) -> Option<Duration> {
+        let now_us = now_us();
+        let mut times = self.times.lock();
+        if times.time_left(now_us) != Some(Duration::ZERO) {
+            return None;
+        }
+
+        times.is_urgent = false;
+        Some(age(now_us, times.first_change_us?))
+    }
+
+    /// Wait until a snapshot is due. Returns false when the bucket closes.
+    fn wait(&self) -> bool {
         let mut times = self.times.lock();
         while !times.is_stopping {
-            match times.due() {
+            match times.time_left(now_us()) {
                 None => self.changed.wait(&mut times),
-                Some(due) if Instant::now() < due => _ = self.changed.wait_until(&mut times, due),
-                Some(_) => {
-                    times.is_urgent = false;
-                    return times.first_change.map(|first| first.elapsed());
-                }
+                Some(Duration::ZERO) => return true,
+                Some(left) => _ = self.changed.wait_for(&mut times, left),
             }
         }
-        None
+        false
     }
 
     pub(crate) fn stop(&self) {
@@ -118,26 +146,26 @@ impl Schedule {
 impl Recorder {
     /// The thread that takes automatic snapshots. It does not yield to programs, because they wait while it holds the gate.
     pub(crate) fn take_snapshots(&self) {
-        let schedule = &self.snapshots.schedule;
-        while let Some(age) = schedule.wait() {
-            if !self.refresh_snapshots() {
-                schedule.note_snapshot();
-                continue;
-            }
-
-            // Freezing a large file that a worker hashes would start that again, and delay the log.
-            let is_hashing = self.snapshots.unlogged.all().iter().any(|inode| inode.writing.lock().hashing.is_some());
-            let must_wait = (is_hashing && age < MAX_INTERVAL) || self.stream.sink().admits().is_err();
-            if must_wait {
-                schedule.pause(QUIET);
-                continue;
-            }
-
-            if let Err(error) = self.take_snapshot(Occasion::Timer) {
-                tracing::warn!(%error, "cannot take a snapshot");
-            }
-            schedule.pause(QUIET);
+        while self.snapshots.schedule.wait() {
+            self.take_due_snapshot();
         }
+    }
+
+    /// Take the automatic snapshot, if it is due.
+    pub(crate) fn take_due_snapshot(&self) {
+        let schedule = &self.snapshots.schedule;
+        let Some(age) = schedule.take_due() else { return };
+        if !self.refresh_snapshots() {
+            return schedule.note_snapshot();
+        }
+
+        // Freezing a large file that a worker hashes would start that again, and delay the log.
+        let is_hashing = self.snapshots.unlogged.all().iter().any(|inode| inode.writing.lock().hashing.is_some());
+        let must_wait = (is_hashing && age < MAX_INTERVAL) || self.stream.sink().admits().is_err();
+        if !must_wait && let Err(error) = self.take_snapshot(Occasion::Timer) {
+            tracing::warn!(%error, "cannot take a snapshot");
+        }
+        schedule.pause(QUIET);
     }
 }
 
@@ -145,25 +173,35 @@ impl Recorder {
 mod tests {
     use super::*;
 
+    const SECOND_US: u64 = 1_000_000;
+
+    /// The first second from `start` on at which a snapshot is due, for changes at these seconds after a snapshot at second 1000.
+    fn due(start: u64, first: Option<u64>, last_of_program: Option<u64>, pause: u64) -> Option<u64> {
+        let times = Times {
+            first_change_us: first.map(|second| second * SECOND_US),
+            last_of_program_us: last_of_program.map(|second| second * SECOND_US),
+            paused_us: 1000 * SECOND_US,
+            pause: Duration::from_secs(pause),
+            ..Times::default()
+        };
+        (start..9000).find(|second| times.time_left(second * SECOND_US) == Some(Duration::ZERO))
+    }
+
     #[test]
     fn a_snapshot_is_due_after_a_quiet_moment_or_a_minute() {
-        let start = Instant::now();
-        let at = |seconds: Option<u64>| seconds.map(|seconds| start + Duration::from_secs(seconds));
-        let due = |first, last, not_before| {
-            let times = Times {
-                first_change: at(first),
-                last_of_program: at(last),
-                not_before: at(not_before),
-                ..Times::default()
-            };
-            times.due().map(|due| (due - start).as_secs())
-        };
+        assert_eq!(due(1000, None, None, 10), None);
+        assert_eq!(due(1000, Some(1000), None, 0), Some(1060));
+        assert_eq!(due(1005, Some(1000), Some(1005), 0), Some(1007));
+        assert_eq!(due(1005, Some(1000), Some(1005), 10), Some(1010));
+        assert_eq!(due(1059, Some(1000), Some(1059), 10), Some(1060));
+        assert_eq!(due(1059, Some(1000), Some(1059), 900), Some(1900));
+    }
 
-        assert_eq!(due(None, None, Some(10)), None);
-        assert_eq!(due(Some(0), None, None), Some(60));
-        assert_eq!(due(Some(0), Some(5), None), Some(7));
-        assert_eq!(due(Some(0), Some(5), Some(10)), Some(10));
-        assert_eq!(due(Some(0), Some(59), Some(10)), Some(60));
-        assert_eq!(due(Some(0), Some(59), Some(900)), Some(900));
+    #[test]
+    fn a_clock_that_is_set_back_at_most_doubles_the_wait() {
+        for start in 0..=1000 {
+            let waited = due(start, Some(1000), None, 10).unwrap() - start;
+            assert!(waited <= 2 * MAX_INTERVAL.as_secs(), "{waited} s from second {start}");
+        }
     }
 }
