@@ -466,6 +466,14 @@ impl Node {
         result.and(self.seal_or_keep_within(patience))
     }
 
+    /// Return when the snapshots and the background work that are due have been done.
+    pub(crate) fn run_due(&self) {
+        for bucket in self.open_buckets() {
+            bucket.fs.read().take_due_snapshot();
+        }
+        self.runner.run_due();
+    }
+
     fn open_buckets(&self) -> Vec<Arc<OpenBucket>> {
         self.open.lock().values().cloned().collect()
     }

@@ -29,7 +29,7 @@ use crate::features::{self, dav, mail, values, witnesses};
 use crate::http::access::Need;
 use crate::http::forward::Sender;
 use crate::http::openapi::{Changes, Routes, about};
-use crate::http::{json, openapi};
+use crate::http::{answer, json, openapi};
 // The former names of `api` and `api::lines`, which other programs may use.
 #[doc(hidden)]
 pub use crate::api as wire;
@@ -78,9 +78,15 @@ fn routes() -> Routes {
         .merge(chain::routes())
 }
 
+/// These are on no port, and not in the OpenAPI document.
+fn routes_for_tests() -> Routes {
+    Routes::new().post("/test/run-due", Need::Owner, Changes::NoBucket, run_due, about("Do the work that is due"))
+}
+
 /// All routes, for callers that need no further check: the socket's owner and this process itself.
 pub fn router(node: Arc<Node>) -> Router {
-    middleware::private(all(&node, Sender::Client), node)
+    let routes = all(&node, Sender::Client).merge(routes_for_tests().router(&node, Sender::Client));
+    middleware::private(routes, node)
 }
 
 /// All routes for TCP. Requests that a foreign web page caused are refused, and slow ones are cut off.
@@ -151,4 +157,13 @@ async fn stay(State(node): State<Arc<Node>>) -> Response {
 
 async fn unknown_route(uri: Uri) -> Error {
     Error::new(Kind::NotFound, format!("there is nothing at {}", uri.path()))
+}
+
+/// A test that has moved the clock of this process calls this instead of waiting. No request can move that clock.
+async fn run_due(State(node): State<Arc<Node>>) -> Response {
+    answer(move || {
+        node.run_due();
+        Ok(())
+    })
+    .await
 }

@@ -70,6 +70,8 @@ pub(crate) struct Runner<C> {
 struct Shared {
     clock: Clock,
     lanes: Mutex<BTreeMap<String, Arc<Lane>>>,
+    /// The lanes of the workers that were started, in that order.
+    started: Mutex<Vec<Arc<Lane>>>,
     /// Until when the shutdown waits, once it has begun.
     deadline: OnceLock<Instant>,
     /// The number of threads that have not ended.
@@ -109,6 +111,7 @@ impl<C: Send + Sync + 'static> Runner<C> {
         let shared = Shared {
             clock,
             lanes: Mutex::new(lanes),
+            started: Mutex::default(),
             deadline: OnceLock::new(),
             threads: Mutex::new(0),
             thread_ended: Condvar::new(),
@@ -124,13 +127,30 @@ impl<C: Send + Sync + 'static> Runner<C> {
 
     /// Run a worker until the shutdown. It can use the async runtime of the caller, if there is one.
     pub(crate) fn start(&self, worker: &'static Worker<C>) -> Result<()> {
+        let lane = self.shared.lane(worker.name);
         let driver = Arc::new(Driver {
             worker,
             context: Weak::clone(&self.context),
             shared: Arc::clone(&self.shared),
-            lane: self.shared.lane(worker.name),
+            lane: Arc::clone(&lane),
         });
-        self.shared.spawn(worker.name, move || driver.drive())
+        self.shared.spawn(worker.name, move || driver.drive())?;
+        self.shared.started.lock().push(lane);
+        Ok(())
+    }
+
+    /// Let one worker after the other run all that is due now, without its pauses. Returns when they have, or at the shutdown.
+    pub(crate) fn run_due(&self) {
+        let lanes = self.shared.started.lock().clone();
+        for lane in lanes {
+            let mut schedule = lane.schedule.lock();
+            // A run that has begun may have read the clock before it was moved.
+            lane.changed.wait_while(&mut schedule, |schedule| schedule.is_running() && !self.is_stopped());
+
+            schedule.begin_catching_up();
+            lane.changed.notify_all();
+            lane.changed.wait_while(&mut schedule, |schedule| schedule.is_catching_up && !self.is_stopped());
+        }
     }
 
     /// Do some work at once, with the priority of a worker. The shutdown waits for it. `failed` gets its error or its panic.
@@ -335,6 +355,10 @@ impl<C: Send + Sync + 'static> Driver<C> {
                 self.poll();
                 next_poll = Instant::now() + pace.poll;
             } else {
+                if schedule.is_catching_up && !schedule.is_running() {
+                    schedule.is_catching_up = false;
+                    self.lane.changed.notify_all();
+                }
                 self.lane.changed.wait_until(&mut schedule, wake_at);
             }
         }

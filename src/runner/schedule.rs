@@ -46,6 +46,8 @@ pub(super) struct Schedule {
     backoff: Option<RangeInclusive<Duration>>,
     /// Whether the next poll should come at once.
     pub(super) is_woken: bool,
+    /// Whether somebody waits until the subjects that are due have run.
+    pub(super) is_catching_up: bool,
 }
 
 #[derive(Default)]
@@ -93,6 +95,15 @@ impl Schedule {
         self.subject(name).is_hurried = true;
     }
 
+    /// Poll at once, and let no subject pause before its next run.
+    pub(super) fn begin_catching_up(&mut self) {
+        self.is_catching_up = true;
+        self.is_woken = true;
+        for subject in self.subjects.values_mut() {
+            subject.is_hurried = true;
+        }
+    }
+
     pub(super) fn forget(&mut self, name: &str) {
         let subject = self.subject(name);
         *subject = Subject { running: subject.running.take(), ..Subject::default() };
@@ -104,6 +115,10 @@ impl Schedule {
 
     pub(super) fn running(&self) -> Vec<String> {
         self.names(|subject| subject.running.is_some())
+    }
+
+    pub(super) fn is_running(&self) -> bool {
+        !self.running().is_empty()
     }
 
     pub(super) fn last_success(&self, name: &str) -> Option<u64> {

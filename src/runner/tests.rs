@@ -126,3 +126,31 @@ fn a_panic_is_a_failure_that_survives_a_restart_and_is_retried() {
     assert!(runner.failures(&FLAKY, &context).is_empty());
     assert_eq!(*runner.shared.threads.lock(), 0);
 }
+
+/// Its subjects are due from the second day on.
+static DAILY: Worker<Flaky> = Worker {
+    name: "daily",
+    pace: Pace { rest: DAY..=DAY, ..Pace::every(DAY) },
+    due: |_, now_us| Ok(if now_us > 0 { vec!["archive".to_owned(), "docs".to_owned()] } else { Vec::new() }),
+    ..FLAKY
+};
+
+#[test]
+fn catching_up_returns_when_each_due_subject_has_run_once() {
+    let dir = tempfile::tempdir().unwrap();
+    let (runner, context, runs) = flaky(dir.path().join("failures"));
+    runner.request(&FLAKY, "of a worker that is not started");
+    runner.start(&DAILY).unwrap();
+    runner.run_due();
+    assert_eq!(runs.try_iter().count(), 0);
+
+    context.now_us.store(24 * 60 * MINUTE_US, Ordering::SeqCst);
+    for _ in 0..3 {
+        runner.run_due();
+        assert_eq!(runs.try_iter().count(), 2);
+    }
+
+    runner.shut_down();
+    runner.run_due();
+    assert_eq!(runs.try_iter().count(), 0);
+}

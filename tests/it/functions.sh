@@ -25,6 +25,13 @@ eventually() {
     return 1
 }
 
+# advance NUMBER seconds|days lets time pass for a root with a clock. It returns when the node has done the work that is due then.
+advance() {
+    local -A lengths=([seconds]=1 [days]=86400)
+    truncate -s "+$(($1 * ${lengths[$2]}))" "${CLOCK_FILE:?}"
+    curl -fsS -X POST --unix-socket "${WIZEFS_ROOT:?}/node.sock" http://localhost/test/run-due
+}
+
 # has_ended PID succeeds when all threads are gone. The last one holds the sockets and locks of the process.
 has_ended() { ! grep -qs '^State:.[^Z]' "/proc/$1"/task/*/status; }
 

@@ -11,6 +11,7 @@ use crate::root::{PATIENCE, Ran, TestRoot};
 use crate::wait::wait_until;
 use serde_json::Value;
 use std::fs;
+use std::time::Duration;
 
 /// A running node with the file docs/a and a hook, and a second root. Both have a clock that the test can move.
 struct Office {
@@ -46,13 +47,14 @@ impl Office {
     /// Wait for a condition, while the clock runs faster.
     #[track_caller]
     fn wait_for(&self, what: &str, mut is_so: impl FnMut() -> bool) {
-        let clock = fs::File::options().write(true).open(self.root.outside().join("clock")).unwrap();
-        let mut seconds_left = 300;
+        let mut steps_left = 60;
 
         wait_until(what, PATIENCE * 6, || {
-            if seconds_left > 0 {
-                seconds_left -= 1;
-                clock.set_len(clock.metadata().unwrap().len() + 1).unwrap();
+            if steps_left > 0 {
+                steps_left -= 1;
+                self.root.move_clock(Duration::from_secs(5));
+                // Some problems are a node that is off, or a worker that hangs.
+                drop(self.root.run_due(Duration::from_secs(1)));
             }
             is_so()
         });

@@ -1,5 +1,6 @@
 //! A root folder for one test, the commands that run in it, and the clean-up.
 
+use crate::failing_disk::library;
 use crate::places::wizefs_bin;
 use crate::seed::seed;
 use crate::wait::wait_until;
@@ -23,6 +24,8 @@ const LOG_LINES: usize = 30;
 /// A temporary folder with `root/` for wizefs in it. Its drop kills the node and removes the mounts of this root.
 pub(crate) struct TestRoot {
     dir: TempDir,
+    /// The library that moves the clock of its programs.
+    clock: Option<PathBuf>,
 }
 
 /// How a command ended.
@@ -75,7 +78,14 @@ impl From<Output> for Ran {
 
 impl TestRoot {
     pub(crate) fn new() -> TestRoot {
-        TestRoot { dir: tempfile::Builder::new().prefix("wizefs-it-").tempdir().unwrap() }
+        TestRoot { dir: tempfile::Builder::new().prefix("wizefs-it-").tempdir().unwrap(), clock: None }
+    }
+
+    /// Give the commands and scripts from now on a clock that the test can advance. See `clock.rs`.
+    pub(crate) fn with_clock(mut self) -> TestRoot {
+        fs::write(self.outside().join("clock"), "").unwrap();
+        self.clock = Some(library(&self, "wrong_clock.c"));
+        self
     }
 
     /// As [`TestRoot::new`], for a test that mounts. `None`, with a message, if there is no /dev/fuse.
@@ -109,6 +119,9 @@ impl TestRoot {
         let mut command = Command::new(wizefs_bin());
         for (name, _) in std::env::vars_os().filter(|(name, _)| name.as_encoded_bytes().starts_with(b"WIZEFS_")) {
             command.env_remove(name);
+        }
+        if let Some(library) = &self.clock {
+            command.env("LD_PRELOAD", library).env("CLOCK_FILE", self.outside().join("clock"));
         }
         command
             .args(args)

@@ -1,7 +1,6 @@
 //! Proxies, wrong tokens, and the end of a token.
 
 use super::{office, user};
-use crate::failing_disk::library;
 use crate::rest::Service;
 use crate::root::TestRoot;
 use serde_json::{Value, json};
@@ -36,11 +35,8 @@ fn session_of(rest: &Service, who: &str) -> String {
 
 #[test]
 fn a_token_and_its_session_follow_a_new_role_and_expire() {
-    let root = office().root;
-    library(&root, "wrong_clock.c");
-    let started = root.shell(
-        "wizefs stop; touch clock; LD_PRELOAD=$PWD/wrong_clock.so CLOCK_FILE=$PWD/clock wizefs node --listen 127.0.0.1:0 --json",
-    );
+    let root = office().root.with_clock();
+    let started = root.shell("wizefs stop; wizefs node --listen 127.0.0.1:0 --json");
     let rest = Service { address: started.json()["node"]["rest"].as_str().unwrap().to_owned(), root };
     let ann = user(&rest.root, &format!("ann --role write --until {}", jiff::Zoned::now().date().tomorrow().unwrap()));
     let session = session_of(&rest, &ann);
