@@ -29,6 +29,8 @@ BUS = """<busconfig><listen>unix:dir={}</listen>
 TIMEOUT = 180
 # Rows of pixels: the blue of the page's menu, and the red of the button Decline.
 MENU, DECLINE = b"\x0b\x5c\xad" * 100, b"\xb3\x26\x1e" * 60
+# What the window's program prints: each step of a load, the page's console, and the end of WebKit's processes.
+WINDOW_LOG = PICTURES / "window.log"
 started = []
 
 
@@ -51,6 +53,13 @@ class Panel(dbus.service.FallbackObject):
 
 def start(*command):
     started.append(subprocess.Popen(command, stdout=subprocess.PIPE, text=True))
+    return started[-1]
+
+
+def start_desktop(*args):
+    with WINDOW_LOG.open("a") as log:
+        environment = {**os.environ, "G_MESSAGES_DEBUG": "wizefs"}
+        started.append(subprocess.Popen([DESKTOP, *args], stdout=log, stderr=log, env=environment))
     return started[-1]
 
 
@@ -104,7 +113,7 @@ def picture(name, row=MENU):
 
 
 def without_a_tray():
-    app = start(DESKTOP)
+    app = start_desktop()
     shows("Folders")
     until("the page is drawn", lambda: picture("folders"))
     wizefs("stop")
@@ -121,7 +130,7 @@ def without_a_tray():
 
 def log_in(home):
     """Start what systemd and the desktop start."""
-    assert start(DESKTOP, "--login").wait(TIMEOUT) == 0, "nothing starts while login is off"
+    assert start_desktop("--login").wait(TIMEOUT) == 0, "nothing starts while login is off"
     if start(WIZEFS, "login", "on").wait(TIMEOUT) == 9:
         assert not REQUIRE_TOOLS, "systemd is not installed"
         print("SKIPPED: the login and the tray, because systemd is not installed")
@@ -134,7 +143,7 @@ def log_in(home):
     else:
         print("SKIPPED: the mount at login, because there is no /dev/fuse")
     until("the node runs", (home / "root/node.sock").exists)
-    return start(DESKTOP, "--login")
+    return start_desktop("--login")
 
 
 def call_from_ann(home):
@@ -181,7 +190,7 @@ def with_a_tray(home, bus):
     wizefs("verify", "case", check=False)
     until("damage is reported", lambda: ("case", "Some files are not what was recorded") in Panel.notes)
     until("it is a problem", lambda: any(title == "wizefs needs attention" and "case" in text for title, text in Panel.notes))
-    assert start(DESKTOP).wait(TIMEOUT) == 0
+    assert start_desktop().wait(TIMEOUT) == 0
     shows("Folders")
     menu = dbus.Interface(bus.get_object(Panel.icons[0], "/MenuBar"), "com.canonical.dbusmenu")
     _, (_, _, items) = menu.GetLayout(0, -1, [])
@@ -207,6 +216,24 @@ def begin_session(home):
     return bus
 
 
+def end_of(log):
+    lines = log.read_text(errors="replace").splitlines() if log.exists() else []
+    return "\n".join([line for line in lines if line][-30:])
+
+
+def evidence(home):
+    """What tells the causes of a blank window apart: a load that failed or hangs, a process that died or is stuck, a page not drawn."""
+    processes = run("ps", "--user", str(os.getuid()), "-o", "pid,ppid,stat,etimes,times,rss,wchan:24,comm", check=False).splitlines()
+    return {
+        "windows": run("wmctrl", "-l", check=False),
+        "processes": "\n".join(line for line in processes if re.search("PID|wizefs|WebKit|Xvfb|openbox", line)),
+        "connections": run("ss", "--tcp", "--numeric", "--processes", check=False),
+        "load": Path("/proc/loadavg").read_text().strip(),
+        f"the end of {WINDOW_LOG}": end_of(WINDOW_LOG),
+        "the end of node.log": end_of(home / "root/node.log"),
+    }
+
+
 def main(home):
     try:
         bus = begin_session(home)
@@ -216,9 +243,8 @@ def main(home):
         without_a_tray()
         with_a_tray(home, bus)
     except Exception as error:
-        log = home / "root/node.log"
-        if log.exists():
-            error.add_note("\n".join([f"the end of {log}:", *log.read_text(errors="replace").splitlines()[-30:]]))
+        for name, text in evidence(home).items():
+            error.add_note(f"--- {name}\n{text}")
         raise
     finally:
         for root in ["root", "ann"]:
@@ -230,5 +256,6 @@ def main(home):
 
 if __name__ == "__main__":
     PICTURES.mkdir(parents=True, exist_ok=True)
+    WINDOW_LOG.write_text("")
     with tempfile.TemporaryDirectory(prefix="wizefs-desktop-", ignore_cleanup_errors=True) as folder:
         main(Path(folder))

@@ -7,6 +7,7 @@ mod files;
 mod news;
 mod node;
 mod texts;
+mod trace;
 mod tray;
 mod window;
 

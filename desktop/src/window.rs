@@ -2,7 +2,7 @@
 
 use crate::news::News;
 use crate::texts::texts;
-use crate::{Message, Result, files, node};
+use crate::{Message, Result, files, node, trace};
 use gtk::prelude::{GtkWindowExt, WidgetExt};
 use gtk::{gdk, glib};
 use std::process::Command;
@@ -46,6 +46,7 @@ impl PageWindow {
                 None => News::new("wizefs", texts().not_saved).show(),
             })
             .build_gtk(window.default_vbox().ok_or("the window has no place for a page")?)?;
+        trace::connect(&page.webview());
         files::connect(&page.webview());
         page.webview().connect_key_press_event(zoom);
         Ok(PageWindow { page, window, origin })
