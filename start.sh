@@ -4,14 +4,16 @@
 #   ./start.sh cluster  three nodes with one history on this machine, and what to try; with --stake, four that vote by stake;
 #                       with --shards, a main chain and two shards
 #   ./start.sh check    runs the structure checks, the lints, the tests near your change, and one journey
-#   ./start.sh test     runs all checks, as CI does; with a word, only the tests whose names contain it
+#   ./start.sh test     runs the tests; with a word, only those whose names contain it
+#   ./start.sh lint     checks format, lints, generated files and dependencies
+#   ./start.sh campaigns  runs the long tests; with subjects, only those. CI runs test, lint and campaigns
 #   ./start.sh env      prints the settings for cargo by hand: eval "$(./start.sh env)"
 #   ./start.sh ui       builds the interface from ui/src: run it after changes there, and after a merge; needs Node.js 20
 #   ./start.sh ui-test  runs the journeys in a real browser, and saves pictures of each screen
 #   ./start.sh desktop  builds the window for the interface and its Debian package, and tries it on a virtual screen
 #   ./start.sh bench    runs a quick round of each benchmark
 #   ./start.sh figures  measures the ledger for docs/PERFORMANCE.md: a million transactions, 100,000 mounted files; some minutes
-#   ./start.sh soak     runs the long tests at full size, for many hours; with names, only those parts
+#   ./start.sh soak     runs the campaigns at full size, for many hours; with names, only those parts
 #   ./start.sh fuzz     runs cargo-fuzz on the parsers, ten minutes for each target; with names, only those targets
 #   ./start.sh deb      builds the Debian package, and prints its path
 #   ./start.sh systemd  boots a Debian with the package in a container, and tests its units and fstab; some minutes

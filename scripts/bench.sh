@@ -57,7 +57,7 @@ time_calls() {
     WIZEFS="$wizefs" node benches/calls/run.mjs 1
 }
 
-prepare test
+prepare campaigns
 step "benchmark, a quick round" cargo bench --locked --bench against_native -- --quick
 step "verify and log, a quick round" cargo bench --locked --bench against_native -- --quick --checks
 step "benchmark of recording, a quick round" cargo bench --locked --bench recording -- --files 2000

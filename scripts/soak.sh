@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the long tests at full size: ./start.sh soak [PART...]
+# Runs the campaigns at full size, and the tests that are too long for CI: ./start.sh soak [PART...]
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 source scripts/lib/build.sh
@@ -29,18 +29,18 @@ build_release() {
     cp "$target/debug/wizefs" "$folder/wizefs"
 }
 
-# As in the full run, unoptimised tests use the optimised program.
-program_tests() {
-    export WIZEFS_BIN="$wizefs"
-    use_quick_build
-    rust_tests --test it --filterset 'package(wizefs)' -- "$@"
-}
+program_tests() { rust_tests --test it --filterset 'package(wizefs)' -- "$@"; }
 
-campaign() { WIZEFS_TEST_ONLY_ROOT=1 program_tests "$@"; }
+campaign() { WIZEFS_TEST_ACCOUNT=root program_tests "$@"; }
+
+with_both_accounts() {
+    WIZEFS_TEST_ACCOUNT=user program_tests "$@"
+    campaign "$@"
+}
 
 run_part() {
     case "$1" in
-    load) campaign soak suites listing large_tree openapi versions_space ;;
+    load) campaign soak:: suites listing large_tree openapi versions_space ;;
     kills) campaign kills_under_load encrypted box_kills versions_kills ;;
     cluster) campaign cluster_kills copy_model role_model key_history faulty stake_kills shards::kills ;;
     offsite) campaign offsite:: ;;
@@ -52,23 +52,23 @@ run_part() {
         build_release e8cf72c
         campaign updates::
         ;;
-    year) WIZEFS_TEST_DAYS="${WIZEFS_TEST_DAYS:-365}" campaign year::a_year ;;
-    journeys) program_tests journey:: ;;
+    year) WIZEFS_TEST_DAYS="${WIZEFS_TEST_DAYS:-365}" campaign year::soak ;;
+    journeys) with_both_accounts journey:: ;;
     accounts)
         WIZEFS_TEST_FSX=20000 WIZEFS_TEST_KILLS=5 WIZEFS_TEST_LOAD_KILLS=15 \
-            program_tests snapshots:: crash:: external_changes:: kills_under_load encrypted::fsx
+            with_both_accounts snapshots:: crash:: external_changes:: kills_under_load encrypted::campaign_fsx
         ;;
-    interface) WIZEFS_UI_FILES=100000 test_ui test/large.test.mjs ;;
-    libraries) cargo test --release --locked --workspace --exclude wizefs --no-fail-fast -- --show-output ;;
+    interface) WIZEFS_UI_FILES=100000 test_ui test/large.campaign.mjs ;;
+    libraries) rust_tests --tests --filterset 'not package(wizefs)' -- ;;
     esac
 }
 
 use_seed $((SRANDOM % 999999999 + 1))
-prepare test
+prepare campaigns
 has_nextest || die "the long tests need cargo-nextest: see https://nexte.st"
-install_test_tools
-step "install the packages of ui/" enter_ui
-gate "build the program" build_unless_current
+install_campaign_tools
+use_release_build
+gate "build the program and the tests" build_tests
 
 for part in "${chosen[@]}"; do
     step "$part" run_part "$part"

@@ -6,9 +6,9 @@ source scripts/lib/build.sh
 source scripts/lib/steps.sh
 source scripts/lib/interface.sh
 
-prepare test
+prepare campaigns
 build
 export WIZEFS_PICTURES="$CARGO_TARGET_DIR/ui"
 say "pictures of each screen: $WIZEFS_PICTURES"
-step "interface in a browser" test_ui
+step "interface in a browser" test_ui 'test/*.test.mjs' 'test/*.campaign.mjs'
 report

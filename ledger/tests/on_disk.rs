@@ -133,7 +133,7 @@ fn a_ledger_without_its_genesis_is_damaged_and_not_absent() {
 }
 
 #[test]
-fn openings_do_not_fill_the_folder_with_files() {
+fn campaign_openings_do_not_fill_the_folder_with_files() {
     let dir = tempfile::tempdir().unwrap();
     for _ in 0..150 {
         Ledger::open(dir.path(), options()).unwrap().seal_always(u64::MAX).unwrap();
@@ -227,7 +227,7 @@ impl Drop for Tmpfs {
 }
 
 #[test]
-fn a_store_that_met_a_full_disk_recovers_whole() {
+fn campaign_a_store_that_met_a_full_disk_recovers_whole() {
     let Some(disk) = Tmpfs::new("96m") else { return };
     let (dir, ballast) = (disk.0.path().join("store"), disk.0.path().join("ballast"));
     fs::write(&ballast, vec![0; 40 << 20]).unwrap();
@@ -327,7 +327,7 @@ fn press(disk: &Path, left: u64) {
 
 // docs: OPERATIONS#repair
 #[test]
-fn a_check_that_has_no_room_accuses_nobody_and_nothing_is_forgotten_meanwhile() {
+fn campaign_a_check_that_has_no_room_accuses_nobody_and_nothing_is_forgotten_meanwhile() {
     let Some(disk) = Tmpfs::new("200m") else { return };
     let dir = disk.0.path().join("ledger");
     let ledger = Ledger::open(&dir, options()).unwrap();

@@ -19,13 +19,13 @@ if [ -z "${WIZEFS_COMMIT:-}" ] && [ -e .git ]; then
 fi
 export WIZEFS_COMMIT="${WIZEFS_COMMIT:-}"
 
-# Prepare a build. The argument is `build`, or `test` to prepare what the tests need as well.
+# Prepare a build. The argument is `build`, or the job whose packages are needed as well: `lint`, `test` or `campaigns`.
 prepare() {
     install_missing "$1"
     find_rust
     use_rocksdb
     claim_target_folder
-    [ "$1" != test ] || skip_python_shim
+    [ "$1" = build ] || skip_python_shim
     # For jemalloc's Makefile, which otherwise builds a second library and debug information that wizefs does not use.
     export MAKEFLAGS="${MAKEFLAGS:-} C_OBJS= EXTRA_CFLAGS=-g0"
 }
@@ -60,25 +60,20 @@ skip_python_shim() {
 use_rocksdb() {
     [ -z "${ROCKSDB_LIB_DIR:-}" ] || return 0
     compgen -G "$CARGO_TARGET_DIR/rocksdb/*/librocksdb.a" >/dev/null ||
-        say "building RocksDB and wizefs; the first time this takes about 11 minutes on two cores"
+        say "building RocksDB and wizefs; the first time this takes about 15 minutes on two cores"
     ROCKSDB_LIB_DIR=$(packaging/rocksdb.sh "$CARGO_TARGET_DIR/rocksdb") || die "RocksDB cannot be built"
     export ROCKSDB_LIB_DIR ROCKSDB_STATIC=1
 }
 
 build() { cargo build --release --locked; }
 
-# cargo compares file times, so it rebuilds all our packages in each fresh clone. Reuse the program if it was built from this commit.
-build_unless_current() {
-    if [ -e .git ] && [ -z "$(git status --porcelain)" ] && [ -x "$wizefs" ] &&
-        [[ "$("$wizefs" --version)" == *"($(git rev-parse --short=8 HEAD))" ]]; then
-        say "$wizefs is already built from this commit"
-    else
-        build
-    fi
-}
-
 # The options of cargo for lints and tests.
 cargo_options=(--release --locked)
+
+# From here on, tests use the program and the libraries of `build`, and only their own code is compiled with less optimisation.
+use_release_build() {
+    export WIZEFS_RUSTC_WRAPPER="${RUSTC_WRAPPER:-}" RUSTC_WRAPPER="$PWD/scripts/lib/rustc.sh"
+}
 
 # From here on, leave our own packages unoptimised, and compile only what has changed. The other crates are those of the
 # ordinary build. The unoptimised program goes into a separate folder, so that nobody uses it by mistake.

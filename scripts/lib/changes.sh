@@ -5,7 +5,7 @@
 
 last_pass="$CARGO_TARGET_DIR/last-passed-commit"
 last_failures="$CARGO_TARGET_DIR/last-failed-tests"
-journey=journey::mount::own_folder
+journey=journey::mount::own_folder_as_root
 
 remember_pass() { say "${WIZEFS_COMMIT%-dirty}" >"$last_pass"; }
 
@@ -54,6 +54,7 @@ tests_near() {
         module_named_like "$1"
         ;;
     tests/it/*/* | tests/it/*.rs) sed -E 's|tests/it/([^/.]*).*|module \1|' <<<"$1" ;;
+    tests/data/behaviour/*) say "module behaviour" ;;
     tests/released_api.rs) say "package wizefs" ;;
     packaging/*) say "module packaging" ;;
     README.md | docs/* | examples/* | tests/*)
@@ -77,29 +78,31 @@ test_changes() {
         say "selected: $kind $name"
         case "$kind" in
         package) filter+=" | (package(=$name) - binary_id(=wizefs::it))" unit_tests+=("$name") ;;
-        module) filter+=" | (binary_id(=wizefs::it) & test(/^$name::/))" words+=("$name::") ;;
+        module) filter+=" | (binary_id(=wizefs::it) & test(/^(as_both::)?$name::/))" words+=("$name::") ;;
         test) filter+=" | test(=$name)" words+=("$name") ;;
         esac
     done < <(selected_tests | sort -u)
 
     if has_nextest; then
-        rust_tests --tests --filterset "$filter" --
+        rust_tests --tests --filterset "$filter" -- --skip campaign --skip soak
         return
     fi
 
-    rust_tests --tests -- "${words[@]}"
+    rust_tests --tests -- "${words[@]}" --skip campaign --skip soak
     for name in "${unit_tests[@]}"; do
         case "$name" in
         wizefs) rust_tests --package wizefs --lib --bins --test released_api -- ;;
-        *) rust_tests --package "$name" --tests -- ;;
+        *) rust_tests --package "$name" --tests -- --skip campaign ;;
         esac
     done
 }
 
 # Print the browser tests that are named like a changed file of ui/, relative to ui/.
 changed_browser_tests() {
-    local name
+    local name tier
     sed -nE 's#^ui/(src|test)/(.*/)?([^/.]*)\..*#\3#p' <<<"$changes" | sort -u | while read -r name; do
-        [ ! -e "ui/test/$name.test.mjs" ] || say "test/$name.test.mjs"
+        for tier in test campaign; do
+            [ ! -e "ui/test/$name.$tier.mjs" ] || say "test/$name.$tier.mjs"
+        done
     done
 }

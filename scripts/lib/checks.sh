@@ -21,6 +21,7 @@ check_python() {
     "${mypy[@]}" benches/offsite tests/it/s3_server.py tests/it/year
     "${mypy[@]}" benches/snapshots/run.py
     "${mypy[@]}" benches/cluster
+    "${mypy[@]}" tests/it/behaviour
 }
 
 # This needs neither RocksDB nor the tools of the tests, so it can run before `prepare`.
@@ -52,6 +53,12 @@ use_seed() {
     say "WIZEFS_TEST_SEED=$WIZEFS_TEST_SEED"
 }
 
+expect_fuse() {
+    ! has_fuse || return 0
+    [ "${WIZEFS_REQUIRE_FUSE:-0}" != 1 ] || die "/dev/fuse is required and cannot be opened"
+    say "NO /dev/fuse: every test with a mount is skipped"
+}
+
 build_tests() { cargo test "${cargo_options[@]}" --no-run "$@"; }
 
 has_nextest() { [ "${WIZEFS_NEXTEST:-1}" = 1 ] && cargo nextest --version >/dev/null 2>&1; }
@@ -69,7 +76,7 @@ rust_tests() {
         cargo nextest run "${cargo_options[@]}" --config "target.'cfg(unix)'.runner = ['$runner']" "$@"
     else
         # cargo has no time limit for one test, so each program of tests gets one.
-        cargo test "${cargo_options[@]}" --no-fail-fast \
+        RUST_TEST_THREADS="${RUST_TEST_THREADS:-6}" cargo test "${cargo_options[@]}" --no-fail-fast \
             --config "target.'cfg(unix)'.runner = ['timeout', '--foreground', '--verbose', '1h', '$runner']" "$@" --show-output
     fi
 }
@@ -99,7 +106,7 @@ check_dependencies() {
 
 # Run the programs of examples/, which are built with the tests.
 run_examples() {
-    local examples="$CARGO_TARGET_DIR/quick/release/examples"
+    local examples="$CARGO_TARGET_DIR/release/examples"
     temporary_root
     "$examples/ledger_only"
     "$examples/mount_and_record"

@@ -26,12 +26,12 @@ check_ui() {
     node --test --test-reporter=spec test/unit/*.test.mjs
 }
 
-# People's ways through the interface, in a real browser and against a real node: test_ui [FILE...]
+# People's ways through the interface, in a real browser and against a real node: test_ui PATTERN...
 test_ui() {
     enter_ui
-    [ $# -gt 0 ] || set -- test/*.test.mjs
     has "${CHROMIUM:-chromium}" || tool_is_missing "chromium is missing (apt-get install chromium)"
-    WIZEFS="$wizefs" node --test --test-reporter=spec --test-concurrency="$(nproc)" "$@"
+    # shellcheck disable=SC2068 # the patterns are expanded here, below ui/
+    WIZEFS="$wizefs" node --test --test-reporter=spec --test-concurrency="$(nproc)" $@
 }
 
 # The window is not in the workspace, because it needs WebKitGTK. Clippy runs as its compiler, so its dependencies are compiled once.

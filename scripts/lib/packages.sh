@@ -8,33 +8,44 @@ has_libclang() {
     [ -n "$found" ] && has clang
 }
 
-# Print the missing packages that the given job needs.
-missing_packages() {
-    local PATH="$PATH:/usr/sbin:/sbin"
-    has cc || echo gcc libc6-dev
-    [ "$1" != linker ] || return 0
+# Each of these functions prints the missing packages for one job.
+
+missing_for_linker() { has cc || echo gcc libc6-dev; }
+
+missing_for_build() {
+    missing_for_linker
     has fusermount3 || echo fuse3
     has g++ || echo g++
     has make || echo make
     has_libclang || echo clang libclang-dev
-    if [ "$1" = desktop ]; then
-        pkg-config --exists webkit2gtk-4.1 2>/dev/null || echo libwebkit2gtk-4.1-dev
-        has Xvfb && has wmctrl && has openbox && has dbus-daemon || echo xvfb wmctrl openbox dbus-daemon
-        /usr/bin/python3 -c 'import dbus, gi' 2>/dev/null || echo python3-dbus python3-gi
-        has ss || echo iproute2
-        has xdotool || echo xdotool
-        has curl || echo curl
-    fi
-    [ "$1" = test ] || return 0
+}
+
+missing_for_desktop() {
+    missing_for_build
+    pkg-config --exists webkit2gtk-4.1 2>/dev/null || echo libwebkit2gtk-4.1-dev
+    has Xvfb && has wmctrl && has openbox && has dbus-daemon || echo xvfb wmctrl openbox dbus-daemon
+    /usr/bin/python3 -c 'import dbus, gi' 2>/dev/null || echo python3-dbus python3-gi
+    has ss || echo iproute2
+    has ps || echo procps
+    has xdotool || echo xdotool
+    has curl || echo curl
+}
+
+missing_for_lint() {
+    missing_for_build
     has git || echo git
     has python3 || echo python3
-    python3 -c 'import cryptography' 2>/dev/null || /usr/bin/python3 -c 'import cryptography' 2>/dev/null || echo python3-cryptography
     python3 -c 'import venv, ensurepip' 2>/dev/null || echo python3-venv
+    has node && has npm || echo nodejs npm
+    has shellcheck || echo shellcheck
+}
+
+missing_for_test() {
+    missing_for_lint
+    python3 -c 'import cryptography' 2>/dev/null || /usr/bin/python3 -c 'import cryptography' 2>/dev/null || echo python3-cryptography
     has age || echo age
     has cadaver || echo cadaver
     has nginx || echo nginx-light
-    has smbd && has smbclient || echo samba smbclient
-    compgen -G '/usr/lib/*/samba/vfs/fruit.so' >/dev/null || echo samba-vfs-modules
     has ssh-keygen || echo openssh-client
     has curl || echo curl
     has openssl || echo openssl
@@ -42,8 +53,6 @@ missing_packages() {
     has bindfs || echo bindfs
     has gocryptfs || echo gocryptfs
     has sqlite3 || echo sqlite3
-    has soffice || echo libreoffice-writer-nogui
-    compgen -G '/usr/lib/postgresql/*/bin/pg_amcheck' >/dev/null || echo postgresql
     has strace || echo strace
     has zip || echo zip
     has unzip || echo unzip
@@ -53,27 +62,33 @@ missing_packages() {
     has setfacl || echo acl
     has mkfs.xfs || echo xfsprogs
     has mkfs.btrfs || echo btrfs-progs
-    has node && has npm || echo nodejs npm
     has chromium || echo chromium
-    has nft || echo nftables
-    has turnserver || echo coturn
-    # pjdfstest is linked with this library.
-    [ -e /usr/include/sys/acl.h ] || echo libacl1-dev
     has findmnt || echo util-linux
     has mkfs.ext4 || echo e2fsprogs
     has lowntfs-3g || echo ntfs-3g
     has setfattr || echo attr
     has ip || echo iproute2
     has systemd-analyze || echo systemd
-    has dpkg-shlibdeps || echo dpkg-dev
     has man || echo man-db
     has zstd || echo zstd
-    has shellcheck || echo shellcheck
+}
+
+missing_for_campaigns() {
+    missing_for_test
+    has smbd && has smbclient || echo samba smbclient
+    compgen -G '/usr/lib/*/samba/vfs/fruit.so' >/dev/null || echo samba-vfs-modules
+    has soffice || echo libreoffice-writer-nogui
+    compgen -G '/usr/lib/postgresql/*/bin/pg_amcheck' >/dev/null || echo postgresql
+    has nft || echo nftables
+    has turnserver || echo coturn
+    # pjdfstest is linked with this library.
+    [ -e /usr/include/sys/acl.h ] || echo libacl1-dev
+    has dpkg-shlibdeps || echo dpkg-dev
 }
 
 install_missing() {
     local packages as_root
-    packages=$(missing_packages "$1" | tr '\n' ' ')
+    packages=$(PATH="$PATH:/usr/sbin:/sbin" "missing_for_$1" | tr '\n' ' ')
     [ -z "$packages" ] && return 0
     has apt-get || die "these are missing, and there is no apt-get to install them: $packages"
     if [ "$(id -u)" = 0 ]; then

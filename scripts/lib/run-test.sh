@@ -1,17 +1,10 @@
 #!/usr/bin/env bash
 # Runs a program of tests for root: run-test.sh PROGRAM [ARGUMENT...]. checks.sh makes it the runner of cargo.
-# The tests of the real program run as an ordinary user, because most people are not root. A test runs again as root if it has
-# skipped something, or if it is about mounts, which the kernel serves in another way for root.
+# The tests of the real program run as an ordinary user, because most people are not root. Those with `as_root` in their names do not.
+# WIZEFS_TEST_ACCOUNT=user or =root chooses one account for all.
 set -euo pipefail
 
 user=65534
-also_as_root='journey|mount|mount_ends|in_place|first_day|programs|attributes|open_flags|fuse_edge_cases|locks|listing|removed_files'
-also_as_root+='|external_changes|crash|load|lz|zip|encrypted|permissions|copy_metadata|stake_guards|who|roles|snapshots'
-# Long tests run with only one account, unless WIZEFS_TEST_EXHAUSTIVE is set.
-long='journey::|snapshots::busy::|[a-z]+::kills_under_load|encrypted::fsx|snapshots::saves::a_sparse_save'
-long+='|crash::(what_a_kill|an_import)|snapshots::(one_change_adds|rights::a_bucket_that_is_not)|external_changes::a_very_deep'
-long_as_root='journey::(mount::own_folder|rest::encrypted|command::lz|webdav::encrypted|grpc::in_place)'
-long_as_root+='|snapshots::busy::(restores|rescues_encrypted|takeovers_of_an_archive|takeovers)|crash::kills_under_load[a-z_]*'
 
 [[ " $* " != *" --list "* ]] || exec "$@"
 # A new mount namespace would keep the mounts of other tests alive. So every test gets its own, and none mounts outside.
@@ -90,28 +83,39 @@ run_as_user() {
 
 expect_no_mount() { ! mounts | sed 's/^/a mount was left behind: /' | grep .; }
 
-if [[ "${CARGO_PKG_NAME:-}" != wizefs || "${1##*/}" != it-* || -n "${WIZEFS_TEST_ONLY_ROOT:-}" ]]; then
-    accounts=root
-elif [[ -z "${WIZEFS_TEST_EXHAUSTIVE:-}" && " $* " =~ \ ($long_as_root)\  ]]; then
-    accounts=root
-elif [[ -z "${WIZEFS_TEST_EXHAUSTIVE:-}" && " $*" =~ \ ($long) ]]; then
-    accounts=user
-elif [[ " $*" =~ \ ($also_as_root):: ]]; then
-    accounts=both
-else
-    accounts=user
-fi
+as_root() {
+    "$@"
+    expect_no_mount
+}
 
-if [ "$accounts" != root ]; then
+as_user() {
     output=$(mktemp)
     # The output goes to a file, because a process that a test leaves behind would keep a pipe open.
     trap 'cat "$output"; rm -f "$output"' EXIT
     export -f mounts is_open closed_above open_ways_to open_fuse run_as_user expect_no_mount
     user=$user unshare --mount bash -euo pipefail -c 'run_as_user "$@"' - "$@" >"$output" 2>&1
-    grep -qa SKIPPED "$output" || [ "$accounts" = both ] || exit 0
-    rm -f "$output"
-    trap - EXIT
-    echo "This has passed as an ordinary user. Now it runs as root."
+}
+
+# cargo test runs all tests of a program in one process, so each account gets one.
+as_each_account() {
+    local names
+    (as_user "$@" --skip as_root)
+    mapfile -t names < <("$@" --list | sed -n 's/^\(.*as_root.*\): test$/\1/p')
+    [ "${#names[@]}" = 0 ] || as_root "$1" --show-output --exact "${names[@]}"
+}
+
+if [[ "${CARGO_PKG_NAME:-}" != wizefs || "${1##*/}" != it-* ]]; then
+    as_root "$@"
+elif [ -n "${WIZEFS_TEST_ACCOUNT:-}" ]; then
+    "as_$WIZEFS_TEST_ACCOUNT" "$@"
+elif [ -z "${NEXTEST:-}" ]; then
+    as_each_account "$@"
+elif [[ "${*:2}" == *as_root* ]]; then
+    as_root "$@"
+else
+    as_user "$@"
+    if [[ "${*:2}" != *as_both* ]] && grep -qa 'SKIPPED.*\broot\b' "$output"; then
+        echo "This test never runs as root. Add as_root to its name, or as_both if a part of it works for a user."
+        exit 1
+    fi
 fi
-"$@"
-expect_no_mount

@@ -33,13 +33,19 @@ install_conda() {
         tool_is_missing "$1 cannot be installed from conda-forge with micromamba"
 }
 
-# Install the programs that tests/it runs: two suites for file systems, a gRPC client, a tester for OpenAPI, one for bags, and an S3 server.
+# Install the programs that tests/it runs: a gRPC client, a tester for bags, an S3 server, and what drives a browser.
 install_test_tools() {
     step "install grpcio" install_python python \
         grpcio==1.85.3 grpcio-reflection==1.85.1 grpcio-health-checking==1.85.1 protobuf==7.36.2
-    step "install schemathesis" install_python schemathesis schemathesis==4.32.5
     step "install bagit-python" install_python bagit bagit==1.9.0
     step "install SeaweedFS" install_conda seaweedfs 4.18
+    step "install the packages of ui/" enter_ui
+}
+
+# The campaigns also need a tester for OpenAPI, and two suites for file systems.
+install_campaign_tools() {
+    install_test_tools
+    step "install schemathesis" install_python schemathesis schemathesis==4.32.5
     step "install pjdfstest" install_crate pjdfstest 0.2.2
     # fsx generates and compares every byte, which is slow without optimisation.
     step "install fsx" install_crate fsx 0.3.2 1

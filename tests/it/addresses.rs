@@ -33,7 +33,7 @@ fn stop(root: &TestRoot) -> u16 {
 
 // docs: CLUSTER#addresses
 #[test]
-fn machines_join_by_ipv6_and_by_ipv4() {
+fn machines_join_by_ipv6_and_by_ipv4_as_root() {
     let Ok(network) = Command::new("ip").arg("-V").output().and_then(|_| Network::new()) else {
         return eprintln!("SKIPPED, this test makes a network with the program ip, as root");
     };
@@ -56,7 +56,7 @@ fn machines_join_by_ipv6_and_by_ipv4() {
 }
 
 #[test]
-fn machines_with_new_addresses_are_found_under_their_names() {
+fn machines_with_new_addresses_are_found_under_their_names_as_root() {
     // SAFETY: only this thread, and what it starts, gets other mounts.
     if unsafe { unshare_unsafe(UnshareFlags::NEWNS) }.is_err() {
         return eprintln!("SKIPPED, this test has a hosts file of its own, as root");

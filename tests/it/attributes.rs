@@ -82,7 +82,7 @@ expect_same('written by another name')
 
 // docs: SEMANTICS#direct-reads-and-writes
 #[test]
-fn a_file_that_is_written_through_a_mapping_is_shown_as_the_disk_has_it() {
+fn a_file_that_is_written_through_a_mapping_is_shown_as_the_disk_has_it_as_root() {
     let Some((root, mount)) = created_and_mounted("--versions off", "") else { return };
     let mut command = root.command(&["status"]);
     let wizefs = command.get_program().to_owned();
@@ -131,7 +131,7 @@ fn an_append_goes_behind_what_another_program_appended_outside() {
 
 // docs: SEMANTICS#direct-reads-and-writes
 #[test]
-fn set_id_bits_go_and_stay_as_on_the_plain_disk() {
+fn set_id_bits_go_and_stay_as_on_the_plain_disk_as_root() {
     let Some((root, mount)) = mounted("--allow-other") else { return };
     let plain = root.outside().join("plain");
     // Owner, group and mode. The group can execute the file or not, and `nobody` is in it or not.
@@ -165,7 +165,7 @@ fn set_id_bits_go_and_stay_as_on_the_plain_disk() {
 }
 
 #[test]
-fn a_list_that_changes_the_permission_bits_shows_them() {
+fn a_list_that_changes_the_permission_bits_shows_them_as_root() {
     let Some((root, mount)) = mounted("") else { return };
     let path = mount.join("file");
     fs::write(&path, "content").unwrap();
@@ -181,7 +181,7 @@ fn a_list_that_changes_the_permission_bits_shows_them() {
 }
 
 #[test]
-fn extended_attributes_of_a_symbolic_link_are_listed() {
+fn extended_attributes_of_a_symbolic_link_are_listed_as_root() {
     let Some((root, mount)) = mounted("") else { return };
     python(
         "import os, sys\n\
@@ -196,7 +196,7 @@ fn extended_attributes_of_a_symbolic_link_are_listed() {
 }
 
 #[test]
-fn a_new_file_has_the_capabilities_that_it_was_given_until_it_is_written() {
+fn a_new_file_has_the_capabilities_that_it_was_given_until_it_is_written_as_root() {
     let Some((root, mount)) = mounted("") else { return };
     python(
         "import os, struct, sys\n\
@@ -216,7 +216,7 @@ fn a_new_file_has_the_capabilities_that_it_was_given_until_it_is_written() {
 
 // docs: SEMANTICS#limits
 #[test]
-fn reading_does_not_change_access_times() {
+fn reading_does_not_change_access_times_as_root() {
     let Some((root, mount)) = mounted("") else { return };
     fs::create_dir(mount.join("folder")).unwrap();
     fs::write(mount.join("folder/file"), "content").unwrap();
@@ -244,7 +244,7 @@ fn reading_does_not_change_access_times() {
 
 // docs: SEMANTICS#compared-with-the-backing
 #[test]
-fn the_birth_of_a_file_is_shown() {
+fn the_birth_of_a_file_is_shown_as_root() {
     let Some((root, mount)) = mounted("") else { return };
     fs::write(mount.join("file"), "content").unwrap();
     let birth = |path: PathBuf| fs::metadata(path).unwrap().created().ok();
@@ -272,7 +272,7 @@ else:
 
 // docs: SEMANTICS#compared-with-the-backing
 #[test]
-fn a_file_handle_opens_its_file_after_a_remount() {
+fn a_file_handle_opens_its_file_after_a_remount_as_root() {
     let Some((root, mount)) = mounted("") else { return };
     fs::create_dir_all(mount.join("a/b")).unwrap();
     fs::write(mount.join("a/b/file"), "content").unwrap();
@@ -300,7 +300,7 @@ fn a_file_handle_opens_its_file_after_a_remount() {
 }
 
 #[test]
-fn who_has_a_file_from_another_user_closes_it_without_an_error() {
+fn who_has_a_file_from_another_user_closes_it_without_an_error_as_root() {
     let Some((root, mount)) = mounted("--durability close") else { return };
     let file = File::create(mount.join("file")).unwrap();
     let mut command = Command::new("setpriv");
@@ -314,7 +314,7 @@ fn who_has_a_file_from_another_user_closes_it_without_an_error() {
 
 // docs: SEMANTICS#compared-with-the-backing
 #[test]
-fn programs_that_watch_a_folder_notice_a_put() {
+fn programs_that_watch_a_folder_notice_a_put_as_root() {
     let Some((root, mount)) = mounted("") else { return };
     fs::write(root.outside().join("file"), "content").unwrap();
     fs::create_dir(mount.join("folder")).unwrap();

@@ -75,11 +75,11 @@ fn the_writer_is_killed_at_each_step() {
 }
 
 #[test]
-fn the_host_is_killed_at_each_step() {
+fn campaign_the_host_is_killed_at_each_step() {
     kill_at_each_step(|three| (&three.host.root, three.host_line()));
 }
 
 #[test]
-fn the_reader_is_killed_at_each_step() {
+fn campaign_the_reader_is_killed_at_each_step() {
     kill_at_each_step(|three| (&three.bob, "node".to_owned()));
 }

@@ -88,7 +88,7 @@ pub(crate) fn later(root: &TestRoot, days: u32, line: &str) -> Ran {
 
 // docs: MESSAGES#chat, SECURITY#who-sees-what-of-messages
 #[test]
-fn a_letter_waits_for_a_node_that_is_off_and_its_host_reads_nothing() {
+fn campaign_a_letter_waits_for_a_node_that_is_off_and_its_host_reads_nothing() {
     let three = Three::new();
     let Three { ann, bob, host } = &three;
     shell(ann, r#"wizefs node; wizefs chat bob "meet me at the bridge" --with docs/plan.pdf"#).expect(0);
@@ -123,7 +123,7 @@ fn a_letter_waits_for_a_node_that_is_off_and_its_host_reads_nothing() {
 
 // docs: MESSAGES#the-end-of-a-share
 #[test]
-fn an_end_removes_the_copies_that_wizefs_keeps() {
+fn campaign_an_end_removes_the_copies_that_wizefs_keeps() {
     let three = Three::new();
     let Three { ann, bob, host } = &three;
     let share = |flags: &str| ann.run(&format!("share docs/plan.pdf bob {flags}")).expect(0).stdout;
@@ -153,7 +153,7 @@ fn an_end_removes_the_copies_that_wizefs_keeps() {
 
 // docs: MESSAGES#boxes, MESSAGES#limits
 #[test]
-fn letters_wait_in_order_while_the_box_is_away_or_full() {
+fn campaign_letters_wait_in_order_while_the_box_is_away_or_full() {
     let three = Three::new();
     let Three { ann, bob, host } = &three;
     host.root.run("stop").expect(0);

@@ -1,4 +1,4 @@
-//! The steps of calls between nodes. The browsers' side is in `ui/test/calls.test.mjs`.
+//! The steps of calls between nodes. The browsers' side is in `ui/test/calls.campaign.mjs`.
 
 use crate::boxes::{Three, each, give_box, host, later, messages};
 use crate::root::TestRoot;
@@ -40,7 +40,7 @@ fn wait_for_state(root: &TestRoot, id: &str, state: &str) -> Value {
 
 // docs: MESSAGES#calls, SECURITY#who-learns-what-of-a-call
 #[test]
-fn an_offer_takes_one_answer_and_only_from_the_called_contact() {
+fn campaign_an_offer_takes_one_answer_and_only_from_the_called_contact() {
     let Three { ann, bob, host } = &Three::new();
     let eve = &TestRoot::new();
     give_box(host, "eve", eve);
@@ -71,7 +71,7 @@ fn an_offer_takes_one_answer_and_only_from_the_called_contact() {
 }
 
 #[test]
-fn a_stranger_an_old_offer_and_one_from_the_future_do_not_ring() {
+fn campaign_a_stranger_an_old_offer_and_one_from_the_future_do_not_ring() {
     let Three { ann, bob, host } = &Three::new();
     let eve = &TestRoot::new();
     give_box(host, "eve", eve);
@@ -147,7 +147,7 @@ impl Direction {
 }
 
 #[test]
-fn a_call_overtakes_a_large_file_in_both_directions_and_a_text_does_not() {
+fn campaign_a_call_overtakes_a_large_file_in_both_directions_and_a_text_does_not() {
     let (ann, bob, host) = (&TestRoot::new(), &TestRoot::new(), &host());
     let (listener, lines) = (TcpListener::bind("127.0.0.1:0").unwrap(), <[Arc<Direction>; 2]>::default());
     let (at, behind, [up, down]) = (listener.local_addr().unwrap(), host.address.clone(), lines.clone());

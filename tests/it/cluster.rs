@@ -67,7 +67,7 @@ pub(crate) fn expect_votes(root: &TestRoot, votes: usize) {
 }
 
 #[test]
-fn three_machines_have_one_history_and_any_of_them_may_be_unplugged() {
+fn campaign_three_machines_have_one_history_and_any_of_them_may_be_unplugged() {
     let roots = machines(&["office", "lab", "vault"]);
     expect_votes(&roots[0], 3);
     for (root, bucket) in roots.iter().zip(["one", "two", "three"]) {
@@ -103,7 +103,7 @@ fn three_machines_have_one_history_and_any_of_them_may_be_unplugged() {
 }
 
 #[test]
-fn without_a_majority_nothing_is_lost_and_nothing_is_called_final() {
+fn campaign_without_a_majority_nothing_is_lost_and_nothing_is_called_final() {
     let roots = machines(&["office", "lab", "vault"]);
     expect_votes(&roots[0], 3);
     roots[0].run("create docs").expect(0);

@@ -66,7 +66,7 @@ fn coins_go_from_wallet_to_wallet() {
 
 // docs: SECURITY#keys
 #[test]
-fn keys_are_protected_and_can_be_moved() {
+fn campaign_keys_are_protected_and_can_be_moved() {
     let root = TestRoot::new();
     fs::write(root.outside().join("pass"), "correct horse\n").unwrap();
     fs::write(root.outside().join("wrong"), "battery\n").unwrap();
@@ -116,7 +116,7 @@ fn keys_are_protected_and_can_be_moved() {
 }
 
 #[test]
-fn a_key_opens_with_its_passphrase_however_that_was_saved() {
+fn campaign_a_key_opens_with_its_passphrase_however_that_was_saved() {
     let root = TestRoot::new();
     let save = |name: &str, bytes: &[u8]| fs::write(root.outside().join(name), bytes).unwrap();
     let utf16: Vec<u8> = "\u{feff}\u{fc}ber alles\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
@@ -418,7 +418,7 @@ fn lengthen(rest: &Service) {
 }
 
 #[test]
-fn slow_readers_of_the_whole_chain_are_bounded_and_the_node_answers_others() {
+fn campaign_slow_readers_of_the_whole_chain_are_bounded_and_the_node_answers_others() {
     let rest = Service::start(TestRoot::new());
     lengthen(&rest);
     let begun = || {

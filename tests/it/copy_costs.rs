@@ -32,7 +32,7 @@ fn cost(roots: &[TestRoot], script: &str) -> u64 {
 
 // docs: CLUSTER#what-a-copy-fetches
 #[test]
-fn only_changed_parts_and_new_contents_are_sent() {
+fn campaign_only_changed_parts_and_new_contents_are_sent() {
     let Some(roots) = mounted_on(&["office", "lab"]) else { return };
     let copied = |name: &str| roots[1].path("buckets/docs/data").join(name).metadata().unwrap();
     assert!(cost(&roots, "mkdir d; noise 8M > d/mail") > 8 << 20);
@@ -78,7 +78,7 @@ fn folders_that_were_swapped_or_replaced_are_right_without_their_home() {
 
 // docs: CLUSTER#what-a-copy-fetches
 #[test]
-fn a_file_that_is_too_large_for_a_copy_stops_nothing_else() {
+fn a_file_that_is_too_large_for_a_copy_stops_nothing_else_as_root() {
     let roots = vec![TestRoot::new(), TestRoot::new(), TestRoot::new()];
     for root in &roots[1..] {
         let Some(()) = disk(&root.path(""), 64) else { return };

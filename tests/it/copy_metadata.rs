@@ -80,7 +80,7 @@ fn after_a_forced_hand_no_file_is_open_to_more_people() {
 
 // docs: CLUSTER#a-new-home
 #[test]
-fn a_hand_that_would_lose_attributes_is_refused() {
+fn a_hand_that_would_lose_attributes_is_refused_as_root() {
     let roots = vec![TestRoot::new(), TestRoot::new()];
     std::fs::create_dir_all(roots[1].path("buckets")).unwrap();
     // This file system has no extended attributes.

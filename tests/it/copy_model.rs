@@ -114,7 +114,7 @@ fn run(kind: &str, options: &str, stored: &str) {
 }
 
 #[test]
-fn copies_of_a_plain_bucket_keep_what_the_tree_names() {
+fn campaign_copies_of_a_plain_bucket_keep_what_the_tree_names() {
     run("", "", "buckets/docs/data");
 }
 
@@ -124,6 +124,6 @@ fn copies_of_an_lz_bucket_keep_what_the_tree_names() {
 }
 
 #[test]
-fn copies_of_an_encrypted_bucket_keep_what_the_tree_names() {
+fn campaign_copies_of_an_encrypted_bucket_keep_what_the_tree_names() {
     run("--encrypt", "--passfile pass", "buckets/docs/data");
 }

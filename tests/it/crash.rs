@@ -29,7 +29,7 @@ pub(crate) fn parameter(name: &str) -> Option<u64> {
 
 // docs: SEMANTICS#crashes
 #[test]
-fn kills_under_load_lose_nothing_and_invent_nothing() {
+fn kills_under_load_lose_nothing_and_invent_nothing_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let mut random = Random::new(seed());
     let kills = parameter("WIZEFS_TEST_LOAD_KILLS").unwrap_or(10);
@@ -141,7 +141,7 @@ const INTERRUPTED: &[(&str, &str)] = &[
 ];
 
 #[test]
-fn what_a_kill_interrupts_is_reported_as_it_happened() {
+fn campaign_what_a_kill_interrupts_is_reported_as_it_happened() {
     let Some(root) = TestRoot::with_fuse() else { return };
     root.run("create docs --mount").expect(0);
     for (case, (before, then)) in INTERRUPTED.iter().enumerate() {

@@ -47,28 +47,28 @@ fn model(name: &str, kind: (&str, &str)) {
 }
 
 #[test]
-fn model_of_a_plain_bucket() {
+fn model_of_a_plain_bucket_as_root() {
     model("plain", PLAIN);
 }
 
 #[test]
-fn model_of_an_adopted_folder() {
+fn model_of_an_adopted_folder_as_root() {
     model("adopted", ADOPTED);
 }
 
 #[test]
-fn model_of_an_encrypted_bucket() {
+fn model_of_an_encrypted_bucket_as_root() {
     model("encrypted", ENCRYPTED);
 }
 
 #[test]
-fn model_of_an_archive() {
+fn model_of_an_archive_as_root() {
     model("lz", LZ);
 }
 
 // docs: SEMANTICS#damage
 #[test]
-fn opening_touching_and_moving_a_damaged_file_sign_nothing() {
+fn opening_touching_and_moving_a_damaged_file_sign_nothing_as_root() {
     for kind in [PLAIN, ADOPTED, UNVERSIONED] {
         run_with_rot(
             kind,
@@ -82,7 +82,7 @@ fn opening_touching_and_moving_a_damaged_file_sign_nothing() {
 }
 
 #[test]
-fn writes_to_a_damaged_file_are_kept_and_marked_and_the_good_content_stays() {
+fn writes_to_a_damaged_file_are_kept_and_marked_and_the_good_content_stays_as_root() {
     run_with_rot(
         ("--versions present", ""),
         r#"seq 50000 | tee good > m/log; take; rot $back/log 100; echo more >> m/log; take; take
@@ -95,7 +95,7 @@ fn writes_to_a_damaged_file_are_kept_and_marked_and_the_good_content_stays() {
 }
 
 #[test]
-fn a_kill_does_not_turn_damage_into_a_recovered_write() {
+fn a_kill_does_not_turn_damage_into_a_recovered_write_as_root() {
     run_with_rot(
         PLAIN,
         r#"seq 50000 | tee m/log > m/sound; take; rot $back/log 100000; exec 7<> m/log 8<> m/sound
@@ -181,7 +181,7 @@ fn an_encrypted_file_that_is_replaced_in_the_mount_stays_readable() {
 }
 
 #[test]
-fn damaged_or_missing_inner_hashes_hide_no_damage() {
+fn damaged_or_missing_inner_hashes_hide_no_damage_as_root() {
     run_with_rot(
         PLAIN,
         r#"seq 50000 > m/db; take; rot root/buckets/s/outboards/???????????????? 60
@@ -191,7 +191,7 @@ fn damaged_or_missing_inner_hashes_hide_no_damage() {
 }
 
 #[test]
-fn a_kill_neither_hides_damage_in_recorded_writes_nor_vouches_for_another_file() {
+fn a_kill_neither_hides_damage_in_recorded_writes_nor_vouches_for_another_file_as_root() {
     run_with_rot(
         PLAIN,
         r#"seq 50000 | tee m/db > m/log; take; exec 7<> m/db 8>> m/log; echo new >&7; echo new >&8; take; take
@@ -201,7 +201,7 @@ fn a_kill_neither_hides_damage_in_recorded_writes_nor_vouches_for_another_file()
 }
 
 #[test]
-fn damage_stays_damage_through_outside_moves_and_copies_and_a_rescue() {
+fn damage_stays_damage_through_outside_moves_and_copies_and_a_rescue_as_root() {
     run_with_rot(
         ADOPTED,
         r#"mkdir m/d; seq 100 > m/d/a; seq 200 > m/b; seq 300 > m/c; wizefs offsite add store --recovery key; take
@@ -235,7 +235,7 @@ fn a_repair_of_one_name_keeps_its_hard_links() {
 }
 
 #[test]
-fn a_kill_hides_no_damage_in_a_file_that_was_written_during_its_snapshot() {
+fn a_kill_hides_no_damage_in_a_file_that_was_written_during_its_snapshot_as_root() {
     run_with_rot(
         PLAIN,
         r#"(exec 7> m/log; noise 8M >&7; touch begun; while echo line >&7; do :; done) &> /dev/null & eventually test -e begun
@@ -244,7 +244,7 @@ fn a_kill_hides_no_damage_in_a_file_that_was_written_during_its_snapshot() {
 }
 
 #[test]
-fn a_kill_does_not_mark_a_file_that_was_emptied() {
+fn a_kill_does_not_mark_a_file_that_was_emptied_as_root() {
     run_with_rot(
         PLAIN,
         r#"seq 50000 > m/log; take; rot $back/log 100; exec 7>> m/log; echo more >&7; take; finds damaged log
@@ -253,7 +253,7 @@ fn a_kill_does_not_mark_a_file_that_was_emptied() {
 }
 
 #[test]
-fn a_mapping_does_not_sign_the_damage_in_its_pages() {
+fn a_mapping_does_not_sign_the_damage_in_its_pages_as_root() {
     run_with_rot(
         PLAIN,
         r#"seq 50000 > m/db; wizefs unmount s; rot $back/db 100; up m
@@ -267,7 +267,7 @@ pages.flush()'
 }
 
 #[test]
-fn a_write_does_not_sign_the_damage_of_a_thin_image() {
+fn campaign_a_write_does_not_sign_the_damage_of_a_thin_image_as_root() {
     run_with_rot(
         PLAIN,
         r#"echo boot > m/image; truncate -s 1030M m/image; is_hashed() { wizefs sync --strict; }; eventually is_hashed
@@ -276,7 +276,7 @@ fn a_write_does_not_sign_the_damage_of_a_thin_image() {
 }
 
 #[test]
-fn a_damaged_file_keeps_its_good_content_and_its_new_permissions() {
+fn a_damaged_file_keeps_its_good_content_and_its_new_permissions_as_root() {
     run_with_rot(
         ADOPTED,
         r#"for name in restored linked moved; do noise 100K $name | tee $name > m/$name; take; rot $back/$name 100; done
@@ -290,7 +290,7 @@ fn a_damaged_file_keeps_its_good_content_and_its_new_permissions() {
 }
 
 #[test]
-fn found_damage_is_still_damage_in_a_copy_of_the_folder() {
+fn found_damage_is_still_damage_in_a_copy_of_the_folder_as_root() {
     run_with_rot(
         ADOPTED,
         r#"seq 9000 > m/db; wizefs unmount s; rot $back/db 100; finds damaged db
@@ -299,7 +299,7 @@ fn found_damage_is_still_damage_in_a_copy_of_the_folder() {
 }
 
 #[test]
-fn forgetting_old_contents_leaves_what_a_repair_needs() {
+fn forgetting_old_contents_leaves_what_a_repair_needs_as_root() {
     run_with_rot(
         PLAIN,
         r#"seq 9000 | tee good > m/log; take; rot $back/log 100; echo more >> m/log; take
@@ -337,7 +337,7 @@ fn two_files_with_the_same_damage_get_their_own_contents_back() {
 }
 
 #[test]
-fn a_damaged_outside_edit_is_repaired_to_that_edit() {
+fn a_damaged_outside_edit_is_repaired_to_that_edit_as_root() {
     run_with_rot(
         ADOPTED,
         r#"echo first > m/a; take; seq 9000 | tee edit > $back/a; never 26 wizefs verify s; rot $back/a 100; echo more >> m/a; take
@@ -346,7 +346,7 @@ fn a_damaged_outside_edit_is_repaired_to_that_edit() {
 }
 
 #[test]
-fn a_touch_does_not_make_later_damage_look_like_an_edit() {
+fn a_touch_does_not_make_later_damage_look_like_an_edit_as_root() {
     run_with_rot(
         ADOPTED,
         r#"seq 9000 > m/a; take; touch -d 2020-01-01 m/a; wizefs offsite add store --recovery key; take --offsite
@@ -356,7 +356,7 @@ fn a_touch_does_not_make_later_damage_look_like_an_edit() {
 }
 
 #[test]
-fn moved_damage_without_room_for_a_version_keeps_its_good_content() {
+fn moved_damage_without_room_for_a_version_keeps_its_good_content_as_root() {
     run_with_rot(
         ADOPTED,
         r#"wizefs bucket versions s --space 4M; noise 2500K | tee good > m/a; take; rot $back/a 100; mv $back/a $back/b
@@ -365,7 +365,7 @@ fn moved_damage_without_room_for_a_version_keeps_its_good_content() {
 }
 
 #[test]
-fn a_damaged_file_that_is_busy_gets_no_version_for_each_truncation() {
+fn a_damaged_file_that_is_busy_gets_no_version_for_each_truncation_as_root() {
     run_with_rot(
         PLAIN,
         r#"noise 4M > m/db; take; rot $back/db 100
@@ -380,7 +380,7 @@ fn a_damaged_file_that_is_busy_gets_no_version_for_each_truncation() {
 }
 
 #[test]
-fn a_damaged_database_does_not_go_back_beside_its_newer_journal() {
+fn a_damaged_database_does_not_go_back_beside_its_newer_journal_as_root() {
     run_with_rot(
         ENCRYPTED,
         r#"noise 100K > good; cp good m/db; take; rot $(find $back -type f -size +90k) 50000

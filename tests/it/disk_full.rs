@@ -78,7 +78,7 @@ fn expect_service_again(root: &TestRoot, bucket: &str) {
 }
 
 #[test]
-fn a_full_backing_refuses_writes_and_records_only_what_is_there() {
+fn a_full_backing_refuses_writes_and_records_only_what_is_there_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let backing = root.outside().join("small");
     let Some(()) = disk(&backing, 8) else { return };
@@ -119,7 +119,7 @@ fn write_until_refused(root: &TestRoot, bucket: &str) {
 }
 
 #[test]
-fn a_full_ledger_refuses_writes_lets_remove_and_continues_with_space() {
+fn a_full_ledger_refuses_writes_lets_remove_and_continues_with_space_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(()) = disk(&root.path("ledger"), 400) else { return };
     root.run("create docs --mount").expect(0);
@@ -156,7 +156,7 @@ fn a_full_ledger_refuses_writes_lets_remove_and_continues_with_space() {
 
 // docs: ARCHIVES#an-lz-bucket-on-a-full-disk
 #[test]
-fn a_full_disk_of_an_archive_is_reported_at_the_write_and_leaves_the_archive_whole() {
+fn a_full_disk_of_an_archive_is_reported_at_the_write_and_leaves_the_archive_whole_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let folder = root.outside().join("small");
     let Some(()) = disk(&folder, 48) else { return };
@@ -191,7 +191,7 @@ fn a_full_disk_of_an_archive_is_reported_at_the_write_and_leaves_the_archive_who
 }
 
 #[test]
-fn one_full_disk_for_everything_can_be_emptied_again() {
+fn one_full_disk_for_everything_can_be_emptied_again_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(()) = disk(&root.path(""), 300) else { return };
     root.run("create docs --mount").expect(0);
@@ -213,7 +213,7 @@ fn one_full_disk_for_everything_can_be_emptied_again() {
 }
 
 #[test]
-fn removing_frees_a_disk_that_is_full_to_the_last_byte() {
+fn removing_frees_a_disk_that_is_full_to_the_last_byte_as_root() {
     let root = TestRoot::new();
     let Some(()) = disk(&root.path(""), 300) else { return };
     root.run("create docs").expect(0);
@@ -241,7 +241,7 @@ fn removing_frees_a_disk_that_is_full_to_the_last_byte() {
 }
 
 #[test]
-fn a_full_disk_keeps_nobody_from_mounting_or_unmounting() {
+fn a_full_disk_keeps_nobody_from_mounting_or_unmounting_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(()) = disk(&root.path(""), 300) else { return };
     root.run("create docs --mount").expect(0);
@@ -267,7 +267,7 @@ fn remount(folder: &Path, flags: MountFlags) {
 
 // docs: OPERATIONS#backup
 #[test]
-fn a_root_on_a_read_only_disk_is_checked_and_nothing_is_signed() {
+fn a_root_on_a_read_only_disk_is_checked_and_nothing_is_signed_as_root() {
     let root = TestRoot::new();
     let Some(()) = disk(&root.path(""), 256) else { return };
     fs::write(root.outside().join("f"), "f").unwrap();
@@ -303,7 +303,7 @@ z.writestr('large', random.randbytes(5 << 20)); z.writestr('larger', random.rand
 
 // docs: ARCHIVES#an-lz-bucket-on-a-full-disk
 #[test]
-fn an_archive_without_room_for_a_copy_is_changed_where_it_is() {
+fn an_archive_without_room_for_a_copy_is_changed_where_it_is_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(small) = small_archive(&root, 32) else { return };
     root.run("mount docs").expect(0);
@@ -321,7 +321,7 @@ fn an_archive_without_room_for_a_copy_is_changed_where_it_is() {
 
 // docs: ARCHIVES#an-lz-bucket-on-a-full-disk
 #[test]
-fn a_full_disk_keeps_nobody_from_reading_an_archive_or_removing_from_it() {
+fn a_full_disk_keeps_nobody_from_reading_an_archive_or_removing_from_it_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(small) = small_archive(&root, 32) else { return };
     root.run("mount docs").expect(0);
@@ -345,7 +345,7 @@ fn a_full_disk_keeps_nobody_from_reading_an_archive_or_removing_from_it() {
 
 // docs: ARCHIVES#an-lz-bucket-on-a-full-disk
 #[test]
-fn a_disk_without_a_byte_left_keeps_nobody_from_removing_from_an_archive_or_reading_it() {
+fn a_disk_without_a_byte_left_keeps_nobody_from_removing_from_an_archive_or_reading_it_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(small) = small_archive(&root, 32) else { return };
     root.run("mount docs").expect(0);
@@ -372,7 +372,7 @@ fn a_disk_without_a_byte_left_keeps_nobody_from_removing_from_an_archive_or_read
 
 // docs: ARCHIVES#an-lz-bucket-on-a-full-disk
 #[test]
-fn an_archive_on_a_disk_that_cannot_be_written_is_read() {
+fn an_archive_on_a_disk_that_cannot_be_written_is_read_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(small) = small_archive(&root, 32) else { return };
     rustix::mount::mount_remount(&small, MountFlags::RDONLY, "").unwrap();
@@ -393,7 +393,7 @@ fn an_archive_on_a_disk_that_cannot_be_written_is_read() {
 /// With its reserve, the ledger continues where no file can be stored any more. A node in that state is not ready for clients
 /// that store files.
 #[test]
-fn a_time_stamp_that_cannot_be_stored_is_not_called_a_success() {
+fn a_time_stamp_that_cannot_be_stored_is_not_called_a_success_as_root() {
     let root = TestRoot::new();
     let Some(()) = disk(&root.path(""), 100) else { return };
     let authority = Authority::start(&root);
@@ -414,7 +414,7 @@ fn a_time_stamp_that_cannot_be_stored_is_not_called_a_success() {
 
 // docs: OPERATIONS#monitoring
 #[test]
-fn a_node_on_a_full_disk_says_that_it_is_not_ready() {
+fn a_node_on_a_full_disk_says_that_it_is_not_ready_as_root() {
     let root = TestRoot::new();
     let Some(()) = disk(&root.path(""), 300) else { return };
     root.run("create docs").expect(0);

@@ -193,7 +193,7 @@ fn a_file_that_is_replaced_all_the_time_is_read_whole_every_time() {
 }
 
 #[test]
-fn a_file_that_comes_and_goes_is_there_or_not_and_never_damaged() {
+fn campaign_a_file_that_comes_and_goes_is_there_or_not_and_never_damaged() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let rest = Service::start(root);
     rest.root.run("create docs --mount").expect(0);

@@ -132,7 +132,7 @@ fn files_of_an_unlocked_bucket_are_reached_by_path_and_proven() {
 }
 
 #[test]
-fn a_new_passphrase_replaces_the_old_one_and_a_recovery_file_opens_the_bucket() {
+fn campaign_a_new_passphrase_replaces_the_old_one_and_a_recovery_file_opens_the_bucket() {
     let Some(root) = TestRoot::with_fuse() else { return };
     for (file, text) in [("one", "first"), ("two", "second"), ("three", "third")] {
         fs::write(root.outside().join(file), text).unwrap();
@@ -187,7 +187,7 @@ fn create_with_mount_asks_for_the_passphrase_only_there() {
 }
 
 #[test]
-fn large_files_and_many_files_need_little_memory() {
+fn campaign_large_files_and_many_files_need_little_memory_as_root() {
     if !rustix::process::geteuid().is_root() {
         return eprintln!("SKIPPED, only root may look into a node that has a key in its memory");
     }
@@ -229,7 +229,7 @@ while True:
 
 /// `WIZEFS_TEST_KILLS` changes how often.
 #[test]
-fn no_kill_takes_what_was_synced() {
+fn campaign_no_kill_takes_what_was_synced() {
     let Some(root) = root_with_safe() else { return };
     let kills = std::env::var("WIZEFS_TEST_KILLS").map_or(5, |count| count.parse().unwrap());
     let (mut expected, notes) = (vec![0; 64_000], root.outside().join("notes"));
@@ -264,7 +264,7 @@ fn no_kill_takes_what_was_synced() {
 }
 
 #[test]
-fn fsx_finds_no_difference_in_an_encrypted_bucket() {
+fn campaign_fsx_finds_no_difference_in_an_encrypted_bucket() {
     let Some(root) = root_with_safe() else { return };
     let Some(program) = suite("fsx") else { return };
     root.run("mount safe --passfile pass").expect(0);
@@ -274,7 +274,7 @@ fn fsx_finds_no_difference_in_an_encrypted_bucket() {
 }
 
 #[test]
-fn pjdfstest_passes_in_an_encrypted_bucket_what_it_passes_on_the_plain_disk() {
+fn campaign_pjdfstest_passes_in_an_encrypted_bucket_what_it_passes_on_the_plain_disk_as_root() {
     let encrypted = "--passfile pass";
     passes_as_on_the_plain_disk(&format!("--encrypt {encrypted}"), encrypted, &NOT_ASKED);
 }

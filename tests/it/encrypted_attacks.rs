@@ -122,7 +122,7 @@ fn copy(from: &Path, to: &Path) {
 
 // docs: SECURITY#encrypted-buckets
 #[test]
-fn changed_and_exchanged_records_are_found() {
+fn campaign_changed_and_exchanged_records_are_found() {
     check(|safe| safe.write("a", 5000, b"changed"), &[("a", Read::Refused)], &[("damaged", "a")]);
     let exchange = |safe: &Safe| {
         let stored = fs::read(safe.stored("a")).unwrap();
@@ -135,7 +135,7 @@ fn changed_and_exchanged_records_are_found() {
 }
 
 #[test]
-fn a_file_of_another_length_or_with_a_hole_is_found() {
+fn campaign_a_file_of_another_length_or_with_a_hole_is_found() {
     let resize = |by: i64| {
         move |safe: &Safe| {
             let file = fs::OpenOptions::new().write(true).open(safe.stored("a")).unwrap();
@@ -148,7 +148,7 @@ fn a_file_of_another_length_or_with_a_hole_is_found() {
 }
 
 #[test]
-fn an_older_file_and_exchanged_files_are_found() {
+fn campaign_an_older_file_and_exchanged_files_are_found() {
     let put_back = |safe: &Safe| {
         copy(&safe.stored("a"), &safe.root.outside().join("old"));
         safe.mount();
@@ -187,7 +187,7 @@ fn a_folder_that_was_moved_or_put_back_is_found() {
 }
 
 #[test]
-fn an_older_bucket_is_found_file_by_file_and_an_older_root_by_a_checkpoint() {
+fn campaign_an_older_bucket_is_found_file_by_file_and_an_older_root_by_a_checkpoint() {
     let put_back = |safe: &Safe| {
         let [data, old] = [safe.root.path("buckets/safe/data"), safe.root.outside().join("old")];
         copy(&data, &old);
@@ -218,7 +218,7 @@ fn an_older_bucket_is_found_file_by_file_and_an_older_root_by_a_checkpoint() {
 }
 
 #[test]
-fn what_was_added_renamed_or_removed_is_found() {
+fn campaign_what_was_added_renamed_or_removed_is_found() {
     let added = |safe: &Safe| copy(&safe.stored("a"), &safe.stored("new"));
     check(added, &[("new", Read::Refused)], &[("foreign", "new")]);
     let renamed = |safe: &Safe| fs::rename(safe.stored("a"), safe.stored("").join("plain-name")).unwrap();

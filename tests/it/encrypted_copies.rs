@@ -41,7 +41,7 @@ fn largest(folder: &Path) -> std::path::PathBuf {
 
 // docs: CLUSTER#encrypted-buckets
 #[test]
-fn another_machine_keeps_and_checks_what_it_cannot_read() {
+fn campaign_another_machine_keeps_and_checks_what_it_cannot_read() {
     let film: Vec<u8> = (0..1_000_000_u32).map(|at| (at % 251) as u8).collect();
     let Some(roots) = machines_with_safe(&film) else { return };
     let [home, copy] = &roots[..] else { panic!("two machines") };
@@ -78,7 +78,7 @@ fn another_machine_keeps_and_checks_what_it_cannot_read() {
 }
 
 #[test]
-fn an_encrypted_bucket_moves_with_its_passphrase() {
+fn campaign_an_encrypted_bucket_moves_with_its_passphrase() {
     let Some(roots) = machines_with_safe(b"a film") else { return };
     let [old, new] = &roots[..] else { panic!("two machines") };
     roots.iter().for_each(|root| fs::write(root.outside().join("next"), "battery staple").unwrap());

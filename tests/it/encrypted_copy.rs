@@ -62,7 +62,7 @@ fn a_copy_of_a_folder_has_everything_that_is_in_it_and_the_folder_stays() {
 }
 
 #[test]
-fn a_copy_that_was_killed_continues() {
+fn campaign_a_copy_that_was_killed_continues() {
     let Some(root) = root_with_folder() else { return };
     let old = root.outside().join("old");
     for number in 0..300 {

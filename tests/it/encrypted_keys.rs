@@ -6,7 +6,7 @@ use wizefs_ledger::BucketKey;
 
 // docs: SECURITY#new-passphrases
 #[test]
-fn a_doubtful_new_passphrase_is_refused_or_named_by_each_command() {
+fn campaign_a_doubtful_new_passphrase_is_refused_or_named_by_each_command() {
     let root = TestRoot::new();
     let save = |name: &str, bytes: &[u8]| fs::write(root.outside().join(name), bytes).unwrap();
     save("good", b"correct horse\r\n\r\n");

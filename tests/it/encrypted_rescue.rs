@@ -24,7 +24,7 @@ fn check(script: &str) {
 
 // docs: SEMANTICS#encrypted-buckets
 #[test]
-fn a_restored_root_is_read_and_changed_without_verify() {
+fn campaign_a_restored_root_is_read_and_changed_without_verify() {
     for restore in [
         "mv root old; cp -r old root",
         "tar cf old.tar root; rm -r root; (umask 077; tar xf old.tar --no-same-permissions -m)",
@@ -77,7 +77,7 @@ fn an_older_version_is_neither_passed_nor_served_before_it_is_accepted() {
 
 // docs: SEMANTICS#foreign-content
 #[test]
-fn verify_passes_no_plain_file_that_was_changed_behind_the_mount() {
+fn campaign_verify_passes_no_plain_file_that_was_changed_behind_the_mount() {
     let Some(root) = TestRoot::with_fuse() else { return };
     root.shell(
         r#"mkdir m; differs() { local code=0; wizefs verify $1 || code=$?; [ $code = 26 ]; }
@@ -112,7 +112,7 @@ fn what_verify_suggests_for_a_stray_works() {
 
 // docs: OPERATIONS#repair
 #[test]
-fn the_passphrase_or_the_recovery_key_rescues_all_files_without_the_ledger() {
+fn campaign_the_passphrase_or_the_recovery_key_rescues_all_files_without_the_ledger() {
     check(
         r#"up; for top in m files; do truncate -s 2T $top/image; echo data >> $top/image; done
         python3 -c 'import os; os.setxattr("m/d/a", "user.note", b"kept")'; down
@@ -153,7 +153,7 @@ fn a_key_file_among_ordinary_files_is_an_ordinary_file() {
 
 // docs: OPERATIONS#encrypted-files-without-their-ledger
 #[test]
-fn stored_files_are_decrypted_or_refused_and_never_copied_as_they_are() {
+fn campaign_stored_files_are_decrypted_or_refused_and_never_copied_as_they_are() {
     check(
         r#"cp -a root/buckets old; cp -a old/safe/data bare; rm bare/wizefs.key
         copy() { wizefs create copy --encrypt --passfile pass --from "$@" 2> said; }

@@ -226,7 +226,7 @@ fn a_content_that_cannot_be_had_fails_the_export_unless_it_may_be_partial() {
 }
 
 #[test]
-fn a_full_disk_leaves_nothing() {
+fn a_full_disk_leaves_nothing_as_root() {
     let root = TestRoot::new();
     let Some(()) = disk(&root.outside().join("small"), 1) else { return };
     root.shell("wizefs create docs; noise 3000000 >a; wizefs put a docs");

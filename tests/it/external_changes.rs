@@ -154,7 +154,7 @@ fn a_folder_restored_from_a_copy_is_known_again_once_it_was_verified() {
 
 // docs: SEMANTICS#adopted-folders
 #[test]
-fn a_folder_that_is_mounted_in_itself_is_not_entered_again() {
+fn a_folder_that_is_mounted_in_itself_is_not_entered_again_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let above = root.outside().join("above");
     let tree = above.join("tree");
@@ -188,7 +188,7 @@ fn a_folder_that_is_mounted_in_itself_is_not_entered_again() {
 
 // docs: SEMANTICS#adopted-folders
 #[test]
-fn disks_in_an_adopted_folder_are_known_again_in_whatever_order_they_are_met() {
+fn disks_in_an_adopted_folder_are_known_again_in_whatever_order_they_are_met_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let tree = root.outside().join("tree");
     for side in ["s1", "s2"] {
@@ -221,7 +221,7 @@ fn disks_in_an_adopted_folder_are_known_again_in_whatever_order_they_are_met() {
 
 // docs: SEMANTICS#adopted-folders
 #[test]
-fn the_disk_of_an_adopted_folder_can_be_taken_away_when_nobody_uses_it() {
+fn the_disk_of_an_adopted_folder_can_be_taken_away_when_nobody_uses_it_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let tree = root.outside().join("tree");
     fs::create_dir_all(&tree).unwrap();
@@ -293,7 +293,7 @@ fn names(folder: &Path) -> Vec<String> {
 
 // docs: SEMANTICS#adopted-folders
 #[test]
-fn what_cannot_be_looked_at_keeps_nobody_from_the_rest() {
+fn what_cannot_be_looked_at_keeps_nobody_from_the_rest_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let folder = root.outside().join("folder");
     shell(
@@ -339,7 +339,7 @@ fn what_cannot_be_looked_at_keeps_nobody_from_the_rest() {
 }
 
 #[test]
-fn a_very_deep_folder_is_adopted_listed_and_verified() {
+fn campaign_a_very_deep_folder_is_adopted_listed_and_verified() {
     let root = TestRoot::new();
     let mut at = fs::File::open(root.outside()).unwrap();
     for name in std::iter::once("folder").chain(["d"; 600]) {

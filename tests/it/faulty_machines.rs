@@ -55,7 +55,7 @@ fn a_frozen_master_is_replaced_and_follows_when_it_wakes() {
 }
 
 #[test]
-fn a_slow_disk_delays_blocks_and_loses_none() {
+fn campaign_a_slow_disk_delays_blocks_and_loses_none() {
     let office = TestRoot::new();
     let (library, slow) = (library(&office, "failing_disk.c"), office.outside().join("slow"));
     let mut node = office.command(&["node"]);
@@ -120,7 +120,7 @@ fn fill_up(folder: &Path) -> PathBuf {
 }
 
 #[test]
-fn a_master_with_a_full_disk_is_replaced_until_it_has_space() {
+fn a_master_with_a_full_disk_is_replaced_until_it_has_space_as_root() {
     let roots: Vec<TestRoot> = NAMES.iter().map(|_| TestRoot::new()).collect();
     for root in &roots {
         let Some(()) = disk(&root.path(""), 400) else { return };
@@ -164,7 +164,7 @@ fn problem(root: &TestRoot) -> String {
 
 // docs: CLUSTER#when-a-disk-fails
 #[test]
-fn a_master_whose_disk_hangs_or_fails_says_so_and_returns_by_itself() {
+fn campaign_a_master_whose_disk_hangs_or_fails_says_so_and_returns_by_itself() {
     let office = TestRoot::new();
     let (library, fault) = (library(&office, "failing_disk.c"), office.outside().join("fault"));
     let mut node = office.command(&["node"]);

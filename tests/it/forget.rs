@@ -13,7 +13,7 @@ fn holding(root: &TestRoot, secret: &[u8]) -> Vec<std::path::PathBuf> {
 
 // docs: SECURITY#secrecy
 #[test]
-fn the_ledger_holds_the_hash_of_a_content_and_not_the_content() {
+fn campaign_the_ledger_holds_the_hash_of_a_content_and_not_the_content() {
     let root = TestRoot::new();
     root.run("create docs").expect(0);
     // Bytes that compression cannot hide.
@@ -26,7 +26,7 @@ fn the_ledger_holds_the_hash_of_a_content_and_not_the_content() {
 
 // docs: SECURITY#erasure
 #[test]
-fn what_a_deleted_bucket_held_can_be_erased() {
+fn campaign_what_a_deleted_bucket_held_can_be_erased() {
     let root = TestRoot::new();
     root.run("create docs").expect(0);
     fs::write(root.outside().join("f"), "content").unwrap();

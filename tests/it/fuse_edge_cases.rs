@@ -66,7 +66,7 @@ fn bytes_read(root: &TestRoot) -> u64 {
 
 // docs: SEMANTICS#when-a-change-is-recorded
 #[test]
-fn who_writes_a_file_that_is_being_hashed_does_not_wait_for_the_hash() {
+fn campaign_who_writes_a_file_that_is_being_hashed_does_not_wait_for_the_hash() {
     let Some(root) = TestRoot::with_fuse() else { return };
     const MIB: u64 = 1 << 20;
     const SIZE: u64 = 100 * MIB;
@@ -136,7 +136,7 @@ fn overlay(root: &TestRoot) -> Option<PathBuf> {
 
 // docs: SEMANTICS#backing-file-systems
 #[test]
-fn a_mount_can_be_the_upper_layer_of_an_overlay() {
+fn a_mount_can_be_the_upper_layer_of_an_overlay_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     root.run("create docs --mount").expect(0);
     let (lower, tree) = (root.outside().join("lower"), root.outside().join("tree"));
@@ -169,7 +169,7 @@ fn a_mount_can_be_the_upper_layer_of_an_overlay() {
 
 // docs: SEMANTICS#evidence, SEMANTICS#backing-file-systems
 #[test]
-fn a_stacked_backing_is_served_and_its_evidence_is_weaker() {
+fn a_stacked_backing_is_served_and_its_evidence_is_weaker_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(tree) = overlay(&root) else { return };
     root.run("create docs --from tree --mount").expect(0);
@@ -189,7 +189,7 @@ fn a_stacked_backing_is_served_and_its_evidence_is_weaker() {
 
 // docs: SEMANTICS#backing-file-systems
 #[test]
-fn what_a_lease_proves_depends_on_the_disk_of_each_file() {
+fn what_a_lease_proves_depends_on_the_disk_of_each_file_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(tree) = overlay(&root) else { return };
     let top = root.outside().join("top");
@@ -207,7 +207,7 @@ fn what_a_lease_proves_depends_on_the_disk_of_each_file() {
 }
 
 #[test]
-fn what_comes_up_from_a_layer_on_another_disk_stays_the_same_file() {
+fn what_comes_up_from_a_layer_on_another_disk_stays_the_same_file_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(()) = disk(&root.outside().join("lower"), 4) else { return };
     let Some(()) = disk(&root.outside().join("upper"), 4) else { return };
@@ -281,7 +281,7 @@ fn a_backing_that_knows_no_birth_and_forgets_what_is_removed_is_served() {
 
 // docs: SEMANTICS#backing-file-systems
 #[test]
-fn a_disk_that_does_not_tell_case_apart_is_not_adopted() {
+fn a_disk_that_does_not_tell_case_apart_is_not_adopted_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let (image, disk) = (root.outside().join("image"), root.outside().join("disk"));
     File::create(&image).unwrap().set_len(16 << 20).unwrap();
@@ -433,7 +433,7 @@ fn by_an_ordinary_user(root: &TestRoot, script: &str) -> Option<Ran> {
 
 // docs: SEMANTICS#users
 #[test]
-fn a_node_without_privilege_does_it_all_itself() {
+fn a_node_without_privilege_does_it_all_itself_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(ran) = by_an_ordinary_user(&root, ORDINARY) else { return };
     let puts = ran.stdout.lines().filter(|line| line.contains("\"op\":\"put\"")).count();
@@ -465,7 +465,7 @@ cd /; "$W" unmount docs; "$W" verify docs; unzip -tqq "$archive"; [ ! -e "$archi
 
 // docs: ARCHIVES#permissions-in-the-stage
 #[test]
-fn what_an_ordinary_user_closes_to_itself_does_not_close_an_archive() {
+fn what_an_ordinary_user_closes_to_itself_does_not_close_an_archive_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let _ran = by_an_ordinary_user(&root, CLOSED);
 }

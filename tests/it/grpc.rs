@@ -20,7 +20,7 @@ pub(crate) fn python() -> Option<PathBuf> {
 
 // docs: OPERATIONS#grpc
 #[test]
-fn a_stock_client_learns_and_uses_every_call() {
+fn campaign_a_stock_client_learns_and_uses_every_call() {
     let Some(python) = python() else { return };
     let Some(root) = TestRoot::with_fuse() else { return };
     root.run("node --grpc-listen 127.0.0.1:0").expect(0);
@@ -98,7 +98,7 @@ fn grpc_asks_for_the_token() {
 
 // docs: SECURITY#token-and-tls
 #[test]
-fn a_stock_client_speaks_tls_and_brings_the_token() {
+fn campaign_a_stock_client_speaks_tls_and_brings_the_token() {
     let Some(python) = python() else { return };
     let Some(root) = TestRoot::with_fuse() else { return };
     root.run("node --grpc-listen 127.0.0.1:0 --tls --token-file token").expect(0);
@@ -127,7 +127,7 @@ fn a_stock_client_speaks_tls_and_brings_the_token() {
 
 // docs: SECURITY#limits-of-the-services
 #[test]
-fn a_connection_that_does_not_begin_is_hung_up_on() {
+fn campaign_a_connection_that_does_not_begin_is_hung_up_on() {
     let root = TestRoot::new();
     let rest = Service::start_with(root, "--grpc-listen 127.0.0.1:0");
     let status = rest.root.run("status --json").expect(0).json();
@@ -167,7 +167,7 @@ os._exit(0)
 /// A stalled upload must not occupy its place forever.
 // docs: SECURITY#limits-of-the-services
 #[test]
-fn a_stream_that_stands_still_is_cut_off() {
+fn campaign_a_stream_that_stands_still_is_cut_off() {
     let Some(python) = python() else { return };
     let root = TestRoot::new();
     root.run("create docs").expect(0);

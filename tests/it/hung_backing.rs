@@ -67,7 +67,7 @@ signal.setitimer(signal.ITIMER_REAL, 0)
 ";
 
 #[test]
-fn signals_of_a_program_are_no_errors_of_the_node() {
+fn campaign_signals_of_a_program_are_no_errors_of_the_node() {
     let Some(root) = TestRoot::with_fuse() else { return };
     root.run("create docs --mount").expect(0);
     let done = Command::new("python3").args(["-c", INTERRUPTED]).arg(root.mnt("docs", "")).status().unwrap();

@@ -169,7 +169,7 @@ fn kills_while_programs_write_lose_nothing_beneath() {
 
 // docs: SEMANTICS#mounting-over-the-folder-itself
 #[test]
-fn a_disk_of_its_own_stays_mounted_beneath() {
+fn a_disk_of_its_own_stays_mounted_beneath_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let tree = root.outside().join("tree");
     let Some(()) = disk(&tree, 4) else { return };

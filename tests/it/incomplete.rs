@@ -22,7 +22,7 @@ fn with_link() -> TestRoot {
 }
 
 #[test]
-fn search_and_sync_name_a_locked_bucket() {
+fn campaign_search_and_sync_name_a_locked_bucket() {
     let Some(root) = TestRoot::with_fuse() else { return };
     fs::write(root.outside().join("pass"), "correct horse battery staple\n").unwrap();
     root.run("create docs").expect(0);

@@ -29,7 +29,7 @@ fn status_for_other(rest: &Service, path: &str, head: &str) -> Option<String> {
 
 // docs: SECURITY#a-login-for-the-ports
 #[test]
-fn other_users_of_the_machine_are_refused_unless_they_are_named() {
+fn other_users_of_the_machine_are_refused_unless_they_are_named_as_root() {
     let rest = Service::start(TestRoot::new());
     assert_eq!(rest.ask("GET", "/v1/buckets", "", "").0, 200, "the node's own user");
     let Some(status) = status_for_other(&rest, "/v1/buckets", "") else { return };

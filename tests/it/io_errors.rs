@@ -67,7 +67,7 @@ fn on_disk(path: &Path) -> Option<Vec<u8>> {
 
 // docs: SEMANTICS#failing-disk
 #[test]
-fn what_the_disk_did_not_take_is_reported_and_is_not_the_last_word() {
+fn campaign_what_the_disk_did_not_take_is_reported_and_is_not_the_last_word_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(tree) = thin_disk(&root, "tree") else { return };
     root.run("create docs --from tree").expect(0);
@@ -112,7 +112,7 @@ fn what_the_disk_did_not_take_is_reported_and_is_not_the_last_word() {
 }
 
 #[test]
-fn what_is_sealed_is_on_the_disk_also_where_another_one_is_mounted_in_the_folder() {
+fn what_is_sealed_is_on_the_disk_also_where_another_one_is_mounted_in_the_folder_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(_disk) = thin_disk(&root, "tree/other") else { return };
     root.run("create docs --from tree").expect(0);
@@ -136,7 +136,7 @@ fn what_is_sealed_is_on_the_disk_also_where_another_one_is_mounted_in_the_folder
 
 // docs: SEMANTICS#failing-disk
 #[test]
-fn what_cannot_be_read_is_an_error_and_gets_no_hash() {
+fn what_cannot_be_read_is_an_error_and_gets_no_hash_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(tree) = thin_disk(&root, "tree") else { return };
     root.run("create docs --from tree").expect(0);
@@ -202,7 +202,7 @@ fn mount_with_limit(root: &TestRoot, bucket: &str, files: u32) {
 
 // docs: SEMANTICS#failing-disk
 #[test]
-fn closed_files_of_several_buckets_never_use_up_the_descriptors() {
+fn campaign_closed_files_of_several_buckets_never_use_up_the_descriptors() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let buckets = ["a", "b", "c"];
     for bucket in buckets {

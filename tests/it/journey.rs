@@ -1,7 +1,7 @@
-//! A person's week, in every combination of bucket, place and way in. `scripts/lib/run-test.sh` adds the account: an
-//! ordinary user or root.
+//! A person's week, in every combination of bucket, place and way in.
 //!
-//! Each test is one kind of bucket and one way in. It takes one place, so that all pairs occur. `./start.sh soak` takes all places.
+//! Each test is one kind of bucket and one way in. It takes one place, so that all pairs occur. `./start.sh soak` takes all places,
+//! and both accounts.
 //! A new feature adds its steps to [`week`], and to [`ways`] where a way in has its own means for them.
 
 mod browser;
@@ -42,33 +42,23 @@ fn every_pair_occurs() {
     }
 }
 
-/// A module with one test for each kind of bucket.
+/// A module for each way in, with one test for each kind of bucket.
 macro_rules! through {
-    ($($module:ident: $way:ident),*) => {$(
-        mod $module {
-            use super::{Bucket, WayIn, travel};
-
+    ($($module:ident: $way:ident { $($name:ident: $bucket:ident),* })*) => {$(
+        mod $module {$(
             #[test]
-            fn own_folder() {
-                travel(Bucket::Own, WayIn::$way);
+            fn $name() {
+                super::travel(super::Bucket::$bucket, super::WayIn::$way);
             }
-
-            #[test]
-            fn in_place() {
-                travel(Bucket::InPlace, WayIn::$way);
-            }
-
-            #[test]
-            fn lz() {
-                travel(Bucket::Lz, WayIn::$way);
-            }
-
-            #[test]
-            fn encrypted() {
-                travel(Bucket::Encrypted, WayIn::$way);
-            }
-        }
+        )*}
     )*};
 }
 
-through!(mount: Mount, command: Command, rest: Rest, webdav: WebDav, grpc: Grpc, interface: Interface);
+through! {
+    mount: Mount { own_folder_as_root: Own, campaign_in_place: InPlace, soak_lz: Lz, campaign_encrypted: Encrypted }
+    command: Command { soak_own_folder: Own, soak_in_place: InPlace, campaign_lz_as_root: Lz, campaign_encrypted: Encrypted }
+    rest: Rest { soak_own_folder: Own, in_place: InPlace, soak_lz: Lz, campaign_encrypted_as_root: Encrypted }
+    webdav: WebDav { soak_own_folder: Own, soak_in_place: InPlace, campaign_lz: Lz, campaign_encrypted_as_root: Encrypted }
+    grpc: Grpc { soak_own_folder: Own, campaign_in_place_as_root: InPlace, soak_lz: Lz, soak_encrypted: Encrypted }
+    interface: Interface { campaign_own_folder: Own, soak_in_place: InPlace, soak_lz: Lz, soak_encrypted: Encrypted }
+}

@@ -65,12 +65,12 @@ fn a_walk_through_an_archive_needs_no_request_for_each_member() {
 
 // docs: PERFORMANCE#why-creating-files-is-slow
 #[test]
-fn a_file_is_made_written_and_closed_in_four_requests() {
+fn a_file_is_made_written_and_closed_in_four_requests_as_root() {
     expect_requests("off", 0);
 }
 
 #[test]
-fn snapshots_add_one_request_for_each_write() {
+fn snapshots_add_one_request_for_each_write_as_root() {
     expect_requests("on", 10);
 }
 

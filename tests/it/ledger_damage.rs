@@ -39,7 +39,7 @@ fn txids(root: &TestRoot) -> Vec<String> {
 }
 
 #[test]
-fn every_file_of_the_ledger_may_be_damaged_and_it_is_noticed_or_does_not_matter() {
+fn campaign_every_file_of_the_ledger_may_be_damaged_and_it_is_noticed_or_does_not_matter() {
     let root = TestRoot::new();
     root.run("create docs").expect(0);
     fs::write(root.outside().join("FILE"), vec![b'f'; 10_000]).unwrap();

@@ -85,7 +85,7 @@ fn expect_complete(root: &TestRoot, mount: &str) {
 
 // docs: SEMANTICS#listings-and-inode-numbers
 #[test]
-fn names_that_come_and_go_do_not_disturb_who_lists() {
+fn campaign_names_that_come_and_go_do_not_disturb_who_lists() {
     for mount in ["mount docs", "mount docs --exclusive"] {
         let Some(root) = TestRoot::with_fuse() else { return };
         expect_undisturbed(&root, mount);
@@ -193,7 +193,7 @@ fn slow_clock(root: &TestRoot, folder: &Path) -> Option<()> {
 }
 
 #[test]
-fn what_is_put_is_listed_at_once_also_where_times_are_coarse() {
+fn what_is_put_is_listed_at_once_also_where_times_are_coarse_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(()) = slow_clock(&root, &root.outside().join("tree")) else { return };
     fs::write(root.outside().join("file"), "content").unwrap();

@@ -151,7 +151,7 @@ pub(crate) fn place(root: &TestRoot) -> (SocketAddr, [u8; 32]) {
 
 // docs: SECURITY#the-port-between-machines
 #[test]
-fn a_node_that_sends_wrong_blocks_wrong_bytes_or_nothing_harms_nobody() {
+fn campaign_a_node_that_sends_wrong_blocks_wrong_bytes_or_nothing_harms_nobody() {
     let roots = machines(&["office", "lab", "vault"]);
     let (all, mut finals) = (roots.iter().collect::<Vec<_>>(), Finals::default());
     expect_votes(all[0], 3);

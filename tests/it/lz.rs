@@ -74,7 +74,7 @@ fn archive(root: &TestRoot) -> PathBuf {
 
 // docs: ARCHIVES#lz-buckets
 #[test]
-fn what_is_copied_in_is_in_the_archive() {
+fn campaign_what_is_copied_in_is_in_the_archive() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let source = foreign(&root).with_file_name("source");
     root.run("create docs --kind lz").expect(0);
@@ -103,7 +103,7 @@ fn what_is_copied_in_is_in_the_archive() {
 
 // docs: ARCHIVES#which-archives-can-be-written
 #[test]
-fn an_adopted_archive_is_changed_where_it_is_and_given_back() {
+fn campaign_an_adopted_archive_is_changed_where_it_is_and_given_back() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let archive = foreign(&root);
     let source = root.outside().join("source");
@@ -222,7 +222,7 @@ fn a_member_is_read_and_written_in_the_middle_while_others_read_it() {
 }
 
 #[test]
-fn programs_work_in_it() {
+fn campaign_programs_work_in_it() {
     let Some(root) = TestRoot::with_fuse() else { return };
     root.run("create docs --kind lz --mount").expect(0);
     let mount = root.mnt("docs", "");
@@ -257,7 +257,7 @@ fn programs_work_in_it() {
 
 // docs: ARCHIVES#other-programs-and-the-archive
 #[test]
-fn who_else_changes_the_archive_is_found_out() {
+fn campaign_who_else_changes_the_archive_is_found_out() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let archive = foreign(&root);
     root.run("create docs --kind lz --from foreign.zip").expect(0);
@@ -411,7 +411,7 @@ fn archives_of_one_name_do_not_mix() {
 
 // docs: ARCHIVES#crashes-of-an-lz-bucket
 #[test]
-fn kills_under_load_lose_nothing_and_leave_whole_archives() {
+fn campaign_kills_under_load_lose_nothing_and_leave_whole_archives() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let mut random = Random::new(seed());
     let kills = parameter("WIZEFS_TEST_LOAD_KILLS").unwrap_or(8);

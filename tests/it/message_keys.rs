@@ -7,7 +7,7 @@ use crate::share::{give, plan, shell};
 
 // docs: MESSAGES#keys
 #[test]
-fn contacts_and_conversations_survive_new_wallet_keys() {
+fn campaign_contacts_and_conversations_survive_new_wallet_keys() {
     let Three { ann, bob, host: _host } = &Three::new();
     ann.run("chat bob before").expect(0);
     shell(ann, "wizefs token mint docs/plan.pdf; wizefs token give plan.pdf bob").expect(0);
@@ -47,7 +47,7 @@ fn a_recorded_letter_cannot_be_opened_after_three_months() {
 
 // docs: MESSAGES#encrypted-messages
 #[test]
-fn from_an_encrypted_bucket_into_encrypted_messages() {
+fn campaign_from_an_encrypted_bucket_into_encrypted_messages() {
     let Some(bob) = TestRoot::with_fuse() else { return };
     let encrypted = |root: &TestRoot, name: &str| {
         shell(root, &format!("echo horse >pass; wizefs node; wizefs create {name} --encrypt --passfile pass"))

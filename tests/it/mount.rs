@@ -79,7 +79,7 @@ fn a_busy_folder_is_named_refused_and_can_be_detached() {
 }
 
 #[test]
-fn a_folder_that_is_mounted_elsewhere_too_is_detached_and_served_there() {
+fn a_folder_that_is_mounted_elsewhere_too_is_detached_and_served_there_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     if !rustix::process::geteuid().is_root() {
         eprintln!("SKIPPED: only root may make a bind mount");

@@ -50,7 +50,7 @@ fn unmount() {
 }
 
 #[test]
-fn lazy_unmount() {
+fn campaign_lazy_unmount() {
     end_each_kind("up; begin; wizefs unmount s --lazy; is_locked; wizefs sync; finish");
 }
 
@@ -65,7 +65,7 @@ fn lazy_fusermount() {
 }
 
 #[test]
-fn signal_to_the_command_that_has_started_the_node() {
+fn campaign_signal_to_the_command_that_has_started_the_node() {
     end_each_kind(
         r#"wizefs stop; "$0" mount s m $options --fg & command=$!
         eventually is_mounted m; wizefs mount other; begin
@@ -74,7 +74,7 @@ fn signal_to_the_command_that_has_started_the_node() {
 }
 
 #[test]
-fn aborted_connection() {
+fn aborted_connection_as_root() {
     if !rustix::process::geteuid().is_root() {
         return eprintln!("SKIPPED, only root can force an unmount");
     }
@@ -91,7 +91,7 @@ const SCANNER: &str = "number=0; refused=0; touch saved
 
 // docs: CLUSTER#when-machines-are-lost
 #[test]
-fn a_takeover_and_its_return_switch_the_running_mount() {
+fn campaign_a_takeover_and_its_return_switch_the_running_mount() {
     for (kind, create) in KINDS {
         let Some(_) = TestRoot::with_fuse() else { return };
         let roots = machines(&["office", "lab"]);
@@ -133,7 +133,7 @@ fn stop_completes_an_archive_inside_another_bucket() {
 
 // docs: SEMANTICS#locks
 #[test]
-fn a_file_has_writers_in_only_one_mount() {
+fn campaign_a_file_has_writers_in_only_one_mount() {
     end_each_kind(
         "up; begin; wizefs unmount s --lazy; up
         [ $kind = zip ] || { grep one m/new; never 1 cp old m/new; cp old m/other; }

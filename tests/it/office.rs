@@ -59,7 +59,7 @@ impl Drop for Samba {
 }
 
 #[test]
-fn the_manual_sets_up_a_server_for_people_a_scanner_and_an_auditor() {
+fn campaign_the_manual_sets_up_a_server_for_people_a_scanner_and_an_auditor_as_root() {
     if !rustix::process::geteuid().is_root() {
         return eprintln!("SKIPPED, this test needs root");
     }

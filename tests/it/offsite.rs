@@ -66,7 +66,7 @@ const RECORD: &str = "record() {
 
 // docs: OFFSITE#rescue, OFFSITE#what-the-store-has, OFFSITE#erasing
 #[test]
-fn a_root_with_all_kinds_of_buckets_an_erasure_and_a_rotation_burns_and_comes_back() {
+fn campaign_a_root_with_all_kinds_of_buckets_an_erasure_and_a_rotation_burns_and_comes_back() {
     let Some(root) = TestRoot::with_fuse() else { return };
     root.shell(&format!(
         "{DECRYPTED}; {RECORD}
@@ -274,18 +274,18 @@ fn many_files_with_shared_contents_come_back_into_a_write_protected_folder() {
 
 // docs: OFFSITE#when-it-is-sent
 #[test]
-fn a_kill_at_each_step_of_a_round_leaves_a_store_that_can_be_rescued() {
+fn campaign_a_kill_at_each_step_of_a_round_leaves_a_store_that_can_be_rescued() {
     kill_each_round("");
 }
 
 #[test]
-fn a_kill_at_each_step_of_a_base_that_drops_packs_leaves_a_store_that_can_be_rescued() {
+fn campaign_a_kill_at_each_step_of_a_base_that_drops_packs_leaves_a_store_that_can_be_rescued() {
     kill_each_round("wizefs wallet new w$n; wizefs bucket versions docs present --yes");
 }
 
 // docs: OFFSITE#rescue
 #[test]
-fn a_rescue_continues_after_a_kill_at_any_step_and_nothing_else_opens_its_root() {
+fn campaign_a_rescue_continues_after_a_kill_at_any_step_and_nothing_else_opens_its_root() {
     let old = with_store();
     old.shell(
         "mkdir papers; seq 100000 > papers/b; wizefs create more --from papers; wizefs sync --offsite; rm -r papers",

@@ -46,7 +46,7 @@ fn shell(root: &TestRoot, bucket: &str, script: &str) -> String {
 
 // docs: CLUSTER#old-copies-of-a-root
 #[test]
-fn machines_that_are_set_back_one_after_the_other_get_what_they_lack() {
+fn campaign_machines_that_are_set_back_one_after_the_other_get_what_they_lack() {
     let roots = machines(&NAMES);
     let (all, mut finals) = (roots.iter().collect::<Vec<_>>(), Finals::default());
     expect_votes(all[0], 3);
@@ -74,7 +74,7 @@ fn machines_that_are_set_back_one_after_the_other_get_what_they_lack() {
 }
 
 #[test]
-fn a_home_that_is_set_back_changes_nothing_until_buckets_of_all_kinds_are_up_to_date() {
+fn campaign_a_home_that_is_set_back_changes_nothing_until_buckets_of_all_kinds_are_up_to_date() {
     const BUCKETS: [(&str, &str); 3] = [("docs", ""), ("notes.zip", ""), ("safe", " --passfile pass")];
     let Some(office) = TestRoot::with_fuse() else { return };
     let roots = joined(vec![office, TestRoot::new(), TestRoot::new()], &NAMES);
@@ -122,7 +122,7 @@ fn a_home_that_is_set_back_changes_nothing_until_buckets_of_all_kinds_are_up_to_
 }
 
 #[test]
-fn a_change_that_was_made_before_a_restored_disk_was_noticed_is_stored_aside() {
+fn campaign_a_change_that_was_made_before_a_restored_disk_was_noticed_is_stored_aside() {
     let roots = machines(&NAMES);
     let (office, all) = (&roots[0], roots.iter().collect::<Vec<_>>());
     expect_votes(office, 3);
@@ -170,7 +170,7 @@ fn a_bucket_without_copies_keeps_its_old_files_when_its_home_is_set_back() {
 }
 
 #[test]
-fn an_old_copy_does_not_help_to_forget_what_was_final() {
+fn campaign_an_old_copy_does_not_help_to_forget_what_was_final() {
     let roots = machines(&NAMES);
     let (all, mut finals) = (roots.iter().collect::<Vec<_>>(), Finals::default());
     expect_votes(all[0], 3);
@@ -200,7 +200,7 @@ fn an_old_copy_does_not_help_to_forget_what_was_final() {
 }
 
 #[test]
-fn two_running_copies_of_one_root_do_not_harm_the_others() {
+fn campaign_two_running_copies_of_one_root_do_not_harm_the_others() {
     let roots = machines(&NAMES);
     let (all, mut finals) = (roots.iter().collect::<Vec<_>>(), Finals::default());
     expect_votes(all[0], 3);
@@ -223,7 +223,7 @@ fn two_running_copies_of_one_root_do_not_harm_the_others() {
 }
 
 #[test]
-fn all_roots_may_move_to_new_disks_and_some_of_them_may_be_old() {
+fn campaign_all_roots_may_move_to_new_disks_and_some_of_them_may_be_old() {
     let roots = machines(&NAMES);
     let (all, mut finals) = (roots.iter().collect::<Vec<_>>(), Finals::default());
     expect_votes(all[0], 3);

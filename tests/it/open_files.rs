@@ -35,7 +35,7 @@ fn a_machine_that_has_not_heard_of_a_bucket_yet_is_not_called_unreachable() {
 
 // docs: CLUSTER#files-that-stay-open
 #[test]
-fn an_idle_open_database_comes_back_from_a_copy() {
+fn campaign_an_idle_open_database_comes_back_from_a_copy() {
     let Some(roots) = machines(&["office", "lab"]) else { return };
     roots[0].run("create docs --mount").expect(0);
     let script = "import sqlite3, sys
@@ -67,7 +67,7 @@ print(flush=True); sys.stdin.read()";
 
 // docs: CLUSTER#files-that-stay-open
 #[test]
-fn a_log_that_has_grown_is_copied_up_to_its_recorded_length() {
+fn campaign_a_log_that_has_grown_is_copied_up_to_its_recorded_length() {
     let Some(roots) = machines(&["office", "lab"]) else { return };
     let (office, lab) = (&roots[0], &roots[1]);
     fs::write(office.outside().join("pass"), "correct horse battery staple\n").unwrap();

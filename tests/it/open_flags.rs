@@ -185,7 +185,7 @@ fn a_read_only_mount_reads_and_refuses_every_change() {
 
 // docs: SEMANTICS#users
 #[test]
-fn root_may_all_but_run_what_is_no_program() {
+fn root_may_all_but_run_what_is_no_program_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     if !rustix::process::geteuid().is_root() {
         eprintln!("SKIPPED, about root");
@@ -278,7 +278,7 @@ impl Drop for Fixed {
 
 // docs: SEMANTICS#opening-files
 #[test]
-fn what_may_only_be_appended_to_or_not_be_changed_is_so_in_the_mount() {
+fn what_may_only_be_appended_to_or_not_be_changed_is_so_in_the_mount_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let folder = root.outside().join("folder");
     fs::create_dir(&folder).unwrap();

@@ -104,7 +104,7 @@ fn unresolved(document: &serde_json::Value, at: &serde_json::Value) -> Vec<Strin
     }
 }
 
-/// The path where `start.sh test` installs schemathesis.
+/// The path where `start.sh campaigns` installs schemathesis.
 fn schemathesis() -> Option<PathBuf> {
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent()?;
     let program = target.join("tools/schemathesis/bin/schemathesis");
@@ -120,7 +120,7 @@ const EXAMPLES: u64 = 5;
 
 // docs: SECURITY#limits-of-the-services
 #[test]
-fn schemathesis_finds_no_failure_of_the_server() {
+fn campaign_schemathesis_finds_no_failure_of_the_server() {
     let Some(program) = schemathesis() else { return };
     let Some(root) = TestRoot::with_fuse() else { return };
     let rest = Service::start(root);

@@ -28,7 +28,7 @@ fn in_each_kind(script: &str) {
 
 // docs: SEMANTICS#permission-bits-of-the-owner
 #[test]
-fn a_write_protected_bucket_is_mounted_again_and_deleted_whole() {
+fn campaign_a_write_protected_bucket_is_mounted_again_and_deleted_whole() {
     in_each_kind(
         "mkdir -p m/d/e; echo one >m/d/e/a; chmod -R a-w m
         again --read-only; [ $(cat m/d/e/a) = one ]

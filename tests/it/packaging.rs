@@ -68,7 +68,7 @@ fn the_helper_of_mount_mounts_as_fstab_says() {
 /// mount(8) searches only /sbin for helpers, so this test gives it a view of the machine with one there.
 // docs: OPERATIONS#fstab
 #[test]
-fn mount_finds_the_helper_for_a_line_of_fstab() {
+fn mount_finds_the_helper_for_a_line_of_fstab_as_root() {
     if !rustix::process::geteuid().is_root() {
         eprintln!("SKIPPED, this test needs root");
         return;
@@ -145,7 +145,7 @@ fn the_program_needs_only_the_libraries_of_a_bare_image() {
 
 // docs: OPERATIONS#installing
 #[test]
-fn the_package_holds_a_program_that_works() {
+fn campaign_the_package_holds_a_program_that_works_as_both() {
     if Command::new("dpkg-shlibdeps").arg("--version").output().is_err() {
         eprintln!("SKIPPED, this test needs dpkg-dev");
         return;

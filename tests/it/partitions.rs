@@ -84,7 +84,7 @@ fn joined(networks: &[Network]) -> Vec<TestRoot> {
 }
 
 #[test]
-fn connections_that_work_in_one_direction_stop_nobody() {
+fn connections_that_work_in_one_direction_stop_nobody_as_root() {
     let Some((_switch, networks)) = connected() else { return };
     let roots = joined(&networks);
     let (all, mut finals) = (roots.iter().collect::<Vec<_>>(), Finals::default());

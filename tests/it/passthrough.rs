@@ -35,7 +35,7 @@ fn recorded(root: &TestRoot, path: &str) -> serde_json::Value {
 
 // docs: SEMANTICS#direct-reads-and-writes
 #[test]
-fn an_open_file_is_read_and_written_while_the_node_stands_still() {
+fn an_open_file_is_read_and_written_while_the_node_stands_still_as_root() {
     let Some((root, mount)) = mounted("") else { return };
     let path = mount.join("file");
     let mut file = OpenOptions::new().read(true).write(true).create_new(true).open(&path).unwrap();
@@ -63,7 +63,7 @@ fn an_open_file_is_read_and_written_while_the_node_stands_still() {
 }
 
 #[test]
-fn one_file_is_opened_in_every_way_at_once() {
+fn one_file_is_opened_in_every_way_at_once_as_root() {
     let Some((root, mount)) = mounted("") else { return };
     let path = mount.join("file");
     fs::write(&path, [1; 8192]).unwrap();
@@ -115,7 +115,7 @@ fn one_file_is_opened_in_every_way_at_once() {
 }
 
 #[test]
-fn what_a_sync_right_after_close_finds_is_not_open() {
+fn campaign_what_a_sync_right_after_close_finds_is_not_open_as_root() {
     let Some((root, mount)) = mounted("") else { return };
     for round in 0..100 {
         fs::write(mount.join("file"), format!("{round}")).unwrap();
@@ -132,7 +132,7 @@ fn what_a_sync_right_after_close_finds_is_not_open() {
 }
 
 #[test]
-fn a_duplicate_that_writes_after_a_recorded_close_is_recorded_too() {
+fn a_duplicate_that_writes_after_a_recorded_close_is_recorded_too_as_root() {
     let Some((root, mount)) = mounted("--durability close") else { return };
     let mut file = File::create(mount.join("file")).unwrap();
     let mut duplicate = file.try_clone().unwrap();
@@ -148,7 +148,7 @@ fn a_duplicate_that_writes_after_a_recorded_close_is_recorded_too() {
 }
 
 #[test]
-fn a_writer_that_outlives_the_node_is_waited_for_and_recorded() {
+fn a_writer_that_outlives_the_node_is_waited_for_and_recorded_as_root() {
     let Some((root, mount)) = mounted("") else { return };
     fs::write(mount.join("other"), b"x").unwrap();
     let file = File::create(mount.join("file")).unwrap();
@@ -171,7 +171,7 @@ fn a_writer_that_outlives_the_node_is_waited_for_and_recorded() {
 
 // docs: SEMANTICS#caches
 #[test]
-fn what_comes_by_other_ways_is_seen_in_the_mount_at_once() {
+fn what_comes_by_other_ways_is_seen_in_the_mount_at_once_as_root() {
     let Some((root, mount)) = mounted("") else { return };
     let (file, dir) = (root.outside().join("file"), mount.join("dir"));
     for round in 0..20 {
@@ -202,7 +202,7 @@ fn what_comes_by_other_ways_is_seen_in_the_mount_at_once() {
 
 // docs: SEMANTICS#direct-reads-and-writes
 #[test]
-fn times_of_a_file_written_through_a_mapping_are_true_once_it_is_recorded() {
+fn times_of_a_file_written_through_a_mapping_are_true_once_it_is_recorded_as_root() {
     let Some((root, mount)) = mounted("") else { return };
     let path = mount.join("mapped");
     fs::write(&path, [0; 4096]).unwrap();
@@ -226,7 +226,7 @@ fn times_of_a_file_written_through_a_mapping_are_true_once_it_is_recorded() {
 
 // docs: SEMANTICS#direct-reads-and-writes
 #[test]
-fn a_writer_without_privilege_takes_the_set_id_bits_away() {
+fn a_writer_without_privilege_takes_the_set_id_bits_away_as_root() {
     let Some((root, mount)) = mounted("--allow-other") else { return };
     let path = mount.join("tool");
     // The other user must be able to reach the mount.
@@ -248,7 +248,7 @@ fn a_writer_without_privilege_takes_the_set_id_bits_away() {
 
 // docs: SEMANTICS#direct-reads-and-writes
 #[test]
-fn set_id_bits_that_a_writer_took_away_are_not_shown_once_it_is_recorded() {
+fn set_id_bits_that_a_writer_took_away_are_not_shown_once_it_is_recorded_as_root() {
     let Some((root, _)) = mounted("") else { return };
     // Where other programs may change permission bits, every write removes these bits, even by root.
     let folder = root.outside().join("work");
@@ -269,7 +269,7 @@ fn set_id_bits_that_a_writer_took_away_are_not_shown_once_it_is_recorded() {
 
 // docs: SEMANTICS#opening-files
 #[test]
-fn who_opened_past_the_cache_may_go_on_through_it() {
+fn who_opened_past_the_cache_may_go_on_through_it_as_root() {
     let Some((root, mount)) = mounted("") else { return };
     // The length is not a multiple of the block size. dd(1) writes the rest after an fcntl(2) that the backing does not notice.
     let content: Vec<u8> = (0..300_001).map(|i| (i / 7) as u8).collect();

@@ -89,7 +89,7 @@ fn check(id: u32, folder: &Path, script: &str, expected: &str) {
 }
 
 #[test]
-fn root_is_told_whose_root_folder_it_works_in() {
+fn root_is_told_whose_root_folder_it_works_in_as_root() {
     let Some((root, _)) = root_for_all() else { return };
     assert_eq!(root.run("list").expect(0).stderr, "");
     std::os::unix::fs::chown(root.path(""), Some(NOBODY), None).unwrap();
@@ -104,7 +104,7 @@ fn root_is_told_whose_root_folder_it_works_in() {
 
 // docs: SEMANTICS#users
 #[test]
-fn others_are_kept_out_unless_they_are_let_in() {
+fn others_are_kept_out_unless_they_are_let_in_as_root() {
     let Some((root, mount)) = root_for_all() else { return };
     root.run("mount docs m").expect(0);
     open(&mount, 0o777);
@@ -122,7 +122,7 @@ fn others_are_kept_out_unless_they_are_let_in() {
 
 // docs: SEMANTICS#users
 #[test]
-fn permission_bits_are_kept_by_the_kernel_for_every_user() {
+fn permission_bits_are_kept_by_the_kernel_for_every_user_as_root() {
     let Some((root, mount)) = root_for_all() else { return };
     root.run("mount docs m --allow-other").expect(0);
     for (name, mode) in [("all", 0o777), ("sticky", 0o1777), ("roots", 0o755), ("closed", 0o700)] {
@@ -165,7 +165,7 @@ fn permission_bits_are_kept_by_the_kernel_for_every_user() {
 
 // docs: SEMANTICS#users
 #[test]
-fn access_control_lists_are_kept_inherited_and_obeyed() {
+fn access_control_lists_are_kept_inherited_and_obeyed_as_root() {
     let Some((root, mount)) = root_for_all() else { return };
     root.run("mount docs m --allow-other").expect(0);
     if !run_as(0, &mount, "cd \"$D\" && touch probe && setfacl -m u:nobody:r probe && rm probe").stderr.is_empty() {

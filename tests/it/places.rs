@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-/// The program under test. The full run compiles the tests unoptimised, and names the optimised program in `WIZEFS_BIN`.
+/// The program under test. `WIZEFS_BIN` can name another one than cargo has built with the tests.
 pub(crate) fn wizefs_bin() -> &'static str {
     static CHOSEN: LazyLock<Option<String>> =
         LazyLock::new(|| std::env::var_os("WIZEFS_BIN").map(|path| path.into_string().unwrap()));

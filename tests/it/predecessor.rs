@@ -35,7 +35,7 @@ const MISTAKES: [(&str, &[&str]); 40] = [
         "the archive is deleted before it is written again",
         &[
             "zip/tests/it/archive/kills.rs a_kill_leaves_a_whole_archive_with_every_commit_that_returned",
-            "tests/it/lz.rs kills_under_load_lose_nothing_and_leave_whole_archives",
+            "tests/it/lz.rs campaign_kills_under_load_lose_nothing_and_leave_whole_archives",
         ],
     ),
     (
@@ -66,7 +66,7 @@ const MISTAKES: [(&str, &[&str]); 40] = [
     (
         "empty content over gRPC or REST is a file of the server's",
         &[
-            "tests/it/grpc.rs a_stock_client_learns_and_uses_every_call",
+            "tests/it/grpc.rs campaign_a_stock_client_learns_and_uses_every_call",
             "tests/it/predecessor.rs an_empty_upload_is_an_empty_file",
         ],
     ),
@@ -80,7 +80,10 @@ const MISTAKES: [(&str, &[&str]); 40] = [
             "ledger/src/chain/tests/coins.rs two_spenders_at_once_never_both_succeed",
         ],
     ),
-    ("blocks are not checked", &["tests/it/integrity.rs each_kind_of_damage_is_named_beside_a_node_that_serves"]),
+    (
+        "blocks are not checked",
+        &["tests/it/integrity.rs campaign_each_kind_of_damage_is_named_beside_a_node_that_serves"],
+    ),
     (
         "the stamp is not checked",
         &["ledger/src/fsck/tests.rs a_block_without_its_stamp_is_named_also_when_its_signature_holds"],
@@ -124,11 +127,14 @@ const MISTAKES: [(&str, &[&str]); 40] = [
     ("altered ciphertext is not noticed", &["ledger/src/wallet.rs a_sealed_wallet_opens_with_its_passphrase_alone"]),
     (
         "a private key is sent to a server",
-        &["tests/it/coins.rs keys_are_protected_and_can_be_moved", "tests/it/predecessor.rs a_node_reaches_for_nobody"],
+        &[
+            "tests/it/coins.rs campaign_keys_are_protected_and_can_be_moved",
+            "tests/it/predecessor.rs a_node_reaches_for_nobody",
+        ],
     ),
     (
         "what is read, changed and written back loses what others wrote",
-        &["tests/it/uploads.rs a_thousand_puts_at_once_are_all_on_the_ledger"],
+        &["tests/it/uploads.rs campaign_a_thousand_puts_at_once_are_all_on_the_ledger"],
     ),
     (
         "a file whose bytes are lost in one place is handed out",

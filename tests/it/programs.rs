@@ -215,7 +215,7 @@ fn two_processes_append_to_one_file() {
 
 /// A mapping outlives its descriptor. What is written through it must not be missed, and the file must not be hashed before.
 #[test]
-fn a_mapping_is_a_writer_after_close() {
+fn campaign_a_mapping_is_a_writer_after_close() {
     let Some((root, mount)) = mounted(&["python3"]) else { return };
     let script = r#"
 import mmap, os, sys
@@ -329,7 +329,7 @@ fn files_without_a_name_live_on_and_are_not_recorded() {
 }
 
 #[test]
-fn what_a_program_asks_of_a_file_system_is_answered() {
+fn campaign_what_a_program_asks_of_a_file_system_is_answered() {
     let Some((root, mount)) = mounted(&[]) else { return };
     let (there, here) = (rustix::fs::statvfs(&mount).unwrap(), rustix::fs::statvfs(root.outside()).unwrap());
     assert_eq!((there.f_blocks * there.f_frsize, there.f_namemax), (here.f_blocks * here.f_frsize, here.f_namemax));

@@ -98,7 +98,7 @@ fn a_version_comes_back_under_the_present_name() {
 }
 
 #[test]
-fn many_files_that_were_overwritten_and_renamed_come_back_with_one_command() {
+fn campaign_many_files_that_were_overwritten_and_renamed_come_back_with_one_command() {
     let Some(root) = mounted("") else { return };
     let ran = script(
         &root,
@@ -316,7 +316,7 @@ fn damaged_packs_neither_give_wrong_bytes_nor_count_as_a_copy() {
 }
 
 #[test]
-fn a_file_that_is_being_written_stays() {
+fn campaign_a_file_that_is_being_written_stays() {
     let Some(root) = mounted("--from tree") else { return };
     script(
         &root,
@@ -410,7 +410,7 @@ fn archives_get_their_files_without_a_mount_unless_they_are_read_only() {
 }
 
 #[test]
-fn a_restore_that_was_killed_can_be_continued_and_undone() {
+fn campaign_a_restore_that_was_killed_can_be_continued_and_undone() {
     let Some(root) = mounted("") else { return };
     let files = "set +x; for f in {1000..1900}; do echo $1 $f > m/$f; done; state m > $1; block > $1.block";
     script(&root, &format!("fill() {{ {files}; }}; fill first; fill second"));

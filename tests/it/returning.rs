@@ -109,7 +109,7 @@ fn a_restored_home_does_not_recover_and_gets_the_newer_files_when_it_joins_again
 
 // docs: CLUSTER#old-copies-of-a-root
 #[test]
-fn a_restored_home_repeats_its_deletions_erasures_and_settings() {
+fn campaign_a_restored_home_repeats_its_deletions_erasures_and_settings() {
     let [office, _lab, _vault] = &named(["office", "lab", "vault"]);
     office.shell(
         r#"for b in docs gone; do wizefs create $b; echo Qz7-secret | wizefs put - $b/a; done; wizefs remove a docs

@@ -200,7 +200,7 @@ fn a_new_copy_fetches_the_old_versions_from_another_copy_while_the_home_is_away(
 }
 
 #[test]
-fn nothing_is_erased_while_a_hold_may_be_unknown_and_a_held_bucket_survives_force() {
+fn campaign_nothing_is_erased_while_a_hold_may_be_unknown_and_a_held_bucket_survives_force() {
     let [office, lab] = &named(["office", "lab"]);
     lab.shell(
         "wizefs create docs --versions off; echo evidence | wizefs put - docs/a; wizefs sync --copies 2; wizefs stop",

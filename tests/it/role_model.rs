@@ -205,7 +205,7 @@ fn random_changes_of_role_lose_nothing_and_leak_nothing() {
 }
 
 #[test]
-fn the_same_holds_under_stake_and_nobody_is_slashed() {
+fn campaign_the_same_holds_under_stake_and_nobody_is_slashed() {
     let Some(_) = TestRoot::with_fuse() else { return };
     let roots = Consortium::new().roots;
     roots[0].shell("for node in lab vault court; do wizefs send default $node 2000; done");

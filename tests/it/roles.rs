@@ -48,7 +48,7 @@ fn each_webdav_method_needs_its_role_in_each_bucket() {
 }
 
 #[test]
-fn each_rpc_needs_its_role_in_each_bucket() {
+fn campaign_each_rpc_needs_its_role_in_each_bucket() {
     let Some(python) = python() else { return };
     let rest = office();
     let address = rest.root.run("status --json").json()["node"]["grpc"].clone();
@@ -91,7 +91,7 @@ fn a_request_for_another_home_keeps_its_limits() {
 }
 
 #[test]
-fn uploads_belong_to_their_account_and_follow_the_default_acl() {
+fn uploads_belong_to_their_account_and_follow_the_default_acl_as_root() {
     if !rustix::process::geteuid().is_root() {
         return eprintln!("SKIPPED, only root can give files away");
     }

@@ -14,7 +14,7 @@ fn wallet(root: &TestRoot, name: &str) -> Value {
 
 // docs: SECURITY#a-new-key-for-a-wallet
 #[test]
-fn a_wallet_keeps_its_address_passphrase_coins_and_tokens_and_the_old_key_has_none() {
+fn campaign_a_wallet_keeps_its_address_passphrase_coins_and_tokens_and_the_old_key_has_none() {
     let root = TestRoot::new();
     mint_photo(&root);
     for line in ["node", "wallet new bob --passfile pass", "send default bob 5", "token give photo.jpg bob"] {

@@ -76,7 +76,7 @@ fn age_opens_what_is_shared_and_the_other_way() {
 }
 
 #[test]
-fn a_passphrase_works_with_age_in_both_directions() {
+fn campaign_a_passphrase_works_with_age_in_both_directions() {
     let root = with_plan(TestRoot::new());
     fs::write(root.outside().join("pass"), "\u{feff}gru\u{308}n\r\n").unwrap();
     assert!(root.run_long("share docs/plan.pdf --passphrase --passfile pass").expect(0).stderr.contains("exactly so"));
@@ -90,7 +90,7 @@ fn a_passphrase_works_with_age_in_both_directions() {
 
 // docs: MESSAGES#people-without-wizefs, MESSAGES#limits
 #[test]
-fn a_folder_for_a_passphrase_is_one_archive_and_needs_few_descriptors() {
+fn campaign_a_folder_for_a_passphrase_is_one_archive_and_needs_few_descriptors() {
     TestRoot::new().shell(
         "mkdir -p plans/sub; for n in $(seq 300); do echo $n > plans/sub/ä$n; done; noise 1M > plans/big
         touch -d 2019-03-04 plans/big; mkdir all; cp -a plans all; wizefs create docs --from all
@@ -139,7 +139,7 @@ fn a_token_does_not_go_silently_to_a_contact_with_another_chain() {
 
 /// The vectors of C2SP's CCTV come with the crate age.
 #[test]
-fn the_vectors_of_age_open_or_fail_as_they_should() {
+fn campaign_the_vectors_of_age_open_or_fail_as_they_should() {
     let root = TestRoot::new();
     let mut cargo = Command::new(env!("CARGO"));
     let found = cargo.args(["metadata", "--format-version=1", "--offline", "--filter-platform=host-tuple"]).output();

@@ -299,7 +299,7 @@ fn pages(folder: &Path, count: usize, version: &str) {
 }
 
 #[test]
-fn readers_never_get_half_a_page() {
+fn campaign_readers_never_get_half_a_page() {
     const PAGES: usize = 1_000;
     let root = TestRoot::new();
     let site = root.outside().join("site");
@@ -334,7 +334,7 @@ fn readers_never_get_half_a_page() {
 }
 
 #[test]
-fn a_full_disk_leaves_whole_pages_and_the_next_publish_completes_them() {
+fn a_full_disk_leaves_whole_pages_and_the_next_publish_completes_them_as_root() {
     let root = TestRoot::new();
     let Some(()) = disk(&root.path(""), 160) else { return };
     let site = root.outside().join("site");
@@ -423,7 +423,7 @@ fn a_form_replaces_a_site_only_when_all_of_it_is_good() {
 }
 
 #[test]
-fn publish_names_what_will_not_work() {
+fn campaign_publish_names_what_will_not_work() {
     let root = TestRoot::new();
     let page =
         "<script src=https://cdn.example/a.js></script><img src=/lab/a.png><img src=/a.png><a href=https://b.example/>";

@@ -77,7 +77,7 @@ fn a_file_that_cannot_be_captured_is_named() {
 }
 
 #[test]
-fn a_writer_that_joins_a_passthrough_reader_is_seen() {
+fn campaign_a_writer_that_joins_a_passthrough_reader_is_seen() {
     run(
         PLAIN,
         r#"head -c 3000000 /dev/zero > m/f; take; exec 8< m/f
@@ -95,7 +95,7 @@ for n in itertools.count(1):
 }
 
 #[test]
-fn one_change_adds_only_a_few_pages_to_the_manifest_of_a_large_folder() {
+fn campaign_one_change_adds_only_a_few_pages_to_the_manifest_of_a_large_folder() {
     run(
         PLAIN,
         r#"size() { find root/versions -type f -exec cat {} + | wc -c; }

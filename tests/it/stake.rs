@@ -152,7 +152,7 @@ fn run_line(root: &TestRoot, folder: &std::path::Path, command: &str, expected: 
 
 // docs: STAKE#the-switch
 #[test]
-fn the_switch_of_the_manual_runs_while_folders_are_copied_into_a_mount() {
+fn campaign_the_switch_of_the_manual_runs_while_folders_are_copied_into_a_mount() {
     let Some(auditor) = TestRoot::with_fuse() else { return };
     let all = Consortium::under_raft();
     let (office, tree) = (&all.roots[0], auditor.outside().join("tree"));

@@ -115,7 +115,7 @@ fn a_home_cannot_take_the_versions_of_a_copy_away() {
 }
 
 #[test]
-fn a_home_cannot_take_the_key_of_old_versions_away() {
+fn campaign_a_home_cannot_take_the_key_of_old_versions_away() {
     let Some(_) = TestRoot::with_fuse() else { return };
     let Consortium { roots } = Consortium::new();
     let (office, lab) = (&roots[0], &roots[1]);
@@ -135,7 +135,7 @@ fn a_home_cannot_take_the_key_of_old_versions_away() {
 }
 
 #[test]
-fn a_folder_with_more_files_than_one_change_may_have_is_removed_all_the_same() {
+fn campaign_a_folder_with_more_files_than_one_change_may_have_is_removed_all_the_same() {
     let Consortium { roots } = Consortium::new();
     let office = &roots[0];
     office.shell(

@@ -41,7 +41,7 @@ fn switch_with_kills(all: &Consortium, random: &mut Random) {
 
 // docs: STAKE#weights
 #[test]
-fn voters_are_killed_during_the_switch_in_turn_and_all_at_once_while_folders_are_copied() {
+fn campaign_voters_are_killed_during_the_switch_in_turn_and_all_at_once_while_folders_are_copied() {
     let Some(outside) = TestRoot::with_fuse() else { return };
     let (mut random, tree) = (Random::new(seed()), outside.outside().join("tree"));
     make_tree(&tree, &mut random);
@@ -93,7 +93,7 @@ fn abstains(root: &TestRoot) -> bool {
 
 // docs: STAKE#when-the-chain-stands-still
 #[test]
-fn a_restored_root_abstains_until_a_newer_block_and_gets_its_files_from_a_reader() {
+fn campaign_a_restored_root_abstains_until_a_newer_block_and_gets_its_files_from_a_reader() {
     let Some(_) = TestRoot::with_fuse() else { return };
     let all = Consortium::new();
     let [office, lab, vault, court] = &all.roots;
@@ -131,7 +131,7 @@ fn a_restored_root_abstains_until_a_newer_block_and_gets_its_files_from_a_reader
 
 // docs: STAKE#when-the-chain-stands-still
 #[test]
-fn a_copy_from_before_a_new_key_returns_with_the_newer_wallets() {
+fn campaign_a_copy_from_before_a_new_key_returns_with_the_newer_wallets() {
     let all = Consortium::new();
     let [office, lab, ..] = &all.roots;
     office.run("create docs").expect(0);
@@ -173,7 +173,7 @@ fn recovering_is_a_fork_that_the_others_do_not_follow() {
 
 // docs: CLUSTER#damaged-files
 #[test]
-fn a_restored_home_that_lacks_files_does_not_count_as_complete() {
+fn campaign_a_restored_home_that_lacks_files_does_not_count_as_complete() {
     let all = Consortium::new();
     let [office, lab, ..] = &all.roots;
     office.run("create docs").expect(0);

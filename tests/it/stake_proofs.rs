@@ -31,7 +31,7 @@ fn checked(root: &TestRoot, checker: &str, words: &str) -> Option<Value> {
 
 // docs: STAKE#proofs
 #[test]
-fn the_first_key_checks_a_proof_that_is_made_alone_after_all_voters_were_replaced() {
+fn campaign_the_first_key_checks_a_proof_that_is_made_alone_after_all_voters_were_replaced() {
     let all = Consortium::new();
     let key = save_keys(&all.roots[0]);
     let mut new = Vec::new();
@@ -211,7 +211,7 @@ fn each_member_has_its_own_witnesses() {
 }
 
 #[test]
-fn the_home_and_its_readers_export_a_folder_with_names_notes_and_times() {
+fn campaign_the_home_and_its_readers_export_a_folder_with_names_notes_and_times() {
     let all = Consortium::new();
     let [_, lab, vault, court] = &all.roots;
     let authority = Authority::start(lab);
@@ -239,7 +239,7 @@ fn the_home_and_its_readers_export_a_folder_with_names_notes_and_times() {
 }
 
 #[test]
-fn the_first_signed_date_outlasts_an_export_a_removal_and_a_recovery() {
+fn campaign_the_first_signed_date_outlasts_an_export_a_removal_and_a_recovery() {
     let all = Consortium::new();
     let [office, lab, vault, court] = &all.roots;
     let first_block = |root: &TestRoot, bucket: &str| {

@@ -98,7 +98,7 @@ fn a_machine_that_joins_refuses_a_chain_whose_rows_are_false() {
 
 // docs: STAKE#requests, STAKE#the-allowance
 #[test]
-fn a_machine_writes_its_own_keys_within_its_allowance() {
+fn campaign_a_machine_writes_its_own_keys_within_its_allowance() {
     let [office, lab, vault, court] = Consortium::new().roots;
     office.run_long("stop").expect(0);
     let service = keys(office);
@@ -135,7 +135,7 @@ fn a_machine_writes_its_own_keys_within_its_allowance() {
 
 // docs: STAKE#weights
 #[test]
-fn a_node_fetches_its_coins_after_21_days() {
+fn campaign_a_node_fetches_its_coins_after_21_days() {
     let all = Consortium::new();
     let court = &all.roots[3];
     let coins = court.run_long("stake --back --json").expect(0).json()["coins"].as_u64().unwrap();

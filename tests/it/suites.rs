@@ -1,4 +1,4 @@
-//! Runs test suites for file systems that others wrote, in the mount: pjdfstest and fsx. `./start.sh test` installs both.
+//! Runs test suites for file systems that others wrote, in the mount: pjdfstest and fsx. `./start.sh campaigns` installs both.
 //!
 //! `WIZEFS_TEST_FSX` changes the number of fsx operations.
 
@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-/// The program of a suite, from the place where `./start.sh test` installs it, or from the path. None, with a message, if it is
+/// The program of a suite, from the place where `./start.sh campaigns` installs it, or from the path. None, with a message, if it is
 /// missing and not required.
 pub(crate) fn suite(name: &str) -> Option<PathBuf> {
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent()?;
@@ -21,8 +21,8 @@ pub(crate) fn suite(name: &str) -> Option<PathBuf> {
     let found = folders.find_map(|folder| Some(folder.join(name)).filter(|path| path.is_file()));
     if found.is_none() {
         let required = std::env::var("WIZEFS_REQUIRE_FUSE").is_ok_and(|value| value == "1");
-        assert!(!required, "{name} is required: ./start.sh test installs it");
-        eprintln!("SKIPPED, this test needs {name}, which ./start.sh test installs");
+        assert!(!required, "{name} is required: ./start.sh campaigns installs it");
+        eprintln!("SKIPPED, this test needs {name}, which ./start.sh campaigns installs");
     }
     found
 }
@@ -61,7 +61,7 @@ pub(crate) const NOT_ASKED: [&str; 1] = ["link::link_count_max"];
 
 // docs: SEMANTICS#compared-with-the-backing
 #[test]
-fn pjdfstest_passes_in_the_mount_what_it_passes_on_the_plain_disk() {
+fn campaign_pjdfstest_passes_in_the_mount_what_it_passes_on_the_plain_disk_as_root() {
     passes_as_on_the_plain_disk("", "", &NOT_ASKED);
 }
 
@@ -138,7 +138,7 @@ pub(crate) fn fsx(program: &Path, root: &TestRoot, file: &Path, operations: u64,
 
 // docs: SEMANTICS#compared-with-the-backing
 #[test]
-fn fsx_finds_no_difference() {
+fn campaign_fsx_finds_no_difference() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(program) = suite("fsx") else { return };
     let operations = std::env::var("WIZEFS_TEST_FSX").map_or(20_000, |value| value.parse().unwrap());

@@ -87,13 +87,13 @@ const OPERATIONS: [Operation; 8] = [
 
 // docs: PERFORMANCE#why-creating-files-is-slow
 #[test]
-fn an_operation_costs_the_node_few_system_calls() {
+fn an_operation_costs_the_node_few_system_calls_as_root() {
     expect_few_calls("off", &[]);
 }
 
 /// A write is read, made and answered, and its file is closed. The first reader then registers the file for passthrough.
 #[test]
-fn snapshots_add_only_the_system_calls_of_writes() {
+fn snapshots_add_only_the_system_calls_of_writes_as_root() {
     expect_few_calls("on", &[("create, write, close", 4), ("open, read, close", 1)]);
 }
 
@@ -146,7 +146,7 @@ fn expect_few_calls(versions: &str, added: &[(&str, usize)]) {
 /// A node that read the directory again for each request of the kernel would need quadratic time.
 // docs: SEMANTICS#listings-and-inode-numbers
 #[test]
-fn a_listing_reads_each_name_of_the_backing_once() {
+fn a_listing_reads_each_name_of_the_backing_once_as_root() {
     const NAMES: usize = 5_000;
     let Some(root) = TestRoot::with_fuse() else { return };
     if Command::new("strace").arg("-V").output().is_err() || !rustix::process::geteuid().is_root() {

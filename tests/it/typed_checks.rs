@@ -32,7 +32,7 @@ echo "= token $?"
 "#;
 
 #[test]
-fn sites_and_tokens_pass_the_checks_of_a_stranger() {
+fn sites_and_tokens_pass_the_checks_of_a_stranger_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let network = match Network::new() {
         Ok(network) => network,

@@ -126,17 +126,17 @@ fn update_four(is_staked: bool) {
 }
 
 #[test]
-fn a_raft_cluster_of_the_last_release_is_updated_under_load() {
+fn soak_a_raft_cluster_of_the_last_release_is_updated_under_load() {
     update_four(false);
 }
 
 #[test]
-fn voters_of_the_last_release_are_updated_under_load() {
+fn soak_voters_of_the_last_release_are_updated_under_load() {
     update_four(true);
 }
 
 #[test]
-fn versions_that_the_last_release_has_dropped_after_a_hand_are_no_longer_counted() {
+fn soak_versions_that_the_last_release_has_dropped_after_a_hand_are_no_longer_counted() {
     let Some((old, _)) = programs("e8cf72c") else { return };
     let roots = four_machines(&old, true);
     let annex = TestRoot::new();
@@ -178,7 +178,7 @@ fn versions_that_the_last_release_has_dropped_after_a_hand_are_no_longer_counted
 }
 
 #[test]
-fn a_cluster_is_updated_machine_by_machine_under_load_and_the_released_program_then_changes_no_row() {
+fn soak_a_cluster_is_updated_machine_by_machine_under_load_and_the_released_program_then_changes_no_row() {
     let Some((old, new)) = programs("078c19e") else { return };
     let roots = NAMES.map(|_| TestRoot::new());
     for at in 1..3 {
@@ -231,7 +231,7 @@ fn a_cluster_is_updated_machine_by_machine_under_load_and_the_released_program_t
 }
 
 #[test]
-fn hand_does_not_vouch_for_a_stuck_node_of_the_released_program() {
+fn soak_hand_does_not_vouch_for_a_stuck_node_of_the_released_program() {
     let Some((old, new)) = programs("078c19e") else { return };
     let [office, lab] = [TestRoot::new(), TestRoot::new()];
     join((&new, &office), (&old, &lab), "lab").expect(0);
@@ -243,7 +243,7 @@ fn hand_does_not_vouch_for_a_stuck_node_of_the_released_program() {
 }
 
 #[test]
-fn the_released_program_joins_a_new_chain_and_the_rules_wait_for_it() {
+fn soak_the_released_program_joins_a_new_chain_and_the_rules_wait_for_it() {
     let Some((old, new)) = programs("078c19e") else { return };
     let [office, lab] = [TestRoot::new(), TestRoot::new()];
     join((&new, &office), (&old, &lab), "lab").expect(0);

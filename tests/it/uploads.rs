@@ -70,7 +70,7 @@ fn expect_all(root: &TestRoot, confirmed: &[usize]) {
 }
 
 #[test]
-fn a_thousand_puts_at_once_are_all_on_the_ledger() {
+fn campaign_a_thousand_puts_at_once_are_all_on_the_ledger() {
     let rest = Service::start(TestRoot::new());
     rest.root.run("create docs").expect(0);
     let confirmed = store_all(&rest, &Vec::from_iter(0..FILES), |_| ());
@@ -79,7 +79,7 @@ fn a_thousand_puts_at_once_are_all_on_the_ledger() {
 }
 
 #[test]
-fn a_thousand_puts_survive_a_kill_in_their_middle() {
+fn campaign_a_thousand_puts_survive_a_kill_in_their_middle() {
     let rest = Service::start(TestRoot::new());
     rest.root.run("create docs").expect(0);
     let mut confirmed = store_all(&rest, &Vec::from_iter(0..FILES), |count| {
@@ -175,7 +175,7 @@ pub(crate) fn most_memory(root: &TestRoot) -> u64 {
 
 // docs: SECURITY#limits-of-the-services
 #[test]
-fn long_texts_in_json_stream_in_little_memory() {
+fn campaign_long_texts_in_json_stream_in_little_memory() {
     let rest = Service::start(TestRoot::new());
     rest.root.run("create docs").expect(0);
     let line = "one line of ä text\n";
@@ -293,7 +293,7 @@ fn a_client_that_waits_to_be_asked_is_refused_without_sending_anything() {
 /// An example is a client that sends a file for hours, such as `tail -f FILE | wizefs put - docs/FILE`.
 // docs: SECURITY#downloads-and-uploads
 #[test]
-fn an_upload_that_does_not_end_keeps_nobody_from_the_node() {
+fn campaign_an_upload_that_does_not_end_keeps_nobody_from_the_node() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let rest = Service::start(root);
     for bucket in ["docs", "archive.zip", "other"] {

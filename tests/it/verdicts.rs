@@ -76,7 +76,7 @@ fn the_first_put_begins_an_unbroken_run_of_the_same_content() {
 }
 
 #[test]
-fn an_open_file_has_no_proof_and_is_not_said_to_match() {
+fn campaign_an_open_file_has_no_proof_and_is_not_said_to_match() {
     let Some(root) = mounted("") else { return };
     put(&root, "done", "done");
     let mut file = fs::File::create(root.mnt("docs", "run.csv")).unwrap();

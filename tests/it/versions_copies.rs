@@ -245,7 +245,7 @@ fn a_copy_gives_its_files_time_to_arrive_before_it_misses_their_versions() {
 
 // docs: VERSIONS#copies
 #[test]
-fn concurrent_readers_all_get_a_version_that_must_be_fetched() {
+fn campaign_concurrent_readers_all_get_a_version_that_must_be_fetched() {
     let roots = machines(&["office", "lab"]);
     let (office, lab) = (&roots[0], &roots[1]);
     office.shell("wizefs create docs; for file in {1..20}; do echo old $file | wizefs put - docs/$file; done");

@@ -28,7 +28,7 @@ fn encrypted_bytes(root: &TestRoot) -> Vec<u8> {
 
 // docs: VERSIONS#erasing
 #[test]
-fn no_file_of_the_root_has_an_erased_content() {
+fn campaign_no_file_of_the_root_has_an_erased_content() {
     for flags in ["", "--mount --kind lz", "--mount --encrypt --passfile pass"] {
         let Some(root) = TestRoot::with_fuse().map(|_| with_docs("")) else { return };
         root.run(&format!("create b {flags}")).expect(0);
@@ -52,7 +52,7 @@ fn no_file_of_the_root_has_an_erased_content() {
 
 // docs: VERSIONS#erasing
 #[test]
-fn an_erasure_that_is_killed_at_any_step_has_not_begun_or_is_finished_by_the_next_command() {
+fn campaign_an_erasure_that_is_killed_at_any_step_has_not_begun_or_is_finished_by_the_next_command() {
     for (line, leaves_others) in ERASURES {
         let root = with_docs("");
         let mut finished_later = 0;

@@ -153,7 +153,7 @@ fn a_rename_a_copy_and_a_small_change_cost_almost_nothing() {
 
 // docs: VERSIONS#what-is-kept
 #[test]
-fn a_file_that_stays_open_gets_a_version_at_each_sync() {
+fn campaign_a_file_that_stays_open_gets_a_version_at_each_sync() {
     for flags in ["", "--kind lz", "--encrypt --passfile pass"] {
         let Some(root) = mounted_docs(flags) else { return };
         let mut log = File::create(root.mnt("docs", "log")).unwrap();

@@ -202,7 +202,7 @@ fn in_an_encrypted_bucket() {
 
 // docs: VERSIONS#space
 #[test]
-fn a_sweep_that_is_killed_at_any_step_loses_nothing_that_stays() {
+fn campaign_a_sweep_that_is_killed_at_any_step_loses_nothing_that_stays() {
     let root = with_docs("");
     for step in 1.. {
         root.run("bucket versions docs --days 30 --space 64M").expect(0);

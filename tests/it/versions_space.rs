@@ -110,7 +110,7 @@ fn the_first_files_of_a_bucket_leave_half_of_the_space_for_changes() {
 
 // docs: VERSIONS#space
 #[test]
-fn a_first_file_that_is_too_large_takes_no_room_from_the_others() {
+fn a_first_file_that_is_too_large_takes_no_room_from_the_others_as_root() {
     let root = TestRoot::new();
     // The versions may have 100 MiB.
     let Some(()) = disk(&root.path(""), 400) else { return };
@@ -126,7 +126,7 @@ fn a_first_file_that_is_too_large_takes_no_room_from_the_others() {
 
 // docs: VERSIONS#space
 #[test]
-fn overwriting_more_than_a_small_disk_has_fails_no_write_and_leaves_the_margin_free() {
+fn overwriting_more_than_a_small_disk_has_fails_no_write_and_leaves_the_margin_free_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let (disk_mib, written_mib) = if parameter("WIZEFS_SOAK_MINUTES").is_some() { (1024, 5120) } else { (360, 64) };
     let Some(()) = disk(&root.path(""), disk_mib) else { return };

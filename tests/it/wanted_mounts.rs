@@ -76,7 +76,7 @@ fn stray_files_are_named_and_keep_later_writes() {
 
 // docs: OPERATIONS#late-and-replaced-disks
 #[test]
-fn a_late_disk_is_awaited_although_an_old_copy_is_below_it() {
+fn a_late_disk_is_awaited_although_an_old_copy_is_below_it_as_root() {
     run_with_disk(
         "wizefs create docs --from data --at-start; wizefs stop; umount data; cp -a disk/a data
         wizefs node; never 1 is_mounted data; says 'no disk is mounted'
@@ -86,7 +86,7 @@ fn a_late_disk_is_awaited_although_an_old_copy_is_below_it() {
 }
 
 #[test]
-fn a_copy_that_becomes_the_backing_is_not_moved_aside() {
+fn a_copy_that_becomes_the_backing_is_not_moved_aside_as_root() {
     run_with_disk(
         "wizefs create docs --from data --at-start; wizefs stop; umount data; cp -a disk/a data
         wizefs node; rm root/buckets/docs/backing.json; eventually is_mounted data
@@ -95,7 +95,7 @@ fn a_copy_that_becomes_the_backing_is_not_moved_aside() {
 }
 
 #[test]
-fn fstab_waits_for_a_late_disk() {
+fn fstab_waits_for_a_late_disk_as_root() {
     run_with_disk(
         "wizefs create docs --from data; umount data; never 32 ./mount.wizefs docs data -o in-place
         [ $(stat -c %a data) = 500 ]; touch data/early
@@ -104,7 +104,7 @@ fn fstab_waits_for_a_late_disk() {
 }
 
 #[test]
-fn the_disks_of_an_archive_a_mountpoint_and_a_passfile_are_awaited() {
+fn the_disks_of_an_archive_a_mountpoint_and_a_passfile_are_awaited_as_root() {
     run_with_disk(
         "zip data/s.zip data/a; wizefs create packed --kind lz --from data/s.zip --at-start
         mkdir data/place; wizefs create docs; wizefs mount docs data/place --at-start
@@ -119,7 +119,7 @@ fn the_disks_of_an_archive_a_mountpoint_and_a_passfile_are_awaited() {
 }
 
 #[test]
-fn a_mount_leaves_a_disk_that_was_swapped() {
+fn a_mount_leaves_a_disk_that_was_swapped_as_root() {
     run_with_disk(
         "wizefs create docs --from data; wizefs mount docs m --at-start
         umount --lazy data; mount -t tmpfs tmpfs data; eventually never 1 is_mounted m
@@ -134,7 +134,7 @@ fn a_program_below_a_mount_in_place_is_reported_until_it_leaves() {
 }
 
 #[test]
-fn a_new_disk_is_used_only_on_request() {
+fn a_new_disk_is_used_only_on_request_as_root() {
     run_with_disk(
         "wizefs create docs --from data; wizefs sync; umount data; mount -t tmpfs tmpfs data; echo backup > data/a
         never 11 wizefs mount docs m; wizefs mount docs m --new-backing; wizefs repair docs; grep one m/a",
@@ -142,7 +142,7 @@ fn a_new_disk_is_used_only_on_request() {
 }
 
 #[test]
-fn a_disk_that_covers_a_mount_is_reported_and_never_unmounted() {
+fn a_disk_that_covers_a_mount_is_reported_and_never_unmounted_as_root() {
     run_with_disk(
         "wizefs create docs; wizefs mount docs m --at-start; mount --bind disk m
         says 'hides the mount'; never 13 wizefs unmount docs --lazy; never 1 wizefs stop; grep one m/a

@@ -56,7 +56,7 @@ fn a_link_to_an_open_file_names_who_has_made_it() {
 }
 
 #[test]
-fn two_users_of_a_shared_file_are_both_named_also_after_a_kill() {
+fn two_users_of_a_shared_file_are_both_named_also_after_a_kill_as_root() {
     if own_uid() != 0 {
         return eprintln!("SKIPPED, this test works as two users");
     }

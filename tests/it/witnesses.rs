@@ -179,7 +179,7 @@ fn a_wrong_answer_stores_nothing_and_is_reported_until_a_right_one() {
 }
 
 #[test]
-fn writes_and_the_end_of_the_node_do_not_wait_for_a_silent_authority() {
+fn campaign_writes_and_the_end_of_the_node_do_not_wait_for_a_silent_authority() {
     let (root, authority) = with_authority();
     root.run("node").expect(0);
     authority.behave("silent");

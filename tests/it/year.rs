@@ -19,12 +19,12 @@ fn simulate(options: &str) {
 }
 
 #[test]
-fn a_week_in_an_office() {
+fn campaign_a_week_in_an_office_as_root() {
     simulate("--days 7 --mishaps power_cut erasure mass_overwrite fire");
 }
 
 #[test]
-fn a_year_in_an_office() {
+fn soak_a_year_in_an_office_as_root() {
     match parameter("WIZEFS_TEST_DAYS") {
         Some(days) => simulate(&format!("--days {days}")),
         None => eprintln!("SKIPPED: this test is for ./start.sh soak"),

@@ -40,7 +40,7 @@ const expectAgreement = async (t, given) => {
   const all = given.map((one) => Object.assign({ paths: laidOut(node.home, one) }, one));
   const wrong = [];
   for (const { name, lacks, answer } of verifiers(browser, node)) {
-    // A browser gives a page no folder. check.test.mjs shows what the page says to one.
+    // A browser gives a page no folder. check.campaign.mjs shows what the page says to one.
     const cases = all.filter(({ file, needs }) => !(file?.folder && lacks.includes(needs)));
     const answers = await answer(cases);
     cases.forEach((one, at) => {

@@ -40,7 +40,7 @@ fn an_edit_by_another_zip_program_is_kept_and_stays_foreign() {
 }
 
 #[test]
-fn damage_in_the_stage_does_not_stop_the_archive() {
+fn damage_in_the_stage_does_not_stop_the_archive_as_root() {
     run_with_rot(
         LZ,
         r#"seq 9000 > m/a; wizefs versions s/a; rot $(find root -path '*/tree/a') 100

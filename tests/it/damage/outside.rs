@@ -19,7 +19,7 @@ fn work_in_an_unmounted_folder_is_kept_backed_up_and_stays_foreign() {
 }
 
 #[test]
-fn a_kill_after_the_first_use_of_a_replaced_file_does_not_sign_it() {
+fn campaign_a_kill_after_the_first_use_of_a_replaced_file_does_not_sign_it() {
     let first_uses = [
         "os.rename('m/a', 'm/b')",
         "os.link('m/a', 'm/b')",
@@ -44,7 +44,7 @@ fn a_kill_after_the_first_use_of_a_replaced_file_does_not_sign_it() {
 }
 
 #[test]
-fn a_kill_after_an_outside_edit_is_opened_and_destroyed_does_not_lose_it() {
+fn campaign_a_kill_after_an_outside_edit_is_opened_and_destroyed_does_not_lose_it() {
     let destructions = [
         "os.write(file, b'mine')",
         "os.ftruncate(file, 2)",
@@ -80,7 +80,7 @@ fn an_outside_change_that_is_taken_back_leaves_only_a_version() {
 
 // docs: SEMANTICS#put-get-remove
 #[test]
-fn whatever_replaces_unrecorded_bytes_keeps_them_first() {
+fn campaign_whatever_replaces_unrecorded_bytes_keeps_them_first() {
     for kind in [PLAIN, ADOPTED] {
         run(
             kind,

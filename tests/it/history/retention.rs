@@ -26,7 +26,7 @@ fn run(script: &str) {
 
 // docs: VERSIONS#space
 #[test]
-fn three_years_on_a_small_disk_with_a_wrong_date_leave_each_month_and_the_last_save() {
+fn campaign_three_years_on_a_small_disk_with_a_wrong_date_leave_each_month_and_the_last_save_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(()) = disk(&root.path(""), 400) else { return };
     run_with_clock(
@@ -50,7 +50,7 @@ fn three_years_on_a_small_disk_with_a_wrong_date_leave_each_month_and_the_last_s
 
 // docs: VERSIONS#space
 #[test]
-fn second_copies_of_photos_give_way_before_the_history_of_a_document() {
+fn campaign_second_copies_of_photos_give_way_before_the_history_of_a_document() {
     run(r#"wizefs bucket versions s --space 16M
         for n in 1 2 3 4; do noise 500K $n > m/report; versions="${versions:-} $(take)"; done
         day 100; for n in $(seq 12); do noise 2M photo $n > m/photo$n; wizefs sync; done
@@ -80,7 +80,7 @@ fn a_busy_file_takes_only_its_share_and_others_still_get_versions() {
 
 // docs: VERSIONS#space
 #[test]
-fn an_attack_that_writes_much_does_not_push_out_the_state_before_it() {
+fn campaign_an_attack_that_writes_much_does_not_push_out_the_state_before_it() {
     run(r#"wizefs bucket versions s --space 8M
         for n in $(seq 20); do noise 200K $n > m/$n; done; day 100; good=$(take); cp -r m expected; day 101
         for n in $(seq 20); do noise 1M junk $n > m/junk$n; wizefs sync; done
@@ -90,7 +90,7 @@ fn an_attack_that_writes_much_does_not_push_out_the_state_before_it() {
 
 // docs: VERSIONS#space
 #[test]
-fn a_shortage_of_the_disk_drops_nothing_if_it_is_brief_or_dropping_cannot_end_it() {
+fn a_shortage_of_the_disk_drops_nothing_if_it_is_brief_or_dropping_cannot_end_it_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(()) = disk(&root.path(""), 400) else { return };
     run_with_clock(
@@ -109,7 +109,7 @@ fn a_shortage_of_the_disk_drops_nothing_if_it_is_brief_or_dropping_cannot_end_it
 
 // docs: VERSIONS#space
 #[test]
-fn an_attack_pushes_out_no_photo_also_if_the_clock_is_wrong_afterwards() {
+fn campaign_an_attack_pushes_out_no_photo_also_if_the_clock_is_wrong_afterwards() {
     for attack in ["noise 1M bad $n > m/$n", "noise 1M bad $n > m/$n.locked; rm m/$n"] {
         run(&format!(
             r#"wizefs bucket versions s --space 16M
@@ -164,7 +164,7 @@ fn short_lived_files_of_changing_names_leave_room_for_saves_in_their_folder() {
 
 // docs: VERSIONS#space
 #[test]
-fn a_nearly_full_space_drops_nothing_for_a_wrong_year_or_a_file_that_cannot_fit() {
+fn campaign_a_nearly_full_space_drops_nothing_for_a_wrong_year_or_a_file_that_cannot_fit() {
     run(r#"wizefs bucket versions s --space 8M; noise 250K > m/0; first=$(take)
         for n in $(seq 28); do noise 250K $n > m/$((n % 9)); wizefs sync > /dev/null; done
         day 100; wizefs sync; day 101 1; noise 20M huge > m/huge; wizefs sync; wizefs get 0 s - --at $first | cmp - <(noise 250K)"#);
@@ -175,7 +175,7 @@ fn a_nearly_full_space_drops_nothing_for_a_wrong_year_or_a_file_that_cannot_fit(
 
 // docs: VERSIONS#space
 #[test]
-fn a_tight_disk_takes_no_month_while_no_save_waits() {
+fn a_tight_disk_takes_no_month_while_no_save_waits_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(()) = disk(&root.path(""), 400) else { return };
     run_with_clock(
@@ -221,7 +221,7 @@ const BUSY_DATABASE: &str = r#"wizefs bucket versions s --space 8M
 
 // docs: VERSIONS#space
 #[test]
-fn a_busy_database_and_its_journal_get_their_versions_in_one_snapshot() {
+fn campaign_a_busy_database_and_its_journal_get_their_versions_in_one_snapshot() {
     run(&format!(
         r#"{BUSY_DATABASE} day 1 1; wizefs sync
         # Paced one by one, the two files would be half a day apart from here on.
@@ -251,7 +251,7 @@ fn unrelated_busy_files_of_one_folder_each_get_a_daily_version() {
 
 // docs: VERSIONS#snapshots
 #[test]
-fn a_takeover_returns_a_busy_database_to_its_last_version_and_keeps_later_documents() {
+fn campaign_a_takeover_returns_a_busy_database_to_its_last_version_and_keeps_later_documents() {
     let Some(_) = TestRoot::with_fuse() else { return };
     let roots = machines(&["office", "lab", "vault"]);
     let [office, lab, vault] = [0, 1, 2].map(|number| roots[number].path("").display().to_string());

@@ -3,7 +3,6 @@
 use super::{drill, offsite, with_store};
 use crate::agreement::eventually;
 use crate::root::TestRoot;
-use crate::witnesses::with_clock;
 
 /// Damage each object of a store in turn with a script. Each of the files a, b and c is in its own pack.
 fn damage_each_object(damage: &str) {
@@ -42,17 +41,17 @@ fn damage_each_object(damage: &str) {
 
 // docs: OFFSITE#checking
 #[test]
-fn each_removed_object_is_named_and_costs_only_its_own_files() {
+fn campaign_each_removed_object_is_named_and_costs_only_its_own_files() {
     damage_each_object("rm $object");
 }
 
 #[test]
-fn each_changed_object_is_named_and_costs_only_its_own_files() {
+fn campaign_each_changed_object_is_named_and_costs_only_its_own_files() {
     damage_each_object("printf damage | dd of=$object bs=1 seek=$(($(stat -c %s $object) - 9)) conv=notrunc");
 }
 
 #[test]
-fn each_swapped_object_is_named_and_costs_only_its_own_files() {
+fn campaign_each_swapped_object_is_named_and_costs_only_its_own_files() {
     damage_each_object("cp $(find store/steps -type f ! -name ${object##*/} -print -quit) $object");
 }
 
@@ -131,8 +130,9 @@ fn a_node_checks_once_a_week_and_writes_nothing_into_the_store_of_another_root()
     root.shell(
         "find store -type f | sort | cmp - before; rm -r store; mv own store; wizefs sync --offsite; rm store/packs/*",
     );
-    with_clock(&root, 8 * 86_400, "node").expect(0);
-    eventually("the check", || offsite(&root)["tested"].is_string());
+    let root = root.with_clock();
+    root.shell("wizefs node; advance 8 days");
+    assert!(offsite(&root)["tested"].is_string());
     drill(&root, 0);
 }
 

@@ -16,7 +16,7 @@ fn burn_and_rescue(root: &TestRoot) {
 
 // docs: OFFSITE#several-machines
 #[test]
-fn a_rescued_node_returns_to_its_cluster_or_continues_alone() {
+fn campaign_a_rescued_node_returns_to_its_cluster_or_continues_alone() {
     let roots = machines(&["office", "lab", "vault"]);
     expect_votes(&roots[0], 3);
     for (root, bucket) in roots.iter().zip(["docs", "data"]) {
@@ -45,7 +45,7 @@ fn a_rescued_node_returns_to_its_cluster_or_continues_alone() {
 }
 
 #[test]
-fn the_rescued_master_of_two_machines_continues_with_the_later_files_of_its_follower() {
+fn campaign_the_rescued_master_of_two_machines_continues_with_the_later_files_of_its_follower() {
     let roots = machines(&["office", "lab"]);
     let [office, lab] = &roots[..] else { unreachable!() };
     office.shell(&format!(
@@ -61,7 +61,7 @@ fn the_rescued_master_of_two_machines_continues_with_the_later_files_of_its_foll
 
 // docs: OFFSITE#several-machines
 #[test]
-fn a_rescued_voter_abstains_until_it_has_seen_a_new_block() {
+fn campaign_a_rescued_voter_abstains_until_it_has_seen_a_new_block() {
     let chain = Consortium::new();
     let [office, lab, ..] = &chain.roots;
     office.run_long("create docs").expect(0);
@@ -105,7 +105,7 @@ fn pair_with_old_version() -> Vec<TestRoot> {
 }
 
 #[test]
-fn an_erasure_that_the_store_missed_reaches_it_after_a_rescue() {
+fn campaign_an_erasure_that_the_store_missed_reaches_it_after_a_rescue() {
     let roots = pair_with_old_version();
     let office = &roots[0];
     office.shell("mv store away; wizefs forget --content docs/a --yes; wizefs sync --copies 2");
@@ -119,7 +119,7 @@ fn an_erasure_that_the_store_missed_reaches_it_after_a_rescue() {
 }
 
 #[test]
-fn versions_that_are_lost_with_the_store_come_back_from_another_machine() {
+fn campaign_versions_that_are_lost_with_the_store_come_back_from_another_machine() {
     let roots = pair_with_old_version();
     let office = &roots[0];
     burn_and_rescue(office);
@@ -130,7 +130,7 @@ fn versions_that_are_lost_with_the_store_come_back_from_another_machine() {
 }
 
 #[test]
-fn after_a_recovery_both_machines_say_what_is_left_to_do() {
+fn campaign_after_a_recovery_both_machines_say_what_is_left_to_do() {
     let roots = pair_with_old_version();
     let [office, lab] = &roots[..] else { unreachable!() };
     let says = |root: &TestRoot, text: &str| eventually(text, || root.run("problems --json").stdout.contains(text));

@@ -93,7 +93,7 @@ fn an_acl_from_outside_wizefs_is_backed_up_and_a_copy_without_it_is_named() {
 
 // docs: OFFSITE#rescue
 #[test]
-fn a_resumed_rescue_notices_what_has_happened_in_its_folders() {
+fn a_resumed_rescue_notices_what_has_happened_in_its_folders_as_root() {
     let root = with_store();
     let Some(()) = crate::disk_full::disk(&root.outside().join("disk"), 16) else { return };
     root.shell(

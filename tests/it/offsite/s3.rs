@@ -6,7 +6,6 @@ use crate::cluster::put;
 use crate::places::{top, weed};
 use crate::root::TestRoot;
 use crate::sweep::sample;
-use crate::wait::pause;
 use crate::witnesses::with_clock;
 use std::fs;
 use std::io::{BufRead, BufReader};
@@ -60,7 +59,7 @@ impl Drop for Server {
 
 // docs: OFFSITE#s3, OFFSITE#one-writer
 #[test]
-fn everything_comes_back_through_lost_answers_refusals_and_odd_listings() {
+fn campaign_everything_comes_back_through_lost_answers_refusals_and_odd_listings() {
     let root = TestRoot::new();
     let Some(server) = Server::start(&root) else { return };
     for behaviour in ["flaky", "pages", "refuse", "ignore"] {
@@ -84,7 +83,7 @@ fn everything_comes_back_through_lost_answers_refusals_and_odd_listings() {
 
 // docs: OFFSITE#s3, OFFSITE#adding-a-store
 #[test]
-fn both_styles_of_address_work_and_each_refusal_names_its_cause() {
+fn campaign_both_styles_of_address_work_and_each_refusal_names_its_cause() {
     let root = TestRoot::new();
     let Some(server) = Server::start(&root) else { return };
     root.shell("head -1 s3.key > wrong.key; echo wrong >> wrong.key");
@@ -114,8 +113,8 @@ fn both_styles_of_address_work_and_each_refusal_names_its_cause() {
 
 // docs: OFFSITE#when-it-is-sent
 #[test]
-fn an_idle_node_makes_no_request_and_nobody_waits_for_a_store_that_stalls() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+fn campaign_an_idle_node_makes_no_request_and_nobody_waits_for_a_store_that_stalls() {
+    let Some(root) = TestRoot::with_fuse().map(TestRoot::with_clock) else { return };
     let Some(server) = Server::start(&root) else { return };
     // No round begins by itself while the requests of one are counted.
     root.shell(&format!("{} --every 1h; wizefs mount docs; wizefs sync --offsite", server.add("a")));
@@ -132,7 +131,9 @@ fn an_idle_node_makes_no_request_and_nobody_waits_for_a_store_that_stalls() {
 
     root.shell(&format!("wizefs offsite add {}/a --keyfile s3.key --every 1s; wizefs sync --offsite", server.proxy));
     server.requests();
-    pause(Duration::from_secs(4));
+    for _ in 0..4 {
+        root.advance(Duration::from_secs(1));
+    }
     assert_eq!(server.requests(), "");
 
     server.behave("stall");
@@ -148,7 +149,7 @@ fn an_idle_node_makes_no_request_and_nobody_waits_for_a_store_that_stalls() {
 }
 
 #[test]
-fn a_kill_at_each_answer_needs_no_repair() {
+fn campaign_a_kill_at_each_answer_needs_no_repair() {
     let root = TestRoot::new();
     let Some(server) = Server::start(&root) else { return };
     root.shell(&format!("{}; wizefs sync --offsite; wizefs stop", server.add("a")));
@@ -165,7 +166,7 @@ fn a_kill_at_each_answer_needs_no_repair() {
 
 // docs: OFFSITE#s3, OFFSITE#a-full-store, OFFSITE#rescue
 #[test]
-fn stores_that_are_full_locked_cold_or_private_work_or_are_named() {
+fn campaign_stores_that_are_full_locked_cold_or_private_work_or_are_named() {
     let root = TestRoot::new();
     let Some(server) = Server::start(&root) else { return };
     root.shell(&format!("{} --every 1h; wizefs sync --offsite; wizefs stop", server.add("a")));

@@ -41,7 +41,7 @@ fn outgrown(count: u64) -> TestRoot {
 
 // docs: OFFSITE#a-history-that-outgrows-the-disk
 #[test]
-fn all_versions_come_back_through_a_small_space_also_after_a_rescue() {
+fn campaign_all_versions_come_back_through_a_small_space_also_after_a_rescue() {
     let root = outgrown(version_count());
     assert!(offsite(&root)["only_there"].as_u64() > Some(50 << 20));
     long_shell(
@@ -71,7 +71,7 @@ fn all_versions_come_back_through_a_small_space_also_after_a_rescue() {
 
 // docs: OFFSITE#a-history-that-outgrows-the-disk, OFFSITE#checking, OFFSITE#erasing
 #[test]
-fn packs_that_only_the_store_has_are_erased_or_reported_as_lost() {
+fn campaign_packs_that_only_the_store_has_are_erased_or_reported_as_lost() {
     let root = outgrown(9);
     let kept =
         || root.run("versions docs/big --json").expect(0).json_lines().iter().filter(|it| it["kept"] == true).count();
@@ -94,7 +94,7 @@ fn packs_that_only_the_store_has_are_erased_or_reported_as_lost() {
 
 // docs: OFFSITE#a-history-that-outgrows-the-disk
 #[test]
-fn a_file_that_is_larger_than_the_space_is_sent_in_turns() {
+fn campaign_a_file_that_is_larger_than_the_space_is_sent_in_turns() {
     let root = with_store();
     root.shell(
         "wizefs bucket versions docs --space 20M; noise 50M > big; wizefs put big docs; wizefs sync --offsite --strict",
@@ -109,7 +109,7 @@ fn a_file_that_is_larger_than_the_space_is_sent_in_turns() {
 }
 
 #[test]
-fn a_block_that_is_too_large_for_another_machine_is_rescued() {
+fn campaign_a_block_that_is_too_large_for_another_machine_is_rescued() {
     let root = with_store();
     root.shell("mkdir many; (cd many; seq 9000 | xargs touch); wizefs create many --from many; wizefs sync --offsite; rm -r many");
     assert_eq!(drill(&root, 0).0.run("status --json").json()["buckets"][1]["files"], 9000);

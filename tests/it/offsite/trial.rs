@@ -29,7 +29,7 @@ fn a_trial_changes_nothing_outside_its_root_and_cannot_act_as_the_original() {
 
 // docs: OFFSITE#restoring-single-files
 #[test]
-fn one_path_of_any_time_is_restored_into_a_folder_also_if_it_is_encrypted() {
+fn campaign_one_path_of_any_time_is_restored_into_a_folder_also_if_it_is_encrypted() {
     let Some(root) = TestRoot::with_fuse() else { return };
     root.shell(&format!(
         "{LIST}; echo 'four words are enough' > pass; echo wrong > wrong; mkdir tmp

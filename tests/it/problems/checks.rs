@@ -52,7 +52,7 @@ fn a_hanging_disk_stops_no_upload_of_other_buckets() {
 }
 
 #[test]
-fn the_page_cache_hides_no_damage_of_the_disk() {
+fn the_page_cache_hides_no_damage_of_the_disk_as_root() {
     let office = Office::new();
     let disk =
         "truncate -s 16M image; mkdir disk; mkfs.ext4 -q image && mount -o loop image disk && echo mounted; true";

@@ -31,12 +31,12 @@ fn only_the_deletion_counts(create: &str) {
 
 // docs: MONITORING#mass-changes
 #[test]
-fn a_deletion_counts_and_builds_checkouts_and_moves_do_not() {
+fn campaign_a_deletion_counts_and_builds_checkouts_and_moves_do_not() {
     only_the_deletion_counts("wizefs create work --mount");
 }
 
 #[test]
-fn the_same_holds_in_an_encrypted_bucket() {
+fn campaign_the_same_holds_in_an_encrypted_bucket() {
     only_the_deletion_counts("wizefs create work --encrypt --passfile pass --mount");
 }
 
@@ -56,7 +56,7 @@ fn a_deletion_just_before_locking_counts() {
 }
 
 #[test]
-fn git_clean_of_documents_counts() {
+fn campaign_git_clean_of_documents_counts() {
     counts(
         "wizefs create work --mount; cd root/mnt/work; git init -q; write_files letters dear; wizefs sync; pass_days 1
         git clean -qfd",
@@ -71,7 +71,7 @@ fn a_makefile_far_above_does_not_hide_a_folder_named_out() {
 }
 
 #[test]
-fn the_remedy_goes_back_before_the_originals_were_renamed() {
+fn campaign_the_remedy_goes_back_before_the_originals_were_renamed() {
     let Some(_) = TestRoot::with_fuse() else { return };
     let office = Office::new();
     office.shell(
@@ -84,7 +84,7 @@ fn the_remedy_goes_back_before_the_originals_were_renamed() {
 }
 
 #[test]
-fn the_remedy_leaves_the_later_work_of_a_colleague() {
+fn campaign_the_remedy_leaves_the_later_work_of_a_colleague() {
     let Some(_) = TestRoot::with_fuse() else { return };
     let office = Office::new();
     office.shell(
@@ -184,7 +184,7 @@ fn accounts_of_the_same_name_on_two_machines_are_undone_apart() {
 }
 
 #[test]
-fn one_command_undoes_two_accounts_and_the_acknowledgement_survives_a_rescue() {
+fn campaign_one_command_undoes_two_accounts_and_the_acknowledgement_survives_a_rescue() {
     let office = Office::new();
     office.shell(
         r#"wizefs user record on; wizefs stop; address=$(wizefs node --listen 127.0.0.1:0 --json | field rest)

@@ -142,7 +142,7 @@ rows! {
         cause: "echo write 5 > failing; never 1 wizefs put a docs/b",
         repair: "advises 'continues by itself'; rm failing",
     }
-    full_data_disk {
+    full_data_disk_as_root {
         code: "disk-space",
         subject: "usb",
         prepare: |office| disk(&office.root.outside().join("disk"), 4),
@@ -474,7 +474,8 @@ rows! {
     machine_gone_for_good {
         code: "machine-down",
         subject: "lab",
-        cause: "join_other; other stop",
+        // Until a real timeout, lab counts as a machine that answers and is behind.
+        cause: r#"join_other; other stop; is_silent() { wizefs nodes --json | grep '"reachable":false'; }; eventually is_silent"#,
         repair: "advises 'for good: wizefs leave lab'; wizefs leave lab --yes",
     }
     only_copy_away {

@@ -50,37 +50,37 @@ const RESCUES: &str = r#"wizefs offsite add store --recovery key --every 1s
     done"#;
 
 #[test]
-fn restores() {
+fn restores_as_root() {
     run(PLAIN, &programs(), RESTORES);
 }
 
 #[test]
-fn restores_encrypted() {
+fn campaign_restores_encrypted() {
     run(ENCRYPTED, &programs(), RESTORES);
 }
 
 #[test]
-fn restores_of_an_archive() {
+fn campaign_restores_of_an_archive() {
     run(LZ, LIGHT, RESTORES);
 }
 
 #[test]
-fn restore_of_postgresql() {
+fn campaign_restore_of_postgresql() {
     run(PLAIN, "postgres", "start; snapshot; progress; stop; check_restore");
 }
 
 #[test]
-fn rescues() {
+fn campaign_rescues() {
     run(PLAIN, &programs(), RESCUES);
 }
 
 #[test]
-fn rescues_encrypted() {
+fn campaign_rescues_encrypted_as_root() {
     run(ENCRYPTED, &programs(), RESCUES);
 }
 
 #[test]
-fn rescues_of_an_archive() {
+fn campaign_rescues_of_an_archive() {
     run(LZ, LIGHT, RESCUES);
 }
 
@@ -105,22 +105,22 @@ fn take_over(kind: (&str, &str), programs: &str) {
 }
 
 #[test]
-fn takeovers() {
+fn takeovers_as_root() {
     take_over(PLAIN, &programs());
 }
 
 #[test]
-fn takeovers_encrypted() {
+fn campaign_takeovers_encrypted() {
     take_over(ENCRYPTED, &programs());
 }
 
 #[test]
-fn takeovers_of_an_archive() {
+fn campaign_takeovers_of_an_archive_as_root() {
     take_over(LZ, LIGHT);
 }
 
 #[test]
-fn a_full_disk_spoils_no_snapshot() {
+fn campaign_a_full_disk_spoils_no_snapshot_as_root() {
     for kind in [PLAIN, ENCRYPTED, LZ] {
         let Some(root) = TestRoot::with_fuse() else { return };
         let Some(()) = crate::disk_full::disk(&root.path(""), 800) else { return };

@@ -48,7 +48,7 @@ fn a_rescue_brings_back_all_metadata() {
 }
 
 #[test]
-fn a_takeover_brings_back_all_metadata() {
+fn campaign_a_takeover_brings_back_all_metadata() {
     for kind in [PLAIN, ENCRYPTED] {
         let Some(_) = TestRoot::with_fuse() else { return };
         let roots = machines(&["office", "lab", "vault"]);
@@ -122,7 +122,7 @@ fn an_erasure_takes_the_attributes_of_its_file_and_leaves_the_manifest() {
 }
 
 #[test]
-fn a_folder_time_that_cannot_be_restored_is_named() {
+fn a_folder_time_that_cannot_be_restored_is_named_as_root() {
     run(
         PLAIN,
         r#"is_root || exit 0

@@ -32,7 +32,7 @@ END
 
 // docs: SEMANTICS#when-a-change-is-recorded
 #[test]
-fn removed_saves_become_final_although_nobody_asks() {
+fn campaign_removed_saves_become_final_although_nobody_asks() {
     let python = "for name in names: os.unlink(name)\nwhile transactions() < before + 400: time.sleep(.2)";
     let then = r#"wizefs restore s --deleted; for n in $(seq 0 199); do grep -qx "first m/f$n" m/f$n; done"#;
     for kind in [PLAIN, ENCRYPTED] {

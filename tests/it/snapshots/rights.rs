@@ -1,6 +1,7 @@
 //! No account gets a permission that it did not have, unless the command says so.
 
-use super::{PLAIN, run};
+use super::{PLAIN, in_bucket, run};
+use crate::root::TestRoot;
 
 const HAS_ACL: &str = "has_acl() { getfacl -n $1 | grep -q user:1234; }";
 
@@ -115,11 +116,13 @@ fn a_chmod_after_a_rename_is_named_when_it_is_undone() {
 
 #[test]
 fn a_bucket_that_is_not_mounted_gets_its_first_snapshot_from_the_node() {
-    run(
+    let Some(root) = TestRoot::with_fuse() else { return };
+    root.with_clock().shell(&in_bucket(
         ("--versions off", ""),
         r#"mkdir m/d; wizefs unmount s; wizefs bucket versions s on; wizefs node --listen off
-        has_snapshot() { sleep 1; wizefs status | grep '^snapshot .* of s '; }; eventually has_snapshot"#,
-    );
+        advance 60 seconds; wizefs log --json | grep '"op":"snapshot"'
+        has_snapshot() { wizefs status | grep '^snapshot .* of s '; }; eventually has_snapshot"#,
+    ));
 }
 
 // docs: VERSIONS#restoring-into-another-folder
@@ -172,7 +175,7 @@ fn a_deleted_file_stays_private_if_its_folder_was_opened_or_moved_since() {
 }
 
 #[test]
-fn the_undo_of_one_account_keeps_the_restrictions_of_another() {
+fn the_undo_of_one_account_keeps_the_restrictions_of_another_as_root() {
     with_acls(
         r#"is_root || { echo 'SKIPPED, this test needs root'; exit; }
         chmod 777 m; mkdir -m 777 m/hr; echo good | tee m/hr/rota m/memo; chmod 666 m/memo; at=$(take)

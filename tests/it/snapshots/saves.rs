@@ -34,14 +34,14 @@ END
 
 // docs: VERSIONS#saves
 #[test]
-fn no_save_is_lost_beside_a_busy_program() {
+fn campaign_no_save_is_lost_beside_a_busy_program() {
     for kind in [PLAIN, ENCRYPTED, LZ] {
         run(kind, EDITORS);
     }
 }
 
 #[test]
-fn an_open_document_can_be_fetched_and_proven_until_it_is_written() {
+fn campaign_an_open_document_can_be_fetched_and_proven_until_it_is_written() {
     for kind in [PLAIN, ENCRYPTED, LZ, ("--versions off", "")] {
         run(
             kind,
@@ -109,7 +109,7 @@ fn a_restore_of_a_file_skips_what_was_never_a_save() {
 }
 
 #[test]
-fn a_sparse_save_survives_its_removal() {
+fn campaign_a_sparse_save_survives_its_removal() {
     run(
         PLAIN,
         r#"python3 -c 'f = open("m/image", "w"); f.write("boot"); f.truncate(1100 << 20)'; sleep 0.3; rm m/image

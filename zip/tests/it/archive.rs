@@ -288,7 +288,7 @@ fn a_small_file_in_a_large_archive_costs_the_directory_and_no_more() {
 }
 
 #[test]
-fn what_is_too_big_for_memory_finds_room_and_can_be_read_anywhere() {
+fn campaign_what_is_too_big_for_memory_finds_room_and_can_be_read_anywhere() {
     let dir = tempfile::tempdir().unwrap();
     let place = dir.path().join("a.zip");
     Archive::create(&place).unwrap();

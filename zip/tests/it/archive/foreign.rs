@@ -308,7 +308,7 @@ proptest! {
 }
 
 #[test]
-fn no_damaged_byte_makes_a_change_lose_more() {
+fn campaign_no_damaged_byte_makes_a_change_lose_more() {
     let dir = in_memory();
     let place = dir.path().join("a.zip");
     let good = std::fs::read(data("names.zip")).unwrap();

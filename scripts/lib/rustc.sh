@@ -1,0 +1,11 @@
+#!/usr/bin/env bash
+# Compiles programs of tests with little optimisation: rustc.sh RUSTC ARGUMENT... build.sh makes it the RUSTC_WRAPPER of cargo.
+# A profile of cargo cannot tell a package from its tests, so it would take a second build of each package.
+set -euo pipefail
+
+if [[ " $* " == *" --test "* ]]; then
+    # The tests of the libraries compute much. Those of wizefs leave that to the program.
+    if [ "${CARGO_PKG_NAME:-}" = wizefs ]; then level=0; else level=1; fi
+    set -- "$@" -C "opt-level=$level" -C codegen-units=16 -C debug-assertions=off
+fi
+exec ${WIZEFS_RUSTC_WRAPPER:+"$WIZEFS_RUSTC_WRAPPER"} "$@"
