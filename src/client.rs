@@ -179,9 +179,14 @@ impl Client {
     fn each_line(&self, request: Request<Body>, each: &mut dyn FnMut(&[u8]) -> Result<()>) -> Result<()> {
         let lost = if_lost(&request);
         self.block_on(async {
-            let mut reply = self.send(request).await?.into_body();
+            let begun = async {
+                let mut reply = self.send(request).await?.into_body();
+                next_chunk(&mut reply).await.map(|first| (reply, first)).map_err(lost)
+            };
+            let (mut reply, mut next) = self.noticing_hashes(begun).await?;
+
             let mut text = Vec::new();
-            while let Some(chunk) = next_chunk(&mut reply).await.map_err(lost)? {
+            while let Some(chunk) = next {
                 text.extend_from_slice(&chunk);
                 let mut start = 0;
                 while let Some(length) = text[start..].iter().position(|b| *b == b'\n') {
@@ -189,6 +194,7 @@ impl Client {
                     start += length + 1;
                 }
                 text.drain(..start);
+                next = next_chunk(&mut reply).await.map_err(lost)?;
             }
             if text.is_empty() { Ok(()) } else { Err(lost(ended_early())) }
         })
@@ -336,12 +342,7 @@ impl Client {
             let reply = self.send(request).await?;
             Ok(reply.into_body().collect().await.map_err(broken).map_err(lost)?.to_bytes())
         };
-        self.block_on(async {
-            tokio::select! {
-                result = asked => result,
-                never = self.notice_hashing(), if !is_upload => match never {},
-            }
-        })
+        if is_upload { self.block_on(asked) } else { self.block_on(self.noticing_hashes(asked)) }
     }
 
     async fn send(&self, mut request: Request<Body>) -> Result<Response<Body>> {
@@ -360,6 +361,7 @@ impl Client {
             }
         };
         if reply.status().is_success() {
+            waiting::say_if_behind(reply.headers());
             return Ok(reply);
         }
         let status = reply.status();

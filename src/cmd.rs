@@ -85,6 +85,13 @@ pub struct Context {
 }
 
 impl Context {
+    /// Call this before a command erases versions. On a full disk, the root cannot be opened otherwise.
+    pub(crate) fn prepare_erasure(&self) -> Result<()> {
+        // Opening the root reports that it is full, or belongs to somebody else.
+        drop(wizefs_ledger::prepare_erasure_in(&crate::root::Root::new(&self.config()?.root).ledger()));
+        Ok(())
+    }
+
     /// The configuration, for commands that start no listening node.
     ///
     /// # Errors

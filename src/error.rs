@@ -117,7 +117,7 @@ const fn row(kind: Kind, name: &'static str, exit: u8, http: u16, grpc: u8, hint
 #[rustfmt::skip]
 const TABLE: &[ErrorRow] = &[
     row(Kind::Failed, "failed", 1, 500, 2, ""),
-    row(Kind::NoSpace, "no-space", 1, 507, 8, "free some space and try again; you can remove files from a bucket even if the disk is full"),
+    row(Kind::NoSpace, "no-space", 1, 507, 8, "free some space and try again; you can remove files from a bucket even if the disk is full, and erase them with wizefs forget --content ORIGIN"),
     row(Kind::Usage, "usage", 2, 400, 3, "wizefs --help"),
     row(Kind::NotFound, "not-found", 1, 404, 5, ""),
     row(Kind::Refused, "refused", 1, 409, 9, ""),
@@ -284,11 +284,21 @@ impl Error {
     }
 }
 
+/// The number of problems that one message names.
+pub(crate) const MOST_NAMED: usize = 10;
+
 /// Several problems in one message. Of many, only the first are named.
 pub(crate) fn listed(problems: &[String]) -> String {
-    const MOST_NAMED: usize = 10;
-    let named = problems[..problems.len().min(MOST_NAMED)].join("; ");
-    if problems.len() > MOST_NAMED { format!("{named}; and {} more", problems.len() - MOST_NAMED) } else { named }
+    listed_among(problems, problems.len() as u64)
+}
+
+/// As [`listed`], if there are `count` problems in all.
+pub(crate) fn listed_among(problems: &[String], count: u64) -> String {
+    let named = &problems[..problems.len().min(MOST_NAMED)];
+    match count.saturating_sub(named.len() as u64) {
+        0 => named.join("; "),
+        more => format!("{}; and {more} more", named.join("; ")),
+    }
 }
 
 /// `No such file or directory (os error 2)` without the number, which does not help the reader.

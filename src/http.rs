@@ -4,6 +4,7 @@
 
 pub(crate) mod access;
 pub(crate) mod auth;
+pub(crate) mod behind;
 pub(crate) mod body;
 pub(crate) mod caller;
 pub(crate) mod connections;

@@ -100,7 +100,7 @@ fn versions(registry: &mut Registry, status: &StatusReply) {
     let each = |value: fn(&VersionsState) -> u64| {
         Values::gauge(states.iter().map(|(name, state)| (vec![("bucket", name.to_string())], value(state))))
     };
-    let help = "Present files whose content should be kept, and is not";
+    let help = "Present files without a repair copy";
     registry.register("wizefs_contents_not_kept", help, each(|state| state.not_kept));
     registry.register("wizefs_versions_bytes", "Bytes of the kept contents", each(|state| state.bytes));
 }

@@ -2,13 +2,15 @@
 
 mod files;
 
-use crate::bucket::{ContentCheck, LoopbackBucket, SyncReport};
+use crate::bucket::{ContentCheck, Level, LoopbackBucket, SyncReport, Waited};
 use crate::change::ChangeSink;
 use crate::error::{FsError, FsResult};
 use crate::import::{ImportProgress, Unread, Watch};
 use crate::lz::{Committed, LzBucket, Problem};
+use crate::packs::Packs;
 use crate::path::BucketPath;
 use crate::recorder::Purpose;
+use crate::recorder::Shelf;
 use crate::sealed::SealedBucket;
 use crate::vfs::{CachePolicy, Kernel, Vfs};
 use crate::zip::{ArchiveCheck, ZipBucket};
@@ -307,17 +309,46 @@ impl AnyBucket {
         }
     }
 
-    /// As [`AnyBucket::record`] for one closed file, without a snapshot.
+    /// Wait until the ledger has the changes at or below `scope`.
+    ///
+    /// # Errors
+    /// The ledger cannot accept them. [`Level::Queued`] reports that as a delay.
+    pub fn wait_for(&self, scope: &BucketPath, level: Level) -> FsResult<Waited> {
+        match self {
+            Self::Loopback(bucket) => bucket.wait_for(scope, level),
+            Self::Zip(_) if level == Level::Snapshot => self.sync().map(|_| Waited::Done),
+            Self::Zip(_) => Ok(Waited::Done),
+            Self::Lz(bucket) => bucket.inner().wait_for(scope, level),
+            Self::Sealed(bucket) => bucket.inner().wait_for(&bucket.stored_path(scope)?, level),
+        }
+    }
+
+    /// [`AnyBucket::wait_for`] with [`Level::Saves`].
     ///
     /// # Errors
     /// The same errors.
     pub fn record_file(&self, path: &BucketPath) -> FsResult<()> {
-        match self {
-            Self::Loopback(bucket) => bucket.record_file(path),
-            Self::Zip(_) => Ok(()),
-            Self::Lz(bucket) => bucket.inner().record_file(path),
-            Self::Sealed(bucket) => bucket.inner().record_file(&bucket.stored_path(path)?),
+        self.wait_for(path, Level::Saves).map(drop)
+    }
+
+    /// From now on, keep each recorded content in these packs before it is destroyed. They must be those of the sink.
+    /// `is_established` says whether the present content with a BLAKE3 must be kept even if the disk fills up.
+    pub fn keep_in(&self, packs: Arc<Packs>, is_established: impl Fn(&[u8; 32]) -> bool + Send + Sync + 'static) {
+        if let Some(bucket) = self.inner() {
+            bucket.recorder().shelf.get_or_init(|| Shelf { packs, is_established: Box::new(is_established) });
         }
+    }
+
+    /// Return when the large contents that programs have overwritten are in the packs.
+    pub fn finish_copies(&self) {
+        if let Some(bucket) = self.inner() {
+            bucket.recorder().finish_all_copies();
+        }
+    }
+
+    /// Whether the file at a stored path would be kept without any room if it were removed or replaced now.
+    pub fn can_keep_by_link(&self, stored: &BucketPath) -> bool {
+        self.inner().is_some_and(|bucket| bucket.can_link(stored))
     }
 
     /// The stored paths of the large files whose hashes delay all later changes.
@@ -394,9 +425,8 @@ impl AnyBucket {
     /// Give the ledger the changes that wait only because programs are busy. Returns at `deadline` at the latest.
     #[doc(hidden)]
     pub fn deliver_postponed(&self, deadline: std::time::Instant) {
-        if let Some(bucket) = self.inner() {
-            bucket.recorder().stream.deliver_postponed(deadline);
-        }
+        // This level has no errors.
+        drop(self.wait_for(&BucketPath::ROOT, Level::Queued(deadline)));
     }
 
     /// As [`LoopbackBucket::persist`].

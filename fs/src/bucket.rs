@@ -11,13 +11,17 @@ mod metadata;
 mod put;
 mod reuse;
 mod seed;
+mod take_back;
+mod waiting;
 
 pub(crate) use crate::metadata::Closing;
 pub use crate::metadata::{Applied, Attributes, Metadata};
+pub use crate::stream::{Delay, Waited};
 pub use crate::vfs::Durability;
 pub use files::{ContentCheck, Found, FoundKind};
 pub(crate) use put::Kept;
 pub use put::Stored;
+pub use waiting::Level;
 
 // The former name, which programs may still use.
 #[doc(hidden)]
@@ -27,16 +31,15 @@ use crate::change::ChangeSink;
 use crate::content::Outboards;
 use crate::descriptors::open_dir;
 use crate::error::{FsError, FsResult};
-use crate::inode::{Inode, InodeTable, Writing};
+use crate::inode::InodeTable;
 use crate::intent::Intents;
 use crate::lease::{Leases, ignore_lease_signal};
 use crate::loopback::LoopbackFs;
 use crate::noatime;
 use crate::open_handles::Mounts;
 use crate::path::BucketPath;
-use crate::recorder::{Occasion, Parts, Recorder};
+use crate::recorder::{Parts, Recorder};
 use crate::recover::{self, Recovery};
-use crate::stat::change_clock_ns;
 use crate::stream::Stream;
 use crate::vfs::{CachePolicy, Kernel};
 use crate::writers::{Heard, Writers};
@@ -52,15 +55,6 @@ use std::time::{Duration, Instant};
 
 /// Interval of the heartbeat, and of the search for files that stay open.
 const PULSE: Duration = Duration::from_secs(5);
-/// How long [`LoopbackBucket::sync`] waits for the kernel to release a file that its program has closed.
-const RELEASE_WAIT: Duration = Duration::from_secs(2);
-
-/// How long [`LoopbackBucket::sync`] waits for the hashes of files that are almost all holes. Programs create such files in a
-/// moment, however large they are.
-const HOLLOW_WAIT: Duration = Duration::from_millis(300);
-
-/// The time of a file may be this far ahead of the clock for change times.
-const CLOCK_LAG_NS: i64 = 20_000_000;
 
 /// How long the kernel may cache names and attributes if other programs may change the backing.
 pub(crate) const SHARED_TTL: Duration = Duration::from_secs(1);
@@ -149,7 +143,7 @@ impl LoopbackBucket {
         ignore_lease_signal();
         private(&options.state)?;
         let root = open_dir(&options.backing)?;
-        let root = if options.adopted { root } else { with_noatime(root) };
+        let (root, public_root) = if options.adopted { (root, None) } else { with_noatime(root) };
         let leases = Leases::new(&root)?;
         let exclusive = !options.adopted || options.exclusive;
         let (session, left) = recover::Session::begin(&options.state, boot_id)?;
@@ -172,6 +166,9 @@ impl LoopbackBucket {
             shared: !exclusive,
         }));
         recorder.this.get_or_init(|| Arc::downgrade(&recorder));
+        if let Some(public_root) = public_root {
+            recorder.public_root.get_or_init(|| public_root);
+        }
         prepare(&recorder)?;
         recorder.resume_snapshots(!left.unclean(), options.adopted)?;
         let recovery = recover::recover(&recorder, &found, &left)?;
@@ -250,120 +247,6 @@ impl LoopbackBucket {
         self.read_only.load(Ordering::Acquire)
     }
 
-    /// Record everything done so far. If programs have changed anything, this takes a snapshot. Returns when the
-    /// changes are pending in the ledger.
-    ///
-    /// # Errors
-    /// The ledger cannot accept the changes.
-    pub fn sync(&self) -> FsResult<SyncReport> {
-        let start = (Instant::now(), change_clock_ns());
-        let mut waiting = Vec::new();
-        for inode in self.recorder.dirty_inodes() {
-            let reports = self.hurry(&inode);
-            let patience = inode.brief_writer_left();
-            waiting.push((inode, reports, patience));
-        }
-        let mut report = SyncReport::default();
-        let mut unhashed = Vec::new();
-        for (inode, reports, patience) in waiting {
-            let progress = self.wait_for_report(&inode, reports, start, patience)?;
-            if progress != Progress::Reported {
-                unhashed.push((inode, progress));
-            }
-        }
-        let has_open_files = !unhashed.is_empty();
-        for (inode, progress) in unhashed {
-            self.recorder.report_open_content(&inode)?;
-            let links = self.recorder.current_links(&inode, None)?;
-            let files = if progress == Progress::Waiting { &mut report.hashing } else { &mut report.open_writers };
-            files.extend(links.into_iter().map(|(_, path)| path));
-        }
-        report.open_writers.sort();
-        report.hashing.sort();
-        if has_open_files || self.recorder.snapshots.schedule.has_changes_of_programs() {
-            self.recorder.take_snapshot(Occasion::Request)?;
-        }
-        self.recorder.snapshots.wait_for_present();
-        self.recorder.keep_orphans();
-        self.recorder.stream.drain()?;
-        self.recorder.end_sealed()?;
-        report.through = self.recorder.stream.delivered();
-        Ok(report)
-    }
-
-    /// Bring the ledger up to date with one file, unless a program keeps it open. This takes no snapshot, and hashes no other file.
-    pub(crate) fn record_file(&self, path: &BucketPath) -> FsResult<()> {
-        // A missing file has only its removal to deliver.
-        if let Ok((inode, _)) = self.find(path)
-            && self.recorder.is_changing(&inode)
-        {
-            let start = (Instant::now(), change_clock_ns());
-            let reports = self.hurry(&inode);
-            self.wait_for_report(&inode, reports, start, inode.brief_writer_left())?;
-        }
-
-        if self.is_undelivered(path) { self.recorder.stream.drain_for_client() } else { Ok(()) }
-    }
-
-    /// Let a worker settle a file at once. Returns how often it has been reported so far.
-    fn hurry(&self, inode: &Arc<Inode>) -> u64 {
-        let mut writing = inode.writing.lock();
-        // Forget an earlier refusal, because the file may be readable now.
-        writing.refused = false;
-        let reports = writing.reports;
-        drop(writing);
-
-        self.recorder.queue.push(inode, true);
-        reports
-    }
-
-    /// Wait until the content of `inode` has been reported more than `reports` times. Stop waiting if the file stays open for
-    /// writing. Also stop if the wait, which began at `start`, takes too long, and the file is written again and again or is almost
-    /// all holes. `patience` is the time for an unknown writer to end.
-    fn wait_for_report(
-        &self,
-        inode: &Arc<Inode>,
-        reports: u64,
-        (start, start_ns): (Instant, i64),
-        patience: Duration,
-    ) -> FsResult<Progress> {
-        loop {
-            let seen = self.recorder.queue.jobs_ended();
-            match progress(inode, reports, || self.is_kernel_busy(), start + RELEASE_WAIT) {
-                Progress::Waiting if start.elapsed() > RELEASE_WAIT && is_written_after(inode, start_ns) => {
-                    return Ok(Progress::Open);
-                }
-                Progress::Waiting if is_worth_it(inode, start) || !self.recorder.is_hollow(inode) => {
-                    self.recorder.queue.push(inode, true);
-                }
-                // A worker tries again by itself.
-                Progress::Refused if start.elapsed() < patience => {}
-                ended => return Ok(ended),
-            }
-            if let Some(problem) = self.recorder.stream.problem() {
-                return Err(problem.into());
-            }
-            // A closed bucket has no workers.
-            self.recorder.stream.expect_running()?;
-            self.recorder.queue.wait_for_job(seen, Duration::from_millis(10));
-        }
-    }
-
-    fn is_kernel_busy(&self) -> bool {
-        self.recorder.kernel().is_some_and(|kernel| kernel.is_busy())
-    }
-
-    /// Wait until the ledger has every change reported so far. Does not wait for files that are not hashed yet.
-    ///
-    /// # Errors
-    /// The ledger cannot accept the changes.
-    pub fn drain(&self) -> FsResult<()> {
-        // An operation that changes names notes everything about the change before it releases this lock.
-        drop(self.recorder.lock_names());
-        self.recorder.wait_for_files();
-        self.recorder.stream.drain()
-    }
-
     /// Bring the data and names behind all changes so far to the disk. The changes can be sealed after that.
     ///
     /// # Errors
@@ -433,46 +316,6 @@ impl LoopbackBucket {
     }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Progress {
-    Reported,
-    Open,
-    /// The file has an unknown writer, or cannot be read.
-    Refused,
-    Waiting,
-}
-
-/// Whether to wait longer for a file that is almost all holes, since `start`. False if its size is already recorded.
-fn is_worth_it(inode: &Inode, start: Instant) -> bool {
-    start.elapsed() < HOLLOW_WAIT && inode.writing.lock().dirty.as_ref().is_some_and(|dirty| !dirty.reported_open)
-}
-
-/// Whether a program has written the file after this time of the clock for change times.
-fn is_written_after(inode: &Inode, time_ns: i64) -> bool {
-    // A write sets both times to the same value, and a change of attributes does not.
-    inode
-        .stat()
-        .is_ok_and(|stat| stat.mtime_ns == stat.ctime_ns && stat.ctime_ns > time_ns.saturating_add(CLOCK_LAG_NS))
-}
-
-/// `busy` says whether the kernel may still have to report a `close` from which a program has returned.
-fn progress(inode: &Inode, reports: u64, busy: impl FnOnce() -> bool, release_by: Instant) -> Progress {
-    let writing = inode.writing.lock();
-    if writing.dirty.is_none() || writing.reports > reports {
-        return Progress::Reported;
-    }
-    if is_held(&writing, busy, release_by) {
-        return Progress::Open;
-    }
-    if writing.refused && writing.hashing.is_none() { Progress::Refused } else { Progress::Waiting }
-}
-
-/// Whether a program keeps the file open for writing. A file that it has closed will be released soon.
-fn is_held(writing: &Writing, busy: impl FnOnce() -> bool, release_by: Instant) -> bool {
-    let closing = || writing.flushed >= writing.writers || busy();
-    writing.writers > 0 && (Instant::now() > release_by || !closing())
-}
-
 /// The pulse thread writes the heartbeat, queues files that stay open, and notices writers that ended without a release.
 fn beat(recorder: &Recorder, session: &recover::Session) {
     let mut next = Instant::now() + PULSE;
@@ -514,11 +357,15 @@ fn beat(recorder: &Recorder, session: &recover::Session) {
 }
 
 /// The bucket's own folder `root`, opened so that reading there does not change access times, if the node may do that.
-fn with_noatime(root: OwnedFd) -> OwnedFd {
-    noatime::open(&root).unwrap_or_else(|errno| {
-        tracing::debug!(%errno, "reading in the mount changes access times");
-        root
-    })
+/// `root` itself then comes second.
+fn with_noatime(root: OwnedFd) -> (OwnedFd, Option<OwnedFd>) {
+    match noatime::open(&root) {
+        Ok(private) => (private, Some(root)),
+        Err(errno) => {
+            tracing::debug!(%errno, "reading in the mount changes access times");
+            (root, None)
+        }
+    }
 }
 
 /// Create the folder of a bucket's state, or make it private. Otherwise other users could make us sign their content.

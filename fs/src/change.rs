@@ -344,6 +344,11 @@ pub trait ChangeSink: Send + Sync {
         false
     }
 
+    /// As [`ChangeSink::content_writer`], for a content that no file will have. It gets more room than a repair copy.
+    fn version_writer(&self) -> Option<Arc<dyn ContentWriter>> {
+        self.content_writer()
+    }
+
     /// Whether the bucket gets snapshots, and a version of each save.
     fn takes_snapshots(&self) -> bool {
         false

@@ -129,6 +129,14 @@ impl std::fmt::Debug for Outboards {
     }
 }
 
+/// What the kept content of a pass is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum KeptAs {
+    RepairCopy,
+    /// Its file is about to lose it.
+    Version,
+}
+
 impl Outboards {
     /// Store them in `dir`, which is created if it is missing.
     ///
@@ -183,7 +191,7 @@ impl Outboards {
 
     /// Start a pass whose inner hashes stay in a temporary file until [`Outboards::keep`].
     pub fn hashing(&self) -> Hashing<Aside> {
-        self.recording(self.aside())
+        self.recording(self.aside(), KeptAs::RepairCopy)
     }
 
     /// As [`Outboards::hashing`], for a content that need not go into the packs.
@@ -191,8 +199,11 @@ impl Outboards {
         self.hashing_to(self.aside())
     }
 
-    fn recording(&self, mut inner: Aside) -> Hashing<Aside> {
-        let writer = self.sink.as_ref().and_then(|sink| sink.content_writer());
+    fn recording(&self, mut inner: Aside, kept_as: KeptAs) -> Hashing<Aside> {
+        let writer = self.sink.as_deref().and_then(|sink| match kept_as {
+            KeptAs::RepairCopy => sink.content_writer(),
+            KeptAs::Version => sink.version_writer(),
+        });
         inner.writer.clone_from(&writer);
         self.hashing_to(inner).writing_to(writer)
     }
@@ -252,7 +263,12 @@ impl Outboards {
 
     /// As [`Outboards::hashing`], for `size` bytes of `file`.
     pub(crate) fn hashing_of(&self, file: &File, size: u64) -> FsResult<Hashing<Aside>> {
-        Ok(self.recording(self.aside_of(file, size)?))
+        self.hashing_for(file, size, KeptAs::RepairCopy)
+    }
+
+    /// As [`Outboards::hashing_of`], for a content that may need more room than a repair copy.
+    pub(crate) fn hashing_for(&self, file: &File, size: u64, kept_as: KeptAs) -> FsResult<Hashing<Aside>> {
+        Ok(self.recording(self.aside_of(file, size)?, kept_as))
     }
 
     /// As [`Outboards::hashing_of`], for a content that is only compared.

@@ -7,7 +7,7 @@ mod resting;
 mod table;
 mod view;
 
-pub(crate) use edits::{EditState, Edits, Frozen, LARGE_BYTES, Occasion, Routes, Tracking};
+pub(crate) use edits::{EditState, Edits, Frozen, Keeping, LARGE_BYTES, Occasion, Pass, Routes, Tracking};
 pub use table::InodeTable;
 pub(crate) use view::View;
 
@@ -71,6 +71,8 @@ pub struct Inode {
     pub(crate) routes: Mutex<Routes>,
     /// It has lost its last name through the bucket.
     is_unlinked: AtomicBool,
+    /// It lives on as a kept version, so it must not change any more.
+    is_given_away: AtomicBool,
 }
 
 impl Drop for Inode {
@@ -227,6 +229,7 @@ impl Inode {
             edits: OnceLock::new(),
             routes: Mutex::default(),
             is_unlinked: AtomicBool::new(false),
+            is_given_away: AtomicBool::new(false),
         }
     }
 
@@ -236,6 +239,19 @@ impl Inode {
 
     pub(crate) fn is_unlinked(&self) -> bool {
         self.is_unlinked.load(Ordering::Acquire)
+    }
+
+    /// Its only name is outside the bucket now. Its `writing` is locked.
+    pub(crate) fn give_away(&self) {
+        self.is_given_away.store(true, Ordering::Release);
+    }
+
+    /// Refuse to write a removed file that has become a version, or to give it a name. Its `writing` is locked.
+    pub(crate) fn expect_not_given_away(&self) -> FsResult<()> {
+        match self.is_given_away.load(Ordering::Acquire) {
+            true => Err(FsError::os("the file is removed", Errno::STALE)),
+            false => Ok(()),
+        }
     }
 
     pub(crate) fn edits(&self) -> &Edits {
@@ -352,7 +368,8 @@ impl Inode {
     /// # Errors
     /// The error of the system call.
     pub fn stat(&self) -> FsResult<Stat> {
-        Stat::of_fd(self.fd()?)
+        let stat = Stat::of_fd(self.fd()?)?;
+        Ok(if self.is_given_away.load(Ordering::Acquire) { Stat { nlink: 0, ..stat } } else { stat })
     }
 
     /// The current attributes, or `None` if the file has no name left. FUSE and network file systems forget a removed file, even

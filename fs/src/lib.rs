@@ -74,8 +74,8 @@ mod seed;
 pub use actor::{Actor, Actors};
 pub use any_bucket::AnyBucket;
 pub use bucket::{
-    Applied, Attributes, BucketOptions, ContentCheck, Durability, Found, FoundKind, LoopbackBucket, Metadata, Stored,
-    SyncReport,
+    Applied, Attributes, BucketOptions, ContentCheck, Delay, Durability, Found, FoundKind, Level, LoopbackBucket,
+    Metadata, Stored, SyncReport, Waited,
 };
 pub use case_sensitivity::expect_case_sensitive;
 pub use change::{

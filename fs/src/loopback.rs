@@ -22,7 +22,7 @@ use crate::listing;
 use crate::metadata::grow;
 use crate::owner_access::granted;
 use crate::privilege::set_id_lost;
-use crate::recorder::{Alteration, Purpose, Recorder};
+use crate::recorder::{Alteration, Loss, Purpose, Recorder, Secured};
 use crate::stat::{Kind, Stat};
 use crate::vfs::{
     Attr, AttrCaching, Backing, Caller, CopyRange, Dirent, Durability, Fh, Ino, Opened, ReadFs, SetAttr, StatFs,
@@ -127,42 +127,56 @@ impl LoopbackFs {
         if truncates {
             self.twice.expect_unread(self.recorder.inodes.root(), inode, who.pid)?;
         }
+        let mut emptying: Option<Secured> = None;
         if writes {
             let stat = if through { Some(inode.stat()?) } else { None };
             // The kernel does not check this when it opens the backing file itself.
             if stat.is_some_and(|stat| !stat.fixed.allows(flags)) {
                 return Err(Errno::PERM.into());
             }
-            self.recorder.examine(inode, if truncates { Purpose::Removal } else { Purpose::Use });
-            if through && self.recorder.writes_unseen(flags) {
+            let writes_unseen = through && self.recorder.writes_unseen(flags);
+            let mut unseen: Option<Secured> = None;
+            match (truncates, writes_unseen) {
+                (true, _) => emptying = Some(self.recorder.before_loss(inode, Loss::Everything)?),
+                (false, true) => unseen = Some(self.recorder.before_loss(inode, Loss::UnseenWriter(flags))?),
+                (false, false) => self.recorder.examine(inode, Purpose::Use),
+            }
+            if truncates && writes_unseen {
                 self.recorder.freeze_finished_save(inode);
                 self.recorder.hash_small_saves(inode);
             }
-            if let Some(stat) = stat.filter(|_| !truncates && self.recorder.writes_unseen(flags)) {
-                self.recorder.prepare_unseen(inode, flags, stat.size);
-            }
+
             let is_author = truncates || (through && !self.recorder.snapshots.are_on());
             self.recorder.begin_writer(inode, truncates, is_author.then_some(who))?;
+            if let Some(secured) = unseen {
+                self.recorder.expect_unseen_writes(secured);
+            }
             let loses_bits = stat.is_some_and(|stat| stat.mode & SET_ID != 0);
             self.moves_unseen(inode, loses_bits || flags & libc::O_ACCMODE == libc::O_RDWR);
         }
 
-        let opened = self.open_or_offer(inode, flags, who);
+        let opened = self.open_or_offer(inode, flags, emptying, who);
         if writes && (!writable || opened.is_err()) {
             self.recorder.end_write(inode, false);
         }
         opened
     }
 
-    /// Open the backing file, unless the kernel does it.
-    fn open_or_offer(&self, inode: &Arc<Inode>, flags: i32, who: Caller) -> FsResult<Opened> {
-        let (through, truncates) = (self.recorder.passes_through(inode), flags & libc::O_TRUNC != 0);
+    /// Open the backing file, unless the kernel does it. `emptying` comes with `O_TRUNC`.
+    fn open_or_offer(
+        &self,
+        inode: &Arc<Inode>,
+        flags: i32,
+        emptying: Option<Secured>,
+        who: Caller,
+    ) -> FsResult<Opened> {
+        let (through, truncates) = (self.recorder.passes_through(inode), emptying.is_some());
         if through && !truncates {
             return self.opened(inode, None, flags, who);
         }
-        let file = if truncates {
+        let file = if let Some(secured) = emptying {
             let fd = inode.fd()?;
-            let edit = self.recorder.begin_edit(inode);
+            let edit = self.recorder.begin_edit(secured)?;
             self.recorder.add_actors(inode, &self.recorder.acting(Cause::Mount));
             edit.apply(&fd, Alteration::Resize(0), || granted(&fd, || open_backing(inode, flags)))?
         } else {

@@ -4,9 +4,12 @@
 //! so no row of the index points to bytes that a power cut could take. A pack that is longer than its row says is read when it is
 //! opened.
 
+mod allowance;
 mod census;
 mod check;
+mod claim;
 mod index;
+mod loose;
 mod reader;
 mod record;
 mod remote;
@@ -17,25 +20,33 @@ mod sweep;
 mod tests;
 mod writer;
 
+pub use allowance::{Allowance, SMALL_BYTES};
 pub use check::Checked;
 pub use index::PackRows;
 pub use remote::{Fetch, Import, Outgoing, STORE_AWAY, STORE_DAMAGED, STORE_REFUSES, Salvage, Spread};
 pub use sweep::{Purpose, Scale, Sweep};
 
+pub(crate) use allowance::Need;
+pub(crate) use claim::{Claim, Receiving};
+pub(crate) use record::Entry;
+
 use crate::error::{FsError, FsResult};
 use crate::path::BucketPath;
+use allowance::{LAST_BYTES, Room};
 use index::{Index, Indexed, Location, PackKey};
 use parking_lot::{Condvar, Mutex, RwLock};
 use record::{HEADER_BYTES, Id, Record};
 use remote::{Place, Remote};
+use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
 use rustix::io::Errno;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::fs::{DirBuilder, File};
 use std::io::{self, ErrorKind};
-use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
+use std::os::fd::BorrowedFd;
+use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 
 /// A pack is closed when it has this many bytes,
@@ -68,6 +79,10 @@ pub struct Packs {
     are_on: AtomicBool,
     keeps_replaced: AtomicBool,
     has_store: AtomicBool,
+    may_have_loose: AtomicBool,
+    lacks_reflinks: AtomicBool,
+    /// The number of contents that are being copied from views.
+    receiving: AtomicU32,
     /// The paths whose new contents are not wanted.
     declined: RwLock<HashSet<BucketPath>>,
     folder: PathBuf,
@@ -89,13 +104,18 @@ struct State {
     limit: Option<u64>,
     /// The bytes below that limit which no pass may take.
     reserve: u64,
+    allowance: Allowance,
     packs: BTreeMap<PackKey, Pack>,
     /// The sum of their lengths.
     bytes: u64,
+    loose_bytes: u64,
     /// The pack that gets new records.
     active: Option<PackKey>,
     /// The records that have no row yet.
     unsynced: HashMap<Id, Location>,
+    /// Rises with each content that is stored outside a pass. The second is its value when the last sync began.
+    stores: u64,
+    synced_stores: u64,
     pins: HashMap<u64, writer::Pinned>,
     next_pin: u64,
     /// What the sweep that runs has found in use.
@@ -179,6 +199,9 @@ impl Packs {
             are_on: AtomicBool::new(false),
             keeps_replaced: AtomicBool::new(false),
             has_store: AtomicBool::new(false),
+            may_have_loose: AtomicBool::new(false),
+            lacks_reflinks: AtomicBool::new(false),
+            receiving: AtomicU32::new(0),
             declined: RwLock::default(),
             folder,
             index: Index::new(rows),
@@ -191,6 +214,7 @@ impl Packs {
         packs.state.lock().has_losses = packs.index.has_losses()?;
         packs.add_stored(stored)?;
         packs.find_packs()?;
+        packs.count_loose()?;
         let mut state = packs.state.lock();
         let newest = state.packs.iter().max_by_key(|(_, pack)| pack.number());
         state.active = newest.filter(|(_, pack)| !pack.is_full() && pack.place == Place::Local).map(|(key, _)| *key);
@@ -286,9 +310,27 @@ impl Packs {
         self.are_on.load(Ordering::Acquire)
     }
 
-    /// The bytes of all packs, also of those that only a store has.
+    /// The bytes of all packs, also of those that only a store has, and of the loose files.
     pub fn bytes(&self) -> u64 {
-        self.state.lock().bytes
+        let state = self.state.lock();
+        state.bytes + state.loose_bytes
+    }
+
+    /// The device that has the packs.
+    pub(crate) fn disk(&self) -> Option<u64> {
+        self.folder.ancestors().find_map(|folder| folder.metadata().ok()).map(|folder| folder.dev())
+    }
+
+    /// As [`Packs::disk`], if `dir` is in the same mount.
+    pub(crate) fn disk_if_mounted_with(&self, dir: BorrowedFd<'_>) -> Option<u64> {
+        let other = statx(dir, "", AtFlags::EMPTY_PATH, StatxFlags::MNT_ID).ok()?;
+        let own = self.folder.ancestors().find_map(|it| statx(CWD, it, AtFlags::empty(), StatxFlags::MNT_ID).ok())?;
+        self.disk().filter(|_| own.stx_mnt_id == other.stx_mnt_id)
+    }
+
+    /// The bytes that packs leave free on a disk of this size.
+    pub fn margin_of(disk_bytes: u64) -> u64 {
+        (disk_bytes / 10).clamp(FLOOR_BYTES.0, FLOOR_BYTES.1)
     }
 
     /// The most bytes that the packs may have now: `space`, or less if their disk is too full for that.
@@ -301,18 +343,24 @@ impl Packs {
     }
 
     fn capacity_with(&self, bytes: u64, space: u64) -> FsResult<u64> {
+        self.capacity_for(bytes, Room::above_margin(space))
+    }
+
+    /// The most bytes that the packs may have for one content, if they have `bytes` on the disk now.
+    fn capacity_for(&self, bytes: u64, Room { limit: space, uses_margin }: Room) -> FsResult<u64> {
         let mut folders = self.folder.ancestors().map(rustix::fs::statvfs);
         let disk = folders.find(|disk| !matches!(disk, Err(Errno::NOENT))).ok_or(Errno::NOENT)??;
         // Some file systems do not count their blocks.
         if disk.f_blocks == 0 {
             return Ok(space);
         }
-        let floor = (disk.f_blocks.saturating_mul(disk.f_frsize) / 10).clamp(FLOOR_BYTES.0, FLOOR_BYTES.1);
+        let floor = Packs::margin_of(disk.f_blocks.saturating_mul(disk.f_frsize));
         let available = disk.f_bavail.saturating_mul(disk.f_frsize).saturating_add(bytes);
         if available - bytes < floor + POSTPONED_BYTES {
             crate::busy::note_shortage();
         }
         let transit = if self.has_store() { TRANSIT_BYTES.min(available / 4) } else { 0 };
+        let floor = if uses_margin { LAST_BYTES } else { floor };
         Ok(available.saturating_sub(floor).max(transit).min(space))
     }
 
@@ -364,11 +412,11 @@ impl Packs {
         Ok(found.filter(|location| state.holds(location)))
     }
 
-    /// Append a record, unless the packs would have more than `limit` bytes then.
-    fn append(&self, state: &mut State, record: &Record<'_>, size: u64, limit: Option<u64>) -> FsResult<()> {
+    /// Append a record, unless the packs would exceed `room` then.
+    fn append(&self, state: &mut State, record: &Record<'_>, size: u64, room: Option<Room>) -> FsResult<()> {
         let length = (HEADER_BYTES + record.body.len()) as u64;
-        if let Some(limit) = limit
-            && !self.evict_for(state, length, limit)?
+        if let Some(room) = room
+            && !self.evict_for(state, length, room)?
         {
             return Err(no_room());
         }
@@ -434,8 +482,10 @@ impl Packs {
         let (files, packs): (Vec<Arc<File>>, Vec<(PackKey, Indexed)>) =
             open.map(|(key, pack, file)| (file, (key, pack.indexed()))).unzip();
         let records = state.unsynced.clone();
+        let stores = state.stores;
         drop(state);
         if files.is_empty() {
+            self.state.lock().synced_stores = stores;
             return Ok(());
         }
         let synced = files.iter().try_for_each(|file| file.sync_data());
@@ -447,6 +497,7 @@ impl Packs {
         let mut state = self.state.lock();
         state.unsynced.retain(|id, location| records.get(id) != Some(location));
         state.unsynced.shrink_to_fit();
+        state.synced_stores = stores;
         for (key, indexed) in packs {
             if let Some(pack) = state.packs.get_mut(&key) {
                 pack.is_listed = true;
@@ -461,7 +512,7 @@ impl Packs {
         self.folder.ancestors().take(2).try_for_each(|folder| File::open(folder)?.sync_all())
     }
 
-    /// Delete all packs and their rows, and keep no more contents.
+    /// Delete all packs, loose files and rows, and keep no more contents.
     ///
     /// # Errors
     /// A pack or the rows cannot be removed. The next call continues.
@@ -470,6 +521,7 @@ impl Packs {
         let _indexing = self.indexing.lock();
         let mut state = self.state.lock();
         state.limit = None;
+        self.erase_loose(&mut state)?;
         let names = self.names()?;
         for (key, name) in &names {
             std::fs::remove_file(self.folder.join(name))?;

@@ -13,6 +13,9 @@ mod former_names;
 mod found;
 mod found_names;
 mod freezing;
+mod keeping;
+mod large_copies;
+mod loss;
 mod lost_names;
 mod new_rows;
 mod observed;
@@ -30,12 +33,15 @@ mod unreported;
 pub(crate) use crate::inode::Occasion;
 pub(crate) use edits::{Alteration, Edit, writing_back};
 pub use examine::Purpose;
+pub(crate) use keeping::Shelf;
+pub(crate) use loss::{Loss, Secured};
 pub(crate) use observed::{Expected, Observation, changed_meanwhile};
 pub(crate) use puts::Puts;
 pub use queue::Queue;
 
 use crate::actor::Actors;
 use crate::change::{Cause, Op, Row};
+use crate::content::KeptAs;
 use crate::content::{Aside, Outboards};
 use crate::error::{FsError, FsResult};
 use crate::hashing::Hashing;
@@ -59,6 +65,7 @@ use snapshots::Snapshots;
 use std::collections::{HashMap, VecDeque};
 use std::ffi::OsStr;
 use std::fs::File;
+use std::os::fd::OwnedFd;
 use std::os::unix::ffi::OsStrExt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
@@ -117,6 +124,13 @@ pub struct Recorder {
     pub(crate) saves: Saves,
     folder_checks: Mutex<folder_checks::FolderChecks>,
     removed_saves: Mutex<removed_saves::RemovedSaves>,
+    pub(crate) shelf: OnceLock<Shelf>,
+    /// The files with views that are being copied into the packs.
+    copying: Mutex<HashMap<Id, Arc<Inode>>>,
+    /// The backing in the mount that everybody sees, if the inodes are in a private one.
+    pub(crate) public_root: OnceLock<OwnedFd>,
+    /// The device whose files can be linked into the packs' folder.
+    linkable_disk: OnceLock<Option<u64>>,
     /// For the puts in the stream that wait for their hashes.
     pub(crate) this: OnceLock<Weak<Recorder>>,
     namespace: Mutex<()>,
@@ -214,6 +228,10 @@ impl Recorder {
             saves: Saves::default(),
             folder_checks: Mutex::default(),
             removed_saves: Mutex::default(),
+            shelf: OnceLock::new(),
+            copying: Mutex::default(),
+            public_root: OnceLock::new(),
+            linkable_disk: OnceLock::new(),
             this: OnceLock::new(),
             namespace: Mutex::new(()),
             making: RwLock::default(),
@@ -349,13 +367,22 @@ impl Recorder {
     }
 
     /// Start the pass that hashes the next version of a file. It also keeps the content, unless the sink declines that.
-    pub(crate) fn hashing_version(&self, inode: &Inode, file: &File, size: u64) -> FsResult<Hashing<Aside>> {
+    pub(crate) fn hashing_version(
+        &self,
+        inode: &Inode,
+        file: &File,
+        size: u64,
+        kept_as: KeptAs,
+    ) -> FsResult<Hashing<Aside>> {
         // A file whose name has just gone is kept.
         let path = || inode.names().iter().find_map(|name| self.path(&name.parent, &name.name).ok());
-        if self.stream.sink().declines(&path) {
+        // The beginning of a file that cannot fit would only take the room of others.
+        let is_hopeless =
+            kept_as == KeptAs::RepairCopy && self.shelf.get().is_some_and(|it| it.packs.is_too_large_to_copy(size));
+        if is_hopeless || self.stream.sink().declines(&path) {
             return self.outboards.hashing_unkept(file, size);
         }
-        self.outboards.hashing_of(file, size)
+        self.outboards.hashing_for(file, size, kept_as)
     }
 
     /// Store rows that belong to no change. The intents end when the ledger has these rows and all changes before them. Otherwise

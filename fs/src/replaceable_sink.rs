@@ -97,6 +97,10 @@ impl ChangeSink for ReplaceableSink {
         self.current().keeps(size, blake3)
     }
 
+    fn version_writer(&self) -> Option<Arc<dyn ContentWriter>> {
+        self.current().version_writer()
+    }
+
     fn takes_snapshots(&self) -> bool {
         self.current().takes_snapshots()
     }

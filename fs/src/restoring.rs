@@ -106,6 +106,12 @@ impl Restoring {
         }
     }
 
+    /// Let the bucket admit changes on a full disk while the result lives. The caller must leave the ledger some room.
+    #[must_use]
+    pub fn use_reserve(&self) -> impl Send + Sync + use<> {
+        Arc::clone(&self.inner.recorder().stream.reserve_users)
+    }
+
     /// The same, for writing a content that has this mark.
     pub fn marked(&self, mark: Mark) -> Self {
         Self { stored: self.stored.clone(), inner: Arc::clone(&self.inner), closing: self.closing, mark }

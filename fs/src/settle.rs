@@ -10,6 +10,7 @@ pub use crate::recorder::Queue;
 
 use crate::baseline::Verdict;
 use crate::change::{Cause, Evidence, Hashes, Row};
+use crate::content::KeptAs;
 use crate::content::{self, Aside};
 use crate::error::{FsError, FsResult};
 use crate::hashing::Hashed;
@@ -68,6 +69,7 @@ impl Recorder {
         crate::stream::yield_to_programs();
         let mut pauses: BTreeMap<u64, Duration> = BTreeMap::new();
         while let Some((inode, since)) = self.queue.pop() {
+            self.finish_copies(&inode);
             let outcome = self.settle(&inode, false);
             match &outcome {
                 Ok(_) => self.settle_failures.lock().remove(&inode.id.0),
@@ -356,7 +358,7 @@ impl Recorder {
         let comparison = self.comparison(inode, inode.edits().tracking.lock().baseline.clone());
         let hashing = match self.is_only_found(inode) && !self.stream.sink().has_room_for_found(file) {
             true => self.outboards.hashing_unkept(file, before.size)?,
-            false => self.hashing_version(inode, file, before.size)?,
+            false => self.hashing_version(inode, file, before.size, KeptAs::RepairCopy)?,
         };
         let hashing = hashing.comparing(comparison.clone());
         let Some(hashed) = content::hash_by(hashing, file, before.size, keep_going)? else { return Ok(None) };

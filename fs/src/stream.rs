@@ -1,6 +1,8 @@
 //! The numbered stream of changes. A change gets its number under the namespace lock; a thread delivers it to the sink later.
 
 mod pace;
+
+pub use pace::{Delay, Waited};
 mod pending;
 mod touched;
 
@@ -35,6 +37,8 @@ const RETRY: Duration = Duration::from_millis(250);
 /// Numbers the changes and sends them to the sink in order. It uses its own thread, because signing takes longer than most
 /// operations.
 pub struct Stream {
+    /// While somebody has a clone of this, a sink that is down to its reserve admits all changes.
+    pub(crate) reserve_users: Arc<()>,
     sink: Arc<ReplaceableSink>,
     state: Mutex<State>,
     /// Wakes the delivery thread.
@@ -127,6 +131,7 @@ impl Stream {
             progress: Condvar::new(),
             deliverer: Mutex::new(None),
             removed: Removed::default(),
+            reserve_users: Arc::default(),
             touched: Touched::default(),
         });
         let run = stream.clone();
@@ -194,7 +199,7 @@ impl Stream {
             self.removed.free();
         }
         match self.sink.admits() {
-            Err(SinkError::NoSpace(_)) if frees => {}
+            Err(SinkError::NoSpace(_)) if frees || Arc::strong_count(&self.reserve_users) > 1 => {}
             admitted => admitted?,
         }
         let mut state = self.state.lock();

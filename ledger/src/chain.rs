@@ -296,7 +296,11 @@ impl Ledger {
             return Space::Ample;
         }
         let (Some(free), Some(reserve)) = (self.store.free_space(), &self.reserve) else { return Space::Ample };
-        let is_held = reserve.hold(free);
+        let had_it = reserve.is_held();
+        let is_held = had_it || reserve.hold(free);
+        if is_held {
+            reserve.for_erasure().hold(if had_it { free } else { free - crate::reserve::RESERVE });
+        }
         self.plenty_at.store(if is_held && free >= PLENTY { now } else { 0 }, Ordering::Release);
         match free {
             _ if is_held => Space::Ample,
@@ -327,6 +331,19 @@ impl Ledger {
             Err(LedgerError::Full) => Ok(()),
             done => done,
         }
+    }
+
+    /// Call this before versions are erased. On a full disk, it releases the room that this needs.
+    ///
+    /// # Errors
+    /// A reserve cannot be removed.
+    pub fn prepare_erasure(&self) -> Result<()> {
+        self.ease()?;
+        let (Some(free), Some(reserve)) = (self.store.free_space(), &self.reserve) else { return Ok(()) };
+        if free < 2 * LOW || reserve.is_given() {
+            reserve.for_erasure().release().map_err(|error| LedgerError::Store(error.into()))?;
+        }
+        Ok(())
     }
 
     /// Refuse to write on a damaged ledger.

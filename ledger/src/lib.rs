@@ -53,6 +53,7 @@ pub use mempool::{Draft, Pending, Statement};
 pub use proof::{
     ConsistencyFile, ConsistencyProof, InclusionProof, Policy, ProofError, ProofFile, StateProof, TokenProof, Trust,
 };
+pub use reserve::prepare_erasure_in;
 pub use state::{Bucket, BucketRecord, Counts, Entry, EntryNode, Leaf, Loan, StoredValue, Token};
 pub use transaction::{
     Authored, Body, BucketKind, Cause, Coinbase, Content, Envelope, Evidence, FIRST_RULES, FileBody, FileOp, Hashes,

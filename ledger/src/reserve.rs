@@ -1,4 +1,4 @@
-//! Disk space that is reserved, so that on a full disk files can still be settled and removes recorded.
+//! Disk space that is reserved, so that on a full disk files can still be settled, removes recorded, and versions erased.
 
 use std::fs::{self, OpenOptions};
 use std::io;
@@ -10,6 +10,9 @@ use rustix::fs::{FallocateFlags, fallocate, statvfs};
 
 /// The size of the reserve.
 pub(crate) const RESERVE: u64 = 64 << 20;
+/// The size of a second one, which only an erasure releases. Another program may have taken the first by then. It has room for the
+/// [`FLOOR`], and for rewriting one pack.
+const FOR_ERASURE: u64 = 32 << 20;
 /// With less free space, the reserve is released.
 pub(crate) const LOW: u64 = 16 << 20;
 /// With less free space, nothing is written any more, because the background writes of the store may need it.
@@ -23,10 +26,21 @@ pub(crate) fn free_space(path: &Path) -> Option<u64> {
     Some(stat.f_bavail.saturating_mul(stat.f_frsize))
 }
 
+/// As [`crate::Ledger::prepare_erasure`], for the ledger in `dir`. Opening that needs room too.
+///
+/// # Errors
+/// The reserve cannot be removed.
+pub fn prepare_erasure_in(dir: &Path) -> io::Result<()> {
+    let reserve = Reserve::new(dir);
+    let is_short = free_space(dir).is_some_and(|free| free < 2 * LOW);
+    if is_short && !reserve.is_held() { reserve.for_erasure().release() } else { Ok(()) }
+}
+
 /// The reserve file of a ledger.
 #[derive(Debug)]
 pub(crate) struct Reserve {
     path: PathBuf,
+    size: u64,
     /// Set when the reserve was released because the disk refused a write, until it can be created again.
     is_given: AtomicBool,
 }
@@ -34,12 +48,21 @@ pub(crate) struct Reserve {
 impl Reserve {
     /// The reserve in the ledger directory `dir`, whether or not it exists.
     pub(crate) fn new(dir: &Path) -> Reserve {
-        Reserve { path: dir.join("reserve"), is_given: AtomicBool::new(false) }
+        Reserve { path: dir.join("reserve"), size: RESERVE, is_given: AtomicBool::new(false) }
+    }
+
+    /// The second reserve in the same directory.
+    pub(crate) fn for_erasure(&self) -> Reserve {
+        Reserve {
+            path: self.path.with_file_name("erasure-reserve"),
+            size: FOR_ERASURE,
+            is_given: AtomicBool::new(false),
+        }
     }
 
     /// Whether it exists with its full size.
     pub(crate) fn is_held(&self) -> bool {
-        fs::metadata(&self.path).is_ok_and(|meta| meta.len() == RESERVE)
+        fs::metadata(&self.path).is_ok_and(|meta| meta.len() == self.size)
     }
 
     /// Whether the disk is large enough for it.
@@ -88,9 +111,12 @@ impl Reserve {
     /// It cannot be removed.
     pub(crate) fn release(&self) -> io::Result<()> {
         match fs::remove_file(&self.path) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-            _ => Ok(()),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
+            removed => removed?,
         }
+        // btrfs and XFS free the blocks only later. If this fails, they do so by themselves.
+        drop(self.path.parent().map(|dir| fs::File::open(dir).map(rustix::fs::syncfs)));
+        Ok(())
     }
 
     /// Allocate real blocks, and remove a partial file. With quotas, the reported free space means little, so this also tries
@@ -98,7 +124,7 @@ impl Reserve {
     fn make(&self) -> io::Result<()> {
         let file = OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&self.path)?;
         let made = fallocate(&file, FallocateFlags::empty(), 0, PLENTY).map_err(io::Error::from);
-        if let Err(error) = made.and_then(|()| file.set_len(RESERVE)) {
+        if let Err(error) = made.and_then(|()| file.set_len(self.size)) {
             self.release()?;
             return Err(error);
         }

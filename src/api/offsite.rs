@@ -11,6 +11,9 @@ pub(crate) const UNSENT_PROOF: &str =
 /// The warning after an erasure that has not reached the store.
 pub(crate) const STILL_THERE: &str = "the offsite store still has what is erased here";
 
+/// The header with the warning that a reply lacks the newest changes.
+pub(crate) const BEHIND_FIELD: &str = "wizefs-behind";
+
 /// The header with one percent-encoded warning about a reply that is plain text.
 pub(crate) const WARNING_FIELD: &str = "wizefs-warning";
 

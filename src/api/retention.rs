@@ -12,8 +12,11 @@ pub(crate) struct Dropped {
     pub(crate) versions: u64,
     /// The number of monthly snapshots that they belonged to.
     pub(crate) months: u64,
-    /// The number of unchanged files that have lost their second copy.
+    /// The number of present files that have lost their repair copy.
     pub(crate) second_copies: u64,
+    /// The last files that have lost versions before their days were over. Absent if there is none, and for an encrypted bucket.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) early: Vec<String>,
 }
 
 /// The same, with their bucket.

@@ -37,18 +37,24 @@ pub(crate) enum VersionsMode {
 pub(crate) struct VersionsState {
     /// Which contents.
     pub(crate) mode: VersionsMode,
-    /// A replaced content stays at least this many days.
+    /// A replaced content stays this many days.
     pub(crate) days: u32,
-    /// The most bytes that the packs may have.
+    /// The most bytes that the kept contents may have. Unless it is capped, that includes the established ones.
     pub(crate) space: u64,
+    /// Whether `space` limits established contents too.
+    #[serde(default)]
+    pub(crate) is_capped: bool,
     /// The bytes that they have.
     pub(crate) bytes: u64,
+    /// If the disk is nearly full: about the bytes that erasing the replaced contents would free.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) to_free: Option<u64>,
     /// The bytes among them that only the offsite store has. They do not count for `space`.
     #[serde(default)]
     pub(crate) only_offsite: u64,
     /// From this block on, each content that the bucket had is kept. Null while that is true of no block.
     pub(crate) complete_since: Option<u64>,
-    /// The number of present files whose content should be kept, and is not.
+    /// The number of present files without a repair copy.
     pub(crate) not_kept: u64,
     /// The legal hold, if there is one.
     pub(crate) hold: Option<Hold>,
@@ -67,7 +73,7 @@ impl VersionsState {
     /// Say if a hold leaves little room for new contents.
     pub(crate) fn hold_warning(&self, name: &BucketName) -> Option<String> {
         let is_full = self.bytes.saturating_sub(self.only_offsite) > self.space / 10 * 9;
-        (self.hold.is_some() && is_full).then(|| {
+        (self.hold.is_some() && self.is_capped && is_full).then(|| {
             format!("the versions of {name} are nearly full, and a hold drops nothing, so new contents may not be kept: raise --space")
         })
     }
@@ -83,7 +89,7 @@ pub(crate) struct VersionsReply {
     /// What is kept.
     #[serde(flatten)]
     pub(crate) state: VersionsState,
-    /// The part of `bytes` that no present content needs.
+    /// About the part of `bytes` that no present content needs.
     pub(crate) replaced_bytes: u64,
     /// The time of the block `complete_since`.
     pub(crate) complete_since_time: Option<String>,
@@ -93,7 +99,7 @@ pub(crate) struct VersionsReply {
     /// The trees that are left of the thinned history, oldest first. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) snapshots: Vec<super::KeptSnapshot>,
-    /// The files that change so much that only some of their versions are kept. Absent if there is none.
+    /// The files that have lost versions before their days were over. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) busy: Vec<WirePath>,
 }
@@ -104,10 +110,13 @@ pub(crate) struct VersionsReply {
 pub(crate) struct VersionsRequest {
     /// `present` erases the replaced contents, and `off` all.
     pub(crate) mode: Option<VersionsMode>,
-    /// A replaced content stays at least this many days.
+    /// A replaced content stays this many days.
     pub(crate) days: Option<u32>,
-    /// The most bytes that the packs may have.
+    /// The most bytes that the kept contents may have.
     pub(crate) space: Option<u64>,
+    /// Lift that limit. Established contents then have none, and the others share a quarter of the disk.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) automatic_space: bool,
     /// Change the settings of the deleted buckets of this name, and not those of the present one.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) deleted: bool,
@@ -187,7 +196,7 @@ pub(crate) struct HoldReply {
     pub(crate) bucket: BucketName,
     /// Its hold, if there is one.
     pub(crate) hold: Option<Hold>,
-    /// Present if this machine keeps no contents that the hold could protect.
+    /// Present if this machine keeps no contents that the hold could protect, or earlier changes are not recorded yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) warning: Option<String>,
 }

@@ -1,10 +1,10 @@
 //! Tells the user why a command waits for a running node, once that takes unusually long.
 
 use super::{Client, Transport, decode, request};
-use crate::api::Status;
+use crate::api::{BEHIND_FIELD, Status};
 use crate::terminal::{Terminal, count};
 use axum::body::Body;
-use axum::http::Method;
+use axum::http::{HeaderMap, Method};
 use http_body_util::BodyExt;
 use rustix::process::Pid;
 use std::convert::Infallible;
@@ -24,6 +24,13 @@ pub fn say_on(out: Terminal) {
     OUT.get_or_init(|| out);
 }
 
+/// Warn if a reply lacks the newest changes.
+pub(super) fn say_if_behind(headers: &HeaderMap) {
+    if let (Some(out), Some(warning)) = (OUT.get(), headers.get(BEHIND_FIELD)) {
+        out.alert(&String::from_utf8_lossy(warning.as_bytes()));
+    }
+}
+
 impl Client {
     /// Print a message if a signal has stopped the process of the node, because it does not answer then. Never returns.
     pub(super) async fn notice_stopped(&self) -> Infallible {
@@ -39,8 +46,15 @@ impl Client {
         }
     }
 
-    /// Print a message if the node hashes files for a long time, because many requests wait for that. Never returns.
-    pub(super) async fn notice_hashing(&self) -> Infallible {
+    /// Wait for a reply, and say so if that takes long because the node hashes files.
+    pub(super) async fn noticing_hashes<T>(&self, reply: impl Future<Output = T>) -> T {
+        tokio::select! {
+            reply = reply => reply,
+            never = self.notice_hashing() => match never {},
+        }
+    }
+
+    async fn notice_hashing(&self) -> Infallible {
         let (Some(out), Transport::Socket(_)) = (OUT.get(), &self.transport) else { return pending().await };
         tokio::time::sleep(PATIENCE).await;
         if let Some(unsettled) = self.unsettled().await.filter(|unsettled| *unsettled > 0) {

@@ -1,6 +1,6 @@
 //! `wizefs create`.
 
-use super::bucket::versions::promise;
+use super::bucket::versions::{explain_limits, promise};
 use super::{Context, absolute, standing};
 use crate::api::{self, Create, CreateLine, Created, Passphrase, Progress, VersionsMode, VersionsReply};
 use crate::client::{Client, segment};
@@ -16,6 +16,7 @@ use rustix::fs::MemfdFlags;
 use std::fs::File;
 use std::io::Write;
 use std::os::fd::AsRawFd;
+use std::os::unix::fs::MetadataExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -109,7 +110,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return Err(incomplete(context, &created, copied));
     }
     print_result(context, &created, copied);
-    print_versions(context, versions);
+    print_versions(context, &created.backing, versions);
     if is_staked && !encrypts {
         context.out.warn(
             "all members see the names, sizes and hashes of its files for ever; --encrypt hides the names and contents",
@@ -206,11 +207,21 @@ fn print_result(context: &Context, created: &Created, copied: Option<&Path>) {
 }
 
 /// Say what the new bucket keeps, because that takes space.
-fn print_versions(context: &Context, versions: Result<VersionsReply>) {
+fn print_versions(context: &Context, backing: &Path, versions: Result<VersionsReply>) {
     match versions {
         Ok(VersionsReply { state, .. }) if state.mode == VersionsMode::Off => {}
         Ok(VersionsReply { bucket, state, .. }) => {
-            context.out.done(&format!("versions are {}, in up to {}", promise(&state), size(state.space)));
+            let root = context.config().map(|config| config.root).unwrap_or_default();
+            let disk = |folder: &Path| folder.metadata().ok().map(|folder| folder.dev());
+            let room = match state.mode {
+                VersionsMode::On if disk(backing) != disk(&root) => {
+                    format!(", as far as the disk of {} holds them", root.display())
+                }
+                VersionsMode::On if !state.is_capped => "; deleting frees no space until then".to_owned(),
+                _ => format!(", in up to {}", size(state.space)),
+            };
+            context.out.done(&format!("versions are {}{room}", promise(&state)));
+            explain_limits(&context.out, &bucket, &state);
             state.problem.iter().for_each(|problem| context.out.alert(&format!("{bucket}: {problem}")));
         }
         Err(error) => context.out.alert(&format!("it may keep no versions: {error}")),

@@ -47,6 +47,7 @@ pub struct Args {
 /// As `Node::delete`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     let name = BucketName::new(&args.origin)?;
+    context.prepare_erasure()?;
     let check = format!("/v1/buckets/{}/check", segment(args.origin.as_bytes()));
     if args.dry_run {
         let checked: Checked = context.with_node(|client| client.get(&check))?;

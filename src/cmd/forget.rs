@@ -55,6 +55,7 @@ pub struct Args {
 /// # Errors
 /// [`crate::error::Kind::Refused`] for a transaction that is unknown, pending, current or not about a file, and under a hold.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
+    context.prepare_erasure()?;
     match &args.content {
         Some(target) => forget_contents(context, args, target),
         None => forget_transaction(context, args, args.txid.as_deref().unwrap_or_default()),

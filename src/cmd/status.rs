@@ -141,6 +141,7 @@ fn show_versions(out: &Terminal, buckets: &[BucketReply]) {
         if let Some(hold) = &state.hold {
             out.warn(&format!("{name} is under a hold: {}", hold.reason));
         }
+        state.how_to_free(name).iter().for_each(|hint| out.warn(hint));
     }
     let undecided: Vec<String> =
         states.filter(|(_, state)| state.is_undecided).map(|(name, _)| name.to_string()).collect();

@@ -16,6 +16,7 @@ mod round;
 mod routes;
 mod setup;
 mod shares;
+mod trusted_clock;
 mod workers;
 
 pub(super) use check::CHECKER;

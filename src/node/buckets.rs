@@ -206,7 +206,7 @@ impl Node {
             return Ok(bucket);
         }
         let promises = wanted.unwrap_or(Promises::NONE);
-        let recovered = Mutex::new(0);
+        let (recovered, opened_at) = (Mutex::new(0), self.ledger.size());
         let fs = self.open_fs(&conf, promises, &recovered)?;
         let id = bucket_id(&conf)?;
         let keys = if let AnyBucket::Sealed(fs) = &fs { Some(Arc::clone(fs.keys())) } else { None };
@@ -224,6 +224,7 @@ impl Node {
             mount: Mutex::new(None),
             recording: Mutex::new(()),
             recovered,
+            opened_at,
         });
         self.open.lock().insert(name.clone(), Arc::clone(&bucket));
         Ok(bucket)
@@ -295,6 +296,7 @@ impl Node {
             let (bucket, recovery) = LoopbackBucket::open(options, sink).map_err(errors::fs)?;
             (AnyBucket::Loopback(bucket), recovery)
         };
+        super::versions::Versions::of(self).keep_losses_of(&bucket_id(conf)?, &fs);
         *recovered.lock() += recovery.recovered + recovery.foreign;
         Ok(fs)
     }

@@ -12,6 +12,7 @@ pub(crate) mod proofs;
 pub(super) mod sealer;
 pub(crate) mod second_history;
 mod voted_time;
+pub(crate) mod waiting;
 
 use super::{Node, cluster, errors};
 use crate::error::{Error, Kind, Result};

@@ -141,6 +141,16 @@ pub(crate) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
     found
 }
 
+/// Removing files frees no room while they are kept, so the remedy for a full disk must say what does.
+pub(crate) fn name_deleted_bytes(found: &mut [Problem], status: &StatusReply) {
+    let hints = status.buckets.iter().filter_map(|bucket| bucket.versions.as_ref()?.how_to_free(&bucket.status.origin));
+    for hint in hints {
+        for problem in found.iter_mut().filter(|problem| problem.is(Code::DISK_SPACE)) {
+            problem.remedy = format!("{}; {hint}", problem.remedy);
+        }
+    }
+}
+
 /// An upgrade does not restart the node, because that interrupts the programs in its mounts.
 fn replaced_program(node: &Node) -> Option<Problem> {
     let program = std::fs::metadata("/proc/self/exe").ok()?;

@@ -20,7 +20,7 @@ pub(crate) use diff::Diff;
 pub(in crate::node) use file_system::PastFs;
 pub(crate) use file_versions::{Version, versions_of};
 pub(crate) use moment::has_pending;
-pub(crate) use moment::record;
+pub(crate) use moment::{has_pending_snapshot, record};
 pub(crate) use proofs::PastProof;
 
 use super::files::ledger_paths::tree_path;

@@ -1,52 +1,57 @@
 //! Versions: the recorded contents that this machine keeps, so that they can be brought back.
 //!
-//! A content goes into the packs of its bucket in the pass that hashes it. Everything else is a [`job::Job`]: it counts what is not
+//! A content goes into the packs of its bucket in the pass that hashes it, or else when it is destroyed. Everything else is a [`job::Job`]: it counts what is not
 //! kept, stores that later, and drops or erases contents. The keeper runs jobs in the background, and commands run them when they
 //! need the result.
 
 mod archives;
-mod busy;
+mod budget;
 mod check;
 mod choice;
 mod copy;
+mod days;
 mod erase;
 mod erasing_sweep;
 mod fetcher;
 mod fill;
 mod forget;
+mod former_rows;
+mod gaps;
 mod hold;
 mod job;
 mod keeper;
+mod limits;
+mod lives;
 pub(super) mod manifests;
 mod moving;
+mod order;
+mod protection;
 mod remote;
+mod repair_copies;
+mod replaced_bytes;
 mod report;
 mod repository;
 mod retention;
 mod room;
 mod rows;
-mod second_copies;
 mod settings;
 mod sweep;
 mod tally;
 mod thinning;
 mod tombstones;
-mod trusted_clock;
 mod undone;
 
 pub(crate) use archives::Archives;
-pub(crate) use busy::MAX_BUSY_GAP;
 pub(crate) use hold::Holds;
 pub(super) use keeper::KEEPER;
+pub(crate) use protection::Protection;
 pub(crate) use remote::{COPY_IS_BEHIND, Remote};
-pub(crate) use trusted_clock::TrustedClock;
 
 use super::buckets::conf::bucket_id;
 use super::{Node, errors};
 use crate::api::{self, VersionsMode};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
-use job::Effort;
 use parking_lot::Mutex;
 use repository::Repository;
 use rustix::io::Errno;
@@ -54,7 +59,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use wizefs_fs::packs::Packs;
 use wizefs_fs::{FsError, Verified};
 use wizefs_ledger::BucketId;
@@ -75,17 +79,6 @@ pub(super) struct State {
 #[derive(Clone, Copy)]
 pub(crate) struct Versions<'n> {
     node: &'n Node,
-}
-
-/// While this lives, no content of its bucket is dropped to make room.
-pub(crate) struct Protection(Option<Arc<Repository>>);
-
-impl Drop for Protection {
-    fn drop(&mut self) {
-        if let Some(repository) = &self.0 {
-            repository.protections.fetch_sub(1, Ordering::AcqRel);
-        }
-    }
 }
 
 /// For work whose progress nobody watches.
@@ -111,7 +104,13 @@ impl<'n> Versions<'n> {
         }
         let opened = Repository::open(&self.node.ledger, *id, self.folder().join(id.to_string()))?;
         self.attach_store(*id, &opened.packs);
+        opened.apply_limits();
         Ok(Arc::clone(slot.insert(Arc::new(opened))))
+    }
+
+    fn open_repositories(&self) -> Vec<Arc<Repository>> {
+        let slots: Vec<Slot> = self.node.versions.repositories.lock().values().cloned().collect();
+        slots.iter().filter_map(|slot| slot.try_lock()?.clone()).collect()
     }
 
     /// The buckets that have settings or packs here, and those whose folder somebody may have removed.
@@ -144,6 +143,14 @@ impl<'n> Versions<'n> {
     pub(super) fn packs(&self, id: &BucketId) -> Option<Arc<Packs>> {
         let opened = self.repository(id).inspect_err(|error| tracing::warn!(%error, "contents are not kept"));
         Some(Arc::clone(&opened.ok()?.packs))
+    }
+
+    /// Let a bucket that has just been opened keep what it loses.
+    pub(super) fn keep_losses_of(&self, id: &BucketId, fs: &wizefs_fs::AnyBucket) {
+        let (ledger, id) = (Arc::clone(&self.node.ledger), *id);
+        if let Some(packs) = self.packs(&id) {
+            fs.keep_in(packs, move |blake3| lives::is_established(&ledger, &id, blake3));
+        }
     }
 
     /// Bring the new contents of a bucket to the disk. A failure keeps no change from its block: the content counts as not kept.
@@ -185,37 +192,5 @@ impl<'n> Versions<'n> {
             error if error.errno() == Errno::NODATA => Error::new(Kind::NOT_KEPT, "its content is not kept"),
             error => errors::fs(error),
         })
-    }
-
-    /// Store the present contents of a bucket that should be kept and are not, as far as there is room.
-    ///
-    /// # Errors
-    /// The ledger or the packs cannot be used.
-    pub(crate) fn keep_present(&self, id: &BucketId) -> Result<()> {
-        self.tend(id, Effort::All)
-    }
-
-    /// Whether a present content is kept, before its file goes. If it is damaged in the packs, it is stored again from that file.
-    pub(crate) fn secure(&self, id: &BucketId, size: u64, blake3: &[u8; 32]) -> bool {
-        /// A larger content is left to the regular check, and so is one that may have to be downloaded.
-        const MAX_READ_BYTES: u64 = 256 << 20;
-
-        // Packs that cannot be read keep nothing.
-        if !self.is_kept(id, size, blake3).unwrap_or(false) {
-            return false;
-        }
-        if size > MAX_READ_BYTES || self.packs(id).is_some_and(|packs| packs.spread().remote > 0) {
-            return true;
-        }
-        let is_intact = || self.open(id, size, blake3).is_ok_and(|content| content.check().is_ok());
-        is_intact() || (self.keep_present(id).is_ok() && is_intact())
-    }
-
-    /// Drop no content of a bucket for room while the result lives. This waits for a sweep that has begun.
-    pub(crate) fn protect(&self, id: &BucketId) -> Protection {
-        Protection(self.repository(id).ok().inspect(|repository| {
-            repository.protections.fetch_add(1, Ordering::AcqRel);
-            drop(repository.turn());
-        }))
     }
 }

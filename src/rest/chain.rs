@@ -6,6 +6,7 @@ use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind, Result};
 use crate::http::access::Need;
+use crate::http::behind::wait_for_queued;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, json, segment};
@@ -369,5 +370,6 @@ async fn one_block(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 }
 
 async fn mine(State(node): State<Arc<Node>>) -> Response {
-    answer(move || node.mine()).await
+    let behind = wait_for_queued(&node, None).await;
+    (behind, answer(move || node.mine_now()).await).into_response()
 }

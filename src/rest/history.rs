@@ -6,6 +6,7 @@ use crate::error::Result;
 use crate::features::offsite::{ErasedIn, Offsite};
 use crate::http::access::{Access, Need};
 use crate::http::auth::Owner;
+use crate::http::behind::wait_for_queued;
 use crate::http::body::QueryParams;
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::{answer, bucket_at, rest_of, segment};
@@ -121,10 +122,14 @@ async fn log(
     // The log needs no copy of the files.
     let is_known = |name: &BucketName| Copies::of(&node).known(name).is_ok();
     match scope(&uri, |name| if is_known(name) { Ok(()) } else { node.bucket_status(name).map(drop) }) {
-        Ok(scope) => lines::lines(move |lines| {
-            let scope = scope.as_ref().map(|(name, path)| (name, path));
-            node.log_with_events(scope, (query, events), lines)
-        }),
+        Ok(scope) => {
+            let behind = wait_for_queued(&node, scope.clone()).await;
+            let reply = lines::lines(move |lines| {
+                let scope = scope.as_ref().map(|(name, path)| (name, path));
+                node.log_with_events(scope, (query, events), lines)
+            });
+            (behind, reply).into_response()
+        }
         Err(error) => error.into_response(),
     }
 }
@@ -264,15 +269,17 @@ async fn search(
     QueryParams(query): QueryParams<SearchQuery>,
     QueryParams(LooseQuery { loose }): QueryParams<LooseQuery>,
 ) -> Result<Response> {
-    if let Some(name) = &query.bucket {
-        access.require(Need::Read, Some(&BucketName::new(name)?))?;
+    let bucket = query.bucket.as_deref().map(BucketName::new).transpose()?;
+    if let Some(name) = &bucket {
+        access.require(Need::Read, Some(name))?;
     }
     node.check_search_as(&query, loose)?;
+    let behind = wait_for_queued(&node, bucket.map(|name| (name, BucketPath::ROOT))).await;
 
     if query.bucket.is_some() || !access.is_filtered() {
-        return Ok(lines::lines(move |lines| node.search_as(&query, loose, lines)));
+        return Ok((behind, lines::lines(move |lines| node.search_as(&query, loose, lines))).into_response());
     }
-    Ok(lines::lines(move |lines| {
+    let reply = lines::lines(move |lines| {
         let mut result = Ok(());
         for name in node.bucket_names().into_iter().filter(|name| access.can_read(name)) {
             let in_one = SearchQuery { pattern: query.pattern.clone(), bucket: Some(name.to_string()) };
@@ -280,5 +287,6 @@ async fn search(
             result = result.and(node.search_as(&in_one, loose, lines));
         }
         result
-    }))
+    });
+    Ok((behind, reply).into_response())
 }

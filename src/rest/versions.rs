@@ -135,11 +135,12 @@ async fn forget(
     let work = move |watch: lines::Watch<'_>| -> Result<api::Warned<api::ContentsErased>> {
         let (name, path) = (bucket_at(&uri, 2)?, bucket_path(&rest_of(&uri, 5))?);
         let warning = if query.dry_run { None } else { Versions::of(&node).check_erasure(&name, query.force)? };
-        let reply =
+        let api::Warned { reply, warning: behind } =
             Versions::of(&node).forget_contents((&name, &path), (query.before.as_deref(), query.dry_run), watch)?;
         Ok(Offsite::of(&node)
             .after_erasure(reply, query.dry_run, Some(ErasedIn { name: &name, is_deleted: false }))
-            .and(warning))
+            .and(warning)
+            .and(behind))
     };
     lines::working(work).await
 }

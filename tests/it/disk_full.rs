@@ -203,6 +203,8 @@ fn one_full_disk_for_everything_can_be_emptied_again_as_root() {
     let all = write_durably(&mount.join("all"), &vec![b'a'; 400 * MIB as usize]);
     assert!(is_full(&all), "{all:?}");
     write_until_refused(&root, "docs");
+    // Even the last snapshot must not keep the disk full.
+    root.run("sync");
     shell(&mount, "rm -f file1* all");
     expect_service_again(&root, "docs");
     root.expect_clean("emptied");

@@ -2,6 +2,7 @@
 
 mod deleted;
 mod documents;
+mod keeping;
 mod moments;
 mod retention;
 

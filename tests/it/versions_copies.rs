@@ -55,7 +55,8 @@ fn sync_names_a_copy_without_room_for_the_last_snapshot() {
         office.run_long("sync docs --copies 2 --strict").expect(0);
     }
 
-    // The replaced version is too young to be dropped.
+    office.run("bucket hold docs case").expect(0);
+    office.run_long("sync docs --copies 2").expect(0);
     lab.run("bucket versions docs --space 1M");
     Version::put(office, "docs/b", 2, 3000);
     let synced = office.run_long("sync docs --copies 2").expect(0);
@@ -70,6 +71,8 @@ fn sync_names_a_copy_without_room_for_the_last_snapshot() {
     lab.run("bucket versions docs --space 100M").expect(0);
     office.run_long("sync docs --copies 2 --strict").expect(0);
 
+    office.run("bucket hold docs --end").expect(0);
+    office.run_long("sync docs --copies 2").expect(0);
     for mode in ["off", "present"] {
         lab.run(&format!("bucket versions docs {mode} --yes")).expect(0);
         office.run_long("sync docs --copies 2 --strict").expect(0);
@@ -166,13 +169,13 @@ fn a_copy_keeps_its_versions_for_its_days_after_the_home_has_deleted_the_bucket(
     assert!(packs(office).is_empty() && versions.iter().flatten().all(|version| version.get(lab) == 0));
     lab.run("bucket versions early off -y").expect(0);
     assert_eq!(files_with(lab, "", &versions[1][0].content), "");
-    state(lab, "docs");
+    lab.run("bucket versions docs --days 2 --deleted").expect(0);
     expect_one_history(&[office, lab]);
     lab.run_long("stop").expect(0);
-    later(lab, 29, "bucket versions docs").expect(0);
+    later(lab, 1, "bucket versions docs").expect(0);
     assert_eq!(versions[0][0].get(lab), 0);
     lab.run_long("stop").expect(0);
-    later(lab, 31, "node").expect(0);
+    later(lab, 3, "node").expect(0);
     eventually("the versions to expire", || fs::read_dir(lab.path("versions")).unwrap().count() == 0);
 }
 

@@ -174,7 +174,7 @@ fn under_a_hold_nothing_is_erased_or_dropped() {
     for line in ERASURES.map(|(line, _)| line).into_iter().chain(dry_runs) {
         assert!(root.run(&filled(line, "docs", &old)).expect(1).stderr.contains("Case 17"), "{line}");
     }
-    root.run("bucket versions docs --days 0 --space 600K").expect(0);
+    root.run("bucket versions docs --days 0 --space 300K").expect(0);
     assert_eq!((old.get(root), &state(root, "docs")["hold"]["reason"]), (0, &json!("Case 17")));
     assert!(root.run("status").expect(0).stderr.contains("docs is under a hold: Case 17"));
     root.run("bucket hold docs --end").expect(0);

@@ -7458,6 +7458,7 @@ var Summary2 = ({ kept: kept2 }) => {
       /* @__PURE__ */ a("progress", { max: Math.max(kept2.space, 1), value: kept2.bytes, "aria-label": t.keeping.spaceUsed }),
       /* @__PURE__ */ a("p", { children: t.keeping.used(size(kept2.bytes), size(kept2.space), size(kept2.replaced_bytes)) })
     ] }),
+    !kept2.problem && kept2.not_kept > 0 && /* @__PURE__ */ a("p", { children: t.keeping.withoutCopy(kept2.not_kept) }),
     !!kept2.deleted_bytes && /* @__PURE__ */ a("p", { children: t.keeping.deleted(size(kept2.deleted_bytes)) }),
     kept2.complete_since_time && /* @__PURE__ */ a("p", { children: t.keeping.complete(local(kept2.complete_since_time)) }),
     /* @__PURE__ */ a(Thinned, { kept: kept2 })
@@ -7479,7 +7480,8 @@ var Thinned = ({ kept: { bucket, dropped: dropped2, snapshots, busy } }) => /* @
 var erasure = (kept2, { mode, days, space }) => {
   if (kept2.mode === "off") return null;
   if (mode && mode !== "on") return mode;
-  return kept2.mode === "on" && ((days ?? Infinity) < kept2.days || (space ?? Infinity) < kept2.space) ? "on" : null;
+  const lowersSpace = (space ?? Infinity) < (kept2.is_capped ? kept2.space : Infinity);
+  return kept2.mode === "on" && ((days ?? Infinity) < kept2.days || lowersSpace) ? "on" : null;
 };
 var Limits = ({ kept: kept2, reload }) => {
   const [draft, setDraft2] = s({});
@@ -7492,7 +7494,8 @@ var Limits = ({ kept: kept2, reload }) => {
   const request2 = {
     mode: mode === kept2.mode ? null : mode,
     days: draft.days && mode === "on" ? Number(draft.days) : null,
-    space: draft.space && mode !== "off" ? Math.round(Number(draft.space) * GIB) : null
+    space: draft.space && mode !== "off" ? Math.round(Number(draft.space) * GIB) : null,
+    ...draft.space === "" && kept2.is_capped && { automatic_space: true }
   };
   const submit = (event) => {
     event.preventDefault();
@@ -7506,7 +7509,8 @@ var Limits = ({ kept: kept2, reload }) => {
       "input",
       {
         type: "number",
-        required: true,
+        required: name === "days",
+        placeholder: name === "space" ? t.keeping.noLimit : void 0,
         min: 0,
         step: name === "days" ? 1 : "any",
         value: draft[name] ?? value,
@@ -7518,7 +7522,7 @@ var Limits = ({ kept: kept2, reload }) => {
     /* @__PURE__ */ a("form", { onSubmit: submit, children: [
       /* @__PURE__ */ a(Mode, { kept: kept2, mode, choose: (chosen2) => setDraft2({ ...draft, mode: chosen2 }) }),
       mode === "on" && field("days", kept2.days),
-      mode !== "off" && field("space", Number((kept2.space / GIB).toPrecision(3))),
+      mode !== "off" && field("space", kept2.is_capped ? Number((kept2.space / GIB).toPrecision(3)) : ""),
       state,
       /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy || Object.values(request2).every((value) => value === null), children: t.save })
     ] }),

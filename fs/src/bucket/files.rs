@@ -1,6 +1,7 @@
 //! Files by path, whether or not the bucket is mounted: remove, stat, compare.
 
-use super::{LoopbackBucket, RELEASE_WAIT, Stored, is_held};
+use super::waiting::{RELEASE_WAIT, is_held};
+use super::{LoopbackBucket, Stored};
 use crate::change::{Cause, Hashes};
 use crate::error::{FsError, FsResult};
 use crate::inode::Inode;

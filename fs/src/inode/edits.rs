@@ -6,6 +6,7 @@ use crate::change::Mark;
 use crate::content::Unreported;
 use crate::error::FsResult;
 use crate::mark::Completion;
+use crate::packs::{Claim, Entry, Packs, Receiving};
 use crate::path::BucketPath;
 use crate::ranges::Ranges;
 use parking_lot::Mutex;
@@ -24,7 +25,7 @@ pub(crate) struct Edits {
     pub(crate) state: Mutex<EditState>,
     /// Locked after `state`, and during each change of the content.
     pub(crate) tracking: Mutex<Tracking>,
-    /// Held while it is compared with its record.
+    /// Held while it is compared with its record, or that content is copied.
     pub(crate) examining: Mutex<()>,
     /// Held while its views are hashed.
     pub(crate) hashing: Mutex<()>,
@@ -58,6 +59,11 @@ pub(crate) struct EditState {
     pub(crate) intents: Vec<u64>,
     /// Whether the file has an intent for its content, and not only for its name.
     pub(crate) has_write_intent: bool,
+    /// Whether the content that was recorded before this round has passed the hook.
+    pub(crate) is_secured: bool,
+    pub(crate) claim: Option<Claim>,
+    /// The views that are being copied into the packs, oldest first.
+    pub(crate) keeping: Vec<Arc<Keeping>>,
 }
 
 /// What an unreported file must contain, and where that came from.
@@ -222,6 +228,37 @@ impl EditState {
     pub(crate) fn has_views(&self) -> bool {
         !self.frozen.is_empty()
     }
+
+    /// What the pass of a new view keeps. No hook comes before an unseen write.
+    pub(crate) fn first_pass(&self) -> Pass {
+        if self.has_unseen_writer { Pass::Version } else { Pass::Repair }
+    }
+
+    pub(crate) fn is_keeping(&self, content: Entry) -> bool {
+        self.keeping.iter().any(|keeping| keeping.content == content)
+    }
+}
+
+/// A recorded content that is copied into the packs while its file changes.
+#[derive(Debug)]
+pub(crate) struct Keeping {
+    pub(crate) view: View,
+    pub(crate) file: File,
+    pub(crate) content: Entry,
+    pub(crate) packs: Arc<Packs>,
+    /// Locked during the copy, and `None` after it.
+    pub(crate) receiving: Mutex<Option<Receiving>>,
+}
+
+/// What the pass that hashes a view keeps.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Pass {
+    /// A repair copy, because the file still has that content.
+    Repair,
+    /// It has begun as such, and may find no room.
+    AtRisk,
+    /// The only copy.
+    Version,
 }
 
 /// Why a file is frozen.
@@ -247,6 +284,7 @@ impl Occasion {
 pub(crate) struct Frozen {
     pub(crate) view: View,
     pub(crate) occasion: Occasion,
+    pub(crate) pass: Mutex<Pass>,
     /// It is opened when it is needed, because thousands of views may wait.
     pub(crate) file: Mutex<Option<Arc<File>>>,
     /// Keeps the descriptor of a removed file open, which cannot be opened by name again.
@@ -271,6 +309,15 @@ impl Frozen {
         if let Some(holder) = self.holder.upgrade() {
             *holder.lock() = None;
         }
+    }
+
+    /// The file is about to lose this content. Returns false if its pass has begun, and may not keep it.
+    pub(crate) fn doom(&self) -> bool {
+        let mut pass = self.pass.lock();
+        if *pass == Pass::Repair {
+            *pass = Pass::Version;
+        }
+        *pass == Pass::Version
     }
 
     pub(crate) fn is_large(&self) -> bool {

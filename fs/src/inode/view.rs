@@ -17,9 +17,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 const PAGE_BYTES: u64 = 4096;
 /// The saved pages of all views stay in memory up to this size. Further ones go into nameless files,
 const MEMORY_BYTES: u64 = 32 << 20;
-/// up to this size,
-const MAX_SAVED_BYTES: u64 = 1 << 30;
-/// and as long as their disk has this much free space.
+/// as long as their disk has this much free space.
 const MARGIN_BYTES: u64 = 256 << 20;
 
 static SAVED_BYTES: AtomicU64 = AtomicU64::new(0);
@@ -160,7 +158,7 @@ impl State {
             }
         };
         let disk = rustix::fs::fstatvfs(&*spill)?;
-        if total >= MAX_SAVED_BYTES || disk.f_bavail.saturating_mul(disk.f_frsize) < MARGIN_BYTES {
+        if disk.f_bavail.saturating_mul(disk.f_frsize) < MARGIN_BYTES {
             return Err(Errno::NOSPC.into());
         }
 

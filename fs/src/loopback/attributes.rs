@@ -12,7 +12,7 @@ use crate::lease::through_procfs;
 use crate::metadata::{ACCESS_LIST, Metadata, is_of_access};
 use crate::owner_access::outside_grants;
 use crate::privilege::set_id_lost;
-use crate::recorder::{Alteration, Purpose, Recorder, at_of};
+use crate::recorder::{Alteration, Loss, Purpose, Recorder, at_of};
 use crate::stat::{Id, Kind, Stat};
 use crate::table::{self, InodeRow};
 use crate::vfs::{Attr, Caller, Fh, Ino, NODE, SetAttr, SetTime};
@@ -75,21 +75,22 @@ impl LoopbackFs {
             self.recorder.expect_named(inode, true)?;
             self.recorder.examine(inode, Purpose::Use);
         }
-        self.recorder.examine(inode, if size == 0 { Purpose::Removal } else { Purpose::Write });
+        let secured = self.recorder.before_loss(inode, if size == 0 { Loss::Everything } else { Loss::End })?;
         self.recorder.begin_write(inode, size == 0, who)?;
-        let edit = self.recorder.begin_edit(inode);
-        self.recorder.add_actors(inode, &self.recorder.acting(Cause::Mount));
-        let cut = |file: &std::fs::File| -> FsResult<()> {
-            if drop_set_id {
-                super::drop_set_id(file, who)?;
+
+        let done = self.recorder.begin_edit(secured).and_then(|edit| {
+            self.recorder.add_actors(inode, &self.recorder.acting(Cause::Mount));
+            let cut = |file: &std::fs::File| -> FsResult<()> {
+                if drop_set_id {
+                    super::drop_set_id(file, who)?;
+                }
+                Ok(edit.apply(file, Alteration::Resize(size), || file.set_len(size))?)
+            };
+            match handle {
+                Some(handle) => handle.file().and_then(cut),
+                None => inode.open(OFlags::WRONLY | OFlags::NONBLOCK).and_then(|file| cut(&file)),
             }
-            Ok(edit.apply(file, Alteration::Resize(size), || file.set_len(size))?)
-        };
-        let done = match handle {
-            Some(handle) => handle.file().and_then(cut),
-            None => inode.open(OFlags::WRONLY | OFlags::NONBLOCK).and_then(|file| cut(&file)),
-        };
-        drop(edit);
+        });
         self.recorder.end_write(inode, false);
         done
     }

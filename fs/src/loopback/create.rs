@@ -1,7 +1,7 @@
 //! Creates files, directories, symbolic links and special files.
 
 use super::LoopbackFs;
-use super::names::{Place, at, open_place};
+use super::names::{Place, at};
 use crate::change::{Cause, Content, Evidence, Mark, Op};
 use crate::content::Aside;
 use crate::error::{FsError, FsResult};
@@ -11,7 +11,7 @@ use crate::inode::{Inode, Received, Tracking};
 use crate::intent::Intent;
 use crate::lease::reopen;
 use crate::owner_access::changing;
-use crate::recorder::{Expected, changed_meanwhile};
+use crate::recorder::{Expected, Loss, Secured, changed_meanwhile};
 use crate::stat::Stat;
 use crate::table::{self, InodeRow, Settled};
 use crate::upload;
@@ -180,13 +180,12 @@ impl LoopbackFs {
         let from = Place { dir: dir.clone(), fd: fd.clone(), name: temporary };
         let to = Place { dir: dir.clone(), fd, name };
         let _limit = self.recorder.limit_removed();
-        let names = self.recorder.lock_names();
+        let (names, (), target) =
+            self.lock_losing(&to, Loss::NameByCommand, || Ok((self.recorder.lock_names(), ())))?;
         let (inode, stat) = self.recorder.inodes.open_name(dir, temporary)?;
-        let target = open_place(&self.recorder.inodes, &to)?;
-        let mut locked = target.as_ref().map(|(target, _)| (&**target, target.writing.lock()));
+        let mut locked = target.as_ref().map(|(target, _)| (&*target.inode, target.inode.writing.lock()));
         self.recorder.check_name(expected, locked.as_ref().map(|(target, writing)| (*target, &**writing)))?;
-        if let (Some((target, before)), Some((_, writing))) = (&target, &mut locked) {
-            self.recorder.keep_saves(&names, target, writing, before);
+        if let Some((target, _)) = &locked {
             let is_repeated = |row: &InodeRow| row.content.hashes() == Some(&hashed.hashes) && !row.is_foreign();
             mark =
                 mark.max(self.recorder.inode_row(target.id)?.filter(is_repeated).map_or(Mark::None, |row| row.mark()));
@@ -195,10 +194,16 @@ impl LoopbackFs {
             intents.push(self.recorder.note_write(&inode, None, true, NODE)?);
         }
         let intent = Intent::Rename { from: from.at(), to: to.at(), inode: inode.id.0 };
-        let (id, ()) = self.with_intent(intent, NODE, || changing(&to.fd, || give_name(&from, &to, expected)))?;
+        let rename = || changing(&to.fd, || give_name(&from, &to, expected));
+        let (id, ()) = self.with_intent(intent, NODE, || match (&target, &mut locked) {
+            (Some((secured, before)), Some((_, writing))) => {
+                self.recorder.unlinking(&names, (secured, before, writing), (dir, name), rename)
+            }
+            _ => rename(),
+        })?;
         inode.drop_name(dir.ino, temporary);
         inode.add_name(dir, name);
-        if let (Some((target, before)), Some((_, mut writing))) = (&target, locked) {
+        if let (Some((Secured { inode: target, .. }, before)), Some((_, mut writing))) = (&target, locked) {
             target.drop_name(dir.ino, name);
             let rows = self.unlinked(target, &mut writing, &to, before)?;
             drop(writing);

@@ -5,7 +5,7 @@ use crate::error::FsResult;
 use crate::handle::FileHandle;
 use crate::inode::Inode;
 use crate::privilege::without_fsetid;
-use crate::recorder::{Alteration, Edit};
+use crate::recorder::{Alteration, Edit, Loss};
 use crate::settle::Outcome;
 use crate::vfs::{CopyRange, Durability, Fh, NODE};
 use parking_lot::RwLockReadGuard;
@@ -73,12 +73,12 @@ impl LoopbackFs {
     /// The content is about to change through `handle`. It is not recorded until the result is dropped.
     fn begin_change<'a>(&'a self, handle: &'a FileHandle) -> FsResult<(RwLockReadGuard<'a, ()>, Edit<'a>)> {
         self.recorder.expect_not_closing()?;
-        self.recorder.examine_open(&handle.inode);
+        let secured = self.recorder.before_loss(&handle.inode, Loss::Bytes)?;
 
         let writing = handle.writes.read();
         self.written_again(handle)?;
 
-        let edit = self.recorder.begin_edit(&handle.inode);
+        let edit = self.recorder.begin_edit(secured)?;
         edit.attribute_to(handle);
         Ok((writing, edit))
     }

@@ -11,7 +11,7 @@ use crate::intent::{At, Intent};
 use crate::lease::through_procfs;
 use crate::owner_access::changing;
 use crate::path::BucketPath;
-use crate::recorder::{Expected, Namespace, Purpose};
+use crate::recorder::{Expected, Loss, Namespace, Purpose, Secured};
 use crate::stat::{Kind, Stat};
 use crate::table::{self, InodeRow, NameRow};
 use crate::vfs::{Attr, Caller, Ino, NODE};
@@ -72,6 +72,9 @@ pub(super) fn open_place(inodes: &InodeTable, place: &Place<'_>) -> FsResult<Opt
     }
 }
 
+/// What is at a place that is about to be removed or replaced, and its attributes.
+pub(super) type Doomed = (Secured, Stat);
+
 impl LoopbackFs {
     pub(super) fn place<'a>(&self, parent: Ino, name: &'a OsStr) -> FsResult<Place<'a>> {
         let dir = self.inode(parent)?;
@@ -107,6 +110,7 @@ impl LoopbackFs {
         // Hold this until the table is updated. Otherwise a new writer would see a change time that is newer than the one in the
         // table.
         let mut writing = inode.writing.lock();
+        inode.expect_not_given_away()?;
         let before = inode.stat()?;
         let noted = self.recorder.note_if_changed(&inode, &writing, &before)?;
         let intent = Intent::Link { at: place.at(), inode: inode.id.0 };
@@ -215,12 +219,41 @@ impl LoopbackFs {
         }
     }
 
+    /// Call `lock`, which locks the names, until what is at a place has passed the hook.
+    pub(super) fn lock_losing<'a, T>(
+        &'a self,
+        place: &Place<'_>,
+        loss: Loss,
+        lock: impl Fn() -> FsResult<(Namespace<'a>, T)>,
+    ) -> FsResult<(Namespace<'a>, T, Option<Doomed>)> {
+        let mut passed: Option<Secured> = None;
+        loop {
+            let (names, other) = lock()?;
+            let Some((inode, stat)) = open_place(&self.recorder.inodes, place)? else {
+                return Ok((names, other, None));
+            };
+            let secured = match passed.filter(|secured| Arc::ptr_eq(&secured.inode, &inode)) {
+                None => self.recorder.before_loss_at_once(&inode, &stat, loss)?,
+                secured => secured,
+            };
+            if let Some(secured) = secured {
+                return Ok((names, other, Some((secured, stat))));
+            }
+
+            drop(names);
+            passed = Some(self.recorder.before_loss(&inode, loss)?);
+        }
+    }
+
     fn remove_at(&self, place: &Place<'_>, cause: Cause, who: Caller, expected: Expected<'_>) -> FsResult<u64> {
         let name = place.name;
         self.recorder.stream.admit(true)?;
         let _limit = self.recorder.limit_removed();
         // Open the file before it is removed, because its other names must be checked afterwards.
-        let (names, (inode, before)) = self.lock_leaving(place, (cause == Cause::Mount).then_some(Purpose::Removal))?;
+        let loss = if cause == Cause::Mount { Loss::Name } else { Loss::NameByCommand };
+        let (names, (), doomed) = self.lock_losing(place, loss, || Ok((self.recorder.lock_names(), ())))?;
+        let (secured, before) = doomed.ok_or(Errno::NOENT)?;
+        let inode = Arc::clone(&secured.inode);
         // If a path is too long to be recorded, the ledger does not have the file, and its removal is not reported.
         let path = self.recorder.recorded_path(&place.dir, name)?;
         if let Some(path) = &path {
@@ -228,9 +261,11 @@ impl LoopbackFs {
         }
         let mut writing = inode.writing.lock();
         self.recorder.check_name(expected, Some((&inode, &writing)))?;
-        self.recorder.keep_saves(&names, &inode, &mut writing, &before);
         let intent = Intent::Remove { at: place.at(), inode: inode.id.0 };
-        let (id, ()) = self.with_intent(intent, who, || place.unlink(AtFlags::empty()))?;
+        let (id, ()) = self.with_intent(intent, who, || {
+            let unlink = || place.unlink(AtFlags::empty());
+            self.recorder.unlinking(&names, (&secured, &before, &mut writing), (&place.dir, name), unlink)
+        })?;
         inode.drop_name(place.dir.ino, name);
         let mut rows = vec![table::delete(table::name_key(place.dir.id, name))];
         rows.extend(self.unlinked(&inode, &mut writing, place, &before)?);

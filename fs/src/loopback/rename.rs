@@ -8,11 +8,12 @@ use crate::inode::{Inode, Writing};
 use crate::intent::{At, Intent};
 use crate::owner_access::changing;
 use crate::path::{BucketPath, PathError};
-use crate::recorder::{Namespace, Purpose};
+use crate::recorder::{Loss, Namespace, Purpose, Secured};
 use crate::stat::{Kind, Stat};
 use crate::table::{self, InodeRow, NameRow, Settled};
 use crate::vfs::{Caller, Ino, NODE};
 use rustix::fs::RenameFlags;
+use std::cell::Cell;
 use std::ffi::OsStr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -37,33 +38,46 @@ struct Renamed<'a> {
 /// What is at a place, and its attributes.
 type Opened = (Arc<Inode>, Stat);
 
+/// Both ends of a rename, under the namespace lock.
+struct Locked<'a> {
+    names: Namespace<'a>,
+    source: Opened,
+    target: Option<Opened>,
+    /// Of the target, if it is replaced.
+    secured: Option<Secured>,
+}
+
+fn rename_in_backing(from: &Place<'_>, to: &Place<'_>, moved: &Inode, flags: RenameFlags) -> FsResult<()> {
+    let rename = || Ok(rustix::fs::renameat_with(&*from.fd, from.name, &*to.fd, to.name, flags)?);
+    let in_both = || changing(&from.fd, || changing(&to.fd, rename));
+    // A directory that moves gets another entry for its parent.
+    if moved.kind == Kind::Directory { changing(moved.fd()?, in_both) } else { in_both() }
+}
+
 impl LoopbackFs {
     /// Lock the names and open the source and the target of a rename. Both are examined first if anything has touched them.
-    fn lock_both(
-        &self,
-        from: &Place<'_>,
-        to: &Place<'_>,
-        flags: RenameFlags,
-    ) -> FsResult<(Namespace<'_>, Opened, Option<Opened>)> {
+    fn lock_both(&self, from: &Place<'_>, to: &Place<'_>, flags: RenameFlags) -> FsResult<Locked<'_>> {
         self.recorder.examine(&to.dir, Purpose::Use);
-        let (names, source) = self.lock_leaving(from, Some(Purpose::Use))?;
-        let Some((target, stat)) = open_place(&self.recorder.inodes, to)? else { return Ok((names, source, None)) };
-        let replaces = !flags.intersects(RenameFlags::EXCHANGE | RenameFlags::NOREPLACE);
-        if replaces && self.recorder.is_untouched(&target, &stat)? {
-            return Ok((names, source, Some((target, stat))));
+        if !flags.intersects(RenameFlags::EXCHANGE | RenameFlags::NOREPLACE) {
+            // A source that stays foreign is read only once.
+            let purpose = Cell::new(Some(Purpose::Use));
+            let (names, source, doomed) =
+                self.lock_losing(to, Loss::Name, || self.lock_leaving(from, purpose.take()))?;
+            let target = doomed.as_ref().map(|(secured, stat)| (Arc::clone(&secured.inode), *stat));
+            return Ok(Locked { names, source, target, secured: doomed.map(|(secured, _)| secured) });
         }
 
+        let (names, source) = self.lock_leaving(from, Some(Purpose::Use))?;
+        let Some((target, _)) = open_place(&self.recorder.inodes, to)? else {
+            return Ok(Locked { names, source, target: None, secured: None });
+        };
         drop(names);
-        if replaces {
-            self.recorder.examine(&target, Purpose::Removal);
-        } else {
-            // An exchange repeats the puts of both files, with their marks.
-            self.recorder.examine(&source.0, Purpose::Use);
-            self.recorder.examine(&target, Purpose::Use);
-        }
+        // An exchange repeats the puts of both files, with their marks.
+        self.recorder.examine(&source.0, Purpose::Use);
+        self.recorder.examine(&target, Purpose::Use);
 
         let (names, source) = self.lock_leaving(from, None)?;
-        Ok((names, source, open_place(&self.recorder.inodes, to)?))
+        Ok(Locked { names, source, target: open_place(&self.recorder.inodes, to)?, secured: None })
     }
 
     pub(super) fn rename_name(
@@ -76,7 +90,7 @@ impl LoopbackFs {
         self.recorder.stream.admit(false)?;
         let (from, to) = (self.place(from.0, from.1)?, self.place(to.0, to.1)?);
         let _limit = self.recorder.limit_removed();
-        let (names, (inode, before), target) = self.lock_both(&from, &to, flags)?;
+        let Locked { names, source: (inode, before), target, secured } = self.lock_both(&from, &to, flags)?;
         let paths =
             (self.recorder.recorded_path(&from.dir, from.name)?, self.recorder.recorded_path(&to.dir, to.name)?);
         let exchanges = flags.contains(RenameFlags::EXCHANGE);
@@ -93,19 +107,18 @@ impl LoopbackFs {
             _ => None,
         };
         let mut target_noted = None;
-        if let (Some((target, replaced)), Some(writing)) = (&target, &mut target_writing) {
+        if let (true, Some((target, replaced)), Some(writing)) = (exchanges, &target, &mut target_writing) {
             self.recorder.keep_saves(&names, target, writing, replaced);
-            if exchanges {
-                target_noted = Some(self.recorder.note_if_changed(target, writing, replaced)?);
-            }
+            target_noted = Some(self.recorder.note_if_changed(target, writing, replaced)?);
         }
         let noted = self.recorder.note_if_changed(&inode, &writing, &before)?;
         let intent = Intent::Rename { from: from.at(), to: to.at(), inode: inode.id.0 };
-        let (id, ()) = self.with_intent(intent, who, || {
-            let rename = || Ok(rustix::fs::renameat_with(&*from.fd, from.name, &*to.fd, to.name, flags)?);
-            let in_both = || changing(&from.fd, || changing(&to.fd, rename));
-            // A directory that moves gets another entry for its parent.
-            if inode.kind == Kind::Directory { changing(inode.fd()?, in_both) } else { in_both() }
+        let rename = || rename_in_backing(&from, &to, &inode, flags);
+        let (id, ()) = self.with_intent(intent, who, || match (&secured, &target, &mut target_writing) {
+            (Some(secured), Some((_, replaced)), Some(writing)) => {
+                self.recorder.unlinking(&names, (secured, replaced, writing), (&to.dir, to.name), rename)
+            }
+            _ => rename(),
         })?;
         if same {
             // Both names belong to the same file, so the kernel keeps both.

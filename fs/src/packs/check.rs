@@ -169,6 +169,7 @@ impl Packs {
     /// The packs or the index cannot be read.
     pub fn reindex(&self) -> FsResult<u64> {
         let _sweeping = self.sweeping.lock();
+        self.count_loose()?;
         let in_new_packs = Ok(self.find_packs()?);
         self.names()?.into_iter().map(|(key, _)| self.scan(key, 0)).chain([in_new_packs]).sum()
     }
@@ -329,7 +330,10 @@ impl Packs {
             }
             progress(&Checked { next_pack, damaged: so_far.damaged + missing, ..*so_far })
         })?;
-        Ok(Checked { damaged: checked.damaged + missing, ..checked })
+
+        let mut checked = Checked { damaged: checked.damaged + missing, ..checked };
+        self.check_loose(&mut checked, &mut |so_far| progress(&Checked { next_pack, ..*so_far }))?;
+        Ok(checked)
     }
 
     pub(super) fn check_packs(

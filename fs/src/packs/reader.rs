@@ -64,14 +64,17 @@ impl Packs {
         Ok(is_whole)
     }
 
-    /// Whether the index has all pieces of a content. Nothing of it is read.
+    /// Whether the index has all pieces of a content, or there is a loose file of it. Nothing of it is read.
     ///
     /// # Errors
     /// The index cannot be read.
     pub fn is_kept(&self, size: u64, blake3: &[u8; 32]) -> FsResult<bool> {
-        self.walk(Entry { id: *blake3, size }, &mut |_, location| {
-            Ok(ControlFlow::Continue(location.kind == Kind::List))
-        })
+        let content = Entry { id: *blake3, size };
+        Ok(self.is_in_packs(content)? || self.find_loose(content)?.is_some())
+    }
+
+    pub(super) fn is_in_packs(&self, content: Entry) -> FsResult<bool> {
+        self.walk(content, &mut |_, location| Ok(ControlFlow::Continue(location.kind == Kind::List)))
     }
 
     /// Open a content. A large one is read once for that. Records that turn out to be damaged are not kept from then on.
@@ -81,14 +84,24 @@ impl Packs {
     pub fn open_content(self: &Arc<Self>, size: u64, blake3: &[u8; 32]) -> FsResult<Verified> {
         let top = Entry { id: *blake3, size };
         let is_damage = |error: &FsError| matches!(error.errno(), Errno::IO | Errno::NOENT);
-        match self.open_once(top) {
+        if let Some(file) = self.open_loose(top)? {
+            match self.open_once(Cursor { loose: Some(Arc::new(file)), ..Cursor::new(top) }) {
+                Err(error) if is_damage(&error) => self.set_loose_aside(top)?,
+                opened => return opened,
+            }
+            if !self.is_in_packs(top)? {
+                return Err(damaged());
+            }
+        }
+
+        match self.open_once(Cursor::new(top)) {
             Err(error) if is_damage(&error) => {}
             opened => return opened,
         }
         if !self.drop_damage(top)? {
             return Err(damaged());
         }
-        self.open_once(top).map_err(|error| if is_damage(&error) { damaged() } else { error })
+        self.open_once(Cursor::new(top)).map_err(|error| if is_damage(&error) { damaged() } else { error })
     }
 
     /// Write what can be read of a damaged content, with zeros for the rest. Nothing vouches for these bytes.
@@ -110,7 +123,7 @@ impl Packs {
     }
 
     /// Keep a content from sweeps while it is read.
-    fn pin(self: &Arc<Self>, top: Entry) -> FsResult<Pin> {
+    pub(super) fn pin(self: &Arc<Self>, top: Entry) -> FsResult<Pin> {
         let mut state = self.state.lock();
         let pin = Pin::new(self, &mut state, Pinned { entries: vec![top], is_of_reader: true });
         let is_swept = state.marks.as_ref().is_some_and(|marks| marks.purpose == Purpose::Room);
@@ -124,14 +137,18 @@ impl Packs {
     /// Read a content in one pass, for a caller that hashes it anyway and compares the result before it uses a byte.
     pub(crate) fn read_unchecked(self: &Arc<Self>, size: u64, blake3: [u8; 32]) -> FsResult<impl Read> {
         let top = Entry { id: blake3, size };
-        Ok(Unchecked { pin: self.pin(top)?, cursor: Cursor::new(top), at: 0 })
+        let pin = self.pin(top)?;
+        let cursor = Cursor { loose: self.open_loose(top)?.map(Arc::new), ..Cursor::new(top) };
+        Ok(Unchecked { pin, cursor, at: 0 })
     }
 
-    fn open_once(self: &Arc<Self>, top: Entry) -> FsResult<Verified> {
+    fn open_once(self: &Arc<Self>, cursor: Cursor) -> FsResult<Verified> {
+        let top = cursor.top;
         let pin = self.pin(top)?;
-        let cursor = Mutex::new(Cursor::new(top));
+        let mut first_pass = Cursor { loose: cursor.loose.clone(), ..Cursor::new(top) };
+        let cursor = Mutex::new(cursor);
         let read_at = Box::new(move |bytes: &mut [u8], at| cursor.lock().read_at(pin.packs(), bytes, at));
-        Verified::part(read_at, top.size, top.id, || Cursor::new(top).inner_hashes(self))
+        Verified::part(read_at, top.size, top.id, || first_pass.inner_hashes(self))
     }
 
     /// Whether the pieces in the lists of a content have its hash. A read may have failed only once.
@@ -187,6 +204,8 @@ impl Read for Unchecked {
 /// Reads the bytes of a content without checking them, and remembers what the next read will probably need.
 struct Cursor {
     top: Entry,
+    /// The whole content, if it is not read from the packs.
+    loose: Option<Arc<File>>,
     /// The lowest list that was used, and the position of its first byte.
     list: Option<(u64, Vec<Entry>)>,
     pack: Option<(PackKey, File)>,
@@ -196,7 +215,7 @@ struct Cursor {
 
 impl Cursor {
     fn new(top: Entry) -> Self {
-        Self { top, list: None, pack: None, piece: None }
+        Self { top, loose: None, list: None, pack: None, piece: None }
     }
 
     fn read_all(&mut self, packs: &Packs, visit: &mut dyn FnMut(&[u8]) -> FsResult<()>) -> FsResult<()> {
@@ -220,6 +239,11 @@ impl Cursor {
 
     /// Read up to the end of the piece at this position.
     fn read_some(&mut self, packs: &Packs, bytes: &mut [u8], at: u64) -> FsResult<usize> {
+        if let Some(file) = &self.loose {
+            let count = (self.top.size - at).min(bytes.len() as u64) as usize;
+            return fill(file, &mut bytes[..count], at, ReadWriteFlags::empty()).map(|()| count);
+        }
+
         let has_it = |(start, piece): &(u64, Vec<u8>)| (*start..start + piece.len() as u64).contains(&at);
         let (start, piece) = match self.piece.take().filter(has_it) {
             Some(known) => known,

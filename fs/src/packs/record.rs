@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use zstd::bulk::{Compressor, Decompressor};
 
 /// The BLAKE3 of a piece or of a whole content, or the hash of a list below the top one.
-pub(super) type Id = [u8; 32];
+pub(crate) type Id = [u8; 32];
 
 const MAGIC: &[u8; 4] = b"wzv1";
 
@@ -33,12 +33,12 @@ pub(super) enum Kind {
     List = 2,
 }
 
-/// A part of a content.
+/// A content, or a part of one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Entry {
-    pub(super) id: Id,
+pub(crate) struct Entry {
+    pub(crate) id: Id,
     /// The number of content bytes.
-    pub(super) size: u64,
+    pub(crate) size: u64,
 }
 
 #[derive(Debug)]

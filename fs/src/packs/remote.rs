@@ -1,5 +1,6 @@
 //! Packs that a store has too. Such a pack may leave the disk when room is needed, and comes back when somebody reads it.
 
+use super::allowance::Room;
 use super::check::{intact_records, record_in};
 use super::index::{Index, Indexed, Location, PackKey, PackRows};
 use super::record::Id;
@@ -53,6 +54,12 @@ pub(super) struct Remote {
     fetching: Vec<PackKey>,
     /// Counts the uses of packs.
     clock: u64,
+}
+
+impl Remote {
+    pub(super) fn has_store(&self) -> bool {
+        self.fetch.is_some()
+    }
 }
 
 /// How the bytes of the packs are spread.
@@ -276,12 +283,12 @@ impl Packs {
     pub fn evict(&self, more: u64) -> FsResult<()> {
         let mut state = self.state.lock();
         let limit = state.limit.unwrap_or(u64::MAX);
-        self.evict_for(&mut state, more, limit).map(drop)
+        self.evict_for(&mut state, more, Room::above_margin(limit)).map(drop)
     }
 
     /// Returns whether `more` bytes fit then. The packs that were used longest ago go first.
-    pub(super) fn evict_for(&self, state: &mut State, more: u64, limit: u64) -> FsResult<bool> {
-        let limit = if state.remote.evicts || state.remote.fetch.is_none() { limit } else { u64::MAX };
+    pub(super) fn evict_for(&self, state: &mut State, more: u64, room: Room) -> FsResult<bool> {
+        let limit = if state.remote.evicts || state.remote.fetch.is_none() { room.limit } else { u64::MAX };
         let needed = state.local_bytes().saturating_add(more);
         if let Some((at, capacity)) = state.disk_capacity
             && at.elapsed() < CAPACITY_CACHED
@@ -292,7 +299,10 @@ impl Packs {
 
         let capacity = self.capacity_with(state.local_bytes(), u64::MAX)?;
         state.disk_capacity = Some((Instant::now(), capacity));
-        let most = capacity.min(limit);
+        let most = match room.uses_margin {
+            true => self.capacity_for(state.local_bytes(), Room { limit, ..room })?,
+            false => capacity.min(limit),
+        };
         let fits = |state: &State| state.local_bytes().saturating_add(more) <= most;
         if fits(state) || state.remote.cached_bytes == 0 || state.remote.fetch.is_none() {
             return Ok(fits(state));

@@ -3,7 +3,7 @@
 //! Passes do not wait for it. Each record that they write or find is marked, under the lock under which rows are removed.
 
 use super::index::{Location, PackKey};
-use super::record::{Entry, Kind};
+use super::record::{Entry, Id, Kind};
 use super::remote::Place;
 use super::{Packs, State};
 use crate::error::{FsError, FsResult};
@@ -30,7 +30,8 @@ pub enum Purpose {
 pub(super) struct Marks {
     pub(super) purpose: Purpose,
     packs: HashMap<PackKey, Marked>,
-    bytes: u64,
+    pub(super) loose: HashSet<Id>,
+    pub(super) bytes: u64,
 }
 
 /// The marked records of one pack.
@@ -79,6 +80,7 @@ impl Drop for Sweep<'_> {
 pub struct Scale<'a> {
     packs: &'a Packs,
     seen: HashSet<(PackKey, u32)>,
+    seen_loose: HashSet<Id>,
 }
 
 impl Scale<'_> {
@@ -87,8 +89,10 @@ impl Scale<'_> {
     /// # Errors
     /// The index cannot be read.
     pub fn add(&mut self, size: u64, blake3: &[u8; 32]) -> FsResult<u64> {
-        let mut bytes = 0;
-        self.packs.walk(Entry { id: *blake3, size }, &mut |_, location| {
+        let content = Entry { id: *blake3, size };
+        let loose = self.packs.unmarked_loose_bytes(content)?;
+        let mut bytes = loose.filter(|_| self.seen_loose.insert(content.id)).unwrap_or(0);
+        self.packs.walk(content, &mut |_, location| {
             let is_new =
                 !self.packs.state.lock().is_marked(location) && self.seen.insert((location.pack, location.number));
             bytes += if is_new { u64::from(location.length) } else { 0 };
@@ -101,7 +105,7 @@ impl Scale<'_> {
 impl Packs {
     /// An empty scale.
     pub fn scale(&self) -> Scale<'_> {
-        Scale { packs: self, seen: HashSet::new() }
+        Scale { packs: self, seen: HashSet::new(), seen_loose: HashSet::new() }
     }
 
     /// Begin a sweep. The contents of passes that have not been reported yet are marked. The caller then waits until the reported
@@ -118,7 +122,7 @@ impl Packs {
             self.find_packs()?;
         }
         let mut state = self.state.lock();
-        state.marks = Some(Marks { purpose, packs: HashMap::new(), bytes: 0 });
+        state.marks = Some(Marks { purpose, packs: HashMap::new(), loose: HashSet::new(), bytes: 0 });
         let pins = state.pins.values().filter(|pinned| purpose == Purpose::Room || !pinned.is_of_reader);
         let pinned: Vec<Entry> = pins.flat_map(|pinned| pinned.entries.clone()).collect();
         drop(state);
@@ -141,8 +145,8 @@ impl Packs {
             bytes += if is_new { u64::from(location.length) } else { 0 };
             Ok(ControlFlow::Continue(is_new && location.kind == Kind::List))
         };
-        self.walk(top, mark).inspect_err(|_| self.state.lock().marks = None)?;
-        Ok(bytes)
+        let loose = self.walk(top, mark).and_then(|_| self.mark_loose(top));
+        Ok(bytes + loose.inspect_err(|_| self.state.lock().marks = None)?)
     }
 }
 
@@ -176,13 +180,15 @@ impl Sweep<'_> {
     /// # Errors
     /// The index cannot be read.
     pub fn cost(&self, size: u64, blake3: &[u8; 32]) -> FsResult<Option<u64>> {
-        let mut bytes = 0;
-        let is_whole = self.packs.walk(Entry { id: *blake3, size }, &mut |_, location| {
+        let content = Entry { id: *blake3, size };
+        let loose = self.packs.unmarked_loose_bytes(content)?;
+        let mut bytes = loose.unwrap_or(0);
+        let is_whole = self.packs.walk(content, &mut |_, location| {
             let is_new = !self.packs.state.lock().is_marked(location);
             bytes += if is_new { u64::from(location.length) } else { 0 };
             Ok(ControlFlow::Continue(is_new && location.kind == Kind::List))
         })?;
-        Ok(is_whole.then_some(bytes))
+        Ok((is_whole || loose.is_some()).then_some(bytes))
     }
 
     /// The bytes of the marked records.
@@ -223,6 +229,8 @@ impl Sweep<'_> {
 
     fn remove_unmarked(&self, target: u64) -> FsResult<()> {
         let packs = self.packs;
+        // This comes first, because it frees room without needing any.
+        packs.remove_unmarked_loose()?;
         packs.sync()?;
         packs.index.records(|rows| {
             let _no_marking = packs.marking.write();
@@ -261,7 +269,7 @@ impl Sweep<'_> {
         let marked = |key: &PackKey| marks.packs.get(key).map_or(0, |pack| pack.bytes);
         let mut keys: Vec<PackKey> = state.packs.keys().copied().collect();
         keys.sort_by_key(|key| marked(key) * 1024 / state.packs[key].length.max(1));
-        let mut bytes = state.bytes;
+        let mut bytes = state.bytes + state.loose_bytes;
         keys.retain(|key| {
             let pack = &state.packs[key];
             let unused = pack.length.saturating_sub(marked(key));

@@ -291,7 +291,7 @@ fn a_sweep_does_not_wait_for_a_check() {
 fn an_erasure_leaves_no_byte_also_of_a_pass_that_was_given_up() {
     let disk = Disk::new();
     let packs = disk.open();
-    let (kept, erased, given_up) = (random(1, 900_000), random(2, 50), random(3, 600_000));
+    let (kept, erased, given_up) = (random(1, 900_000), random(2, 50), random(3, 1_600_000));
     store(&packs, &kept);
     store(&packs, &erased);
     packs.content_writer().unwrap().write(&given_up);

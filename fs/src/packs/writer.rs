@@ -1,5 +1,6 @@
 //! Cuts a content into pieces while it is hashed, and stores those that the packs lack, with the lists above them.
 
+use super::allowance::{Need, SMALL_BYTES};
 use super::record::{Entry, HEADER_BYTES, Id, Kind, MAX_PIECE_BYTES, Record};
 use super::{Packs, State, no_room};
 use crate::change::ContentWriter;
@@ -80,8 +81,9 @@ impl Level {
 /// A content on its way into the packs.
 pub(super) struct Writer {
     pin: Pin,
-    /// The most bytes that this content may bring the packs to.
-    limit: u64,
+    need: Need,
+    /// Nothing is stored until it is known whether the content is small, because that decides its room.
+    is_small: bool,
     /// The bytes behind the last cut.
     rest: Vec<u8>,
     /// The pieces first.
@@ -90,22 +92,25 @@ pub(super) struct Writer {
 
 impl Packs {
     /// Begin a content, unless none are wanted.
-    pub(super) fn writer(self: &Arc<Self>, limit: u64) -> Option<Writer> {
+    pub(super) fn writer(self: &Arc<Self>, need: Need) -> Option<Writer> {
         let mut state = self.state.lock();
         state.limit?;
         let pin = Pin::new(self, &mut state, Pinned { entries: Vec::new(), is_of_reader: false });
-        Some(Writer { pin, limit, rest: Vec::new(), levels: Vec::new() })
+        Some(Writer { pin, need, is_small: true, rest: Vec::new(), levels: Vec::new() })
     }
 
     /// A writer for a pass that hashes a content, unless none are wanted.
     pub fn content_writer(self: &Arc<Self>) -> Option<Arc<dyn ContentWriter>> {
-        // With a store, packs leave the disk instead of filling it.
-        let has_store = self.has_store();
-        let state = self.state.lock();
-        let limit = if has_store || state.reserve == 0 { u64::MAX } else { state.limit?.saturating_sub(state.reserve) };
-        drop(state);
+        self.content_writer_for(Need::Repair)
+    }
 
-        Some(Arc::new(Pass(Mutex::new(Stage::Writing(self.writer(limit)?)))))
+    /// As [`Packs::content_writer`], for a content that the bucket does not have, or is about to lose.
+    pub fn version_writer(self: &Arc<Self>) -> Option<Arc<dyn ContentWriter>> {
+        self.content_writer_for(Need::Version)
+    }
+
+    fn content_writer_for(self: &Arc<Self>, need: Need) -> Option<Arc<dyn ContentWriter>> {
+        Some(Arc::new(Pass(Mutex::new(Stage::Writing(self.writer(need)?)))))
     }
 
     /// Keep a content, while the packs have at most `limit` bytes. A transaction must name it already.
@@ -113,18 +118,28 @@ impl Packs {
     /// # Errors
     /// `ENOSPC` if there is no room; the error of reading or writing.
     pub fn store(self: &Arc<Self>, content: &mut dyn Read, limit: u64) -> FsResult<()> {
-        let mut writer = self.writer(limit).ok_or_else(no_room)?;
-        let mut hasher = blake3::Hasher::new();
-        let mut bytes = Vec::new();
-        while content.take(MAX_PIECE_BYTES as u64).read_to_end(&mut bytes)? > 0 {
-            hasher.update(&bytes);
-            writer.update(&bytes)?;
-            bytes.clear();
-        }
-        writer.finish(hasher.finalize().into()).map(drop)
+        self.store_for(content, Need::Within(limit))
     }
 
-    /// Whether there is room for a file from outside wizefs. It must cause no sweep, and leave room for recorded contents. So beyond half
+    /// As [`Packs::store`], for a content that the bucket does not have, or is about to lose.
+    ///
+    /// # Errors
+    /// The same errors.
+    pub fn store_version(self: &Arc<Self>, content: &mut dyn Read) -> FsResult<()> {
+        self.store_for(content, Need::Version)
+    }
+
+    fn store_for(self: &Arc<Self>, content: &mut dyn Read, need: Need) -> FsResult<()> {
+        let mut writer = self.writer(need).ok_or_else(no_room)?;
+        let blake3 = writer.read_from(content)?;
+        // The count comes first, because a claim may find the content as soon as its last record is there.
+        self.state.lock().stores += 1;
+        let finished = writer.finish(blake3);
+        self.state.lock().stores += 1;
+        finished.map(drop)
+    }
+
+    /// Whether there is room for a file from outside wizefs. It must push out no version, and leave room for recorded contents. So beyond half
     /// of the capacity, it gets only a quarter of what is left below 85 %.
     ///
     /// # Errors
@@ -136,7 +151,8 @@ impl Packs {
         }
 
         let capacity = self.capacity(limit)?;
-        let bytes = self.spread().unsent;
+        let versions = self.state.lock().allowance.versions;
+        let bytes = self.spread().unsent.min(versions);
         let room = (capacity / 2).saturating_sub(bytes).max((capacity / 100 * 85).saturating_sub(bytes) / 4);
 
         std::io::Seek::rewind(&mut file)?;
@@ -209,7 +225,20 @@ impl Writer {
     /// Add the next bytes.
     pub(super) fn update(&mut self, bytes: &[u8]) -> FsResult<()> {
         self.rest.extend_from_slice(bytes);
-        self.cut(MAX_PIECE_BYTES)
+        self.is_small &= self.rest.len() as u64 <= SMALL_BYTES;
+        if self.is_small { Ok(()) } else { self.cut(MAX_PIECE_BYTES) }
+    }
+
+    /// Add all bytes of a reader, and return their BLAKE3.
+    pub(super) fn read_from(&mut self, content: &mut dyn Read) -> FsResult<Id> {
+        let mut hasher = blake3::Hasher::new();
+        let mut bytes = Vec::new();
+        while content.take(MAX_PIECE_BYTES as u64).read_to_end(&mut bytes)? > 0 {
+            hasher.update(&bytes);
+            self.update(&bytes)?;
+            bytes.clear();
+        }
+        Ok(hasher.finalize().into())
     }
 
     /// Store pieces while at least `least` bytes are left. A cut depends on the bytes up to the largest piece.
@@ -247,8 +276,8 @@ impl Writer {
         let entry = Entry { id: record.id, size };
         let mut state = self.pin.packs.state.lock();
         if !self.claim(&mut state, entry, (record.kind == Kind::List).then_some(&record.body))? {
-            let limit = state.limit.ok_or_else(no_room)?.min(self.limit);
-            self.pin.packs.append(&mut state, record, size, Some(limit))?;
+            let room = state.room(self.need, self.is_small).ok_or_else(no_room)?;
+            self.pin.packs.append(&mut state, record, size, Some(room))?;
             state.note_new_record(record.id);
             self.pin.entries(&mut state).push(entry);
         }

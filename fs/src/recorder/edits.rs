@@ -1,10 +1,11 @@
 //! Tracks each change of a file's content, so that the file can be frozen between two of them.
 
-use super::Recorder;
+use super::{Recorder, Secured};
 use crate::baseline::{Edges, groups_of, partial_groups};
 use crate::change::Cause;
+use crate::error::FsResult;
 use crate::handle::FileHandle;
-use crate::inode::{EditState, Frozen, Inode, Tracking, View, Writing};
+use crate::inode::{EditState, Frozen, Inode, Keeping, Tracking, View, Writing};
 use crate::mark::Notice;
 use parking_lot::{MutexGuard, RwLockReadGuard};
 use rustix::io::Errno;
@@ -15,7 +16,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 /// A change that destroys more of a view waits for its hash, because that is faster than saving the pages.
-const MAX_SAVED_AT_ONCE: u64 = 2 << 20;
+pub(super) const MAX_SAVED_AT_ONCE: u64 = 2 << 20;
 
 thread_local! {
     static IS_WRITING_BACK: Cell<bool> = const { Cell::new(false) };
@@ -30,11 +31,16 @@ pub(crate) fn writing_back<T>(write: impl FnOnce() -> T) -> T {
     written
 }
 
+pub(super) fn is_writing_back() -> bool {
+    IS_WRITING_BACK.get()
+}
+
 /// A change of content in progress. Neither a snapshot nor a save falls into it.
 pub(crate) struct Edit<'a> {
     recorder: &'a Recorder,
-    inode: &'a Arc<Inode>,
+    inode: Arc<Inode>,
     frozen: Vec<Arc<Frozen>>,
+    keeping: Vec<Arc<Keeping>>,
     round: u64,
     _gate: RwLockReadGuard<'a, ()>,
 }
@@ -70,7 +76,7 @@ impl Edit<'_> {
         alteration: Alteration<'_>,
         act: impl FnOnce() -> Result<T, E>,
     ) -> Result<T, E> {
-        let Edit { recorder, inode, .. } = *self;
+        let Edit { recorder, inode, .. } = self;
         self.preserve(alteration.range(u64::MAX));
 
         let mut tracking = inode.edits().tracking.lock();
@@ -79,7 +85,7 @@ impl Edit<'_> {
         let empties = matches!(alteration, Alteration::Resize(0));
         let was_foreign = tracking.mark.is_foreign();
         let is_write = matches!(alteration, Alteration::Write(..) | Alteration::Append(_));
-        let is_mapped = is_write && IS_WRITING_BACK.get();
+        let is_mapped = is_write && is_writing_back();
         let groups = if is_mapped { groups_of(&range).collect() } else { partial_groups(&range) };
         let edges = if empties { Edges::new() } else { recorder.check_edges(inode, &mut tracking, groups, size) };
         if !range.is_empty() && range.start < tracking.logged_size.unwrap_or(size) {
@@ -119,7 +125,7 @@ impl Edit<'_> {
     fn present_size(&self, file: impl AsFd, tracking: &mut MutexGuard<'_, Tracking>) -> Result<u64, Errno> {
         let mut stat = rustix::fs::fstat(&file)?;
         if (stat.st_nlink == 0 && !self.inode.is_unlinked()) || tracking.is_orphan {
-            MutexGuard::unlocked(tracking, || self.recorder.expect_unreplaced(self.inode))
+            MutexGuard::unlocked(tracking, || self.recorder.expect_unreplaced(&self.inode))
                 .map_err(|error| error.errno())?;
             stat = rustix::fs::fstat(&file)?;
         }
@@ -128,6 +134,13 @@ impl Edit<'_> {
 
     /// Call this before the bytes of `range` change.
     fn preserve(&self, range: Range<u64>) {
+        for keeping in &self.keeping {
+            self.recorder.preserve_for_copy(&self.inode, keeping, &range);
+        }
+        for frozen in self.frozen.iter().filter(|frozen| range.start < range.end.min(frozen.view.size)) {
+            frozen.doom();
+        }
+
         // All views read through one descriptor.
         let Some(newest) = self.frozen.last() else { return };
         for frozen in &self.frozen {
@@ -138,13 +151,13 @@ impl Edit<'_> {
             // A spill file for each of many small views would use up the descriptors.
             let is_small_spill = frozen.view.size <= MAX_SAVED_AT_ONCE && View::would_spill(frozen.view.size);
             if unread.end - unread.start > MAX_SAVED_AT_ONCE || is_small_spill {
-                return self.recorder.hash_views(self.inode);
+                return self.recorder.hash_views(&self.inode);
             }
 
             let folder = self.recorder.outboards.folder();
-            if let Err(error) = newest.file(self.inode).and_then(|file| frozen.view.save(&file, &range, folder)) {
+            if let Err(error) = newest.file(&self.inode).and_then(|file| frozen.view.save(&file, &range, folder)) {
                 tracing::debug!(ino = self.inode.ino.0, %error, "cannot save pages for a view");
-                if frozen.is_large() { frozen.view.abandon() } else { self.recorder.hash_views(self.inode) }
+                if frozen.is_large() { frozen.view.abandon() } else { self.recorder.hash_views(&self.inode) }
             }
         }
     }
@@ -156,11 +169,11 @@ impl Edit<'_> {
         }
         let writing = self.inode.writing.lock();
         let Some(dirty) = &writing.dirty else { return };
-        if !self.recorder.add_actors(self.inode, &handle.by) {
+        if !self.recorder.add_actors(&self.inode, &handle.by) {
             return;
         }
 
-        match self.recorder.note_write(self.inode, None, dirty.cause == Cause::Foreign, handle.caller) {
+        match self.recorder.note_write(&self.inode, None, dirty.cause == Cause::Foreign, handle.caller) {
             Ok(id) => self.inode.edits().state.lock().intents.push(id),
             // The file has an intent already, so a crash would only lose the name of this author.
             Err(error) => tracing::debug!(%error, "cannot note a writer"),
@@ -170,23 +183,34 @@ impl Edit<'_> {
 
 impl Drop for Edit<'_> {
     fn drop(&mut self) {
-        self.inode.edits().state.lock().end(self.inode);
+        self.inode.edits().state.lock().end(&self.inode);
     }
 }
 
 impl Recorder {
     /// Begin a change of content. The caller counts as a writer, and holds no lock of the recorder.
-    pub(crate) fn begin_edit<'a>(&'a self, inode: &'a Arc<Inode>) -> Edit<'a> {
-        self.freeze_finished_save(inode);
+    ///
+    /// # Errors
+    /// As [`Recorder::before_loss`].
+    pub(crate) fn begin_edit(&self, secured: Secured) -> FsResult<Edit<'_>> {
+        self.freeze_finished_save(&secured.inode);
+        let secured = self.renew(secured)?;
+        let inode = Arc::clone(&secured.inode);
 
         let gate = self.snapshots.enter();
         let mut state = inode.edits().state.lock();
-        state.begin(inode);
+        if !std::mem::replace(&mut state.is_secured, true) {
+            state.claim = secured.into_claim();
+            state.frozen.iter().filter(|frozen| !frozen.is_large()).for_each(|frozen| _ = frozen.doom());
+        }
+        state.begin(&inode);
         state.save_at = None;
-        self.mark_unlogged(inode, &mut state);
+        self.mark_unlogged(&inode, &mut state);
         self.snapshots.note_change(true);
 
-        Edit { recorder: self, inode, frozen: state.frozen.clone(), round: state.round, _gate: gate }
+        let (frozen, keeping, round) = (state.frozen.clone(), state.keeping.clone(), state.round);
+        drop(state);
+        Ok(Edit { recorder: self, inode, frozen, keeping, round, _gate: gate })
     }
 
     /// Call `act`, which may set the modification time of a file. That must not pass for an unseen write.
@@ -235,6 +259,8 @@ impl Recorder {
     /// The change with this number brings the log up to date with the file.
     pub(crate) fn mark_logged(&self, inode: &Inode, state: &mut EditState, number: u64) {
         state.round += 1;
+        state.is_secured = false;
+        state.claim = None;
         state.save_at = None;
         state.is_partial = false;
         if std::mem::take(&mut state.is_unlogged) {

@@ -4,6 +4,7 @@
 
 use super::{Namespace, Recorder, at_of};
 use crate::baseline::are_sound;
+use crate::content::KeptAs;
 use crate::content::{Aside, MAX_HOLES, has_inner_hashes, hash_data};
 use crate::error::{FsError, FsResult};
 use crate::hashing::Hashed;
@@ -144,7 +145,7 @@ impl Recorder {
     }
 
     /// Call this before a write through an open handle, without a lock of the recorder.
-    pub(crate) fn examine_open(&self, inode: &Arc<Inode>) {
+    pub(super) fn examine_open(&self, inode: &Arc<Inode>) {
         let edits = inode.edits();
         if !edits.state.lock().is_unlogged {
             return self.examine(inode, Purpose::Write);
@@ -294,7 +295,7 @@ impl Recorder {
         self.found(suspect, &links)
     }
 
-    fn open_to_examine(&self, inode: &Arc<Inode>) -> FsResult<File> {
+    pub(super) fn open_to_examine(&self, inode: &Arc<Inode>) -> FsResult<File> {
         if let Some(behind) = self.behind.get()
             && let Some(unpacked) = (behind.unpack)(inode)?
         {
@@ -327,7 +328,7 @@ impl Recorder {
     pub(super) fn hash_suspect(&self, suspect: &Suspect<'_>, keeps: bool) -> FsResult<Hashed<Aside>> {
         let size = suspect.idle.stat.size;
         let hashing = match keeps {
-            true => self.outboards.hashing_of(&suspect.file, size)?,
+            true => self.outboards.hashing_for(&suspect.file, size, KeptAs::Version)?,
             false => self.outboards.hashing_unkept(&suspect.file, size)?,
         };
 

@@ -7,12 +7,14 @@ use super::{Namespace, Recorder};
 use crate::baseline::{Baseline, Verdict};
 use crate::change::{Cause, Evidence, Mark};
 use crate::content::Aside;
+use crate::content::KeptAs;
 use crate::error::FsResult;
 use crate::hashing::Hashed;
-use crate::inode::{Dirty, EditState, Frozen, Inode, LARGE_BYTES, Occasion, View, Writing};
+use crate::inode::{Dirty, EditState, Frozen, Inode, LARGE_BYTES, Occasion, Pass, View, Writing};
 use crate::lease::LeaseAnswer;
 use crate::mark::Completion;
 use crate::meter::HASHED_BYTES;
+use crate::packs::{Need, Packs};
 use crate::path::BucketPath;
 use crate::read_twice::END_BYTES;
 use crate::stat::Stat;
@@ -66,9 +68,7 @@ impl Recorder {
         occasion: Occasion,
     ) -> FsResult<()> {
         let (Some(dirty), Some(stat)) = (&writing.dirty, inode.stat_named()?) else {
-            if let Some(dirty) = &writing.dirty {
-                self.note_orphan(inode, dirty, state);
-            }
+            writing.dirty.iter().for_each(|dirty| self.note_orphan(inode, dirty, state));
             self.mark_logged(inode, state, self.stream.last());
             return Ok(());
         };
@@ -104,6 +104,7 @@ impl Recorder {
             mark,
             view,
             occasion,
+            pass: Mutex::new(state.first_pass()),
             file: Mutex::default(),
             pinned: Mutex::default(),
             holder: Arc::downgrade(&holder),
@@ -220,6 +221,33 @@ impl Recorder {
         }
     }
 
+    /// Call this before a file is changed or removed, without a lock. Its small views are then the only copies of their contents.
+    /// A large one may only be the beginning of a file that grows, so it waits for a change that overlaps it.
+    pub(super) fn doom_views(&self, inode: &Inode) {
+        let Some(edits) = inode.edits.get() else { return };
+        let views = edits.state.lock().frozen.clone();
+        let late = views.iter().filter(|frozen| !frozen.is_large() && !frozen.doom()).count();
+        if late > 0 {
+            // After its pass, the content is a recorded one, and is kept as such.
+            drop(edits.hashing.lock());
+        }
+    }
+
+    /// Why the content of a view is stored.
+    fn begin_pass(&self, frozen: &Frozen) -> KeptAs {
+        let has_room = |packs: Arc<Packs>| packs.has_room(Need::Repair, frozen.view.size).unwrap_or(false);
+        let is_at_risk = !self.packs_for_replaced().is_none_or(has_room);
+
+        let mut pass = frozen.pass.lock();
+        if *pass == Pass::Version {
+            return KeptAs::Version;
+        }
+        if is_at_risk {
+            *pass = Pass::AtRisk;
+        }
+        KeptAs::RepairCopy
+    }
+
     /// Returns `None` if the view is given up.
     fn hash_view(&self, inode: &Inode, frozen: &Frozen) -> FsResult<Option<(Hashed<Aside>, Verdict)>> {
         if frozen.view.is_abandoned() {
@@ -232,7 +260,8 @@ impl Recorder {
 
         let may_give_up = matches!(frozen.occasion, Occasion::Timer | Occasion::SparseRemoval) && frozen.is_large();
         let comparison = self.comparison(inode, frozen.baseline.clone());
-        let mut hashing = self.hashing_version(inode, &file, frozen.view.size)?.comparing(comparison.clone());
+        let hashing = self.hashing_version(inode, &file, frozen.view.size, self.begin_pass(frozen))?;
+        let mut hashing = hashing.comparing(comparison.clone());
         let mut buffer = vec![0; frozen.view.size.min(CHUNK_BYTES) as usize];
         let mut end: Vec<u8> = Vec::new();
         while let count @ 1.. = frozen.view.read(&file, &mut buffer)? {

@@ -158,6 +158,18 @@ impl Recorder {
         }
     }
 
+    /// Freeze the open files that a program has just closed or synced, unless it writes on at once.
+    pub(crate) fn freeze_saves_after_pause(&self, files: &[Arc<Inode>]) {
+        let latest = Instant::now() + REST_AFTER_FSYNC;
+        for inode in files {
+            let save_at = inode.edits().state.lock().save_at;
+            if let Some(at) = save_at.filter(|at| *at <= latest) {
+                std::thread::sleep(at.saturating_duration_since(Instant::now()));
+                self.freeze_finished_save(inode);
+            }
+        }
+    }
+
     /// End the delay of a file's saves, before an operation that a view cannot follow. The caller holds no lock.
     pub(crate) fn hash_small_saves(&self, inode: &Arc<Inode>) {
         if inode.edits.get().is_some_and(|edits| edits.state.lock().has_only_small_views()) {
@@ -192,6 +204,7 @@ impl Recorder {
 
         let state = edits.state.lock();
         for frozen in &state.frozen {
+            frozen.doom();
             // Hashing tries again, and reports the error.
             if self.is_own_and_local(inode) {
                 *frozen.pinned.lock() = inode.fd().ok();

@@ -104,8 +104,13 @@ impl Recorder {
         self.note(Vec::new(), ended.intents);
     }
 
-    /// Call this before a file of this size gets a handle that writes without requests. Later, its bytes cannot be compared.
-    pub(crate) fn prepare_unseen(&self, inode: &Arc<Inode>, flags: i32, size: u64) {
+    /// Call this before a file gets a handle that writes without requests. Later, its bytes cannot be compared, and no view can follow.
+    pub(super) fn prepare_unseen(&self, inode: &Arc<Inode>, flags: i32) -> FsResult<()> {
+        self.examine(inode, Purpose::Use);
+        self.freeze_finished_save(inode);
+        self.hash_small_saves(inode);
+
+        let size = inode.stat()?.size;
         let most = if self.snapshots.are_on() { LARGE_BYTES } else { SMALL_BYTES };
         if !only_appends(flags) && size <= most && self.vouches_for(inode).is_ok_and(|vouches| vouches) {
             self.examine(inode, Purpose::Check);
@@ -115,6 +120,7 @@ impl Recorder {
             // The ledger's problem is reported elsewhere, and must not make a file unwritable.
             tracing::debug!(ino = inode.ino.0, %error, "cannot wait for the version of a found content");
         }
+        Ok(())
     }
 
     /// A handle with these flags may write without a request.

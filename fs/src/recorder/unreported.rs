@@ -42,6 +42,7 @@ impl Recorder {
         let who = author.unwrap_or(NODE);
         let add_author = || author.is_some() && self.add_actors(inode, &self.acting(Cause::Mount));
         let mut writing = inode.lock_unhashed();
+        inode.expect_not_given_away()?;
         if let Some(dirty) = &mut writing.dirty {
             dirty.received = None;
             if add_author() {

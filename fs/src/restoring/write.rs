@@ -7,7 +7,7 @@ use crate::change::Cause;
 use crate::error::FsResult;
 use crate::inode::Inode;
 use crate::manifest::Special;
-use crate::packs::Packs;
+use crate::packs::{Entry, Packs};
 use crate::path::BucketPath;
 use crate::recorder::{Expected, changed_meanwhile};
 use crate::stat::Kind;
@@ -116,6 +116,31 @@ impl Restoring {
             Source::Present => self.present(path, replacing)?,
         };
         self.inner.give(&inode, metadata, self.closing)
+    }
+
+    /// As [`Restoring::write`], if a content is kept as the very file that the bucket has lost. That moves back, and so needs no room.
+    /// Returns `None` if the content must be written.
+    ///
+    /// # Errors
+    /// As there.
+    pub fn move_back(
+        &self,
+        path: &BucketPath,
+        (size, blake3): (u64, [u8; 32]),
+        metadata: &Metadata,
+        replacing: Replacing<'_>,
+    ) -> FsResult<Option<Applied>> {
+        self.inner.admit_change(false)?;
+        let applied = Cell::new(Applied::default());
+        let content = (Entry { id: blake3, size }, self.mark);
+
+        let is_back = self.change(path, |dir, name| {
+            self.inner.take_back((dir, name), content, replacing.expected(), &|file| {
+                applied.set(metadata.give(file.as_fd(), self.closing)?);
+                Ok(())
+            })
+        })?;
+        Ok(is_back.then(|| applied.get()))
     }
 
     fn write_file(

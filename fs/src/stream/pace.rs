@@ -22,6 +22,29 @@ const LATE_IF_FROZEN: Duration = Duration::from_secs(4);
 /// Operations are slowed down while frozen saves keep delivery this far behind its deadline.
 const MAX_LAG: Duration = Duration::from_secs(10);
 
+/// How a wait has ended.
+#[must_use]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Waited {
+    /// The ledger has it.
+    Done,
+    /// It has not yet.
+    Behind(Delay),
+}
+
+/// Why the ledger lacks changes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Delay {
+    /// They come after a large file that is being hashed.
+    LargeFile,
+    /// There are too many.
+    Backlog,
+    /// It accepts none.
+    Ledger,
+}
+
 impl Item {
     pub(super) fn frozen_bytes(&self) -> u64 {
         match self.pending {
@@ -40,14 +63,22 @@ impl Item {
 
 impl Stream {
     /// Deliver what waits only because programs are busy. This does not wait for a large hash, a failing sink, or beyond `deadline`.
-    pub(crate) fn deliver_postponed(&self, deadline: Instant) {
+    pub(crate) fn catch_up(&self, deadline: Instant) -> Waited {
         let is_quick = |queued: &&Queued| !matches!(queued.item.pending, Some(Pending::Hashes { is_slow: true, .. }));
         let mut state = self.state.lock();
+        let all = state.handed;
         let until = state.written + state.queue.iter().take_while(is_quick).count() as u64;
 
         state.awaited = state.awaited.max(until);
         self.work.notify_one();
         self.progress.wait_while_until(&mut state, |state| state.written < until && state.problem.is_none(), deadline);
+
+        match state.written {
+            written if written >= all => Waited::Done,
+            _ if state.problem.is_some() => Waited::Behind(Delay::Ledger),
+            written if written >= until => Waited::Behind(Delay::LargeFile),
+            _ => Waited::Behind(Delay::Backlog),
+        }
     }
 
     pub(super) fn wait_for_turn(&self, state: &mut MutexGuard<'_, State>) {

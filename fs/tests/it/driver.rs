@@ -2,6 +2,7 @@
 
 use crate::fold::Fold;
 use crate::observer::Observer;
+use crate::packed::{self, PackedSink, Rows};
 use parking_lot::Mutex;
 use rustix::fs::RenameFlags;
 use rustix::io::Errno;
@@ -14,12 +15,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use wizefs_fs::cipher::BucketKeys;
 use wizefs_fs::lz::Archive;
+use wizefs_fs::packs::Packs;
 use wizefs_fs::sealed::SealedBucket;
 use wizefs_fs::stat::Kind;
 use wizefs_fs::vfs::{Attr, Caller, Dirent, Fh, Ino, Opened, SetAttr, Vfs};
 use wizefs_fs::{
-    AnyBucket, BucketOptions, BucketPath, Change, Durability, FoundKind, LoopbackBucket, LzBucket, MemorySink, Op,
-    SyncReport,
+    AnyBucket, BucketOptions, BucketPath, Change, ChangeSink, Durability, FoundKind, LoopbackBucket, LzBucket,
+    MemorySink, Op, SyncReport,
 };
 
 /// The caller of every operation.
@@ -57,6 +59,7 @@ pub(crate) type Driver = Driven<LOOPBACK>;
 struct Folder {
     dir: tempfile::TempDir,
     observer: Mutex<Observer>,
+    pack_rows: Rows,
 }
 
 impl Folder {
@@ -66,11 +69,12 @@ impl Folder {
 }
 
 /// A bucket on a directory, on an archive, or on a directory with encrypted files. With `VERSIONS`, it gets snapshots and a version of
-/// each save, and each sync checks the invariants of [`Observer`].
-pub(crate) struct Driven<const KIND: u8, const VERSIONS: bool = false> {
+/// each save, and each sync checks the invariants of [`Observer`]. With `PACKS`, its sink is a [`PackedSink`].
+pub(crate) struct Driven<const KIND: u8, const VERSIONS: bool = false, const PACKS: bool = false> {
     pub(crate) bucket: AnyBucket,
     pub(crate) sink: Arc<MemorySink>,
     pub(crate) vfs: Arc<dyn Vfs>,
+    packs: Option<Arc<Packs>>,
     folder: Arc<Folder>,
     state: PathBuf,
     durability: Durability,
@@ -83,7 +87,7 @@ pub(crate) struct Driven<const KIND: u8, const VERSIONS: bool = false> {
     are_held_synced: Cell<bool>,
 }
 
-impl<const KIND: u8, const VERSIONS: bool> Driven<KIND, VERSIONS> {
+impl<const KIND: u8, const VERSIONS: bool, const PACKS: bool> Driven<KIND, VERSIONS, PACKS> {
     /// Whether the kind has hard links.
     pub(crate) const LINKS: bool = KIND != LZ;
     /// Whether the mount opens what somebody else changed behind it.
@@ -114,7 +118,11 @@ impl<const KIND: u8, const VERSIONS: bool> Driven<KIND, VERSIONS> {
     }
 
     fn begin(durability: Durability, make: impl FnOnce(&Path)) -> Self {
-        let folder = Arc::new(Folder { dir: tempfile::tempdir().unwrap(), observer: Mutex::default() });
+        let folder = Arc::new(Folder {
+            dir: tempfile::tempdir().unwrap(),
+            observer: Mutex::default(),
+            pack_rows: Rows::default(),
+        });
         make(&folder.path().join("backing"));
         let state = folder.path().join("state");
         let sink = if VERSIONS { MemorySink::with_versions() } else { MemorySink::default() };
@@ -130,18 +138,25 @@ impl<const KIND: u8, const VERSIONS: bool> Driven<KIND, VERSIONS> {
             read_only: false,
             durability,
         };
+        let packs = PACKS.then(|| packed::open(&folder.path().join("packs"), &folder.pack_rows));
+        let outer: Arc<dyn ChangeSink> = match packs.clone() {
+            Some(packs) => Arc::new(PackedSink { log: sink.clone(), packs }),
+            None => sink.clone(),
+        };
         let (bucket, vfs): (AnyBucket, Arc<dyn Vfs>) = if KIND == LZ {
-            let (bucket, _) = LzBucket::open_in_boot(options, sink.clone(), boot).unwrap();
+            let (bucket, _) = LzBucket::open_in_boot(options, outer, boot).unwrap();
             (AnyBucket::Lz(bucket.clone()), bucket.vfs())
         } else if KIND == SEALED {
-            let (bucket, _) = SealedBucket::open_in_boot(options, &SECRET, sink.clone(), boot).unwrap();
+            let (bucket, _) = SealedBucket::open_in_boot(options, &SECRET, outer, boot).unwrap();
             (AnyBucket::Sealed(bucket.clone()), bucket.vfs())
         } else {
-            let (bucket, _) = LoopbackBucket::open_in_boot(options, sink.clone(), boot).unwrap();
+            let (bucket, _) = LoopbackBucket::open_in_boot(options, outer, boot).unwrap();
             (AnyBucket::Loopback(bucket.clone()), bucket.vfs())
         };
+        packs.iter().for_each(|packs| bucket.keep_in(packs.clone(), |_| false));
         let driver = Self {
             vfs,
+            packs,
             bucket,
             sink,
             folder,
@@ -161,6 +176,18 @@ impl<const KIND: u8, const VERSIONS: bool> Driven<KIND, VERSIONS> {
         if let AnyBucket::Loopback(bucket) = &self.bucket {
             bucket.vfs().pass_through(true);
         }
+    }
+
+    pub(crate) fn packs(&self) -> &Arc<Packs> {
+        self.packs.as_ref().unwrap()
+    }
+
+    pub(crate) fn packs_folder(&self) -> PathBuf {
+        self.folder.path().join("packs")
+    }
+
+    pub(crate) fn pack_rows(&self) -> &Rows {
+        &self.folder.pack_rows
     }
 
     /// Number of files whose inner hashes are stored.
@@ -428,7 +455,7 @@ impl<const KIND: u8, const VERSIONS: bool> Driven<KIND, VERSIONS> {
             let mut observer = self.folder.observer.lock();
             // A test may have changed a file behind the mount.
             observer.look(&self.backing(""));
-            observer.check(&self.sink);
+            observer.check(&self.sink, self.packs.as_ref());
         }
         report
     }
@@ -551,7 +578,7 @@ impl<const KIND: u8, const VERSIONS: bool> Driven<KIND, VERSIONS> {
     }
 }
 
-impl<const KIND: u8, const VERSIONS: bool> Drop for Driven<KIND, VERSIONS> {
+impl<const KIND: u8, const VERSIONS: bool, const PACKS: bool> Drop for Driven<KIND, VERSIONS, PACKS> {
     fn drop(&mut self) {
         // This ends its threads. Changes that it could not report do not matter here.
         let _ignored = self.bucket.close();

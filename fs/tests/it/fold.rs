@@ -30,6 +30,10 @@ impl Fold {
         fold
     }
 
+    pub(crate) fn has_content(&self, hash: &[u8; 32]) -> bool {
+        self.0.values().any(|node| matches!(node, Node::File { blake3: Some(blake3), .. } if blake3 == hash))
+    }
+
     /// Only changes by the node itself may come without their directories.
     fn imply_parents(&mut self, path: &[u8]) {
         for (end, _) in path.iter().enumerate().filter(|(_, byte)| **byte == b'/') {

@@ -12,9 +12,11 @@ mod former_names;
 #[path = "../../../zip/tests/it/handmade.rs"]
 mod handmade;
 mod holes;
+mod keeping;
 mod lz;
 mod observer;
 mod operations;
+mod packed;
 mod random_operations;
 mod restoring;
 mod sealed;

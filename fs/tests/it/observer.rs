@@ -7,12 +7,16 @@
 //! 3. An unsealed change has an intent. Without one, a crash breaks 5, or makes the change foreign.
 //! 4. After a sync, each finished save has a put, unless the node has crashed.
 //! 5. When work ends, the log equals the disk (`Driven::assert_recorded_is_there`).
-//! 6. A recorded content is kept.
+//! 6. A recorded content is kept. With packs, it may be present instead.
 
+use crate::fold::Fold;
+use crate::packed;
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
-use wizefs_fs::{Change, Content, MemorySink, Op};
+use std::sync::Arc;
+use wizefs_fs::packs::Packs;
+use wizefs_fs::{Change, Content, MemorySink, Op, Put};
 
 type Blake3 = [u8; 32];
 
@@ -59,6 +63,14 @@ pub(crate) fn hash_in(change: &Change) -> Option<Blake3> {
     Some(hashes?.blake3)
 }
 
+fn size_in(change: &Change) -> u64 {
+    match &change.op {
+        Op::Put(Put { content: Content::File { size, .. }, .. })
+        | Op::Accept(Put { content: Content::File { size, .. }, .. }) => *size,
+        _ => 0,
+    }
+}
+
 impl Observer {
     /// Call this after each change of a content.
     pub(crate) fn look(&mut self, backing: &Path) {
@@ -78,15 +90,25 @@ impl Observer {
     }
 
     /// Check the invariants 1, 4 and 6 after a sync.
-    pub(crate) fn check(&mut self, sink: &MemorySink) {
+    pub(crate) fn check(&mut self, sink: &MemorySink, packs: Option<&Arc<Packs>>) {
         let changes = sink.changes();
+        let present = Fold::of(&changes);
         let mut recorded = BTreeSet::new();
 
         for change in &changes {
             let Some(blake3) = hash_in(change) else { continue };
-            let Some(kept) = sink.content(&blake3) else { panic!("this content is not kept: {change:?}") };
-            if self.compared.insert(blake3) {
-                assert_eq!(hash(&kept), blake3, "other bytes are kept for {change:?}");
+            let kept = match packs {
+                Some(packs) => packed::content(packs, size_in(change), &blake3),
+                None => sink.content(&blake3).map(|kept| kept.to_vec()),
+            };
+            match kept {
+                Some(kept) if self.compared.insert(blake3) => {
+                    assert_eq!(hash(&kept), blake3, "other bytes are kept for {change:?}")
+                }
+                Some(_) => {}
+                None => {
+                    assert!(packs.is_some() && present.has_content(&blake3), "this content is not kept: {change:?}")
+                }
             }
             assert!(self.existed.contains(&blake3), "this content has never existed: {change:?}");
             recorded.insert(blake3);

@@ -12,8 +12,9 @@ use clap_complete::engine::ArgValueCompleter;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-A replaced content stays for the number of days, and then for as long as there is room. When the space is full, large unchanged files \
-lose their second copies, and then older history is thinned to hourly, daily and monthly snapshots. Each machine has its own settings.
+What you delete or overwrite stays for the number of days, and then for as long as there is room. Files that were adopted or had not \
+changed for 30 days get that time even if the disk fills up. Other versions share a quarter of the disk; large, old and short-lived ones \
+go first. Each machine has its own settings.
 
 Examples:
   wizefs bucket versions docs                       what is kept
@@ -28,12 +29,12 @@ pub(super) struct VersionsArgs {
     /// Which contents to keep; the others are erased
     #[arg(value_name = "MODE", value_enum, ignore_case = true)]
     mode: Option<VersionsMode>,
-    /// Keep a replaced content for at least N days [default: 30]
+    /// Keep a replaced content for N days [default: 30]
     #[arg(long, value_name = "N")]
     days: Option<u32>,
-    /// The most space for the kept contents, such as 50G [default: a quarter of the disk]
-    #[arg(long, value_name = "SIZE", value_parser = parse_size)]
-    space: Option<u64>,
+    /// A limit for all kept contents, such as 50G, or auto for none [default: auto]
+    #[arg(long, value_name = "SIZE", value_parser = parse_space)]
+    space: Option<Space>,
     /// Change the deleted buckets of this name, whose versions a copy still keeps
     #[arg(long, requires = "change")]
     deleted: bool,
@@ -63,17 +64,33 @@ pub(super) struct HoldArgs {
     end: bool,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Space {
+    Automatic,
+    Bytes(u64),
+}
+
+fn parse_space(text: &str) -> Result<Space, String> {
+    if text.trim().eq_ignore_ascii_case("auto") { Ok(Space::Automatic) } else { parse_size(text).map(Space::Bytes) }
+}
+
 fn uri(name: &BucketName, what: &str) -> String {
     format!("/v1/buckets/{}/{what}", segment(name.as_str().as_bytes()))
 }
 
 /// Show the settings, or change them first. Fails if a change leaves contents that should be kept and are not.
 pub(super) fn versions(context: &Context, args: &VersionsArgs) -> Result<()> {
+    let erases = args.mode.is_some_and(|mode| mode != VersionsMode::On);
+    if erases {
+        context.prepare_erasure()?;
+    }
     let name = real_path::bucket(context, &args.origin)?;
     let (uri, out) = (uri(&name, "versions"), &context.out);
-    let request = VersionsRequest { mode: args.mode, days: args.days, space: args.space, deleted: args.deleted };
+    let space = if let Some(Space::Bytes(bytes)) = args.space { Some(bytes) } else { None };
+    let automatic_space = args.space == Some(Space::Automatic);
+    let request = VersionsRequest { mode: args.mode, days: args.days, space, automatic_space, deleted: args.deleted };
     let is_change = args.mode.is_some() || args.days.is_some() || args.space.is_some();
-    if !args.yes && args.mode.is_some_and(|mode| mode != VersionsMode::On) {
+    if erases && !args.yes {
         let now: VersionsReply = context.with_node(|client| client.get(&uri))?;
         let (word, what) = match args.mode {
             Some(VersionsMode::Off) => ("off", "all kept contents"),
@@ -103,7 +120,7 @@ pub(super) fn versions(context: &Context, args: &VersionsArgs) -> Result<()> {
         out.alert(&warning);
     }
     match reply.state.problem {
-        Some(problem) if is_change && reply.state.not_kept > 0 => {
+        Some(problem) if is_change && reply.state.not_kept > 0 && reply.state.complete_since.is_none() => {
             let error = Error::new(Kind::NOT_KEPT, format!("the settings of {name} are changed, but {problem}"));
             return Err(error.without_hint());
         }
@@ -151,10 +168,28 @@ fn show(out: &Terminal, reply: &VersionsReply) -> Result<()> {
     for mount in &state.mounts {
         out.line(&format!("mounted   {}@{} at {}", reply.bucket, mount.block, mount.mountpoint))?;
     }
+    explain_limits(out, &reply.bucket, state);
     if state.is_undecided {
         out.hint(&format!("wizefs bucket versions {} on", reply.bucket));
     }
     Ok(())
+}
+
+/// Say what a bucket cannot bring back although nothing is wrong, and how to free room.
+pub(in crate::cmd) fn explain_limits(out: &Terminal, name: &BucketName, state: &VersionsState) {
+    if state.problem.is_none() && state.not_kept > 0 {
+        let files = count(state.not_kept, "file");
+        out.hint(&format!(
+            "there is no repair copy of {files} of {name}: only a backup undoes damage, or a change that bypasses the mount"
+        ));
+    }
+    if state.is_capped && state.mode == VersionsMode::On {
+        out.hint(&format!("a deletion of more than {} is not kept whole; to lift that limit: wizefs bucket versions {name} --space auto", size(state.space)));
+    }
+    if !state.is_capped && state.mode == VersionsMode::On {
+        out.hint("new files get that time as far as their versions fit into a quarter of the disk");
+    }
+    state.how_to_free(name).iter().for_each(|hint| out.hint(hint));
 }
 
 fn show_thinning(out: &Terminal, reply: &VersionsReply) -> Result<()> {

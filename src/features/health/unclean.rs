@@ -2,7 +2,7 @@
 
 use super::Health;
 use crate::clock::{DAY, age, modified_us, timestamp};
-use crate::error::{Error, Kind, Result};
+use crate::error::{Error, Kind, Result, listed};
 use crate::node::Node;
 use crate::problem::{Code, Problem};
 use crate::root::Root;
@@ -48,7 +48,12 @@ pub(super) fn inspect(node: &Node) -> Option<Problem> {
         return None;
     }
 
-    let message = format!("the node was killed, crashed or lost its power before {}", timestamp(found_us));
+    let mut message = format!("the node was killed, crashed or lost its power before {}", timestamp(found_us));
+    // A ledger that cannot be read is a problem of its own.
+    let recovered = node.recovered_files().unwrap_or_default();
+    if !recovered.is_empty() {
+        message += &format!("; the last saves before the present content may lack versions: {}", listed(&recovered));
+    }
     let remedy = "look for the cause in node.log and in the system log. This ends after a day";
     Some(Problem { level: found_us, ..Problem::new(Code::UNCLEAN_STOP, "", message, remedy) })
 }

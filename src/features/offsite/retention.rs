@@ -3,12 +3,13 @@
 //! This needs no request, so it also holds while the store is away or full.
 
 use super::journal::{Position, write};
+use super::trusted_clock::TrustedClock;
 use super::{Offsite, round};
 use crate::api;
 use crate::clock::{DAY, age};
 use crate::error::Result;
 use crate::node::errors;
-use crate::node::versions::{Holds, TrustedClock};
+use crate::node::versions::Holds;
 use crate::offsite::format::{PackName, StoredPack};
 use crate::offsite::notes::{self, Erased, KEY_FILES};
 use crate::offsite::waiting::{self, Reason, Waiting};

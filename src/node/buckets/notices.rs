@@ -1,7 +1,7 @@
 //! Turns what a bucket's recorder has noticed into findings and problems, so that nobody has to wait for the next check.
 
 use crate::api::{Difference, Finding};
-use crate::error::{Result, listed};
+use crate::error::{Result, listed_among};
 use crate::name::BucketName;
 use crate::node::buckets::bucket_id;
 use crate::node::chain::marks::is_foreign;
@@ -14,6 +14,7 @@ use crate::notary::bucket_key;
 use crate::problem::{Code, Problem};
 use std::ops::ControlFlow;
 use wizefs_fs::{AnyBucket, BucketPath, Notice};
+use wizefs_ledger::{Cause, FileBody, FileOp, History, Order};
 
 impl Node {
     /// List the notices of a bucket. Returns the numbers of damaged, missing and foreign paths that wait until it is open.
@@ -81,17 +82,45 @@ impl Node {
         Ok(Some(Finding { difference, path, time, block: None, fields, ranges: Vec::new() }))
     }
 
+    /// The files whose contents were found after a crash, when their buckets were opened. Encrypted buckets are left out.
+    pub(crate) fn recovered_files(&self) -> Result<Vec<String>> {
+        /// A recovery comes first, so only this many transactions of a bucket are searched.
+        const SEARCHED: usize = 1000;
+
+        let mut files: Vec<String> = Vec::new();
+        for bucket in self.open_buckets().iter().filter(|bucket| bucket.keys.is_none() && !bucket.is_locked) {
+            let (history, mut seen) = (History::Bucket(bucket.id), 0);
+            let visited =
+                self.ledger.visit_history(&history, Order::OldestFirst, Some(bucket.opened_at), &mut |logged| {
+                    let change = logged.as_ref().and_then(|logged| logged.transaction.as_ref()?.file());
+                    if let Some(FileBody { cause: Cause::Recovered, op: FileOp::Put(put), .. }) = change {
+                        files.push(format!("{}/{}", bucket.name, put.path));
+                    }
+                    seen += 1;
+                    if seen < SEARCHED { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+                });
+            visited.map_err(errors::ledger)?;
+        }
+        Ok(files)
+    }
+
     /// Raise the problem for bytes that are gone without a version.
     pub(in crate::node) fn note_lost(&self, name: &BucketName, paths: &[String]) -> Result<()> {
-        if paths.is_empty() {
-            return Ok(());
-        }
+        if paths.is_empty() { Ok(()) } else { self.note_lost_among(name, paths, paths.len() as u64) }
+    }
 
+    /// Whether that problem is not acknowledged yet.
+    pub(in crate::node) fn has_lost_bytes(&self, name: &BucketName) -> bool {
+        incidents::has_about(self, Code::BYTES_LOST, name.as_str())
+    }
+
+    /// As [`Node::note_lost`], if `count` contents are gone in all.
+    pub(in crate::node) fn note_lost_among(&self, name: &BucketName, paths: &[String], count: u64) -> Result<()> {
         let id = bucket_id(&self.conf(name)?)?;
         let named = if self.is_encrypted(&id)? {
-            format!("encrypted files of {name} ({})", paths.len())
+            format!("encrypted files of {name} ({count})")
         } else {
-            listed(paths)
+            listed_among(paths, count)
         };
         let message = format!("bytes that were replaced or removed, and have no version: {named}");
         let remedy = format!(

@@ -51,6 +51,7 @@ impl Node {
             Ok((bucket_id(&conf)?, copies.deletes_only_copy(&conf, how.copy)?))
         };
         let (id, is_copy) = role()?;
+        self.ledger.prepare_erasure().map_err(errors::ledger)?;
         let warning = match self.ledger.bucket(&id).map_err(errors::ledger)? {
             Some(bucket) if is_copy => Roles::of(self).check(Step::DropCopy(&bucket), how.force)?,
             _ => Roles::of(self).check(Step::Erase(&id), how.force)?,

@@ -22,19 +22,11 @@ impl Node {
         self.forget_with_content(txid, dry_run).map(|reply| reply.forgotten)
     }
 
-    /// Wait until the ledger has all queued changes of a transaction's bucket, however long their hashes take.
-    fn drain_bucket_of(&self, txid: &TxId) -> Result<()> {
+    /// The name of the bucket of a transaction about a file, if that is open.
+    fn open_bucket_of(&self, txid: &TxId) -> Result<Option<BucketName>> {
         let transaction = self.logged(txid)?.and_then(|logged| logged.transaction);
-        let Some(file) = transaction.as_ref().and_then(Transaction::file) else { return Ok(()) };
-
-        if let Some(bucket) = self.open_bucket(&file.bucket)
-            && let Some(fs) = bucket.fs_at_once()
-            && let Err(error) = fs.drain()
-        {
-            // An erasure must work on a full disk.
-            tracing::debug!(%error, "changes stay undelivered before an erasure");
-        }
-        Ok(())
+        let bucket = transaction.as_ref().and_then(Transaction::file).and_then(|file| self.open_bucket(&file.bucket));
+        Ok(bucket.map(|bucket| bucket.name.clone()))
     }
 
     /// As [`Node::forget`], and say if the kept content stays for another version.
@@ -45,9 +37,13 @@ impl Node {
             return Err(Error::new(Kind::Refused, text));
         }
 
-        // A recent save may have replaced this version, or have the same content.
-        self.deliver_postponed(None);
-        self.drain_bucket_of(&txid)?;
+        if !dry_run {
+            self.ledger.prepare_erasure().map_err(errors::ledger)?;
+        }
+
+        if let Some(name) = self.open_bucket_of(&txid)? {
+            self.wait_before_erasure(&name, &wizefs_fs::BucketPath::ROOT).log();
+        }
         if !self.ledger.pending_changes(u64::MAX).is_empty()
             && let Err(error) = self.seal()
         {

@@ -19,7 +19,7 @@ use std::collections::hash_map::Entry;
 use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use wizefs_fs::BucketPath;
 use wizefs_fs::cipher::BucketKeys;
 use wizefs_ledger::{
@@ -51,17 +51,17 @@ impl Node {
     /// # Errors
     /// [`crate::error::Kind::BucketUnknown`]; the ledger cannot be read.
     pub fn log(&self, scope: Option<(&BucketName, &BucketPath)>, query: LogQuery, lines: &mut Lines) -> Result<()> {
+        self.wait_for_queued(scope).log();
         self.log_with_events(scope, (query, false), lines)
     }
 
-    /// As [`Node::log`]. With `has_events`, the lines of a bucket say what they mean for its documents.
+    /// As [`Node::log`], without a wait. With `has_events`, the lines of a bucket say what they mean for its documents.
     pub(crate) fn log_with_events(
         &self,
         scope: Option<(&BucketName, &BucketPath)>,
         (query, has_events): (LogQuery, bool),
         lines: &mut Lines,
     ) -> Result<()> {
-        self.deliver_postponed(scope.map(|(name, _)| name));
         let history = self.history_of(scope)?;
         let mut names = Names::default();
         if has_events && let History::Bucket(id) | History::Path(id, _) = &history {
@@ -80,20 +80,6 @@ impl Node {
         self.visit_lines(&history, Order::NewestFirst, from, query.n, lines, &mut |logged, lines| {
             Ok(lines.line(&names.entry(self, &logged)?))
         })
-    }
-
-    /// Let a query of one bucket, or of all, see the saves that wait for busy programs.
-    pub(in crate::node) fn deliver_postponed(&self, only: Option<&BucketName>) {
-        const PATIENCE: Duration = Duration::from_secs(5);
-
-        let deadline = Instant::now() + PATIENCE;
-        for bucket in self.open_buckets() {
-            if only.is_none_or(|name| *name == bucket.name)
-                && let Some(fs) = bucket.fs_at_once()
-            {
-                fs.deliver_postponed(deadline);
-            }
-        }
     }
 
     /// Write pending transactions to the disk, because nothing is shown that a power cut could undo. Returns false if the ledger

@@ -3,8 +3,6 @@
 //! The new home states the changes that lead back, and its copy then follows them like any others. So this needs no key of an
 //! encrypted bucket, can be repeated after a crash, and is over before a program can write. Later saves remain as versions.
 
-mod databases;
-
 use super::{Copies, sink};
 use crate::api;
 use crate::error::{Result, listed};
@@ -80,11 +78,9 @@ impl Copies<'_> {
 
         let _protection = Versions::of(self.node).protect(&bucket.id);
         let mut warnings: Vec<String> = Vec::new();
-        let mut is_exact = true;
         if let Some(Choice { snapshot, differences, .. }) = rollback.choose()? {
             if !differences.is_empty() {
                 warnings.push(rollback.run(name, &snapshot, &differences)?);
-                rollback.past = self.past_of(&bucket.id)?;
             }
             let unsure: Vec<String> =
                 snapshots.unsure_paths(&snapshot)?.iter().map(|path| format!("{name}/{path}")).collect();
@@ -93,15 +89,12 @@ impl Copies<'_> {
                 warnings.push(format!("the snapshot could not capture {paths}, which may not fit the other files"));
             }
         } else if !snapshots.has_only_commands(latest.index..u64::MAX)? {
-            is_exact = false;
             warnings.push(format!(
                 "{name} has no recent snapshot that is complete here, so files that were open may be inconsistent. \
                  This takes the last snapshot that has a database: wizefs restore {name}/FOLDER --at {} --to DIR",
                 crate::clock::timestamp(latest.time_us)
             ));
         }
-
-        warnings.extend(rollback.align_databases(name, &latest, is_exact)?);
         Ok((!warnings.is_empty()).then(|| warnings.join("; ")))
     }
 
@@ -268,7 +261,10 @@ impl Rollback<'_> {
             }
         }
 
-        for content in wanted.symmetric_difference(&replaced) {
+        // Such a bucket keeps a content when its file is replaced.
+        let keeps_replaced = Versions::of(self.copies.node).mode(&self.bucket.id) == api::VersionsMode::On;
+        let at_risk = replaced.difference(&wanted).filter(|_| !keeps_replaced);
+        for content in wanted.difference(&replaced).chain(at_risk) {
             if !self.is_kept(*content)? {
                 return Ok(false);
             }

@@ -250,8 +250,8 @@ impl ChangeSink for Follower {
         crate::notary::has_link(&self.ledger, &self.bucket, path, target)
     }
 
-    fn declines(&self, path: &dyn Fn() -> Option<BucketPath>) -> bool {
-        self.packs.as_ref().is_some_and(|packs| packs.declines(path))
+    fn version_writer(&self) -> Option<Arc<dyn ContentWriter>> {
+        self.packs.as_ref()?.version_writer()
     }
 
     fn content_writer(&self) -> Option<Arc<dyn ContentWriter>> {

@@ -75,7 +75,9 @@ impl Node {
             _ if !has_versions || is_unrecorded => false,
             // The recorder keeps a save that is on its way, and `status` says if that fails.
             _ if fs.is_pending(path) || fs.is_undelivered(path) => true,
-            Some((size, blake3)) => versions.secure(&bucket.id, size, &blake3),
+            Some(content) => {
+                versions.has_intact(&bucket.id, content) || versions.keep_file(&bucket.id, (fs, &stored), content)
+            }
             None => false,
         };
         let is_found =
@@ -177,7 +179,7 @@ impl Node {
         }
 
         let versions = Versions::of(self);
-        Ok(versions.warning(&bucket.name, path).is_none()
-            && versions.open(&bucket.id, size, &blake3).is_ok_and(is_intact))
+        Ok(versions.open(&bucket.id, size, &blake3).is_ok_and(is_intact)
+            || versions.keep_file(&bucket.id, (&*bucket.fs()?, &bucket.stored_path(path)?), (size, blake3)))
     }
 }

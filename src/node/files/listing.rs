@@ -70,7 +70,8 @@ impl Node {
             _ => order.list(&fs, path, &part).map_err(errors::fs)?,
         };
         if found.iter().any(|found| fs.is_undelivered(&found.path)) {
-            self.deliver_postponed(Some(name));
+            // An entry that is still not recorded is listed as pending.
+            drop(self.wait_for_queued(Some((name, path))));
         }
 
         // A page of a large folder needs few entries of the ledger.

@@ -139,17 +139,17 @@ impl Node {
     /// [`Kind::Usage`] for a bad pattern, [`Kind::BucketUnknown`]; the ledger cannot be read. [`Kind::Passphrase`] after the
     /// matches, if a bucket is locked.
     pub fn search(&self, query: &SearchQuery, lines: &mut Lines) -> Result<()> {
+        self.wait_for_queued(None).log();
         self.search_as(query, false, lines)
     }
 
-    /// As [`Node::search`]. If it `is_loose`, capitals and accents do not count, and names that are gone are found too.
+    /// As [`Node::search`], without a wait. If it `is_loose`, capitals and accents do not count, and names that are gone are found too.
     pub(crate) fn search_as(&self, query: &SearchQuery, is_loose: bool, lines: &mut Lines) -> Result<()> {
         let pattern = Pattern::of(&query.pattern, is_loose)?;
         let names = match &query.bucket {
             Some(name) => vec![self.bucket_status(&BucketName::new(name)?)?.origin],
             None => self.bucket_names(),
         };
-        self.deliver_postponed(None);
         let pending = self.may_show_pending()?;
         let mut shown = HashSet::new();
         let mut scope = Vec::new();

@@ -125,6 +125,9 @@ fn dropped_versions(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>
     }
 
     let name = &bucket.status.origin;
+    if dropped.versions == 0 && !Versions::of(node).lacks_needed_copies(name)? {
+        return Ok(None);
+    }
     let message = format!("{name}: {dropped} at {}", crate::clock::timestamp(time_us));
     let remedy = format!("wizefs bucket versions {name} shows what is left, and --space SIZE allows more");
     Ok(Some(Problem { level: time_us, ..Problem::new(Code::VERSIONS_DROPPED, name, message, remedy) }))
@@ -147,9 +150,9 @@ fn versions(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
         return Ok(None);
     }
 
-    let remedy = match (state.not_kept, copies.fetch_hint(name)) {
-        (0, Some(fetch)) => fetch,
-        (0, None) => format!("wizefs versions {name}/PATH shows which versions of a file are kept"),
+    let remedy = match (Versions::of(node).lacks_needed_copies(name)?, copies.fetch_hint(name)) {
+        (false, Some(fetch)) => fetch,
+        (false, None) => format!("wizefs versions {name}/PATH shows which versions of a file are kept"),
         _ => Versions::of(node).remedy(name)?,
     };
     let problem = Problem::new(Code::VERSIONS_MISSING, name, format!("{name}: {why}"), remedy);

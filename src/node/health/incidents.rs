@@ -52,6 +52,11 @@ pub(crate) fn has(node: &Node, code: crate::problem::Code) -> bool {
     inspect(node).iter().any(|problem| problem.is(code))
 }
 
+/// As [`has`], for one subject.
+pub(crate) fn has_about(node: &Node, code: crate::problem::Code, subject: &str) -> bool {
+    inspect(node).iter().any(|problem| problem.is(code) && problem.subject == subject)
+}
+
 pub(super) fn inspect(node: &Node) -> Vec<Problem> {
     let describe = |Incident { problem, time_us }: Incident| {
         let message = format!("the check of {} found {}", timestamp(time_us), problem.message);

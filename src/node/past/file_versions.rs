@@ -55,7 +55,7 @@ pub(super) fn visit_versions(
     // The past needs neither the backing nor the file.
     let has_unkept_edit =
         Foreign::of(node, name).and_then(|foreign| foreign.keep_edit(path)).is_ok_and(|is_kept| !is_kept);
-    moment::record(node, name)?;
+    node.make_final(name, path, wizefs_fs::Level::Saves)?;
     let id = moment::lifetimes(node, name)?.pop().expect("invariant: a name has at least one bucket").id;
     let stored = stored_path(keys_of(node, name, &id)?.as_deref(), path)?;
     let present = if path.is_root() { None } else { node.ledger.entry(&id, &stored).map_err(errors::ledger)? };

@@ -11,6 +11,7 @@ use crate::node::snapshots::{Record, Snapshots};
 use crate::node::{Node, errors};
 use crate::when::When;
 use std::ops::ControlFlow;
+use wizefs_fs::{BucketPath, Level};
 use wizefs_ledger::{Block, BucketId, Lifetime, Logged, Past};
 
 type Progress<'a> = dyn FnMut(api::Progress) -> ControlFlow<()> + 'a;
@@ -49,22 +50,16 @@ pub(super) fn is_here(node: &Node, name: &BucketName, id: &BucketId) -> bool {
     node.conf(name).and_then(|conf| bucket_id(&conf)).is_ok_and(|present| present == *id)
 }
 
-/// Make the last changes of a bucket final. It may be locked or have lost its backing, because its past does not need that.
+/// Make the present state of a whole bucket final.
 pub(crate) fn record(node: &Node, name: &BucketName) -> Result<()> {
-    if let Err(error) = node.bucket(name).and_then(|bucket| bucket.fs()?.record().map_err(errors::fs)) {
-        tracing::debug!(bucket = %name, %error, "nothing is recorded before its past is read");
-    }
-    match node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? {
-        Some(bucket) if has_pending(node, &bucket.id) || has_pending_snapshot(node, &bucket.id) => node.seal_or_keep(),
-        _ => Ok(()),
-    }
+    node.make_final(name, &BucketPath::ROOT, Level::Snapshot)
 }
 
 pub(crate) fn has_pending(node: &Node, id: &BucketId) -> bool {
     node.ledger.pending_changes(u64::MAX).iter().any(|(bucket, _)| bucket == id)
 }
 
-fn has_pending_snapshot(node: &Node, id: &BucketId) -> bool {
+pub(crate) fn has_pending_snapshot(node: &Node, id: &BucketId) -> bool {
     node.ledger.pending_from(0).iter().any(|(_, _, transaction)| Record::stated_in(transaction, id).is_some())
 }
 

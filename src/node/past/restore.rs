@@ -30,7 +30,7 @@ use crate::node::files::ledger_paths::tree_path;
 use crate::node::files::replaced::Replaced;
 use crate::node::health::mass_changes;
 use crate::node::snapshots::{self, RightsAt};
-use crate::node::versions::{Versions, unwatched};
+use crate::node::versions::{Protection, Versions, unwatched};
 use crate::node::{Node, errors};
 use crate::when::When;
 use account::Footprint;
@@ -63,6 +63,7 @@ pub(crate) struct Restore<'a> {
 struct Job<'a> {
     node: &'a Node,
     query: &'a api::RestoreQuery,
+    protection: &'a Protection,
     then: PastTree,
     /// The bucket before the first step, to which an undo goes back.
     now: PastTree,
@@ -88,19 +89,21 @@ impl Restore<'_> {
             Kind::BucketUnknown => error.hint("--to DIR restores the files of a deleted bucket, if they are kept"),
             _ => error,
         })?;
-        let _protection = Versions::of(node).protect(&bucket.id);
+        let protection = Versions::of(node).protect_for_restore(&bucket.id);
         let mut progress = |progress| report(RestoreLine::Progress { progress, plan: None });
         let then = self.tree(&mut progress)?;
         expect_same_bucket(&then, &bucket.id)?;
 
-        let (mut job, mut fs) = self.job(&bucket, then, true, &mut progress)?;
+        let (mut job, mut fs) = self.job(&bucket, &protection, then, true, &mut progress)?;
         let (mut plan, mut top) = Meter::watch(node, &mut progress, |meter| job.plan_for(self.path, meter))?;
         if !plan.to_keep.is_empty() && !self.query.dry_run {
             job.keep_unrecorded(&plan.to_keep);
             drop(fs);
-            (job, fs) = self.job(&bucket, job.then, false, &mut progress)?;
+            (job, fs) = self.job(&bucket, &protection, job.then, false, &mut progress)?;
             (plan, top) = Meter::watch(node, &mut progress, |meter| job.plan_for(self.path, meter))?;
         }
+        // Getting files back is the way out of a disk that ransomware has filled.
+        let _reserve = job.files.use_reserve();
         let mut result = job.result_before(&plan, &top);
         self.describe_top(&job.then, Some(&job.now), &mut result)?;
         let mut planned = result.clone();
@@ -148,6 +151,7 @@ impl Restore<'_> {
     fn job<'j>(
         &'j self,
         bucket: &'j OpenBucket,
+        protection: &'j Protection,
         then: PastTree,
         may_keep: bool,
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
@@ -171,6 +175,7 @@ impl Restore<'_> {
         let job = Job {
             node,
             query: self.query,
+            protection,
             rights: then.rights(node)?,
             then,
             now,

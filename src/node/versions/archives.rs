@@ -205,7 +205,7 @@ impl Job<'_> {
         let space = self.repository.settings().space;
         repository.save_settings(Settings { space, ..Settings::new(VersionsMode::On, Source::File) })?;
         file.rewind().map_err(unread)?;
-        let stored = repository.packs.store(&mut Watched { job: self, content: file }, repository.space());
+        let stored = repository.packs.store(&mut Watched { job: self, content: file }, u64::MAX);
         stored.and_then(|()| repository.packs.sync()).map_err(errors::fs)?;
         Ok(Kept { size, blake3, rows: notes::scan(self.ledger, &self.bucket.id.0).map_err(errors::ledger)? })
     }

@@ -47,12 +47,12 @@ impl Job<'_> {
         self.count()?;
         let before = self.repository.tally();
         let reset = Tally { needs_survey: true, gap: None, missed: 0, dropped: 0, ..before };
-        self.repository.save_tally(self.ledger, &reset, Vec::new())?;
+        self.repository.save_tally(&reset, Vec::new())?;
         let counted = self.count();
         let now = self.repository.tally();
         let missed = if now.needs_survey { before.missed } else { now.missed.min(before.missed) };
         let tally = Tally { missed, missed_us: before.missed_us, unreported: before.unreported.min(missed), ..now };
-        self.repository.save_tally(self.ledger, &tally, Vec::new()).and(counted)
+        self.repository.save_tally(&tally, Vec::new()).and(counted)
     }
 }
 

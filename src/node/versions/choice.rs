@@ -45,12 +45,8 @@ struct Owners {
     indexes: BTreeSet<u64>,
 }
 
-/// Where the ledger has `path`. Changes that programs have made so far become final first, because a content counts as replaced
-/// only then.
+/// Where the ledger has `path`. Pending changes become final first, because a content counts as replaced only then.
 pub(super) fn stored_path(node: &Node, (name, id): (&BucketName, &BucketId), path: &BucketPath) -> Result<TreePath> {
-    if let Some(open) = node.open_bucket(id) {
-        open.fs()?.record().map_err(errors::fs)?;
-    }
     if past::has_pending(node, id) {
         node.seal()?;
     }

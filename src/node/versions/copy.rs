@@ -70,7 +70,7 @@ impl Versions<'_> {
         };
         let followed = followed.unwrap_or(0).max(keeping.complete_from).min(ledger.size());
         repository.save_settings(settings)?;
-        repository.reset_tally(ledger, &Tally::beginning_at(followed))
+        repository.reset_tally(&Tally::beginning_at(followed))
     }
 
     /// Whether this is a copy whose home has recorded changes that are not counted yet. Their contents may not have arrived.
@@ -130,11 +130,8 @@ impl Job<'_> {
     ///
     /// # Errors
     /// The job is stopped, or the home has gone away. The next job then tries again.
-    pub(super) fn fetch(&self, replaced: &Replaced, is_initial: bool) -> Result<bool> {
-        if !self.wants_to_fetch()?
-            || self.room(is_initial)? == 0
-            || self.repository.retention().busy.has(&replaced.path)
-        {
+    pub(super) fn fetch(&self, replaced: &Replaced) -> Result<bool> {
+        if !self.wants_to_fetch()? {
             return Ok(false);
         }
         let wanted = Wanted { size: replaced.size, blake3: replaced.blake3 };
@@ -144,8 +141,7 @@ impl Job<'_> {
         }
         let attempt = || {
             let content = copies.fetch_replaced(&self.bucket, &replaced.path, wanted)?;
-            let limit = self.repository.limit(is_initial);
-            self.repository.packs.store(&mut Watched { job: self, content }, limit).map_err(errors::fs)
+            self.repository.packs.store_version(&mut Watched { job: self, content }).map_err(errors::fs)
         };
         let mut stored = attempt();
         // A version that is given up is never asked for again, so a home that just stops or starts must not be the cause.

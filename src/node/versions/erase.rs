@@ -2,6 +2,7 @@
 //!
 //! A row notes each erasure before it begins. So the next job finishes one that was interrupted.
 
+use super::budget::Usage;
 use super::job::{Effort, Job};
 use super::retention::Retention;
 use super::settings::{Settings, Source};
@@ -77,7 +78,14 @@ impl Job<'_> {
 
         // Later attributes of these files are kept.
         self.ledger.clear_local(&erased_xattrs).map_err(errors::ledger)?;
+        self.repository.change_retention(|retention| retention.usage = Usage::default())?;
         if self.erasure()? == Some(Erasure::Transaction) {
+            // These may name its file.
+            self.repository.change_retention(|retention| retention.dropped_early.clear())?;
+            let mut tally = self.repository.tally();
+            tally.missed_paths.clear();
+            tally.lost.paths.clear();
+            self.repository.save_tally(&tally, Vec::new())?;
             self.ledger.purge_local(&rows::prefix(&self.bucket.id)).map_err(errors::ledger)?;
         }
         self.ledger.write_local(&[(rows::erasure(&self.bucket.id), None)]).map_err(errors::ledger)
@@ -87,7 +95,7 @@ impl Job<'_> {
     pub(super) fn erase_all(&self) -> Result<()> {
         self.repository.close_contents();
         self.repository.packs.erase().map_err(errors::fs)?;
-        self.repository.save_retention(self.ledger, &Retention::default())?;
+        self.repository.change_retention(|retention| *retention = Retention::default())?;
 
         // The marks of erased versions stay. A former offsite store may still have these contents, and must not bring them back.
         let marks = Remote::forgotten_rows(&self.bucket.id);
@@ -113,12 +121,12 @@ impl Job<'_> {
             return Ok(());
         }
         let settings = self.repository.settings();
-        let is_clock_wrong = self.clock().before_jump_us().is_some() && !self.clock().is_after_pause(api::now_us());
+        let deletion = self.repository.tally().followed.saturating_sub(1);
         if !is_home && !decides_itself && settings.mode != VersionsMode::Off {
             match settings.deleted_us {
                 _ if self.is_frozen()? => return Ok(()),
                 None => return self.repository.save_settings(Settings { deleted_us: Some(api::now_us()), ..settings }),
-                Some(deleted_us) if deleted_us >= settings.protected_since_us() || is_clock_wrong => return Ok(()),
+                Some(deleted_us) if self.is_within_days(deletion, deleted_us) => return Ok(()),
                 Some(_) => {}
             }
         }

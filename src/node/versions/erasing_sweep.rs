@@ -69,7 +69,8 @@ impl Job<'_> {
         }
         sweep.finish(u64::MAX).map_err(errors::fs)?;
         self.repository.close_contents();
-        self.note_sweep(oldest.max(self.repository.retention().thinned_until), 0)?;
+        let retention = self.repository.retention();
+        self.note_sweep(oldest.max(retention.thinned_until).max(retention.dropped_early_until))?;
 
         let counted = Counted { end: past.end(), first, last_lacking, manifests, taken: Instant::now(), erasures: 0 };
         *self.repository.counted.lock() = Some(counted);
@@ -118,6 +119,7 @@ impl Job<'_> {
             sweep.release(row.size, &row.blake3).map_err(errors::fs)?;
         }
 
+        let bytes = self.repository.packs.bytes();
         if !sweep.finish_quickly().map_err(errors::fs)? {
             return Ok(false);
         }
@@ -126,6 +128,7 @@ impl Job<'_> {
             return Ok(false);
         }
 
+        self.note_erased_bytes(bytes.saturating_sub(self.repository.packs.bytes()))?;
         self.note_released(&released, first)?;
         *self.repository.counted.lock() =
             Some(Counted { end: past.end(), first, manifests, erasures: counted.erasures + 1, ..counted });
@@ -186,7 +189,8 @@ impl Job<'_> {
         }
 
         update.tally.dropped = update.tally.dropped.max(first);
-        update.tally.swept_bytes = self.repository.packs.bytes();
-        update.write().and_then(|()| self.count())
+        update.write()?;
+        self.check_checkpoints()?;
+        self.count()
     }
 }

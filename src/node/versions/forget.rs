@@ -9,6 +9,7 @@ use crate::api::lines::Watch;
 use crate::api::{self, ErasedFile, VersionsMode, WhyKept};
 use crate::error::{Error, Result};
 use crate::name::{BucketName, bucket_path};
+use crate::node::chain::waiting::Behind;
 use crate::node::cluster::roles::{Roles, Step};
 use crate::node::copies::Copies;
 use crate::node::past::PastTree;
@@ -72,6 +73,19 @@ impl Job<'_> {
         Ok(self.node.unlocked_keys(&self.bucket.id).map_or_else(|| stored.clone(), |keys| keys.opened_path(&stored)))
     }
 
+    /// Whether a content can be restored: it is kept, or a present file without a repair copy has it.
+    fn can_return(&self, past: &Past, content @ (size, blake3): (u64, [u8; 32])) -> Result<bool> {
+        if size == 0 || self.is_kept(size, &blake3)? {
+            return Ok(size > 0);
+        }
+        if self.repository.tally().unkept == 0 {
+            return Ok(false);
+        }
+        let Some((_, path)) = self.needed_by(past, &blake3, &HashSet::new())? else { return Ok(false) };
+        let entry = past.entry(self.ledger, past.end(), &path).map_err(errors::ledger)?;
+        Ok(entry.and_then(|entry| entry.hashed()) == Some(content))
+    }
+
     /// What erasing a choice does to each kept content.
     fn plan(&self, past: &Past, choice: &Choice) -> Result<Plan> {
         let going: HashSet<TxId> = choice.chosen.iter().map(|row| row.put).collect();
@@ -81,7 +95,7 @@ impl Job<'_> {
         let of_others = choice.of_others.iter().map(|(row, home)| (row, Some(home)));
         for (row, home) in choice.chosen.iter().map(|row| (row, None)).chain(of_others) {
             self.advance(0, 0)?;
-            if row.size == 0 || !self.is_kept(row.size, &row.blake3)? {
+            if !self.can_return(past, (row.size, row.blake3))? {
                 continue;
             }
 
@@ -180,7 +194,10 @@ impl Versions<'_> {
             _ => transaction.as_ref().and_then(content_put).map(|(content, _)| content),
         };
         let other = match content {
-            Some((size, blake3)) if size > 0 && job.is_kept(size, &blake3)? => {
+            Some((size, blake3))
+                if repository.settings().mode != VersionsMode::Off
+                    && job.can_return(&job.past()?, (size, blake3))? =>
+            {
                 job.needed_by(&job.past()?, &blake3, &HashSet::from([*txid]))?
             }
             _ => None,
@@ -204,8 +221,10 @@ impl Versions<'_> {
             Error { message, ..error }.hint("wizefs sync tries it again")
         })?;
 
-        let is_kept = content.map(|(size, blake3)| job.is_kept(size, &blake3)).transpose()? == Some(true);
-        Ok(other.filter(|_| is_kept))
+        match content.filter(|_| other.is_some()) {
+            Some(content) if job.can_return(&job.past()?, content)? => Ok(other),
+            _ => Ok(None),
+        }
     }
 
     /// Check that versions of a bucket may be erased. The warning names the other machines that keep their own.
@@ -242,7 +261,11 @@ impl Versions<'_> {
         (name, path): (&BucketName, &BucketPath),
         (before, dry_run): (Option<&str>, bool),
         watch: Watch<'_>,
-    ) -> Result<api::ContentsErased> {
+    ) -> Result<api::Warned<api::ContentsErased>> {
+        if !dry_run {
+            self.node.ledger.prepare_erasure().map_err(errors::ledger)?;
+        }
+        let Behind(warning) = self.node.wait_before_erasure(name, path);
         let before = before
             .map(|when| PastTree::stored_at(self.node, name, when, &mut |progress| watch(progress)))
             .transpose()?;
@@ -262,7 +285,7 @@ impl Versions<'_> {
         let bytes = repository.packs.bytes();
         // A content may be on its way from another machine.
         if dry_run || bytes == 0 && !job.has_store() && self.node.ledger.nodes().is_none() {
-            return Ok(reply);
+            return Ok(api::Warned { reply, warning });
         }
 
         PastMounts::of(self.node).end_all(&id)?;
@@ -279,6 +302,6 @@ impl Versions<'_> {
 
         job.state_tombstones();
         reply.freed = bytes.saturating_sub(repository.packs.bytes());
-        Ok(reply)
+        Ok(api::Warned { reply, warning })
     }
 }

@@ -4,8 +4,10 @@ use super::Versions;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::chain::waiting::Behind;
 use crate::node::cluster::Cluster;
 use crate::node::{Node, errors};
+use wizefs_fs::BucketPath;
 use wizefs_ledger::stake::records::hold_key;
 use wizefs_ledger::{Body, BucketId, Draft, Pair, Statement, TxId};
 
@@ -96,7 +98,7 @@ impl<'n> Holds<'n> {
         let id = self.bucket(name)?;
         let bucket = self.node.ledger.bucket(&id).map_err(errors::ledger)?;
         bucket.iter().try_for_each(|bucket| Cluster::of(self.node).expect_home(bucket))?;
-        self.node.deliver_postponed(Some(name));
+        let Behind(behind) = self.node.wait_for_queued(Some((name, &BucketPath::ROOT)));
 
         let repository = Versions::of(self.node).repository(&id)?;
         // No sweep that has not seen the hold ends after this call.
@@ -114,6 +116,8 @@ impl<'n> Holds<'n> {
             Pair::setting(&hold_key(&id), reason.map(str::as_bytes)).map_err(|why| Error::new(Kind::Usage, why))?;
         let draft = |pair| Draft { time_us: api::now_us(), statement: Statement::KeyValue(pair) };
         self.node.record_and_seal(pairs.into_iter().map(draft).collect())?;
-        self.show(name)
+
+        let reply = self.show(name)?;
+        Ok(api::HoldReply { warning: reply.warning.or(behind), ..reply })
     }
 }

@@ -2,7 +2,6 @@
 
 use super::Versions;
 use super::repository::Repository;
-use super::room::Needed;
 use super::settings::Source;
 use crate::api::lines::Watch;
 use crate::api::{self, VersionsMode};
@@ -12,8 +11,9 @@ use crate::node::{Node, errors};
 use parking_lot::MutexGuard;
 use std::cell::{Cell, OnceCell};
 use std::ops::{ControlFlow, Range};
+use std::sync::atomic::Ordering;
 use wizefs_fs::sealed::KEY_FILE;
-use wizefs_ledger::{Bucket, BucketKind, Entry, Ledger, LedgerError, Past, Replaced, TreePath};
+use wizefs_ledger::{Bucket, BucketKind, Entry, FileOp, Ledger, LedgerError, Past, Replaced, TreePath};
 
 /// The number of rows that are read or written at once.
 pub(super) const PAGE: usize = 1024;
@@ -66,6 +66,13 @@ pub(super) fn visiting(
     visited.map_err(errors::ledger).and(result)
 }
 
+/// Whether the transaction at this place has removed a file, and not replaced it.
+pub(super) fn is_removal(ledger: &Ledger, index: u64) -> Result<bool> {
+    let transaction = ledger.transaction_at(index).map_err(errors::ledger)?.and_then(|logged| logged.transaction);
+    let op = transaction.as_ref().and_then(|it| it.file()).map(|change| &change.op);
+    Ok(matches!(op, Some(FileOp::Remove { .. } | FileOp::Rmdir { .. })))
+}
+
 pub(super) fn stopped() -> Error {
     Error::new(Kind::Stopping, "the work on the versions was stopped")
 }
@@ -113,6 +120,7 @@ impl<'a> Job<'a> {
     /// Do what is due: erase, count, make room, and store what is missing.
     pub(super) fn tend(&self, effort: Effort) -> Result<()> {
         let result = self.tend_in_order(effort);
+        self.repository.apply_limits();
         if !self.is_stopped() {
             *self.repository.failure.lock() = result.as_ref().err().map(|error| error.message.clone());
         }
@@ -120,7 +128,10 @@ impl<'a> Job<'a> {
     }
 
     fn tend_in_order(&self, effort: Effort) -> Result<()> {
-        self.note_clock();
+        if self.repository.settings().mode != VersionsMode::Off {
+            // The next job notes it again, and an erasure must also work on a full disk.
+            drop(self.repository.note_date());
+        }
         self.expire()?;
         self.keep_archive(effort)?;
         let settings = self.repository.settings();
@@ -135,16 +146,14 @@ impl<'a> Job<'a> {
             self.erase_replaced()?;
         }
         if self.bucket.record.closed {
+            self.repository.is_closed.store(true, Ordering::Release);
             return Ok(());
         }
-        self.make_room(Needed::default(), effort)?;
-        self.limit_busy_files()?;
-        self.pace_busy_files()?;
+        self.make_room(effort)?;
+        self.update_replaced_bytes(effort)?;
+        self.repository.apply_limits();
         let unkept = self.repository.tally().unkept;
-        let needed = self.fill(effort)?;
-        if needed.total > 0 && self.make_room(needed, effort)? {
-            self.fill(effort)?;
-        }
+        self.fill(effort)?;
 
         // A piece that was stored again for a present file may also complete earlier versions.
         let tally = self.repository.tally();

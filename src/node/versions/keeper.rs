@@ -2,6 +2,7 @@
 //! has no workers, and does that work before it closes.
 
 use super::job::{Effort, Job};
+use super::repository::Repository;
 use super::{Versions, unwatched};
 use crate::clock::{MINUTE, SECOND, age};
 use crate::error::{Error, Kind, Result};
@@ -13,6 +14,7 @@ use parking_lot::Mutex;
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use wizefs_fs::busy::are_programs_busy;
 use wizefs_ledger::BucketId;
@@ -63,7 +65,13 @@ impl Versions<'_> {
         if age(now_us, round.begun_us) >= INTERVAL {
             *round = Round { begun_us: now_us, left: self.all() };
         }
-        round.left.iter().map(BucketId::to_string).collect()
+        let mut due = round.left.clone();
+        drop(round);
+
+        // A disk can fill up within a minute, without a change of the bucket. A job reports the error.
+        let is_crowded = |it: &&Arc<Repository>| it.is_sweep_due(Effort::Background, || Ok(0)).unwrap_or(false);
+        due.extend(self.open_repositories().iter().filter(is_crowded).map(|repository| repository.id));
+        due.iter().map(BucketId::to_string).collect()
     }
 
     fn keep(&self, id: &BucketId) -> Result<()> {

@@ -53,8 +53,7 @@ impl Versions<'_> {
 
     /// Keep a content that another machine has sent.
     pub(in crate::node) fn store(&self, id: &BucketId, content: &mut dyn std::io::Read) -> Result<()> {
-        let repository = self.repository(id)?;
-        repository.packs.store(content, repository.limit(false)).map_err(errors::fs)
+        self.repository(id)?.packs.store_version(content).map_err(errors::fs)
     }
 }
 

@@ -43,9 +43,9 @@ impl Versions<'_> {
             (VersionsMode::Off, _) | (_, VersionsMode::On) => home.mode,
             _ => old.mode,
         };
-        let space = home.space.filter(|space| *space > repository.space()).or(old.space);
+        let space = home.space.filter(|space| *space > repository.budget().space).or(old.space);
         if old.mode == VersionsMode::Off && mode != VersionsMode::Off {
-            repository.reset_tally(ledger, &Tally::beginning_at(ledger.size()))?;
+            repository.reset_tally(&Tally::beginning_at(ledger.size()))?;
         }
         repository.save_settings(Settings { mode, days: old.days.max(home.days), space, ..old })?;
 

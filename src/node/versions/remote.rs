@@ -218,6 +218,7 @@ impl Remote<'_> {
         self.0.node.versions.fetcher.reset();
         for (id, packs) in self.all()? {
             self.0.attach_store(id, &packs);
+            self.0.repository(&id)?.apply_limits();
         }
         Ok(())
     }
@@ -249,10 +250,10 @@ impl Remote<'_> {
 
     /// Whether packs should be sent early, because a bucket will soon have no room for new contents.
     pub(crate) fn is_crowded(&self) -> bool {
-        let slots: Vec<_> = self.0.node.versions.repositories.lock().values().cloned().collect();
-        slots.iter().filter_map(|slot| slot.try_lock()?.clone()).any(|repository| {
+        self.0.open_repositories().iter().any(|repository| {
             let unsent = repository.packs.spread().unsent;
-            unsent > 0 && repository.capacity(false).is_ok_and(|capacity| unsent > capacity / 4)
+            unsent > 0
+                && repository.packs.capacity(repository.budget().space).is_ok_and(|capacity| unsent > capacity / 4)
         })
     }
 
@@ -265,7 +266,7 @@ impl Remote<'_> {
             if Archives::of(self.0.node).protected(&name).is_some() {
                 self.0.changed(&repository.id);
             } else if old.mode == VersionsMode::Off && !matches!(old.source, Source::Damaged(_)) {
-                repository.reset_tally(&self.0.node.ledger, &Tally::beginning_at(self.0.node.ledger.size()))?;
+                repository.reset_tally(&Tally::beginning_at(self.0.node.ledger.size()))?;
                 repository.save_settings(Settings { mode: VersionsMode::Present, ..old })?;
                 self.0.changed(&repository.id);
                 changed.push(name);
@@ -292,7 +293,8 @@ impl Remote<'_> {
                 continue;
             }
             let Tally { unkept, obstacle, .. } = repository.tally();
-            has_more |= unkept > 0 && obstacle != Obstacle::Unreadable && repository.packs.spread().unsent > 0;
+            let waits_for_room = (unkept > 0 && obstacle != Obstacle::Unreadable) || repository.packs.loose_bytes() > 0;
+            has_more |= waits_for_room && repository.packs.spread().unsent > 0;
             has_more |= Archives::of(self.0.node).waits_for_upload(&name)?;
         }
         Ok(has_more)
@@ -357,6 +359,9 @@ impl Remote<'_> {
             return one(COPY_IS_BEHIND);
         }
         let mut found = Vec::from_iter(super::report::unkept(repository, &tally).map(|why| format!("{name}: {why}")));
+        if repository.packs.loose_bytes() > 0 {
+            found.push(format!("{name}: the contents of some removed files are kept only on this machine"));
+        }
         let latest = job.snapshots().latest()?;
         if job.bucket.record.owner == *versions.node.wallet.public() && job.snapshots().has_lost_manifest()? {
             found.push(format!("{name}: the owners, ACLs and hard links of its last snapshot, until the next one"));
@@ -407,7 +412,7 @@ impl Remote<'_> {
     pub(crate) fn overfull(&self) -> Vec<BucketName> {
         let is_overfull = |name: &BucketName| {
             let repository = self.0.named(name).and_then(|id| self.0.repository(&id));
-            repository.is_ok_and(|repository| repository.packs.bytes() > repository.space())
+            repository.is_ok_and(|repository| repository.packs.bytes() > repository.budget().space)
         };
         self.0.node.bucket_names().into_iter().filter(is_overfull).collect()
     }

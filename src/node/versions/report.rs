@@ -6,14 +6,16 @@ use super::settings::Source;
 use super::tally::{Obstacle, Tally};
 use super::{Holds, Versions, unwatched};
 use crate::api::{self, VersionsMode};
-use crate::error::Result;
+use crate::error::{Result, listed};
 use crate::name::BucketName;
 use crate::node::copies::Copies;
-use crate::node::files::ledger_paths::tree_path;
 use crate::node::{PastMounts, Role, errors};
 use crate::terminal::{count, size};
 use wizefs_fs::BucketPath;
 use wizefs_ledger::BucketId;
+
+/// Fewer bytes of replaced contents would not help a full disk.
+const WORTH_FREEING: u64 = 1 << 20;
 
 /// Why contents are not kept, as the end of a sentence.
 fn reason(repository: &Repository, obstacle: Obstacle) -> String {
@@ -21,28 +23,68 @@ fn reason(repository: &Repository, obstacle: Obstacle) -> String {
     match obstacle {
         Obstacle::None => "they are not stored yet".to_owned(),
         Obstacle::Unreadable => "their files are missing, cannot be read, or differ from the ledger".to_owned(),
-        Obstacle::Half | Obstacle::Space if repository.packs.has_store() => {
+        Obstacle::Space if repository.packs.has_store() => {
             format!("the {space} for versions are full until the offsite store has taken them")
         }
-        Obstacle::Half => format!("the first files of a bucket may fill only half of its {space} for versions"),
         Obstacle::Space => format!("they do not fit into the {space} for versions"),
-        Obstacle::Busy => format!("a file that changes all the time gets only a share of the {space} for versions"),
         Obstacle::Disk => "the disk is too full for versions".to_owned(),
     }
 }
 
 /// How many present contents are not kept, and why.
 pub(super) fn unkept(repository: &Repository, tally: &Tally) -> Option<String> {
-    let (files, why) = (count(tally.unkept, "present file"), reason(repository, tally.obstacle));
+    let (files, why) = (count(tally.unkept, "present file"), reason(repository, repository.obstacle(tally)));
     (tally.unkept > 0).then(|| format!("the contents of {files} are not kept, because {why}"))
+}
+
+impl Repository {
+    /// Whether it is a problem that some present files have no repair copy. It is none if their contents are kept when they go.
+    pub(super) fn lacks_needed_copies(&self, tally: &Tally) -> bool {
+        let mode = self.settings().mode;
+        if tally.unkept == 0 || mode == VersionsMode::Off {
+            return false;
+        }
+        if mode == VersionsMode::Present || self.has_store() || tally.obstacle == Obstacle::Unreadable {
+            return true;
+        }
+
+        let budget = self.budget();
+        let present_bytes = tally.unkept_bytes + budget.bytes.saturating_sub(self.usage().versions);
+        budget.is_capped && present_bytes > budget.space
+    }
+
+    /// Repair copies get only a part of the free room, so the disk may be the reason although it is not full.
+    fn obstacle(&self, tally: &Tally) -> Obstacle {
+        let would_fit = self.packs.bytes().saturating_add(tally.unkept_bytes) <= self.space() / 10 * 8;
+        if tally.obstacle == Obstacle::Space && would_fit && !self.has_store() {
+            Obstacle::Disk
+        } else {
+            tally.obstacle
+        }
+    }
+
+    /// About the bytes of this disk that only replaced contents hold. The packs that a store has leave it by themselves.
+    fn bytes_to_free(&self) -> u64 {
+        let replaced = self.retention().replaced.map_or(0, |replaced| replaced.bytes);
+        replaced.min(self.packs.spread().unsent + self.packs.loose_bytes())
+    }
+
+    /// Whether the user should learn how to free room.
+    fn is_disk_nearly_full(&self) -> bool {
+        let disk = self.disk();
+        disk.free < 2 * disk.margin()
+    }
 }
 
 /// What is wrong with the versions of a bucket, as one sentence. It lacks `missed` replaced contents.
 fn problem(repository: &Repository, tally: &Tally, missed: u64) -> Option<String> {
     let settings = repository.settings();
-    let mut parts = Vec::from_iter(unkept(repository, tally).filter(|_| settings.mode != VersionsMode::Off));
+    let mut parts = Vec::from_iter(unkept(repository, tally).filter(|_| repository.lacks_needed_copies(tally)));
     if settings.mode == VersionsMode::On && missed > 0 {
-        parts.push(format!("it lacks {}", count(missed, "earlier version")));
+        // The sentence stands without the names.
+        let paths = repository.printable(tally.missed_paths.iter().take(missed as usize).cloned()).unwrap_or_default();
+        let of = if paths.is_empty() { String::new() } else { format!(", most recently of {}", listed(&paths)) };
+        parts.push(format!("it lacks {}{of}", count(missed, "earlier version")));
     }
     if let Source::Damaged(why) = settings.source {
         parts.push(why);
@@ -54,20 +96,16 @@ fn problem(repository: &Repository, tally: &Tally, missed: u64) -> Option<String
 impl Job<'_> {
     fn busy_paths(&self) -> Result<Vec<api::WirePath>> {
         let mut paths: Vec<api::WirePath> = Vec::new();
-        for stored in self.repository.retention().busy.paths() {
-            paths.push((&self.opened(&tree_path(&stored)?)?).into());
+        for drop in self.repository.early_drops().iter().filter(|drop| !drop.is_deleted) {
+            paths.push((&self.opened(&drop.path)?).into());
         }
         paths.sort_by_key(api::WirePath::bytes);
         Ok(paths)
     }
 
     pub(super) fn reply(&self) -> Result<api::VersionsReply> {
-        self.check_checkpoints()?;
+        let replaced_bytes = self.replaced_bytes_to_show()?;
         let state = self.versions.state_of(self.repository)?;
-        let present_bytes = match state.bytes {
-            0 => 0,
-            _ => self.mark_present()?.marked_bytes(),
-        };
         let since = state.complete_since.map(|height| self.ledger.block(height)).transpose().map_err(errors::ledger)?;
         let since_us = match since.flatten() {
             // After a date in the future, each block repeats it.
@@ -85,10 +123,10 @@ impl Job<'_> {
         Ok(api::VersionsReply {
             v: api::V,
             bucket: self.name.clone(),
-            replaced_bytes: state.bytes.saturating_sub(present_bytes),
+            replaced_bytes,
             complete_since_time: since_us.map(api::time_of),
             deleted_bytes,
-            snapshots: self.repository.kept_snapshots(self.ledger)?,
+            snapshots: self.repository.kept_snapshots()?,
             busy: self.busy_paths()?,
             state,
         })
@@ -103,25 +141,29 @@ impl Versions<'_> {
         if has_losses && is_on {
             self.changed(&repository.id);
         }
-        let is_complete = settings.mode == VersionsMode::On && tally.unkept == 0 && !tally.needs_survey && !has_losses;
+        let is_unsure = tally.needs_survey || has_losses || repository.lacks_needed_copies(&tally);
+        let is_complete = settings.mode == VersionsMode::On && !is_unsure;
         let since = match tally.gap {
             _ if !is_complete || repository.failure.lock().is_some() || self.is_behind(repository, &tally)? => None,
             Some(index) => self.node.ledger.transaction_at(index).map_err(errors::ledger)?,
             None => self.node.logged(&repository.id)?,
         };
         let missed = if tally.missed_us >= settings.protected_since_us() { tally.missed } else { 0 };
+        let replaced = repository.bytes_to_free();
         Ok(api::VersionsState {
             mode: settings.mode,
             days: settings.days,
             space: repository.space(),
+            is_capped: settings.is_capped(),
             bytes: repository.packs.bytes(),
+            to_free: (replaced >= WORTH_FREEING && repository.is_disk_nearly_full()).then_some(replaced),
             only_offsite: repository.packs.spread().remote,
             complete_since: since.and_then(|logged| logged.block),
             not_kept: if is_on { tally.unkept } else { 0 },
             hold: Holds::of(self.node).get(&repository.id)?,
             is_undecided: settings.source == Source::Nobody,
             problem: problem(repository, &tally, missed),
-            dropped: repository.retention().last_drop(),
+            dropped: repository.last_drop()?,
             mounts: PastMounts::of(self.node).list(&repository.id),
         })
     }
@@ -136,26 +178,41 @@ impl Versions<'_> {
             let counted = Job::begin(*self, &repository, &unwatched).and_then(|job| job.count());
             *repository.failure.lock() = counted.err().map(|error| error.message);
         }
+        if repository.packs.bytes() > 0
+            && repository.is_disk_nearly_full()
+            && let Ok(Some(job)) = Job::begin_if_free(*self, &repository, &unwatched)
+        {
+            // The last estimate will do.
+            drop(job.replaced_bytes());
+        }
         self.state_of(&repository)
     }
 
     /// Whether present contents only wait for the keeper, or for the files of a copy that lags behind its home.
     pub(in crate::node) fn is_storing(&self, name: &BucketName) -> Result<bool> {
         let id = self.named(name)?;
-        let tally = self.repository(&id)?.tally();
+        let repository = self.repository(&id)?;
+        let tally = repository.tally();
         let may_arrive = tally.obstacle == Obstacle::Unreadable && Copies::of(self.node).is_copy(&id)?;
 
-        Ok(tally.unkept > 0 && (tally.obstacle == Obstacle::None || may_arrive))
+        Ok(repository.lacks_needed_copies(&tally) && (tally.obstacle == Obstacle::None || may_arrive))
+    }
+
+    /// Whether it is a problem that present files have no repair copy.
+    pub(in crate::node) fn lacks_needed_copies(&self, name: &BucketName) -> Result<bool> {
+        let repository = self.repository(&self.named(name)?)?;
+        Ok(repository.lacks_needed_copies(&repository.tally()))
     }
 
     /// What to do about the present contents that are not kept.
     pub(in crate::node) fn remedy(&self, name: &BucketName) -> Result<String> {
-        Ok(match self.repository(&self.named(name)?)?.tally().obstacle {
+        let repository = self.repository(&self.named(name)?)?;
+        Ok(match repository.obstacle(&repository.tally()) {
             Obstacle::None => format!("wizefs sync {name}"),
             Obstacle::Unreadable => format!("wizefs verify {name} names those files"),
             Obstacle::Disk => "free some space on the disk of the root folder".to_owned(),
             _ => format!(
-                "wizefs bucket versions {name} --space SIZE allows more space, and wizefs forget --content {name}/PATH erases the old versions of a path for good"
+                "wizefs bucket versions {name} --space auto or --space SIZE allows more space, and wizefs forget --content {name}/PATH erases the old versions of a path for good"
             ),
         })
     }
@@ -203,12 +260,20 @@ impl Versions<'_> {
         // A failure is part of the problem.
         drop(job.tend(if self.node.role == Role::Command { Effort::All } else { Effort::Changes }));
         let tally = repository.tally();
-        let message = problem(&repository, &tally, tally.unreported).filter(|_| !job.bucket.record.closed);
+        let is_loss_open = tally.lost.count > 0 && self.node.has_lost_bytes(&job.name);
+        let lost = is_loss_open.then(|| {
+            format!(
+                "it has lost {}, which wizefs problems names",
+                count(tally.lost.count, "established or held content")
+            )
+        });
+        let message =
+            api::joined(problem(&repository, &tally, tally.unreported), lost).filter(|_| !job.bucket.record.closed);
         // If this fails, they are named again.
-        drop(repository.save_tally(job.ledger, &Tally { unreported: 0, ..tally }, Vec::new()));
+        drop(repository.save_tally(&Tally { unreported: 0, ..tally.clone() }, Vec::new()));
         Ok(message.map(|message| api::NotKept {
             bucket: job.name.clone(),
-            files: tally.unkept + tally.unreported,
+            files: tally.unreported + if repository.lacks_needed_copies(&tally) { tally.unkept } else { 0 },
             message,
         }))
     }
@@ -219,9 +284,9 @@ impl Versions<'_> {
         let entry = self.node.ledger.entry(&bucket.id, &bucket.tree_path(path).ok()?).ok()??;
         let (size, blake3) = entry.leaf()?.content.file()?;
         let is_kept = || blake3.is_none_or(|blake3| self.is_kept(&bucket.id, size, &blake3).unwrap_or(false));
-        // Old versions may make room for it.
         let is_kept = is_kept() || self.tend(&bucket.id, Effort::Changes).is_ok() && is_kept();
-        (!is_kept).then(|| {
+        // After an error, it is better to warn.
+        (!is_kept && self.lacks_needed_copies(name).unwrap_or(true)).then(|| {
             format!("{name}/{path} is recorded, but its content is not kept: wizefs bucket versions {name} says why")
         })
     }

@@ -1,41 +1,42 @@
 //! What this machine keeps of one bucket: the folder `ROOT/versions/BUCKET-ID` with its settings and packs, and their rows.
 
+use super::days::Days;
 use super::erasing_sweep::Counted;
-use super::remote;
+use super::limits::Stuck;
 use super::retention::Retention;
-use super::room::{RESERVE, percent};
 use super::rows::{self, Index};
 use super::settings::{Settings, Source};
 use super::tally::Tally;
-use crate::api::VersionsMode;
+use super::{former_rows, remote};
 use crate::error::Result;
 use crate::node::errors;
+use jiff::tz::TimeZone;
 use parking_lot::{Mutex, MutexGuard};
 use std::collections::{BTreeSet, VecDeque};
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
+use std::time::Duration;
 use wizefs_fs::packs::Packs;
 use wizefs_fs::{FsError, PIECE_BYTES, Verified};
-use wizefs_ledger::{BucketId, Ledger};
+use wizefs_ledger::{BucketId, BucketKind, Ledger, TreePath};
 
 /// This many large contents stay open, because opening reads all of one, and many clients ask for it in parts.
 const OPEN_CONTENTS: usize = 4;
 /// Most jobs are shorter than this.
 const FREE_TIMEOUT: Duration = Duration::from_secs(2);
-/// The default space on a file system that does not say its size.
-const UNKNOWN_DISK_SPACE: u64 = 64 << 30;
 
 pub(super) struct Repository {
     pub(super) id: BucketId,
     pub(super) folder: PathBuf,
+    pub(super) ledger: Arc<Ledger>,
     pub(super) packs: Arc<Packs>,
     settings: Mutex<Settings>,
     /// As it is stored. Only a job changes it.
     tally: Mutex<Tally>,
     /// The same.
     retention: Mutex<Retention>,
+    days: Mutex<Days>,
     /// What the last erasure has counted.
     pub(super) counted: Mutex<Option<Counted>>,
     /// Held by a job.
@@ -43,14 +44,15 @@ pub(super) struct Repository {
     /// The number of threads that wait for `turn`.
     waiting: AtomicU32,
     pub(super) protections: AtomicU32,
+    /// The number of those that move loose files back into the bucket.
+    pub(super) restores: AtomicU32,
     /// Of a copy: the size of the log before its last pass.
     pub(super) copied: AtomicU64,
     /// The puts whose files the keeper could not read, by their places in the log.
     pub(super) unreadable: Mutex<BTreeSet<u64>>,
-    /// When a sweep last found that a content would not fit, even without all old versions.
-    pub(super) swept_in_vain: Mutex<Option<Instant>>,
-    /// The clock when it was opened. A later jump is no pause of the machine.
-    pub(super) opened_us: u64,
+    pub(super) stuck: Mutex<Option<Stuck>>,
+    /// Whether a job has found that the bucket is deleted. Nothing is dropped for room then.
+    pub(super) is_closed: AtomicBool,
     /// Why the last job failed.
     pub(super) failure: Mutex<Option<String>>,
     open: Mutex<VecDeque<([u8; 32], Verified)>>,
@@ -61,29 +63,31 @@ impl Repository {
         let stored = remote::sizes(&remote::stored(ledger, Some(&id))?);
         let packs =
             Packs::open_stored(folder.clone(), Box::new(Index::new(ledger, &id)), &stored).map_err(errors::fs)?;
-        let tally = rows::get(ledger, &rows::key(&id, rows::TALLY, &[]))?;
+        let key = |tag| rows::key(&id, tag, &[]);
+        let tally = rows::get(ledger, &key(rows::TALLY))?.or(former_rows::tally(ledger, &id)?);
+        let retention = rows::get(ledger, &key(rows::RETENTION))?.or(former_rows::retention(ledger, &id)?);
         let had_packs = packs.bytes() > 0 || packs.has_losses().map_err(errors::fs)?;
-        let repository = Repository {
+        Ok(Repository {
             id,
             settings: Mutex::new(Settings::load(&folder, had_packs)),
             tally: Mutex::new(tally.unwrap_or_else(|| Tally::beginning_at(ledger.size()))),
-            retention: Mutex::new(rows::get(ledger, &rows::key(&id, rows::RETENTION, &[]))?.unwrap_or_default()),
+            retention: Mutex::new(retention.unwrap_or_default()),
+            days: Mutex::new(rows::get(ledger, &key(rows::DAYS))?.unwrap_or_default()),
+            ledger: Arc::clone(ledger),
             counted: Mutex::default(),
             folder,
             packs,
             turn: Mutex::default(),
             waiting: AtomicU32::default(),
             protections: AtomicU32::default(),
+            restores: AtomicU32::default(),
             copied: AtomicU64::default(),
             unreadable: Mutex::default(),
-            swept_in_vain: Mutex::default(),
-            opened_us: crate::api::now_us(),
+            stuck: Mutex::default(),
+            is_closed: AtomicBool::default(),
             failure: Mutex::default(),
             open: Mutex::default(),
-        };
-        repository.apply_limit();
-        repository.packs.set_declined(repository.retention().busy.declined());
-        Ok(repository)
+        })
     }
 
     pub(super) fn settings(&self) -> Settings {
@@ -99,7 +103,7 @@ impl Repository {
 
     pub(super) fn use_settings(&self, settings: Settings) {
         *self.settings.lock() = settings;
-        self.apply_limit();
+        self.apply_limits();
     }
 
     pub(super) fn tally(&self) -> Tally {
@@ -107,65 +111,66 @@ impl Repository {
     }
 
     /// Store a new tally, together with the rows that it counts.
-    pub(super) fn save_tally(&self, ledger: &Ledger, tally: &Tally, mut with: Vec<wizefs_ledger::Row>) -> Result<()> {
+    pub(super) fn save_tally(&self, tally: &Tally, mut with: Vec<wizefs_ledger::Row>) -> Result<()> {
         if with.is_empty() && *tally == self.tally() {
             return Ok(());
         }
         with.push(rows::set(rows::key(&self.id, rows::TALLY, &[]), tally)?);
-        ledger.write_local(&with).map_err(errors::ledger)?;
+        self.ledger.write_local(&with).map_err(errors::ledger)?;
         self.tally.lock().clone_from(tally);
-        self.apply_limit();
         Ok(())
+    }
+
+    /// Forget what was counted, and count from `tally` on.
+    pub(super) fn reset_tally(&self, tally: &Tally) -> Result<()> {
+        self.ledger.clear_local(&rows::key(&self.id, rows::UNKEPT, &[])).map_err(errors::ledger)?;
+        self.save_tally(tally, vec![(rows::key(&self.id, rows::UNASKED, &[]), None)])
     }
 
     pub(super) fn retention(&self) -> Retention {
         self.retention.lock().clone()
     }
 
-    pub(super) fn save_retention(&self, ledger: &Ledger, retention: &Retention) -> Result<()> {
-        if *retention == self.retention() {
+    /// The change holds for this process even if it cannot be stored.
+    pub(super) fn change_retention(&self, change: impl FnOnce(&mut Retention)) -> Result<()> {
+        let mut retention = self.retention.lock();
+        let before = retention.clone();
+        change(&mut retention);
+        if *retention == before {
             return Ok(());
         }
-        let row = rows::set(rows::key(&self.id, rows::RETENTION, &[]), retention)?;
-        ledger.write_local(&[row]).map_err(errors::ledger)?;
-
-        self.retention.lock().clone_from(retention);
-        self.packs.set_declined(retention.busy.declined());
-        Ok(())
+        let row = rows::set(rows::key(&self.id, rows::RETENTION, &[]), &*retention)?;
+        self.ledger.write_local(&[row]).map_err(errors::ledger)
     }
 
-    /// Forget what was counted, and count from `tally` on.
-    pub(super) fn reset_tally(&self, ledger: &Ledger, tally: &Tally) -> Result<()> {
-        ledger.clear_local(&rows::key(&self.id, rows::UNKEPT, &[])).map_err(errors::ledger)?;
-        self.save_tally(ledger, tally, vec![(rows::key(&self.id, rows::UNASKED, &[]), None)])
+    pub(super) fn days(&self) -> Days {
+        self.days.lock().clone()
     }
 
-    /// The most bytes that the packs may have by the settings: by default a quarter of their disk.
-    pub(super) fn space(&self) -> u64 {
-        self.settings().space.unwrap_or_else(|| {
-            let disk = self.folder.ancestors().find_map(|folder| rustix::fs::statvfs(folder).ok());
-            let bytes = disk.map(|disk| disk.f_blocks.saturating_mul(disk.f_frsize));
-            bytes.filter(|bytes| *bytes > 0).map_or(UNKNOWN_DISK_SPACE, |bytes| bytes / 4)
-        })
+    /// Count today, if it is a new date. Versions may have expired then, so what the last sweep has found ends.
+    pub(super) fn note_date(&self) -> Result<()> {
+        let tally = self.tally();
+        let days = self.days.lock().with(&TimeZone::system(), crate::api::now_us(), tally.followed);
+        let Some(days) = days else { return Ok(()) };
+
+        let todays_share = self.budget().share_for_today(self.usage().exempt());
+        let key = |tag| rows::key(&self.id, tag, &[]);
+        self.change_retention(|retention| retention.begin_day(todays_share))?;
+        let all = vec![rows::set(key(rows::DAYS), &days)?, rows::set(key(rows::RETENTION), &self.retention())?];
+        self.save_tally(&tally, all)?;
+
+        *self.days.lock() = days;
+        *self.stuck.lock() = None;
+        former_rows::remove(&self.ledger, &self.id)
     }
 
-    /// The most bytes to which a content may bring the packs. Those that a bucket has at its beginning must leave room for changes.
-    pub(super) fn limit(&self, is_initial: bool) -> u64 {
-        if is_initial { self.space() / 2 } else { self.space() }
-    }
-
-    /// As [`Repository::limit`], or less if the disk is too full.
-    pub(super) fn capacity(&self, is_initial: bool) -> Result<u64> {
-        self.packs.capacity(self.limit(is_initial)).map_err(errors::fs)
-    }
-
-    fn apply_limit(&self) {
-        self.packs.set_keeps_replaced(self.settings().mode == VersionsMode::On);
-        self.packs.set_short_packs(self.settings().mode == VersionsMode::Present);
-        let is_on = self.settings().mode != VersionsMode::Off;
-        let is_initial = self.tally().is_initial;
-        self.packs.set_limit(is_on.then(|| self.limit(is_initial)));
-        self.packs.set_reserve(if is_initial { 0 } else { percent(RESERVE, self.space()) });
+    /// Stored paths for a message. That may be logged or mailed, so it has none of an encrypted bucket.
+    pub(super) fn printable(&self, paths: impl IntoIterator<Item = TreePath>) -> Result<Vec<String>> {
+        let bucket = self.ledger.bucket(&self.id).map_err(errors::ledger)?;
+        let Some(record) = bucket.map(|it| it.record).filter(|it| it.kind != BucketKind::Sealed) else {
+            return Ok(Vec::new());
+        };
+        Ok(paths.into_iter().map(|path| format!("{}/{path}", record.name)).collect())
     }
 
     /// Wait until no job runs. The keeper gives way.

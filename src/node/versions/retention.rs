@@ -1,42 +1,46 @@
 //! What the sweeps for room remember between them, and what they report.
 
+use super::Versions;
+use super::budget::Usage;
+use super::replaced_bytes::ReplacedBytes;
 use super::repository::Repository;
 use super::rows;
 use super::thinning::{Checkpoint, Period};
-use super::trusted_clock::TrustedClock;
-use super::{Versions, busy};
 use crate::api::{self, time_of};
 use crate::error::Result;
 use crate::name::BucketName;
 use crate::node::errors;
 use borsh::{BorshDeserialize, BorshSerialize};
-use wizefs_ledger::{BucketId, Ledger};
+use wizefs_ledger::{BucketId, Replaced, TreePath};
+
+/// The number of files of which a bucket remembers that they have lost versions early.
+const MAX_REMEMBERED: usize = 32;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(super) struct Retention {
-    /// The capacity of the packs while no other program crowds the disk.
-    pub(super) usual_capacity: u64,
-    /// If they have less: since when, and how much.
-    pub(super) shortage: Option<(u64, u64)>,
-    pub(super) clock: TrustedClock,
-    pub(super) swept: Option<Swept>,
+    pub(super) usage: Usage,
+    /// As in [`super::budget::Budget`].
+    pub(super) todays_share: u64,
+    /// `None` if it must be measured.
+    pub(super) replaced: Option<ReplacedBytes>,
     /// Before this position, only the checkpoints are kept.
     pub(super) thinned_until: u64,
+    /// Before this one, versions have gone whose days were not over.
+    pub(super) dropped_early_until: u64,
+    /// Their files, the last one first.
+    pub(super) dropped_early: Vec<EarlyDrop>,
     /// What the last sweeps have dropped, and whether `sync` has said so.
-    dropped: Option<Dropped>,
-    is_announced: bool,
-    pub(super) busy: busy::BusyFiles,
-    pub(super) ever_busy: Vec<busy::Place>,
+    pub(super) dropped: Option<Dropped>,
+    pub(super) is_announced: bool,
 }
 
-/// The last sweep of full packs.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(super) struct Swept {
-    pub(super) time_us: u64,
-    pub(super) capacity: u64,
-    /// The bytes that could not go.
-    pub(super) floor: u64,
-    pub(super) protected_from: u64,
+#[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(super) struct EarlyDrop {
+    /// As it is stored.
+    pub(super) path: TreePath,
+    /// When that version was replaced.
+    pub(super) replaced_us: u64,
+    pub(super) is_deleted: bool,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -61,26 +65,54 @@ impl Retention {
         self.is_announced = false;
     }
 
-    pub(super) fn last_drop(&self) -> Option<api::Dropped> {
-        let Dropped { time_us, versions, months, second_copies } = self.dropped?;
-        Some(api::Dropped { time: time_of(time_us), versions, months, second_copies })
+    pub(super) fn begin_day(&mut self, todays_share: u64) {
+        self.todays_share = todays_share;
+        self.usage = Usage { versions: self.usage.versions, ..Usage::default() };
+        self.doubt_replaced_bytes();
+    }
+
+    pub(super) fn doubt_replaced_bytes(&mut self) {
+        if let Some(replaced) = self.replaced.as_mut().filter(|replaced| replaced.bytes > 0) {
+            replaced.is_stale = true;
+        }
+    }
+
+    pub(super) fn note_early_drop(&mut self, row: &Replaced, is_deleted: bool) {
+        self.dropped_early_until = self.dropped_early_until.max(row.index + 1);
+        self.dropped_early.retain(|drop| drop.path != row.path);
+        self.dropped_early.insert(0, EarlyDrop { path: row.path.clone(), replaced_us: row.time_us, is_deleted });
+        self.dropped_early.truncate(MAX_REMEMBERED);
     }
 }
 
 impl Repository {
-    pub(super) fn checkpoints(&self, ledger: &Ledger) -> Result<Vec<Checkpoint>> {
-        Ok(rows::get(ledger, &rows::key(&self.id, rows::CHECKPOINTS, &[]))?.unwrap_or_default())
+    /// The files that lack versions which would still be within their days.
+    pub(super) fn early_drops(&self) -> Vec<EarlyDrop> {
+        let since_us = self.settings().protected_since_us();
+        self.retention().dropped_early.into_iter().filter(|drop| drop.replaced_us >= since_us).collect()
     }
 
-    pub(super) fn save_checkpoints(&self, ledger: &Ledger, checkpoints: &Vec<Checkpoint>) -> Result<()> {
-        ledger
-            .write_local(&[rows::set(rows::key(&self.id, rows::CHECKPOINTS, &[]), checkpoints)?])
-            .map_err(errors::ledger)
+    pub(super) fn last_drop(&self) -> Result<Option<api::Dropped>> {
+        let Some(Dropped { time_us, versions, months, second_copies }) = self.retention().dropped else {
+            return Ok(None);
+        };
+        let early = self.early_drops().into_iter().filter(|_| versions > 0).map(|drop| drop.path);
+        let early = self.printable(early)?;
+        Ok(Some(api::Dropped { time: time_of(time_us), versions, months, second_copies, early }))
+    }
+
+    pub(super) fn checkpoints(&self) -> Result<Vec<Checkpoint>> {
+        Ok(rows::get(&self.ledger, &rows::key(&self.id, rows::CHECKPOINTS, &[]))?.unwrap_or_default())
+    }
+
+    pub(super) fn save_checkpoints(&self, checkpoints: &Vec<Checkpoint>) -> Result<()> {
+        let row = rows::set(rows::key(&self.id, rows::CHECKPOINTS, &[]), checkpoints)?;
+        self.ledger.write_local(&[row]).map_err(errors::ledger)
     }
 
     /// The snapshots of the thinned history, oldest first.
-    pub(super) fn kept_snapshots(&self, ledger: &Ledger) -> Result<Vec<api::KeptSnapshot>> {
-        let mut checkpoints = self.checkpoints(ledger)?;
+    pub(super) fn kept_snapshots(&self) -> Result<Vec<api::KeptSnapshot>> {
+        let mut checkpoints = self.checkpoints()?;
         checkpoints.retain(|checkpoint| checkpoint.is_complete || checkpoint.period == Period::Month);
         // No WHEN means a time that a wrong clock has given.
         checkpoints.retain(|checkpoint| checkpoint.time_us <= api::now_us());
@@ -115,19 +147,14 @@ impl Versions<'_> {
             }
 
             let _turn = repository.turn();
-            let retention = Retention { is_announced: true, ..repository.retention() };
-            drops.extend(retention.last_drop().map(|dropped| api::DroppedIn { bucket: name, dropped }));
-            // If this fails, they are reported again.
-            drop(repository.save_retention(&self.node.ledger, &retention));
+            // If one of these fails, they are reported again.
+            let Ok(Some(dropped)) = repository.last_drop() else { continue };
+            drop(repository.change_retention(|retention| retention.is_announced = true));
+            if dropped.versions > 0 || repository.lacks_needed_copies(&repository.tally()) {
+                drops.push(api::DroppedIn { bucket: name, dropped });
+            }
         }
         drops
-    }
-
-    /// The places of the files that have been busy, so that only some of their versions were kept.
-    pub(crate) fn ever_busy(&self, id: &BucketId) -> Result<Vec<busy::Place>> {
-        let mut places = self.repository(id)?.retention().ever_busy;
-        places.retain(|(_, name)| !name.is_empty());
-        Ok(places)
     }
 
     /// If a position is in the thinned history: the times of the complete snapshots next to it.
@@ -137,7 +164,7 @@ impl Versions<'_> {
         if end >= thinned_until {
             return Ok(Vec::new());
         }
-        let mut checkpoints = repository.checkpoints(&self.node.ledger)?;
+        let mut checkpoints = repository.checkpoints()?;
         checkpoints.retain(|checkpoint| checkpoint.is_complete);
 
         let earlier = checkpoints.iter().filter(|it| it.end.max(it.kept_end) < end).max_by_key(|it| it.end);

@@ -1,5 +1,5 @@
 //! The private rows of the ledger that belong to versions. Their keys do not begin with a bucket's id, because those rows go with
-//! the bucket's folder. The tag `f` is that of [`crate::root::rows::forgotten`].
+//! the bucket's folder. The tag `f` is that of [`crate::root::rows::forgotten`], and [`super::former_rows`] has three more.
 
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
@@ -14,15 +14,17 @@ use wizefs_ledger::{BucketId, Ledger};
 /// Begins the index of a bucket's packs.
 const INDEX: u8 = b'i';
 /// The row of [`super::tally::Tally`].
-pub(super) const TALLY: u8 = b't';
+pub(super) const TALLY: u8 = b'T';
 /// Begins the rows of present contents that are not kept.
-pub(super) const UNKEPT: u8 = b'u';
+pub(super) const UNKEPT: u8 = b'U';
 /// Begins the rows with the new parts of manifests. The hash of the head follows.
 pub(super) const MANIFEST: u8 = b'm';
 /// Begins the rows of files whose earlier extended attributes are being erased. The inode follows.
 pub(super) const ERASED_XATTRS: u8 = b'x';
 /// The row of [`super::retention::Retention`].
-pub(super) const RETENTION: u8 = b'k';
+pub(super) const RETENTION: u8 = b'K';
+/// The row of [`super::days::Days`].
+pub(super) const DAYS: u8 = b'd';
 /// The row with the checkpoints of the thinned history.
 pub(super) const CHECKPOINTS: u8 = b'c';
 /// The row with the changes of rollbacks.

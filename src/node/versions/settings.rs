@@ -1,7 +1,10 @@
 //! The settings of one bucket on this machine: `ROOT/versions/BUCKET-ID/settings`. No other machine can lower them.
 
 use super::Versions;
+use super::budget::Usage;
+use super::days::days_before;
 use super::job::{Effort, Job};
+use super::replaced_bytes::ReplacedBytes;
 use super::tally::Tally;
 use crate::api::lines::Watch;
 use crate::api::{self, VersionsMode, VersionsRequest, now_us};
@@ -11,7 +14,7 @@ use crate::name::{BucketKind, BucketName};
 use crate::node::buckets::conf::bucket_id;
 use crate::node::cluster::roles::{Roles, Step};
 use crate::node::copies::Copies;
-use crate::node::{PastMounts, past};
+use crate::node::{PastMounts, errors, past};
 use crate::registry::BucketConf;
 use crate::text_file;
 use serde::{Deserialize, Serialize};
@@ -21,9 +24,10 @@ use std::path::Path;
 use wizefs_ledger::BucketId;
 
 const FILE: &str = "settings";
+/// The empty file for [`Settings::is_automatic`]. Version 0.2.0 would refuse another field.
+const AUTOMATIC_FILE: &str = "automatic-space";
 const FORMAT: u32 = 1;
 const DEFAULT_DAYS: u32 = 30;
-const DAY_US: u64 = 86_400_000_000;
 
 /// Where settings come from.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -48,20 +52,32 @@ pub(super) struct Settings {
     /// Of a copy: when this machine learnt that the bucket was deleted, in microseconds since 1970.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) deleted_us: Option<u64>,
+    /// Whether established contents may exceed that quarter. The buckets of version 0.2.0 lack this until their owner chooses it.
+    #[serde(skip)]
+    pub(super) is_automatic: bool,
     #[serde(skip)]
     pub(super) source: Source,
 }
 
 impl Settings {
     pub(super) fn new(mode: VersionsMode, source: Source) -> Settings {
-        Settings { version: FORMAT, mode, days: DEFAULT_DAYS, space: None, deleted_us: None, source }
+        Settings {
+            version: FORMAT,
+            mode,
+            days: DEFAULT_DAYS,
+            space: None,
+            deleted_us: None,
+            is_automatic: true,
+            source,
+        }
     }
 
     /// Without a usable file, a bucket that has had packs still keeps versions.
     pub(super) fn load(folder: &Path, has_packs: bool) -> Settings {
         let path = folder.join(FILE);
+        let is_automatic = folder.join(AUTOMATIC_FILE).exists();
         let error = match std::fs::read(&path).map(|bytes| text_file::json::<Settings>(&bytes)) {
-            Ok(Ok(settings)) if settings.version == FORMAT => return settings,
+            Ok(Ok(settings)) if settings.version == FORMAT => return Settings { is_automatic, ..settings },
             Ok(Ok(settings)) => unreadable(&path, &format!("this program does not know version {}", settings.version)),
             Ok(Err(problem)) => unreadable(&path, &problem),
             Err(e) if e.kind() == std::io::ErrorKind::NotFound && !has_packs => {
@@ -69,7 +85,8 @@ impl Settings {
             }
             Err(e) => Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e),
         };
-        Settings::new(if has_packs { VersionsMode::On } else { VersionsMode::Off }, Source::Damaged(error.message))
+        let mode = if has_packs { VersionsMode::On } else { VersionsMode::Off };
+        Settings { is_automatic, ..Settings::new(mode, Source::Damaged(error.message)) }
     }
 
     pub(super) fn save(&self, folder: &Path) -> Result<()> {
@@ -77,18 +94,27 @@ impl Settings {
         let synced =
             made.and_then(|()| folder.ancestors().skip(1).take(2).try_for_each(|above| File::open(above)?.sync_all()));
         synced.map_err(|e| Error::io(Kind::ConfigSave, format!("cannot make {}", folder.display()), &e))?;
+        if self.is_automatic && !folder.join(AUTOMATIC_FILE).exists() {
+            config::save(&folder.join(AUTOMATIC_FILE), b"", 0o600)?;
+        }
         let text = serde_json::to_string_pretty(self).map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
         config::save(&folder.join(FILE), format!("{text}\n").as_bytes(), 0o600)
     }
 
-    /// What has left the tree at this time or later is protected.
+    /// Whether the space limits established contents too.
+    pub(super) fn is_capped(&self) -> bool {
+        self.space.is_some() || !self.is_automatic
+    }
+
+    /// The days for which a replaced content stays.
+    pub(super) fn kept_days(&self) -> u32 {
+        if self.mode == VersionsMode::On { self.days } else { 0 }
+    }
+
+    /// By the clock, what has left the tree at this time or later is within its days.
     pub(super) fn protected_since_us(&self) -> u64 {
         days_before(now_us(), self.days)
     }
-}
-
-pub(super) fn days_before(time_us: u64, days: u32) -> u64 {
-    time_us.saturating_sub(u64::from(days).saturating_mul(DAY_US))
 }
 
 /// Refuse to keep what wizefs promises to remove.
@@ -122,7 +148,8 @@ impl Versions<'_> {
         let mode = mode.filter(|_| conf.role.is_none()).unwrap_or(default);
         let repository = self.repository(&bucket_id(conf)?)?;
         let _turn = repository.turn();
-        repository.reset_tally(&self.node.ledger, &Tally { is_initial: conf.importing, ..Tally::default() })?;
+        repository.reset_tally(&Tally { is_initial: conf.importing, ..Tally::default() })?;
+        repository.change_retention(|retention| retention.replaced = Some(ReplacedBytes::default()))?;
         repository.save_settings(Settings::new(mode, Source::File))
     }
 
@@ -136,6 +163,9 @@ impl Versions<'_> {
         request: &VersionsRequest,
         watch: Watch<'_>,
     ) -> Result<api::VersionsReply> {
+        if request.mode.is_some_and(|mode| mode != VersionsMode::On) {
+            self.node.ledger.prepare_erasure().map_err(errors::ledger)?;
+        }
         if !request.deleted {
             let id = self.named(name)?;
             let conf = self.node.conf(name).ok();
@@ -173,10 +203,13 @@ impl Versions<'_> {
             }
         }
         if old.mode == VersionsMode::Off {
-            repository.reset_tally(&self.node.ledger, &Tally::beginning_at(self.node.ledger.size()))?;
+            repository.reset_tally(&Tally::beginning_at(self.node.ledger.size()))?;
         }
         let days = request.days.unwrap_or(old.days);
-        repository.save_settings(Settings { mode, days, space: request.space.or(old.space), ..old })?;
+        let space = request.space.or(old.space.filter(|_| !request.automatic_space));
+        let is_automatic = old.is_automatic || request.automatic_space;
+        repository.save_settings(Settings { mode, days, space, is_automatic, ..old })?;
+        repository.change_retention(|retention| retention.usage = Usage::default())?;
         job.tend(Effort::All)?;
         job.reply()
     }

@@ -1,88 +1,46 @@
-//! What every sweep keeps. A content that is held or recently replaced never goes for room, because a program could otherwise
-//! push out the good versions by writing.
+//! What every sweep keeps, and where the days of a bucket begin.
 
-use super::Holds;
+use super::days::{Beginning, days_before};
 use super::job::{Job, Present};
-use super::settings::{Source, days_before};
+use super::limits::Dropping;
 use super::tally::{Update, content_put};
-use super::trusted_clock::TrustedClock;
-use crate::api::{self, VersionsMode};
+use crate::api;
 use crate::clock::DAY;
 use crate::error::Result;
 use crate::node::chain::marks::{Marks, is_foreign};
 use crate::node::errors;
-use std::ops::{ControlFlow, Range};
-use std::sync::atomic::Ordering;
+use std::ops::ControlFlow;
 use wizefs_fs::packs::{Purpose, Sweep};
-use wizefs_ledger::{Entry, Past, Replaced, TreePath};
-
-/// The replaced contents that must stay.
-pub(super) struct Protected {
-    /// All from this position on.
-    pub(super) from: u64,
-    /// And those with these times. A block or an erasure may show that one was replaced later than its transaction says.
-    times_us: Range<u64>,
-}
-
-impl Protected {
-    pub(super) fn has(&self, row: &Replaced) -> bool {
-        row.index >= self.from || self.times_us.contains(&row.time_us)
-    }
-}
+use wizefs_ledger::{Entry, Past, TreePath};
 
 impl Job<'_> {
-    /// Whether nothing may be dropped now.
+    /// Whether no version may be dropped now.
     pub(super) fn is_frozen(&self) -> Result<bool> {
-        let is_protected = self.repository.protections.load(Ordering::Acquire) > 0;
-        let is_unsure = self.repository.settings().source != Source::File;
-        Ok(is_protected || is_unsure || Holds::of(self.node).get(&self.bucket.id)?.is_some())
+        Ok(self.repository.dropping()? != Dropping::Anything)
     }
 
-    /// The position of the first change after a time.
-    pub(super) fn position_at(&self, past: &Past, time_us: u64) -> Result<u64> {
-        Ok(past.end_at_time(self.ledger, time_us).map_err(errors::ledger)?.unwrap_or(0))
-    }
-
-    /// The position of the first change of the last `days`. After a jump of the clock, the days before the jump count too.
+    /// The position of the first change that is at most `days` old, by the clock or by the dates on which the node has run.
     pub(super) fn first_of_days(&self, past: &Past, days: u32) -> Result<u64> {
-        let now_us = api::now_us();
-        let from = self.position_at(past, days_before(now_us, days))?;
-        let Some(then_us) = self.clock().before_jump_us() else { return Ok(from) };
-
-        let before_jump = past.end_at_time_as_of(self.ledger, days_before(then_us, days), then_us.max(now_us));
-        Ok(from.min(before_jump.map_err(errors::ledger)?.unwrap_or(0)))
+        let position_at = |time_us| Ok(past.end_at_time(self.ledger, time_us).map_err(errors::ledger)?.unwrap_or(0));
+        let by_dates = match self.repository.days().beginning_of_last(days) {
+            Beginning::Position(position) => position,
+            Beginning::Time(time_us) => position_at(time_us)?,
+        };
+        position_at(days_before(api::now_us(), days)).map(|by_clock| by_clock.min(by_dates))
     }
 
-    /// The clock, as far as it is believed.
-    pub(super) fn clock(&self) -> TrustedClock {
-        self.repository.retention().clock.after(api::now_us(), self.repository.settings().days)
+    /// Whether the change at this place in the log, which has this time, is within the bucket's days.
+    pub(super) fn is_within_days(&self, index: u64, time_us: u64) -> bool {
+        let days = self.repository.settings().days;
+        days > 0 && self.repository.days().age(index, time_us, api::now_us()) <= DAY * days
     }
 
-    pub(super) fn note_clock(&self) {
-        let mut retention = self.repository.retention();
-        retention.clock = self.clock();
-        // The next job notes it again, and an erasure must also work on a full disk.
-        drop(self.repository.save_retention(self.ledger, &retention));
-    }
-
-    /// After a jump of the clock, what was protected before stays so, unless `believes_jump`.
-    pub(super) fn protected(&self, past: &Past, believes_jump: bool) -> Result<Protected> {
-        if self.is_frozen()? {
-            return Ok(Protected { from: 0, times_us: 0..0 });
+    /// What was replaced from this position on is within its days.
+    pub(super) fn recent_from(&self, past: &Past) -> Result<u64> {
+        match self.repository.settings().kept_days() {
+            0 => Ok(past.end()),
+            days => self.first_of_days(past, days),
         }
-
-        let settings = self.repository.settings();
-        let needed_from = self.needed_from()?.min(past.end());
-        if settings.mode != VersionsMode::On {
-            return Ok(Protected { from: needed_from, times_us: 0..0 });
-        }
-
-        // A time in the future would protect a content for years. Its position decides then.
-        let since_us = settings.protected_since_us();
-        let times_us = since_us..api::now_us().saturating_add(DAY.as_secs() * 1_000_000);
-        let from =
-            if believes_jump { self.position_at(past, since_us)? } else { self.first_of_days(past, settings.days)? };
-        Ok(Protected { from: from.min(needed_from), times_us })
     }
 
     /// What was replaced from this index on must stay in every mode, because a rescue would return to the snapshot there.
@@ -100,11 +58,11 @@ impl Job<'_> {
         scanned.map(|()| first).map_err(errors::ledger)
     }
 
-    /// Whether the oldest replaced content that may still be kept is not protected.
+    /// Whether the oldest replaced content that may still be kept need not stay, in a bucket that keeps only present ones.
     pub(super) fn has_droppable(&self) -> Result<bool> {
         let past = self.past()?;
         match self.first_replaced(&past, self.repository.tally().dropped)? {
-            Some(index) => Ok(index < self.protected(&past, false)?.from),
+            Some(index) => Ok(index < self.needed_from()? && !self.is_frozen()?),
             None => Ok(false),
         }
     }
@@ -162,12 +120,10 @@ impl Job<'_> {
         Ok(good.iter().chain(&vouched).filter_map(Entry::hashed).collect())
     }
 
-    /// Note that a sweep has ended, which has kept all that was replaced from the position `dropped` on. Contents with `unjudged`
-    /// bytes were not final yet, and are left to the next one.
-    pub(super) fn note_sweep(&self, dropped: u64, unjudged: u64) -> Result<()> {
+    /// Note that a sweep has ended, which has kept all that was replaced from the position `dropped` on.
+    pub(super) fn note_sweep(&self, dropped: u64) -> Result<()> {
         let mut update = Update::new(self);
         update.tally.dropped = dropped;
-        update.tally.swept_bytes = self.repository.packs.bytes().saturating_sub(unjudged);
         update.write().and_then(|()| self.count())
     }
 }

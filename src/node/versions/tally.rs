@@ -3,41 +3,41 @@
 //! Each present one has a row, so that it can be stored later. The whole tree is compared with the packs only at the beginning, and
 //! after they have lost records.
 
-use super::job::{Job, PAGE, visiting};
-use super::rows;
+use super::job::{Job, PAGE, is_removal, visiting};
+use super::lives::Lives;
+use super::{Holds, rows};
 use crate::api::VersionsMode;
 use crate::error::Result;
-use crate::node::chain::marks::Marks;
 use crate::node::errors;
 use borsh::{BorshDeserialize, BorshSerialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 use std::ops::ControlFlow;
-use wizefs_ledger::{FileOp, History, Logged, Order, Replaced, Transaction, TreePath, TxId};
+use std::sync::atomic::Ordering;
+use wizefs_ledger::{FileOp, History, Logged, Order, Past, Replaced, Transaction, TreePath, TxId};
 
-/// Why contents are not kept.
+/// The number of paths that a tally remembers of the missed contents.
+const MOST_NAMED: usize = 3;
+
+/// Why present contents are not kept.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(super) enum Obstacle {
     /// Nobody has tried to store them yet.
     #[default]
     None,
     Unreadable,
-    /// The contents that the bucket had at its beginning have filled half of the space.
-    Half,
     Space,
     Disk,
-    /// A busy file has taken its share.
-    Busy,
 }
 
-/// How much room a content that is not kept may take.
+/// How urgent a repair copy is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(super) enum Class {
-    /// Old versions make room for it, if it is a save.
+    /// A change has just brought its content, so `sync` waits for it.
     Change,
-    /// The bucket had it at its beginning, or wizefs has only found it. It must leave half of the space.
-    Initial,
-    /// It is the second copy of an unchanged file. It must leave the reserve for changes.
-    Unchanged,
+    /// The same, for a small file that was saved again. That is likely to be saved soon once more, so other copies give way to it.
+    Save,
+    /// The bucket had it at its beginning, or a sweep has dropped it.
+    Earlier,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -48,8 +48,9 @@ pub(super) struct Tally {
     pub(super) is_initial: bool,
     /// Whether the tree must be compared with the packs.
     pub(super) needs_survey: bool,
-    /// The number of rows of [`Unkept`].
+    /// The number of rows of [`Unkept`], and the sum of their sizes.
     pub(super) unkept: u64,
+    pub(super) unkept_bytes: u64,
     pub(super) obstacle: Obstacle,
     /// The last transaction that replaced a content which is not kept.
     pub(super) gap: Option<u64>,
@@ -58,10 +59,21 @@ pub(super) struct Tally {
     pub(super) missed_us: u64,
     /// The number of those that no `sync` has named yet.
     pub(super) unreported: u64,
+    /// The stored paths of the last few.
+    pub(super) missed_paths: Vec<TreePath>,
+    pub(super) lost: Lost,
+    /// The size of the largest content that was overwritten without a repair copy, and when that was.
+    pub(super) largest_copied: (u64, u64),
     /// What was replaced before this position may have been dropped or erased.
     pub(super) dropped: u64,
-    /// The bytes of the packs after the last sweep.
-    pub(super) swept_bytes: u64,
+}
+
+/// The established or held contents that are gone. This counts only until the problem `bytes-lost` is acknowledged.
+#[derive(Debug, Clone, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(super) struct Lost {
+    pub(super) count: u64,
+    /// The stored paths of the first few.
+    pub(super) paths: Vec<TreePath>,
 }
 
 impl Tally {
@@ -70,13 +82,22 @@ impl Tally {
         Tally { followed, is_initial: true, needs_survey: true, ..Tally::default() }
     }
 
+    /// That size, unless it was overwritten before a time.
+    pub(super) fn headroom(&self, since_us: u64) -> u64 {
+        let (size, time_us) = self.largest_copied;
+        if time_us >= since_us { size } else { 0 }
+    }
+
     /// Note a replaced content that is not kept, and whether it should be.
-    fn note_gap(&mut self, replaced: &Replaced, is_missed: bool) {
+    pub(super) fn note_gap(&mut self, replaced: &Replaced, is_missed: bool) {
         self.gap = self.gap.max(Some(replaced.index));
         if is_missed {
             self.missed += 1;
             self.unreported += 1;
             self.missed_us = replaced.time_us;
+            self.missed_paths.retain(|path| *path != replaced.path);
+            self.missed_paths.insert(0, replaced.path.clone());
+            self.missed_paths.truncate(MOST_NAMED);
         }
     }
 }
@@ -95,25 +116,43 @@ pub(super) struct Unkept {
     pub(super) growth: u64,
 }
 
+/// The size and the BLAKE3 of a content, and the place of one of its puts.
+type RowKey = (u64, [u8; 32], u64);
+
+impl Unkept {
+    pub(super) fn key(&self) -> RowKey {
+        (self.size, self.blake3, self.index)
+    }
+}
+
+const CLASSES: [Class; 3] = [Class::Save, Class::Change, Class::Earlier];
+
 /// Changes of the tally and its rows, which are written together.
 pub(super) struct Update<'a> {
     job: &'a Job<'a>,
     pub(super) tally: Tally,
     rows: BTreeMap<Vec<u8>, Option<Unkept>>,
+    /// The paths of established or held contents that are gone.
+    lost: Vec<TreePath>,
 }
 
 impl<'a> Update<'a> {
     pub(super) fn new(job: &'a Job<'a>) -> Update<'a> {
-        Update { job, tally: job.repository.tally(), rows: BTreeMap::new() }
+        Update { job, tally: job.repository.tally(), rows: BTreeMap::new(), lost: Vec::new() }
     }
 
-    fn key(&self, class: Class, index: u64) -> Vec<u8> {
-        rows::key(&self.job.bucket.id, rows::UNKEPT, &[&[class as u8][..], &index.to_be_bytes()].concat())
+    /// The rows of a class are ordered by size.
+    fn prefix(&self, class: Class, size: u64, blake3: &[u8; 32]) -> Vec<u8> {
+        rows::key(&self.job.bucket.id, rows::UNKEPT, &[&[class as u8][..], &size.to_be_bytes(), blake3].concat())
     }
 
-    fn get(&self, index: u64) -> Result<Option<Unkept>> {
-        for class in [Class::Change, Class::Initial, Class::Unchanged] {
-            let key = self.key(class, index);
+    fn key(&self, class: Class, (size, blake3, index): RowKey) -> Vec<u8> {
+        [&self.prefix(class, size, &blake3)[..], &index.to_be_bytes()].concat()
+    }
+
+    fn get(&self, key: RowKey) -> Result<Option<Unkept>> {
+        for class in CLASSES {
+            let key = self.key(class, key);
             let row = self.rows.get(&key).cloned().map_or_else(|| rows::get(self.job.ledger, &key), Ok)?;
             if row.is_some() {
                 return Ok(row);
@@ -122,49 +161,85 @@ impl<'a> Update<'a> {
         Ok(None)
     }
 
+    /// Whether a content has any row, so that a present file has it.
+    fn has_content(&self, size: u64, blake3: &[u8; 32]) -> Result<bool> {
+        let mut is_found = false;
+        for prefix in CLASSES.map(|class| self.prefix(class, size, blake3)) {
+            let mut unwritten = self.rows.range(prefix.clone()..).take_while(|(key, _)| key.starts_with(&prefix));
+            is_found |= unwritten.any(|(_, row)| row.is_some());
+
+            let scanned = self.job.ledger.local_scan(&prefix, &mut |key, _| {
+                is_found |= !self.rows.contains_key(key);
+                if is_found { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+            });
+            scanned.map_err(errors::ledger)?;
+        }
+        Ok(is_found)
+    }
+
     /// Add a row, or replace the one of the same put.
     pub(super) fn set(&mut self, row: Unkept) -> Result<()> {
-        self.remove(row.index)?;
+        self.remove(row.key())?;
         self.tally.unkept += 1;
-        self.rows.insert(self.key(row.class, row.index), Some(row));
+        self.tally.unkept_bytes = self.tally.unkept_bytes.saturating_add(row.size);
+        self.rows.insert(self.key(row.class, row.key()), Some(row));
         Ok(())
     }
 
-    pub(super) fn remove(&mut self, index: u64) -> Result<Option<Unkept>> {
+    pub(super) fn remove(&mut self, key: RowKey) -> Result<Option<Unkept>> {
         if self.rows.len() >= PAGE {
             self.write()?;
         }
-        let row = self.get(index)?;
+        let row = self.get(key)?;
         if let Some(row) = &row {
             self.tally.unkept = self.tally.unkept.saturating_sub(1);
-            self.rows.insert(self.key(row.class, index), None);
+            self.tally.unkept_bytes = self.tally.unkept_bytes.saturating_sub(row.size);
+            self.rows.insert(self.key(row.class, key), None);
         }
         Ok(row)
     }
 
     /// Give a present content a row, if it is not kept.
-    fn add(&mut self, index: u64, (size, blake3): (u64, [u8; 32]), path: &TreePath) -> Result<()> {
-        if self.get(index)?.is_some() {
+    fn add(&mut self, index: u64, (size, blake3): (u64, [u8; 32]), path: &TreePath, is_save: bool) -> Result<()> {
+        if self.get((size, blake3, index))?.is_some() {
             return Ok(());
         }
-        let class = if self.tally.is_initial || self.is_found(blake3, path)? { Class::Initial } else { Class::Change };
+        let class = match (self.tally.is_initial, is_save && size <= wizefs_fs::packs::SMALL_BYTES) {
+            (true, _) => Class::Earlier,
+            (false, true) => Class::Save,
+            (false, false) => Class::Change,
+        };
         self.set(Unkept { index, class, size, blake3, path: path.clone(), growth: 0 })
     }
 
-    fn is_found(&self, blake3: [u8; 32], path: &TreePath) -> Result<bool> {
-        let Job { ledger, bucket, .. } = self.job;
-        let marks = Marks::of(ledger, &bucket.id);
-        if marks.provenance(Some(blake3))?.has_writes {
-            return Ok(false);
-        }
-        ledger.entry(&bucket.id, path).map_err(errors::ledger)?.map_or(Ok(false), |entry| marks.is_found(&entry))
+    /// Report that a content is gone which should have had its full time.
+    pub(super) fn note_lost(&mut self, replaced: &Replaced) {
+        self.lost.push(replaced.path.clone());
     }
 
-    /// The next stored rows of one class, from a place in the log on.
-    pub(super) fn page(&self, class: Class, from: u64) -> Result<Vec<Unkept>> {
+    fn report_lost(&mut self) -> Result<()> {
+        if self.lost.is_empty() {
+            return Ok(());
+        }
+        let Job { node, name, .. } = self.job;
+        let lost = &mut self.tally.lost;
+        if !node.has_lost_bytes(name) {
+            *lost = Lost::default();
+        }
+
+        lost.count += self.lost.len() as u64;
+        lost.paths.append(&mut self.lost);
+        lost.paths.truncate(crate::error::MOST_NAMED);
+        let paths: Vec<String> = lost.paths.iter().map(|path| format!("{name}/{path}")).collect();
+        node.note_lost_among(name, &paths, lost.count)
+    }
+
+    /// The stored rows of one class that follow a row.
+    pub(super) fn page(&self, class: Class, after: Option<&Unkept>) -> Result<Vec<Unkept>> {
         let prefix = rows::key(&self.job.bucket.id, rows::UNKEPT, &[class as u8]);
+        let from = after.map_or_else(|| prefix.clone(), |row| [self.key(class, row.key()), vec![0]].concat());
         let mut page = Vec::new();
-        let scanned = self.job.ledger.local_scan_from(&prefix, &self.key(class, from), &mut |_, value| {
+        let scanned = self.job.ledger.local_scan_from(&prefix, &from, &mut |_, value| {
             page.extend(borsh::from_slice::<Unkept>(value).ok());
             if page.len() < PAGE { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
@@ -173,6 +248,7 @@ impl<'a> Update<'a> {
 
     /// The packs are synced first, because a row may go for records that are only in memory so far.
     pub(super) fn write(&mut self) -> Result<()> {
+        self.report_lost()?;
         if !self.rows.is_empty() {
             self.job.repository.packs.sync().map_err(errors::fs)?;
         }
@@ -181,7 +257,7 @@ impl<'a> Update<'a> {
             None => Ok((key, None)),
         };
         let rows = std::mem::take(&mut self.rows).into_iter().map(encode).collect::<Result<_>>()?;
-        self.job.repository.save_tally(self.job.ledger, &self.tally, rows)
+        self.job.repository.save_tally(&self.tally, rows)
     }
 }
 
@@ -198,6 +274,9 @@ impl Job<'_> {
         let mut update = Update::new(self);
         // Whatever is imported after this moment comes after `end`.
         let is_importing = self.node.conf(&self.name).is_ok_and(|conf| conf.importing);
+        if self.repository.restores.load(Ordering::Acquire) > 0 {
+            return Ok(());
+        }
         let Some(end) = self.arrived_until()? else { return Ok(()) };
         if self.repository.packs.has_losses().map_err(errors::fs)? {
             update.tally.needs_survey = true;
@@ -227,25 +306,57 @@ impl Job<'_> {
                 return Ok(());
             }
             match self.index_of(&present.entry.content_txid())? {
-                Some(index) if is_kept => update.remove(index).map(drop),
-                Some(index) => update.add(index, (present.size, present.blake3), present.path),
+                Some(index) if is_kept => update.remove((present.size, present.blake3, index)).map(drop),
+                Some(index) => update.add(index, (present.size, present.blake3), present.path, false),
                 None => Ok(()),
             }
         })?;
+
         let is_expected = update.tally.is_initial || self.is_erasing()?;
-        let protected_since_us = if is_expected { u64::MAX } else { self.repository.settings().protected_since_us() };
-        self.each_replaced(&past, update.tally.gap.map_or(0, |gap| gap + 1)..end, &mut |row| {
-            if !self.is_kept(row.size, &row.blake3)? && self.repeated_by(&row)?.is_none() {
-                update.tally.note_gap(&row, row.time_us >= protected_since_us && !self.is_forgotten(&row)?);
-            }
-            Ok(())
-        })?;
+        let recent_from = if is_expected { u64::MAX } else { self.recent_from(&past)? };
+        for row in self.lacking_versions(&past, update.tally.gap.map_or(0, |gap| gap + 1)..end)? {
+            update.tally.note_gap(&row, row.index >= recent_from && !self.is_forgotten(&row)?);
+        }
+
+        self.check_checkpoints()?;
+        self.repository.change_retention(|retention| retention.replaced = None)?;
         self.repository.unreadable.lock().clear();
         update.tally.needs_survey = false;
         update.write()
     }
 
-    /// Count the transactions before `end`. Returns false if a copy must wait for its home first.
+    /// The contents that these transactions have replaced, and that neither the packs nor a present file have.
+    pub(super) fn lacking_versions(&self, past: &Past, indexes: std::ops::Range<u64>) -> Result<Vec<Replaced>> {
+        let mut lacking: Vec<Replaced> = Vec::new();
+        self.each_replaced(past, indexes, &mut |row| {
+            if !self.is_kept(row.size, &row.blake3)? && self.repeated_by(&row)?.is_none() {
+                lacking.push(row);
+            }
+            Ok(())
+        })?;
+
+        let mut absent: HashSet<[u8; 32]> = lacking.iter().map(|row| row.blake3).collect();
+        self.remove_present(&mut absent)?;
+        lacking.retain(|row| absent.contains(&row.blake3));
+        Ok(lacking)
+    }
+
+    /// Take those contents out of a set that a file has now. A restore may just have moved them back.
+    pub(super) fn remove_present(&self, contents: &mut HashSet<[u8; 32]>) -> Result<()> {
+        if contents.is_empty() || self.bucket.record.closed {
+            return Ok(());
+        }
+        self.drain()?;
+        let visited = self.ledger.entries(&self.bucket.id, &mut |_, entry| {
+            if let Some((_, blake3)) = entry.hashed() {
+                contents.remove(&blake3);
+            }
+            ControlFlow::Continue(())
+        });
+        visited.map_err(errors::ledger)
+    }
+
+    /// Count the transactions before `end`. Returns false if replaced contents may still arrive.
     fn follow(&self, update: &mut Update<'_>, end: u64) -> Result<bool> {
         let from = update.tally.followed;
         let mut last = None;
@@ -259,10 +370,11 @@ impl Job<'_> {
         })?;
         let Some(last) = last else { return Ok(true) };
         if update.tally.unkept > 0 {
-            if self.is_home_away()? {
+            if self.repository.packs.is_receiving() || self.is_home_away()? {
                 return Ok(false);
             }
-            self.each_replaced(&self.past()?, from..last + 1, &mut |row| self.count_replaced(update, &row))?;
+            let past = self.past()?;
+            self.each_replaced(&past, from..last + 1, &mut |row| self.count_replaced(update, &past, &row))?;
         }
         update.tally.followed = last + 1;
         Ok(true)
@@ -277,8 +389,9 @@ impl Job<'_> {
             // Its content may have arrived after the erasure.
             self.note_erasure()?;
         }
+        let is_save = transaction.file().is_some_and(|file| file.prior.is_some());
         match content_put(transaction) {
-            Some((content, path)) if !self.is_kept(content.0, &content.1)? => update.add(index, content, path),
+            Some((content, path)) if !self.is_kept(content.0, &content.1)? => update.add(index, content, path, is_save),
             _ => Ok(()),
         }
     }
@@ -292,21 +405,39 @@ impl Job<'_> {
         Ok(is_same.then_some(replaced.index))
     }
 
-    fn count_replaced(&self, update: &mut Update<'_>, replaced: &Replaced) -> Result<()> {
-        let Some(row) = self.index_of(&replaced.put)?.map(|index| update.remove(index)).transpose()?.flatten() else {
-            return Ok(());
-        };
-        if self.is_kept(row.size, &row.blake3)? {
+    fn count_replaced(&self, update: &mut Update<'_>, past: &Past, replaced: &Replaced) -> Result<()> {
+        let Replaced { size, blake3, .. } = *replaced;
+        let Some(put) = self.index_of(&replaced.put)? else { return Ok(()) };
+        let had_no_copy = update.remove((size, blake3, put))?.is_some();
+        let is_largest = size >= update.tally.headroom(self.repository.settings().protected_since_us());
+        if had_no_copy && is_largest && !is_removal(self.ledger, replaced.index)? {
+            update.tally.largest_copied = (size, replaced.time_us);
+        }
+        if !had_no_copy || self.is_kept(size, &blake3)? || update.has_content(size, &blake3)? {
             return Ok(());
         }
-        if let Some(index) = self.repeated_by(replaced)? {
-            return update.set(Unkept { index, path: replaced.path.clone(), ..row });
-        }
+
         let is_wanted = self.repository.settings().mode == VersionsMode::On && !self.is_forgotten(replaced)?;
-        if is_wanted && self.fetch(replaced, row.class == Class::Initial)? {
+        if is_wanted && self.fetch(replaced)? {
             return Ok(());
         }
-        update.tally.note_gap(replaced, is_wanted);
+        let is_missed = is_wanted && !self.is_beginning(past, put, replaced)?;
+        update.tally.note_gap(replaced, is_missed);
+
+        if is_missed && self.is_home() {
+            let is_established = Lives::of(self.ledger, past)?.until(&blake3, replaced.time_us)?.is_established();
+            if is_established || Holds::of(self.node).get(&self.bucket.id)?.is_some() {
+                update.note_lost(replaced);
+            }
+        }
         Ok(())
+    }
+
+    /// Whether a content is only what a snapshot has seen of a file that was still growing, as in a long copy.
+    fn is_beginning(&self, past: &Past, put: u64, replaced: &Replaced) -> Result<bool> {
+        let events = past.events_at(self.ledger, put).map_err(errors::ledger)?;
+        let next = self.ledger.transaction_at(replaced.index).map_err(errors::ledger)?.and_then(|it| it.transaction);
+        let has_grown = next.as_ref().and_then(content_put).is_some_and(|((size, _), _)| size > replaced.size);
+        Ok(has_grown && events.iter().any(|event| !event.is_finished))
     }
 }

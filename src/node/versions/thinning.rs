@@ -1,14 +1,17 @@
-//! Thins the history that is older than a bucket's number of days.
+//! The versions in a sweep, and how the history that is older than a bucket's days is thinned.
 //!
 //! A *checkpoint* is the tree at the end of an hour, a day or a month. It stays whole or goes whole. Months are marked first, then
-//! days, hours, and the versions in between, each from the newest on. The versions of a busy file come last, except for the months.
+//! days, hours, and the versions in between, each from the newest on.
 
-use super::busy::{self, Version};
-use super::job::Job;
+use super::gaps::Gaps;
+use super::job::{Job, is_removal};
+use super::limits::Dropping;
+use super::lives::Lives;
 use super::manifests::Marker;
+use super::order::{Rank, Tier, Version, rank};
 use super::retention::Dropped;
-use super::room::LARGE_BYTES;
-use super::sweep::Protected;
+use super::tally::Update;
+use crate::api;
 use crate::error::Result;
 use crate::node::errors;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -16,8 +19,8 @@ use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 use std::collections::{HashMap, HashSet};
 use std::ops::{Range, RangeInclusive};
-use wizefs_fs::packs::{Scale, Sweep};
-use wizefs_ledger::{EventKind, Past, Replaced};
+use wizefs_fs::packs::{SMALL_BYTES, Sweep};
+use wizefs_ledger::{Past, Replaced};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub(super) enum Period {
@@ -46,19 +49,19 @@ struct Group {
     is_marked: bool,
 }
 
-/// A replaced content that is kept, and not protected.
+/// A replaced content that is kept.
 struct Old {
-    version: Version,
+    row: Replaced,
+    rank: Rank,
+    is_deleted: bool,
     /// The positions at which the tree had it.
     life: RangeInclusive<u64>,
-    is_of_busy_file: bool,
 }
 
 pub(super) struct OldVersions<'a> {
     job: &'a Job<'a>,
     sweep: &'a Sweep<'a>,
-    capacity: u64,
-    protected_from: u64,
+    recent_from: u64,
     thinned_until: u64,
     /// In the order of the log.
     all: Vec<Old>,
@@ -66,13 +69,11 @@ pub(super) struct OldVersions<'a> {
     groups: Vec<Group>,
     /// The positions that lack a content already.
     gaps: Gaps,
-    /// The protected bytes of deleted documents.
-    pub(super) deleted_bytes: u64,
 }
 
 impl Period {
     /// The beginning of the period that has a time, in the local zone. A time beyond the calendar is its own period.
-    fn start_us(self, zone: &TimeZone, time_us: u64) -> u64 {
+    pub(super) fn start_us(self, zone: &TimeZone, time_us: u64) -> u64 {
         let start = |time: Zoned| match self {
             Period::Month => time.first_of_month()?.start_of_day(),
             Period::Day => time.start_of_day(),
@@ -86,28 +87,6 @@ impl Period {
 impl Checkpoint {
     fn positions(&self) -> [u64; 2] {
         [self.end, self.kept_end]
-    }
-}
-
-/// The lives of contents that are not kept, in order and without overlaps.
-#[derive(Default)]
-struct Gaps(Vec<RangeInclusive<u64>>);
-
-impl Gaps {
-    fn of(mut lives: Vec<RangeInclusive<u64>>) -> Gaps {
-        lives.sort_unstable_by_key(|life| *life.start());
-        let mut gaps: Vec<RangeInclusive<u64>> = Vec::new();
-        for life in lives {
-            match gaps.last_mut() {
-                Some(last) if life.start() <= last.end() => *last = *last.start()..=*life.end().max(last.end()),
-                _ => gaps.push(life),
-            }
-        }
-        Gaps(gaps)
-    }
-
-    fn around(&self, position: u64) -> Option<&RangeInclusive<u64>> {
-        self.0.get(self.0.partition_point(|gap| *gap.end() < position)).filter(|gap| gap.contains(&position))
     }
 }
 
@@ -128,29 +107,32 @@ impl Job<'_> {
         })
     }
 
-    /// An erasure, damage or the removal of a file without a second copy can take a content from a stored checkpoint.
+    /// An erasure or damage can take a content from a stored checkpoint.
     pub(super) fn check_checkpoints(&self) -> Result<()> {
-        let mut checkpoints = self.repository.checkpoints(self.ledger)?;
+        let mut checkpoints = self.repository.checkpoints()?;
         if checkpoints.is_empty() {
             return Ok(());
         }
 
-        let mut lives: Vec<RangeInclusive<u64>> = Vec::new();
+        let mut lacking: Vec<([u8; 32], RangeInclusive<u64>)> = Vec::new();
         self.each_life(&self.past()?, |row, life| {
-            lives.extend((!self.is_kept(row.size, &row.blake3)?).then_some(life));
+            lacking.extend((!self.is_kept(row.size, &row.blake3)?).then_some((row.blake3, life)));
             Ok(())
         })?;
+        let mut absent: HashSet<[u8; 32]> = lacking.iter().map(|(blake3, _)| *blake3).collect();
+        self.remove_present(&mut absent)?;
 
-        let gaps = Gaps::of(lives);
+        let gaps = Gaps::of(lacking.into_iter().filter(|(it, _)| absent.contains(it)).map(|(_, life)| life).collect());
         for checkpoint in &mut checkpoints {
             checkpoint.is_complete = gaps.around(checkpoint.kept_end).is_none();
         }
-        self.repository.save_checkpoints(self.ledger, &checkpoints)
+        self.repository.save_checkpoints(&checkpoints)
     }
 
-    /// The checkpoints that the thinned history still has, and those after it that are not protected.
+    /// The checkpoints that the thinned history still has, and those after it. Only months count beyond `unthinned`, because their
+    /// versions must last until they are that old.
     fn checkpoints(&self, past: &Past, unthinned: Range<u64>, gaps: &Gaps) -> Result<Vec<Checkpoint>> {
-        let mut checkpoints = self.repository.checkpoints(self.ledger)?;
+        let mut checkpoints = self.repository.checkpoints()?;
         checkpoints.retain(|checkpoint| checkpoint.end < unthinned.start);
         let zone = TimeZone::system();
 
@@ -158,14 +140,17 @@ impl Job<'_> {
             let ends = past.period_ends(self.ledger, unthinned.start, &|time_us| period.start_us(&zone, time_us));
             for (end, time_us) in ends.map_err(errors::ledger)? {
                 self.advance(0, 0)?;
+                if period != Period::Month && end > unthinned.end {
+                    break;
+                }
                 let stand_in = self.snapshots().stand_in(&self.snapshots().position(end)?)?;
                 let kept_end = stand_in.map_or(end, |snapshot| snapshot.index + 1);
 
-                let whole = self.whole_snapshot_before(kept_end, period.start_us(&zone, time_us)..time_us, gaps)?;
-                let (kept_end, time_us) = whole.unwrap_or((kept_end, time_us));
+                let complete = gaps.complete_before(self.snapshots(), kept_end, period.start_us(&zone, time_us))?;
+                let (kept_end, time_us) = complete.map_or((kept_end, time_us), |it| (it.index + 1, it.time_us));
                 let is_empty =
                     past.children(self.ledger, kept_end, &self.bucket.id, b"", 1).map_err(errors::ledger)?.is_empty();
-                if kept_end <= unthinned.end && !is_empty {
+                if !is_empty {
                     checkpoints.push(Checkpoint { period, end, kept_end, time_us, is_complete: true });
                 }
             }
@@ -174,69 +159,52 @@ impl Job<'_> {
         checkpoints.sort_by_key(|checkpoint| (checkpoint.period, std::cmp::Reverse(checkpoint.end)));
         Ok(checkpoints)
     }
-
-    /// If a position lacks a content, as of a busy file: the end and the time of the last snapshot within these times that lacks none.
-    fn whole_snapshot_before(&self, mut end: u64, times_us: Range<u64>, gaps: &Gaps) -> Result<Option<(u64, u64)>> {
-        let mut found: Option<(u64, u64)> = None;
-        while let Some(gap) = gaps.around(end) {
-            let before = self.snapshots().before(gap.start().saturating_sub(1))?;
-            let Some(snapshot) = before.filter(|snapshot| times_us.contains(&snapshot.time_us)) else {
-                return Ok(None);
-            };
-            end = snapshot.index + 1;
-            found = Some((end, snapshot.time_us));
-        }
-        Ok(found)
-    }
 }
 
 impl<'a> OldVersions<'a> {
-    /// Mark the protected contents, and return the others.
-    pub(super) fn mark_protected(
+    /// Rank the replaced contents. One that is `present` too is only a repair copy. The bucket's days begin at `recent_from`.
+    pub(super) fn find(
         job: &'a Job<'a>,
         sweep: &'a Sweep<'a>,
         past: &Past,
-        (protected, capacity): (&Protected, u64),
+        (recent_from, present): (u64, &HashSet<[u8; 32]>),
     ) -> Result<Self> {
-        let thinned_until = job.repository.retention().thinned_until;
+        let (days, kept_days) = (job.repository.days(), job.repository.settings().kept_days());
+        let keeps_erased = job.repository.dropping()? == Dropping::Nothing;
+        let now_us = api::now_us();
+        let mut lives = Lives::of(job.ledger, past)?;
         let mut all: Vec<Old> = Vec::new();
         let mut lacking: Vec<RangeInclusive<u64>> = Vec::new();
-        let mut deleted_bytes: u64 = 0;
 
         job.each_life(past, |row, life| {
-            let is_kept = job.is_kept(row.size, &row.blake3)?;
-            if is_kept && protected.has(&row) {
-                let events = past.events_at(job.ledger, row.index).map_err(errors::ledger)?;
-                if events.iter().all(|event| event.kind == EventKind::Removed) {
-                    deleted_bytes = deleted_bytes.saturating_add(row.size);
-                }
-                return sweep.mark(row.size, &row.blake3).map_err(errors::fs);
+            if present.contains(&row.blake3) {
+                return Ok(());
             }
-
-            if is_kept && !job.is_forgotten(&row)? {
-                all.push(Old { version: job.version(past, &row)?, life, is_of_busy_file: false });
-            } else if !is_kept {
+            if !job.is_kept(row.size, &row.blake3)? {
                 lacking.push(life);
+            } else if keeps_erased || !job.is_forgotten(&row)? {
+                let version = Version {
+                    size: row.size,
+                    life: lives.until(&row.blake3, row.time_us)?,
+                    age: days.age(row.index, row.time_us, now_us),
+                    is_deleted: is_removal(job.ledger, row.index)?,
+                };
+                all.push(Old { row, rank: rank(version, kept_days), is_deleted: version.is_deleted, life });
             }
             Ok(())
         })?;
 
-        // The old versions of a busy file may be few, because they have gone first.
-        let mut busy = job.repository.retention().ever_busy;
-        let heavy = busy::find(job, all.iter().map(|old| &old.version), capacity)?;
-        busy.extend(heavy.into_iter().filter(|file| file.is_frequent).map(|file| file.place));
-        for old in &mut all {
-            old.is_of_busy_file = old.version.place.as_ref().is_some_and(|place| busy.contains(place));
-        }
-
         let gaps = Gaps::of(lacking);
+        let thinned_until = job.repository.retention().thinned_until;
         let group = |checkpoint| Group { checkpoint, versions: Vec::new(), is_marked: false };
-        let groups = job.checkpoints(past, thinned_until..protected.from, &gaps)?.into_iter().map(group).collect();
-        let protected_from = protected.from;
-        let mut old =
-            OldVersions { job, sweep, capacity, protected_from, thinned_until, all, groups, gaps, deleted_bytes };
+        let groups = job.checkpoints(past, thinned_until..recent_from, &gaps)?.into_iter().map(group).collect();
+        let mut old = OldVersions { job, sweep, recent_from, thinned_until, all, groups, gaps };
         old.assign();
         Ok(old)
+    }
+
+    pub(super) fn ranks(&self) -> Vec<Rank> {
+        self.all.iter().map(|old| old.rank).collect()
     }
 
     /// The positions of the checkpoints that `is_wanted` chooses, in order, each with the number of its group.
@@ -260,42 +228,39 @@ impl<'a> OldVersions<'a> {
         }
     }
 
-    /// The bytes of the unmarked versions, without those of busy files.
-    pub(super) fn weight(&self) -> Result<u64> {
-        self.cost(self.all.iter().filter(|old| !old.is_of_busy_file))
+    /// The bytes that these versions would add to the marks.
+    pub(super) fn weigh(&self, versions: &[usize]) -> Result<u64> {
+        let mut scale = self.job.repository.packs.scale();
+        let mut bytes = 0;
+        for Old { row, .. } in versions.iter().map(|at| &self.all[*at]) {
+            self.job.advance(0, 0)?;
+            bytes += scale.add(row.size, &row.blake3).map_err(errors::fs)?;
+        }
+        Ok(bytes)
     }
 
-    /// The bytes of all unmarked versions.
-    pub(super) fn whole_weight(&self, scale: &mut Scale<'_>) -> Result<u64> {
-        weigh(scale, self.all.iter())
-    }
-
-    fn cost<'o>(&self, versions: impl Iterator<Item = &'o Old>) -> Result<u64> {
-        weigh(&mut self.job.repository.packs.scale(), versions)
-    }
-
-    /// Mark all of these versions, if all marks have at most `target` bytes then. Returns whether they are marked.
-    fn mark<'o>(&self, versions: impl Iterator<Item = &'o Old> + Clone, target: u64) -> Result<bool> {
+    /// Mark all of these versions, if all marks have at most `limit` bytes then. Returns whether they are marked.
+    pub(super) fn mark(&self, versions: &[usize], limit: u64) -> Result<bool> {
         self.job.advance(0, 0)?;
-        let cost = self.cost(versions.clone())?;
-        if cost > 0 && self.sweep.chosen_bytes() + cost > target {
+        if limit < u64::MAX && self.weigh(versions)? > limit.saturating_sub(self.sweep.chosen_bytes()) {
             return Ok(false);
         }
-        for Old { version, .. } in versions {
-            self.sweep.mark(version.size, &version.blake3).map_err(errors::fs)?;
+        for Old { row, .. } in versions.iter().map(|at| &self.all[*at]) {
+            self.sweep.mark(row.size, &row.blake3).map_err(errors::fs)?;
         }
         Ok(true)
     }
 
-    /// Mark the checkpoints of a period from the newest on, until one does not fit. A month that does not fit is only skipped. `has`
-    /// chooses the versions.
-    fn mark_period(
-        &mut self,
-        manifests: &mut Marker<'_>,
-        period: Period,
-        target: u64,
-        has: impl Fn(&Old) -> bool,
-    ) -> Result<()> {
+    /// Mark the versions that the tree had at any of these positions.
+    pub(super) fn mark_within(&self, positions: RangeInclusive<u64>) -> Result<()> {
+        let overlaps = |life: &RangeInclusive<u64>| life.start() <= positions.end() && positions.start() <= life.end();
+        let versions: Vec<usize> = (0..self.all.len()).filter(|at| overlaps(&self.all[*at].life)).collect();
+        self.mark(&versions, u64::MAX).map(drop)
+    }
+
+    /// Mark the checkpoints of a period from the newest on, until one does not fit. A month that does not fit is only skipped. Versions
+    /// above `largest` are left out.
+    fn mark_period(&mut self, manifests: &mut Marker<'_>, period: Period, limit: u64, largest: u64) -> Result<()> {
         // Older checkpoints may need the versions of a skipped one.
         let mut skipped: Vec<usize> = Vec::new();
 
@@ -304,13 +269,13 @@ impl<'a> OldVersions<'a> {
             if group.checkpoint.period != period {
                 continue;
             }
-            if self.sweep.chosen_bytes() > target && !group.is_marked {
+            if self.sweep.chosen_bytes() > limit && !group.is_marked {
                 break;
             }
 
             skipped.retain(|at| *self.all[*at].life.start() <= group.checkpoint.end);
-            let versions = group.versions.iter().chain(&skipped).map(|at| &self.all[*at]).filter(|old| has(old));
-            if !self.mark(versions, target)? {
+            let versions = group.versions.iter().chain(&skipped).filter(|at| self.all[**at].row.size <= largest);
+            if !self.mark(&Vec::from_iter(versions.copied()), limit)? {
                 if period != Period::Month {
                     break;
                 }
@@ -327,42 +292,38 @@ impl<'a> OldVersions<'a> {
     }
 
     /// A large file that was deleted long ago must not cost the months in which it was there.
-    pub(super) fn mark_months(&mut self, manifests: &mut Marker<'_>, target: u64) -> Result<()> {
-        for limit in [LARGE_BYTES.min(self.capacity / 8), self.capacity / 8] {
-            self.mark_period(manifests, Period::Month, target, |old| old.version.size < limit && !old.is_of_busy_file)?;
-        }
-        self.mark_period(manifests, Period::Month, target, |_| true)
-    }
-
-    pub(super) fn mark_rest(&mut self, manifests: &mut Marker<'_>, target: u64) -> Result<()> {
-        self.mark_months(manifests, target)?;
-        for is_of_busy_file in [false, true] {
-            for period in [Period::Day, Period::Hour] {
-                self.mark_period(manifests, period, target, |old| is_of_busy_file || !old.is_of_busy_file)?;
-            }
-            self.mark_between(manifests, target, is_of_busy_file)?;
+    pub(super) fn mark_months(&mut self, manifests: &mut Marker<'_>, limit: u64) -> Result<()> {
+        let large = self.job.repository.budget().space / 8;
+        for largest in [SMALL_BYTES.min(large), large, u64::MAX] {
+            self.mark_period(manifests, Period::Month, limit, largest)?;
         }
         Ok(())
     }
 
-    /// Mark single versions from the newest on, with the manifests of their time, until one does not fit.
-    fn mark_between(&mut self, manifests: &mut Marker<'_>, target: u64, is_of_busy_file: bool) -> Result<()> {
-        let mut described_from = self.protected_from;
-        let mut is_whole = true;
+    pub(super) fn mark_expired(&mut self, manifests: &mut Marker<'_>, limit: u64) -> Result<()> {
+        self.mark_months(manifests, limit)?;
+        for period in [Period::Day, Period::Hour] {
+            self.mark_period(manifests, period, limit, u64::MAX)?;
+        }
+        self.mark_between(manifests, limit)
+    }
 
-        for old in self.all.iter().rev().filter(|old| old.is_of_busy_file == is_of_busy_file) {
-            if !self.mark([old].into_iter(), target)? {
-                is_whole = false;
-                break;
+    /// Mark single versions from the newest on, with the manifests of their time, until one does not fit.
+    fn mark_between(&mut self, manifests: &mut Marker<'_>, limit: u64) -> Result<()> {
+        let mut described_from = self.recent_from;
+
+        for (at, old) in self.all.iter().enumerate().rev().filter(|(_, old)| old.rank.tier == Tier::Expired) {
+            if !self.mark(&[at], limit)? {
+                return Ok(());
             }
-            let start = old.version.index.max(self.thinned_until);
-            if start < described_from && self.sweep.chosen_bytes() <= target {
+            let start = old.row.index.max(self.thinned_until);
+            if start < described_from && self.sweep.chosen_bytes() <= limit {
                 manifests.mark_range(start..described_from)?;
                 described_from = start;
             }
         }
 
-        if is_whole && self.sweep.chosen_bytes() <= target {
+        if self.sweep.chosen_bytes() <= limit {
             manifests.mark_range(self.thinned_until..described_from)?;
         }
         Ok(())
@@ -370,29 +331,48 @@ impl<'a> OldVersions<'a> {
 
     /// Note that the unmarked versions go, and which checkpoints are left.
     pub(super) fn give_up_rest(mut self) -> Result<Dropped> {
-        let mut going: HashSet<[u8; 32]> = HashSet::new();
-        let mut lives: Vec<RangeInclusive<u64>> = Vec::new();
-        for old in &self.all {
-            if self.cost([old].into_iter())? > 0 {
-                going.insert(old.version.blake3);
-                lives.push(old.life.clone());
+        let mut going: Vec<usize> = Vec::new();
+        for at in 0..self.all.len() {
+            if self.weigh(&[at])? > 0 {
+                going.push(at);
             }
         }
-        let Some(last) = lives.last().map(|life| *life.end()) else { return Ok(Dropped::default()) };
+        if going.is_empty() {
+            return Ok(Dropped::default());
+        }
 
         let gaps = std::mem::take(&mut self.gaps);
         self.note_incomplete(&gaps);
         let complete_months = self.complete_months();
-        self.note_incomplete(&Gaps::of(lives));
+        self.note_incomplete(&Gaps::of(going.iter().map(|at| self.all[*at].life.clone()).collect()));
         let months = complete_months - self.complete_months();
 
-        let mut retention = self.job.repository.retention();
-        retention.thinned_until = self.thinned_until.max(last + 1);
+        let going: Vec<&Old> = going.into_iter().map(|at| &self.all[at]).collect();
+        self.note_gone(&going)?;
+        let versions = going.iter().map(|old| old.row.blake3).collect::<HashSet<_>>().len() as u64;
+        Ok(Dropped { versions, months, ..Dropped::default() })
+    }
+
+    fn note_gone(&self, going: &[&Old]) -> Result<()> {
+        let repository = self.job.repository;
+        let mut retention = repository.retention();
+        let mut update = Update::new(self.job);
+
+        for Old { row, rank, is_deleted, .. } in going {
+            update.tally.dropped = update.tally.dropped.max(row.index + 1);
+            update.tally.note_gap(row, rank.tier == Tier::Established);
+            match rank.tier {
+                Tier::Expired => retention.thinned_until = retention.thinned_until.max(row.index + 1),
+                Tier::Established => update.note_lost(row),
+                Tier::JustDeleted | Tier::Recent => retention.note_early_drop(row, *is_deleted),
+            }
+        }
+
         let left = self.groups.iter().filter(|group| group.is_marked || group.checkpoint.is_complete);
         let left = left.map(|group| group.checkpoint).filter(|checkpoint| checkpoint.end < retention.thinned_until);
-        self.job.repository.save_checkpoints(self.job.ledger, &left.collect())?;
-        self.job.repository.save_retention(self.job.ledger, &retention)?;
-        Ok(Dropped { versions: going.len() as u64, months, ..Dropped::default() })
+        repository.save_checkpoints(&left.collect())?;
+        repository.change_retention(|stored| *stored = retention)?;
+        update.write()
     }
 
     fn complete_months(&self) -> u64 {
@@ -405,14 +385,6 @@ impl<'a> OldVersions<'a> {
             checkpoint.is_complete &= gaps.around(checkpoint.kept_end).is_none();
         }
     }
-}
-
-fn weigh<'o>(scale: &mut Scale<'_>, versions: impl Iterator<Item = &'o Old>) -> Result<u64> {
-    let mut bytes = 0;
-    for Old { version, .. } in versions {
-        bytes += scale.add(version.size, &version.blake3).map_err(errors::fs)?;
-    }
-    Ok(bytes)
 }
 
 /// The positions within a life.

@@ -1,7 +1,6 @@
 //! Keeps the saves that a rescue or a takeover has undone, also in a bucket that keeps only present contents. No user has replaced them.
 
 use super::job::Job;
-use super::settings::days_before;
 use super::{Versions, rows};
 use crate::api::now_us;
 use crate::error::Result;
@@ -26,9 +25,7 @@ impl Job<'_> {
     fn undone(&self) -> Result<Rollbacks> {
         let mut all: Rollbacks =
             rows::get(self.ledger, &rows::key(&self.bucket.id, rows::UNDONE, &[]))?.unwrap_or_default();
-        let trusted_us = now_us().min(self.clock().before_jump_us().unwrap_or(u64::MAX));
-        let since_us = days_before(trusted_us, self.repository.settings().days);
-        all.retain(|(time_us, _)| *time_us >= since_us);
+        all.retain(|(time_us, indexes)| self.is_within_days(indexes.end.saturating_sub(1), *time_us));
         Ok(all)
     }
 

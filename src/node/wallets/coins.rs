@@ -196,7 +196,12 @@ impl Node {
     /// # Errors
     /// As [`Node::seal`].
     pub fn mine(&self) -> Result<api::Block> {
-        self.deliver_postponed(None);
+        self.wait_for_queued(None).log();
+        self.mine_now()
+    }
+
+    /// As [`Node::mine`], without a wait.
+    pub(crate) fn mine_now(&self) -> Result<api::Block> {
         if Cluster::of(self).is_staked() {
             // No block has a stamp or a reward there.
             return self.seal_empty_block().and_then(|()| self.block(None));

@@ -1,26 +1,20 @@
 //! What gives way when the versions of a bucket are full, and what is left after years.
 
-use crate::cluster::machines;
 use crate::disk_full::disk;
-use crate::failing_disk::library;
 use crate::root::TestRoot;
 use crate::snapshots::{PLAIN, in_bucket};
 
-/// Run a script whose clock can be set with `day NUMBER`. The node keeps running meanwhile.
-fn run_with_clock(root: &TestRoot, script: &str) {
-    let clock = format!(
-        r#"export TZ=UTC LD_PRELOAD={} CLOCK_FILE=$PWD/clock
-        day() {{ truncate -s $(($1 * 86400 + ${{2:-0}} * 3600)) clock; }}
-        bytes() {{ wizefs bucket versions s --json | sed 's/.*"bytes":\([0-9]*\).*/\1/'; }}
-        "#,
-        library(root, "wrong_clock.c").display()
-    );
-    root.shell(&(clock + &in_bucket(PLAIN, script)));
+/// Run a script whose clock can be set with `day NUMBER [HOURS]`. The node keeps running meanwhile, and each new date counts as one day.
+fn run_with_clock(root: TestRoot, script: &str) {
+    let functions = r#"export TZ=UTC
+        day() { truncate -s $(($1 * 86400 + ${2:-0} * 3600)) clock; }
+        "#;
+    root.with_clock().shell(&format!("{functions}{}", in_bucket(PLAIN, script)));
 }
 
 fn run(script: &str) {
     if let Some(root) = TestRoot::with_fuse() {
-        run_with_clock(&root, script);
+        run_with_clock(root, script);
     }
 }
 
@@ -28,13 +22,13 @@ fn run(script: &str) {
 #[test]
 fn campaign_three_years_on_a_small_disk_with_a_wrong_date_leave_each_month_and_the_last_save_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(()) = disk(&root.path(""), 400) else { return };
+    let Some(()) = disk(&root.path(""), 360) else { return };
     run_with_clock(
-        &root,
-        r#"mkdir m/photos m/docs trees; for n in 1 2 3 4 5 6; do noise 3M photo $n > m/photos/$n; done
+        root,
+        r#"wizefs bucket versions s --days 3; mkdir m/photos m/docs trees; for n in 1 2 3 4 5 6; do noise 3M photo $n > m/photos/$n; done
         for step in $(seq 0 109); do
             day $((step * 10)); month=$(date +%Y-%m)
-            noise 50K $step a > m/docs/$((step % 3)); noise 350K $step b > m/docs/scratch
+            noise 50K $step a > m/docs/$((step % 3)); noise 800K $step b > m/docs/scratch
             if [ $step = 50 ]; then wizefs sync; day 9000; echo 'wrong date' > m/docs/note; wizefs sync; day $((step * 10)) 1; fi
             echo $step > m/docs/note; wizefs sync > /dev/null
             (cd m; find . -type f | sort | xargs cksum) > trees/$month
@@ -63,19 +57,19 @@ fn campaign_second_copies_of_photos_give_way_before_the_history_of_a_document() 
 
 // docs: VERSIONS#space
 #[test]
-fn a_busy_file_takes_only_its_share_and_others_still_get_versions() {
-    run(r#"wizefs bucket versions s --space 8M
-        noise 200K 1 > m/report; first=$(take); noise 200K 2 > m/report; day 100
-        for n in $(seq 60); do noise 200K busy $n > m/database; wizefs sync > /dev/null; done
-        wizefs bucket versions s 2>&1 | says 'busy .*database'
-        mkdir past; day 102; wizefs sync; noise 200K due > m/database; due=$(take); echo 1 > m/note; wizefs sync
-        for n in 1 2 3; do noise 200K later $n > m/database; wizefs sync; moments="$(now) ${moments:-}"; done; set -- $moments
-        wizefs restore s --at $2 --to back 2>&1 | says snapshot; never 1 cmp back/database <(noise 200K later 2)
-        wizefs export s package --at $2; wizefs mount s --at $2 $PWD/past; cmp back/database past/database; cmp back/database package/data/database
-        wizefs get database s - --at $due | cmp - <(noise 200K due)
+fn a_database_loses_its_own_versions_first_and_its_folder_comes_back_from_a_complete_snapshot() {
+    run(r#"wizefs bucket versions s --space 8M; mkdir past
+        write() { noise 300K $1 > m/db; noise 100K $1 > m/db-wal; wizefs sync > /dev/null; }
+        is_from() { cmp $1/db <(noise 300K $2) && cmp $1/db-wal <(noise 100K $2); }
+        noise 100K 0 > m/report; write overnight; day 1
+        for n in $(seq 40); do write $n; at[n]=$(now); [ $((n % 10)) != 0 ] || { noise 100K $n > m/report; wizefs sync; }; done
 
-        noise 200K 3 > m/report; third=$(take); noise 200K 4 > m/report; wizefs sync
-        wizefs get report s - --at $first | cmp - <(noise 200K 1); wizefs get report s - --at $third | cmp - <(noise 200K 3)"#);
+        wizefs sync --strict; wizefs bucket versions s 2>&1 | says 'busy .*db'; wizefs status 2>&1 | says 'dropped .*s/db'
+        for n in 0 10 20 30; do wizefs get report s - --at ${at[n + 1]} | cmp - <(noise 100K $n); done
+        wizefs restore s --at ${at[39]} --to late; is_from late 39
+        wizefs restore s --at ${at[3]} --to early 2>&1 | says snapshot; is_from early overnight
+        wizefs export s package --at ${at[3]}; is_from package/data overnight
+        wizefs mount s --at ${at[3]} $PWD/past; is_from past overnight"#);
 }
 
 // docs: VERSIONS#space
@@ -90,20 +84,17 @@ fn campaign_an_attack_that_writes_much_does_not_push_out_the_state_before_it() {
 
 // docs: VERSIONS#space
 #[test]
-fn a_shortage_of_the_disk_drops_nothing_if_it_is_brief_or_dropping_cannot_end_it_as_root() {
+fn a_brief_shortage_of_the_disk_costs_no_version_and_a_lasting_one_does_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(()) = disk(&root.path(""), 400) else { return };
+    let Some(()) = disk(&root.path(""), 700) else { return };
     run_with_clock(
-        &root,
-        r#"wizefs verify --every 0 # A check of the ledger changes the free space.
-        for n in $(seq 10); do noise 1M $n > m/f; wizefs sync; done; day 400; wizefs sync; before=$(bytes)
-        leave() { rm -f root/filler; fallocate -l $(($(df -B1 --output=avail root | tail -1) - ($1 << 20))) root/filler; }
+        root,
+        r#"for n in $(seq 10); do noise 10M $n > m/f; at[n]=$(take); done; echo last > m/f; wizefs sync; advance 1 days
+        fallocate -l $(($(df -B1 --output=avail root | tail -1) - (150 << 20))) root/filler
+        echo brief > m/g; echo again > m/f; wizefs sync --strict; wizefs get f s - --at ${at[1]} | cmp - <(noise 10M 1)
 
-        leave 252; echo brief > m/g; wizefs sync; [ $(bytes) -ge $before ]
-        leave 150; day 401; echo hopeless > m/g; wizefs sync; day 402; wizefs sync; [ $(bytes) -ge $before ]
-        # The clock moves first, or a background job could see this shortage on the day before.
-        day 403; leave 252; wizefs sync; [ $(bytes) -ge $before ]; day 403 2; wizefs sync; [ $(bytes) -lt $before ]
-        wizefs status 2>&1 | says 'dropped .* old version'; wizefs get g s - --at now | says hopeless"#,
+        advance 1 days; wizefs sync; wizefs status 2>&1 | says 'dropped .* old version'
+        never 14 wizefs get f s - --at ${at[1]}; wizefs get f s - --at ${at[10]} | cmp - <(noise 10M 10)"#,
     );
 }
 
@@ -124,7 +115,7 @@ fn campaign_an_attack_pushes_out_no_photo_also_if_the_clock_is_wrong_afterwards(
 // docs: VERSIONS#space
 #[test]
 fn a_heavy_month_costs_no_older_one_and_an_erasure_shows_in_the_list() {
-    run(r#"wizefs bucket versions s --space 4M; months=
+    run(r#"wizefs bucket versions s --space 4M --days 1; months=
         for n in 1 2 3; do day $((n * 31)); echo $n > m/note; wizefs sync; months="$months $(date +%Y-%m)"; done
         day 124; mkdir m/heavy; for n in $(seq 10); do noise 200K $n > m/heavy/$n; done; wizefs sync; day 155; rm -r m/heavy
         for n in $(seq 20); do day $((200 + n * 2)); noise 100K a $n > m/a; noise 100K b $n > m/b; wizefs sync > /dev/null; done
@@ -179,7 +170,7 @@ fn a_tight_disk_takes_no_month_while_no_save_waits_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(()) = disk(&root.path(""), 400) else { return };
     run_with_clock(
-        &root,
+        root,
         r#"for n in $(seq 10); do day $((n * 31)); noise 1M $n > m/f; versions="${versions:-} $(take)"; done; day 500; wizefs sync; day 501 1
         fallocate -l $(($(df -B1 --output=avail root | tail -1) - (251 << 20))) root/filler
         for hour in 2 4 40; do day 501 $hour; wizefs sync; done
@@ -208,70 +199,4 @@ fn small_files_get_copies_and_versions_beside_photos_also_under_a_hold() {
         wizefs bucket hold s case; for n in $(seq 21 26); do noise 1100K $n > m/photo$n; done; wizefs sync
         for n in 1 2 3; do noise 100K held $n > m/contract1; good=$(take); done
         echo spoilt > m/contract1; wizefs sync; wizefs get contract1 s - --at $good | cmp - <(noise 100K held 3)"#);
-}
-
-/// Both files of a database have become busy. `write N` overwrites them, and leaves them open.
-const BUSY_DATABASE: &str = r#"wizefs bucket versions s --space 8M
-    overwrite() { noise $2 $3 | python3 -c "import os, sys; os.pwrite($1, sys.stdin.buffer.read(), 0)"; }
-    write() { overwrite 7 150K $1; overwrite 8 120K $1; }
-    is_from() { cmp $1/db <(noise 150K $2) && cmp $1/db-wal <(noise 120K $2); }
-    for n in $(seq 24); do noise 150K $n > m/db; noise 120K $n > m/db-wal; wizefs sync > /dev/null; done
-    wizefs bucket versions s 2>&1 | says 'busy .*db-wal'; exec 7<> m/db 8<> m/db-wal
-"#;
-
-// docs: VERSIONS#space
-#[test]
-fn campaign_a_busy_database_and_its_journal_get_their_versions_in_one_snapshot() {
-    run(&format!(
-        r#"{BUSY_DATABASE} day 1 1; wizefs sync
-        # Paced one by one, the two files would be half a day apart from here on.
-        overwrite 7 150K alone; wizefs sync; day 1 13; write both; wizefs sync
-
-        day 2 2; wizefs sync; write due; wizefs sync
-        write late; wizefs sync; moment=$(now); write last; wizefs sync
-        wizefs restore s --at $moment --to back; is_from back due"#
-    ));
-}
-
-// docs: VERSIONS#space
-#[test]
-fn unrelated_busy_files_of_one_folder_each_get_a_daily_version() {
-    run(r#"wizefs bucket versions s --space 8M
-        for n in $(seq 24); do noise 150K $n > m/early; noise 120K $n > m/late; wizefs sync > /dev/null; done
-        wizefs bucket versions s 2>&1 | says 'busy .*late'
-
-        for n in 1 2 3; do
-            day $n $n; wizefs sync; noise 50K early $n > m/early; wizefs sync
-            noise 50K late $n > m/late; at[n]=$(take)
-        done
-        for n in 1 2; do
-            for name in early late; do wizefs get $name s - --at ${at[n]} | cmp - <(noise 50K $name $n); done
-        done"#);
-}
-
-// docs: VERSIONS#snapshots
-#[test]
-fn campaign_a_takeover_returns_a_busy_database_to_its_last_version_and_keeps_later_documents() {
-    let Some(_) = TestRoot::with_fuse() else { return };
-    let roots = machines(&["office", "lab", "vault"]);
-    let [office, lab, vault] = [0, 1, 2].map(|number| roots[number].path("").display().to_string());
-
-    // The nodes restart to get the clock. The journal then changes too fast to be copied.
-    let script = format!(
-        r#"for root in {lab} {vault} {office}; do export WIZEFS_ROOT=$root; wizefs stop; wizefs node; done; eventually up m
-        {BUSY_DATABASE} wizefs sync --copies 3
-        python3 -c '
-import itertools, os
-for n in itertools.count(): os.pwrite(8, b"%d" % n, 0); open("begun", "w")' & writer=$!
-        trap "kill $writer || true" EXIT; eventually test -e begun
-        overwrite 7 150K later; wizefs sync; eventually cmp m/db {lab}/buckets/s/data/db
-        day 0 2; echo late > m/letter; wizefs sync; eventually grep late {lab}/buckets/s/data/letter
-        later=$(take); kill_node
-
-        export WIZEFS_ROOT={lab}; eventually wizefs hand s lab --force 2> said; says 'the database s/db is back' < said
-        up new; is_from new 24; grep late new/letter; wizefs verify s
-        says 'wizefs versions s/db' < said; wizefs versions s/db
-        wizefs get db s - --at $later | cmp - <(noise 150K later)"#
-    );
-    run_with_clock(&roots[0], &script);
 }

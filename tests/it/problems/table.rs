@@ -330,7 +330,7 @@ rows! {
         code: "versions-missing",
         subject: "docs",
         cause: "wizefs bucket versions docs --space 1M; noise 3M > big; wizefs put big docs",
-        repair: "sed -i s/SIZE/1G/ remedy; follow 'wizefs bucket versions docs --space 1G'",
+        repair: "follow 'wizefs bucket versions docs --space auto'",
     }
     old_versions_dropped {
         code: "versions-dropped",
@@ -468,7 +468,7 @@ rows! {
     stopped_machine {
         code: "machine-down",
         subject: "lab",
-        cause: "join_other; other stop",
+        cause: "join_other; wizefs sync --copies 2; other stop",
         repair: "advises 'on lab, start the node'; other node",
     }
     machine_gone_for_good {

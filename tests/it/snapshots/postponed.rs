@@ -125,3 +125,29 @@ fn an_erasure_sees_a_save_that_waits_behind_a_large_file() {
         wizefs forget $old --yes 2>&1 | says 'the content stays: .*again'"#,
     );
 }
+
+// docs: SEMANTICS#when-a-change-is-recorded
+#[test]
+fn a_query_behind_a_large_hash_says_so_and_one_about_a_file_takes_no_snapshot() {
+    run(
+        PLAIN,
+        r#"echo old > m/quiet; wizefs sync; snapshots() { wizefs log --json | grep -c '"op":"snapshot"'; }; before=$(snapshots)
+        for n in $(seq 9); do echo $n > m/note; wizefs versions s/note | says present; wizefs forget --content s/note -y; done
+        [ $(snapshots) -lt $((before + 9)) ]
+
+        exec 7> m/image; truncate -s 60G m/image; wizefs sync > /dev/null 2>&1 &
+        is_hashing() { wizefs status --json | grep '"hashing":\[{'; }; eventually is_hashing; mkdir m/late
+        wizefs log s 2>&1 | says 'not recorded yet, because a large file'
+        wizefs log s/quiet 2> said; never 1 grep 'not recorded' said; wizefs versions s/quiet; kill_node"#,
+    );
+}
+
+// docs: SEMANTICS#when-a-change-is-recorded
+#[test]
+fn an_unclean_stop_names_the_files_that_were_being_written() {
+    run(
+        PLAIN,
+        r#"echo quiet > m/quiet; wizefs sync; exec 7> m/note; echo half >&7; kill_node; up m; wizefs sync
+        { wizefs problems || true; } | says 'may lack versions: s/note'"#,
+    );
+}

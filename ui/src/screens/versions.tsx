@@ -60,6 +60,7 @@ const Summary = ({ kept }: { kept: VersionsReply }): JSX.Element => {
           <p>{t.keeping.used(size(kept.bytes), size(kept.space), size(kept.replaced_bytes))}</p>
         </>
       )}
+      {!kept.problem && kept.not_kept > 0 && <p>{t.keeping.withoutCopy(kept.not_kept)}</p>}
       {!!kept.deleted_bytes && <p>{t.keeping.deleted(size(kept.deleted_bytes))}</p>}
       {kept.complete_since_time && <p>{t.keeping.complete(local(kept.complete_since_time))}</p>}
       <Thinned kept={kept} />
@@ -97,7 +98,8 @@ const Thinned = ({ kept: { bucket, dropped, snapshots, busy } }: { kept: Version
 const erasure = (kept: VersionsReply, { mode, days, space }: VersionsRequest): VersionsMode | null => {
   if (kept.mode === 'off') return null;
   if (mode && mode !== 'on') return mode;
-  return kept.mode === 'on' && ((days ?? Infinity) < kept.days || (space ?? Infinity) < kept.space) ? 'on' : null;
+  const lowersSpace = (space ?? Infinity) < (kept.is_capped ? kept.space : Infinity);
+  return kept.mode === 'on' && ((days ?? Infinity) < kept.days || lowersSpace) ? 'on' : null;
 };
 
 const Limits = ({ kept, reload }: Props): JSX.Element => {
@@ -113,6 +115,7 @@ const Limits = ({ kept, reload }: Props): JSX.Element => {
     mode: mode === kept.mode ? null : mode,
     days: draft.days && mode === 'on' ? Number(draft.days) : null,
     space: draft.space && mode !== 'off' ? Math.round(Number(draft.space) * GIB) : null,
+    ...(draft.space === '' && kept.is_capped && { automatic_space: true }),
   };
   const submit = (event: Event): void => {
     event.preventDefault();
@@ -120,12 +123,13 @@ const Limits = ({ kept, reload }: Props): JSX.Element => {
     if (warning) setAsks(warning);
     else change(request);
   };
-  const field = (name: 'days' | 'space', value: number): JSX.Element => (
+  const field = (name: 'days' | 'space', value: number | ''): JSX.Element => (
     <label>
       {t.keeping[name]}
       <input
         type="number"
-        required
+        required={name === 'days'}
+        placeholder={name === 'space' ? t.keeping.noLimit : undefined}
         min={0}
         step={name === 'days' ? 1 : 'any'}
         value={draft[name] ?? value}
@@ -138,7 +142,7 @@ const Limits = ({ kept, reload }: Props): JSX.Element => {
       <form onSubmit={submit}>
         <Mode kept={kept} mode={mode} choose={(chosen) => setDraft({ ...draft, mode: chosen })} />
         {mode === 'on' && field('days', kept.days)}
-        {mode !== 'off' && field('space', Number((kept.space / GIB).toPrecision(3)))}
+        {mode !== 'off' && field('space', kept.is_capped ? Number((kept.space / GIB).toPrecision(3)) : '')}
         {state}
         <button type="submit" class="main" disabled={busy || Object.values(request).every((value) => value === null)}>
           {t.save}

@@ -126,11 +126,14 @@ export const keeping: typeof en.keeping = {
   explained:
     'Eine Version ist ein Inhalt, den eine Datei hatte. Was aufbewahrt ist, lässt sich öffnen und wiederherstellen.',
   takesSpace:
-    'wizefs bewahrt auch jede Version jeder Datei auf, damit Sie sie wiederherstellen können. Das braucht etwa so viel Platz wie die Dateien, und mit jeder Änderung mehr. Unter Versionen können Sie das ändern.',
+    'wizefs bewahrt auch jede Version jeder Datei auf, damit Sie sie wiederherstellen können. Eine gelöschte Datei gibt ihren Platz darum erst nach 30 Tagen frei. Unter Versionen können Sie das ändern.',
   mode: 'Was dieser Computer aufbewahrt',
   modes: { on: 'Aktuelle und frühere Inhalte', present: 'Nur aktuelle Inhalte, zum Reparieren', off: 'Nichts' },
   days: 'Einen früheren Inhalt mindestens so viele Tage aufbewahren',
   space: 'Höchstens so viele GiB belegen',
+  noLimit: 'Keine Grenze',
+  withoutCopy: (count) =>
+    `Für eine Reparaturkopie von ${files(count)} fehlt der Platz. Beim Löschen oder Überschreiben werden sie aufbewahrt, aber Schäden behebt nur eine Sicherung.`,
   promise: (days) => `Versionen bleiben mindestens ${days} ${one(days, 'Tag', 'Tage')}, danach solange Platz ist`,
   onlyPresent: 'Frühere Inhalte werden nicht aufbewahrt',
   none: 'Es werden keine Versionen aufbewahrt',
@@ -140,7 +143,7 @@ export const keeping: typeof en.keeping = {
   spaceUsed: 'Platz, den Versionen belegen',
   complete: (time) => `Jeder Inhalt seit dem ${time} ist aufbewahrt.`,
   dropped: (time, versions, copies) =>
-    `Zuletzt Platz geschaffen: ${time}. Verworfene alte Versionen: ${versions.toLocaleString('de')}. Verworfene Zweitkopien unveränderter Dateien: ${copies.toLocaleString('de')}.`,
+    `Zuletzt Platz geschaffen: ${time}. Verworfene alte Versionen: ${versions.toLocaleString('de')}. Verworfene Reparaturkopien: ${copies.toLocaleString('de')}.`,
   lostMonths: (count) => `${count} ${one(count, 'monatlicher Snapshot ging', 'monatliche Snapshots gingen')} verloren.`,
   busy: (names) => `Diese Dateien ändern sich so oft, dass nur einige ihrer Versionen aufbewahrt werden: ${names}`,
   lacksFiles: 'Dateien fehlen',

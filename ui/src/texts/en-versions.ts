@@ -122,11 +122,14 @@ export const keeping = {
   title: 'Version settings',
   explained: 'Each save creates a version, which you can open and restore.',
   takesSpace:
-    'wizefs also keeps each version of each file, so that you can restore it. That takes about as much space as the files, and more with each change. You can change this under Version settings.',
+    'wizefs also keeps each version of each file, so that you can restore it. So deleting a file frees no space for 30 days. You can change this under Version settings.',
   mode: 'What this computer keeps',
   modes: { on: 'Current and older versions', present: 'Only current versions, for repairs', off: 'Nothing' },
   days: 'Keep older versions for at least this many days',
   space: 'Use at most this many GiB',
+  noLimit: 'No limit',
+  withoutCopy: (count: number) =>
+    `The disk has no room for a repair copy of ${files(count)}. They are kept when you delete or overwrite them, but only a backup can undo damage.`,
   promise: (days: number) =>
     `Versions are kept for at least ${days} ${one(days, 'day', 'days')}, then while there is space`,
   onlyPresent: 'Older versions are not kept',
@@ -137,7 +140,7 @@ export const keeping = {
   spaceUsed: 'Space that versions use',
   complete: (time: string) => `Every version since ${time} is kept.`,
   dropped: (time: string, versions: number, copies: number) =>
-    `Last cleanup to make room: ${time}. Old versions dropped: ${versions.toLocaleString('en')}. Second copies of unchanged files dropped: ${copies.toLocaleString('en')}.`,
+    `Last cleanup to make room: ${time}. Old versions dropped: ${versions.toLocaleString('en')}. Repair copies dropped: ${copies.toLocaleString('en')}.`,
   lostMonths: (count: number) => `${count} monthly ${one(count, 'snapshot was', 'snapshots were')} lost.`,
   busy: (names: string) => `These files change so often that only some of their versions are kept: ${names}`,
   lacksFiles: 'files are missing',

@@ -425,12 +425,11 @@ impl Planner<'_> {
         let mut why = "its present bytes would be gone, because this bucket keeps no replaced contents";
         if versions.mode(id) == api::VersionsMode::On {
             lacking = lacking_of(lacking);
-            if !lacking.is_empty() {
-                meter.check()?;
-                versions.keep_present(id)?;
-                versions.persist(id);
-                lacking = lacking_of(lacking);
-            }
+            let will_be_kept = |content: &Stored| {
+                let keep = |path| meter.check().is_ok() && versions.keep_file(id, (&self.job.stored, path), *content);
+                self.replaced[content].iter().any(keep)
+            };
+            lacking.retain(|content| !will_be_kept(content));
             why = "its present bytes are not kept, because the packs have no room for them or are damaged";
         }
         for path in lacking.iter().flat_map(|content| &self.replaced[content]) {

@@ -9,9 +9,11 @@ use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::past::PastFound;
 use crate::node::snapshots::Rights;
+use crate::node::versions::Versions;
 use crate::parallel::in_parallel;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::io::{self, Read};
+use std::sync::OnceLock;
 use wizefs_fs::manifest::Special;
 use wizefs_fs::{Applied, BucketPath, FoundKind, FsError, Mark, Observed, Replacing, Source, Verified};
 use wizefs_ledger::Content;
@@ -66,9 +68,20 @@ pub(super) struct Steps {
     pub(super) sources: HashMap<[u8; 32], Verified>,
     /// Those files. They are saved until the last step, because an open file does not outlast a kill.
     pub(super) only_copies: Vec<BucketPath>,
+    /// The BLAKE3 of each content that several paths get.
+    repeated: OnceLock<HashSet<[u8; 32]>>,
 }
 
 impl Steps {
+    fn is_repeated(&self, blake3: &[u8; 32]) -> bool {
+        let repeated = self.repeated.get_or_init(|| {
+            let mut seen: HashSet<[u8; 32]> = HashSet::new();
+            let contents = self.put.iter().filter_map(|step| step.leaf()?.entry.hashed());
+            contents.map(|(_, blake3)| blake3).filter(|blake3| !seen.insert(*blake3)).collect()
+        });
+        repeated.contains(blake3)
+    }
+
     /// The steps that are taken one after the other.
     fn of_names(&self) -> impl Iterator<Item = &Step> {
         self.clear_way
@@ -247,6 +260,18 @@ impl Job<'_> {
         };
         if let Some(Content::Symlink { target }) = content_of(&wanted.entry) {
             return write(Source::Symlink(target));
+        }
+
+        if let Some((size, blake3)) = wanted.entry.hashed() {
+            // Another path would have to find the content again.
+            if !steps.is_repeated(&blake3)
+                && let Some(applied) =
+                    files.move_back(path, (size, blake3), &metadata, replacing()).map_err(errors::fs)?
+            {
+                meter.add(0, size);
+                return Ok(applied);
+            }
+            self.protection.make_room(Versions::of(self.node), size)?;
         }
 
         let source = match wanted.entry.hashed().and_then(|(_, blake3)| steps.sources.get(&blake3)) {

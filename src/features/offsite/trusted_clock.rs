@@ -1,4 +1,4 @@
-//! The time by which versions age. It follows the system clock, but a jump of that counts only when it has lasted.
+//! The time by which the waits of the store end. It follows the system clock, but a jump of that counts only when it has lasted.
 
 use crate::clock::{DAY, HOUR, age};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -10,7 +10,7 @@ const JUMP: Duration = Duration::from_secs(2 * DAY.as_secs());
 const LONGEST_PAUSE: Duration = Duration::from_secs(2 * 365 * DAY.as_secs());
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(crate) struct TrustedClock {
+pub(super) struct TrustedClock {
     /// The last reading, to an hour. It is 0 before the first one.
     seen_us: u64,
     jump: Option<Jump>,
@@ -23,8 +23,8 @@ struct Jump {
 }
 
 impl TrustedClock {
-    /// The state after a reading. A jump that may be a pause has lasted after a day, and any other one when the versions before it have had their `days`.
-    pub(crate) fn after(self, now_us: u64, days: u32) -> TrustedClock {
+    /// The state after a reading. A jump that may be a pause has lasted after a day, and any other one when the waits before it have had their `days`.
+    pub(super) fn after(self, now_us: u64, days: u32) -> TrustedClock {
         let mut trusted_us = self.seen_us;
 
         if let Some(mut jump) = self.jump {
@@ -56,14 +56,8 @@ impl TrustedClock {
     }
 
     /// The time before a jump that has not lasted yet.
-    pub(crate) fn before_jump_us(self) -> Option<u64> {
+    pub(super) fn before_jump_us(self) -> Option<u64> {
         self.jump.map(|jump| jump.from_us)
-    }
-
-    /// Whether a time is after a jump forward that may only be a pause of the machine.
-    pub(super) fn is_after_pause(self, time_us: u64) -> bool {
-        self.jump
-            .is_some_and(|jump| time_us > jump.from_us && (JUMP..=LONGEST_PAUSE).contains(&age(time_us, jump.from_us)))
     }
 }
 

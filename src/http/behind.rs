@@ -1,0 +1,20 @@
+//! Tells a client that a reply lacks the newest changes. A streamed reply sends its headers at once, so the wait comes before it.
+
+use super::blocking;
+use crate::api::BEHIND_FIELD;
+use crate::name::BucketName;
+use crate::node::Node;
+use axum::response::AppendHeaders;
+use std::sync::Arc;
+use wizefs_fs::BucketPath;
+
+/// Call [`Node::wait_for_queued`], and return the header for its warning.
+pub(crate) async fn wait_for_queued(
+    node: &Arc<Node>,
+    scope: Option<(BucketName, BucketPath)>,
+) -> AppendHeaders<Option<(&'static str, String)>> {
+    let node = Arc::clone(node);
+    let waited = blocking(move || Ok(node.wait_for_queued(scope.as_ref().map(|(name, path)| (name, path))).0)).await;
+    let warning = waited.unwrap_or_else(|_| Some("the newest changes may not be recorded yet".to_owned()));
+    AppendHeaders(warning.map(|warning| (BEHIND_FIELD, warning)))
+}

@@ -1,0 +1,118 @@
+//! The order in which versions are dropped. This is a pure function of their sizes and times.
+
+use crate::clock::{DAY, HOUR};
+use std::time::Duration;
+
+/// A content that has stayed unchanged for this long is established.
+const SETTLED: Duration = DAY.saturating_mul(30);
+
+/// A shorter lifetime counts as this one. Otherwise a quick second save would make a letter worth less than a disk image.
+const SHORTEST_LIFE: Duration = HOUR;
+
+/// How a content has lived, from its first put until it was replaced, or until now.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Life {
+    pub(super) length: Duration,
+    pub(super) is_adopted: bool,
+    pub(super) saw_first_midnight: bool,
+    pub(super) saw_midnight: bool,
+}
+
+impl Life {
+    /// Such contents are bounded by what the bucket had at its beginning or a month ago, so no program can fill a disk with them.
+    pub(super) fn is_established(self) -> bool {
+        self.is_adopted || self.saw_first_midnight || self.length >= SETTLED
+    }
+}
+
+/// A content that the bucket does not have any more.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Version {
+    pub(super) size: u64,
+    pub(super) life: Life,
+    /// The time since it was replaced.
+    pub(super) age: Duration,
+    /// Whether its file was removed, and not overwritten.
+    pub(super) is_deleted: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Tier {
+    Established,
+    /// It was deleted within the last day.
+    JustDeleted,
+    /// Any other that is within its days.
+    Recent,
+    Expired,
+}
+
+/// The greatest goes first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Rank {
+    pub(super) tier: Tier,
+    /// Size × (1 + age ÷ lifetime), in millionths of a byte.
+    pub(super) burden: u128,
+}
+
+/// The rank of a version in a bucket that keeps them for these days.
+pub(super) fn rank(version: Version, days: u32) -> Rank {
+    let Version { size, life, age, is_deleted } = version;
+    let tier = if days == 0 || age > DAY * days {
+        Tier::Expired
+    } else if life.is_established() {
+        Tier::Established
+    } else if is_deleted && age <= DAY {
+        Tier::JustDeleted
+    } else {
+        Tier::Recent
+    };
+
+    // So one state of each day outlasts the others.
+    let lifetime = life.length.max(if life.saw_midnight { DAY } else { SHORTEST_LIFE });
+    let factor = (lifetime + age).as_micros() * 1_000_000 / lifetime.as_micros();
+    Rank { tier, burden: factor.saturating_mul(size.into()) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::clock::{MINUTE, SECOND};
+
+    fn version(size: u64, length: Duration, age: Duration) -> Version {
+        Version { size, life: Life { length, ..Life::default() }, age, is_deleted: false }
+    }
+
+    // docs: VERSIONS#space
+    #[test]
+    fn large_old_and_short_lived_versions_go_first() {
+        let usual = version(1000, 2 * HOUR, DAY);
+        for worse in [version(2000, 2 * HOUR, DAY), version(1000, 2 * HOUR, 2 * DAY), version(1000, HOUR, DAY)] {
+            assert!(rank(worse, 30) > rank(usual, 30), "{worse:?}");
+        }
+
+        let overnight = Version { life: Life { length: MINUTE, saw_midnight: true, ..Life::default() }, ..usual };
+        assert!(rank(overnight, 30) < rank(usual, 30));
+        assert!(rank(version(100 << 10, SECOND, 10 * DAY), 30) < rank(version(20 << 20, DAY, 10 * DAY), 30));
+    }
+
+    #[test]
+    fn a_tier_follows_from_the_life_and_ends_with_the_days() {
+        let tier = |life, age, is_deleted| rank(Version { size: 1, life, age, is_deleted }, 30).tier;
+        let new = Life { length: 29 * DAY, ..Life::default() };
+        for life in [
+            Life { is_adopted: true, ..new },
+            Life { saw_first_midnight: true, ..new },
+            Life { length: SETTLED, ..new },
+        ] {
+            assert_eq!(
+                [tier(life, 30 * DAY, false), tier(life, 30 * DAY + SECOND, true)],
+                [Tier::Established, Tier::Expired]
+            );
+        }
+        assert_eq!(
+            [tier(new, DAY, true), tier(new, DAY + SECOND, true), tier(new, HOUR, false)],
+            [Tier::JustDeleted, Tier::Recent, Tier::Recent]
+        );
+        assert_eq!(rank(version(1, DAY, Duration::ZERO), 0).tier, Tier::Expired);
+    }
+}
