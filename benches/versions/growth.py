@@ -91,6 +91,12 @@ def search(root: Root, number: int) -> float:
     return root.timed("search", hashlib.sha256(content).hexdigest())
 
 
+def settings(root: Root, number: int) -> float:
+    root.write(number)
+    root.sync()
+    return root.timed("bucket", "versions", "b")
+
+
 def erase(root: Root, number: int) -> float:
     root.write(number)
     root.sync()
@@ -152,6 +158,7 @@ def main() -> None:
         compare("`diff` of one change", diff, roots)
         compare("`export` of a folder with 20 files", export, roots)
         compare("`search` for a hash", search, roots)
+        compare("`bucket versions`", settings, roots)
         compare("`forget --content` of one file", erase, roots)
         compare("`mount` after a kill", mount_after_kill, roots)
 

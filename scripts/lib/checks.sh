@@ -19,7 +19,7 @@ check_python() {
     "${mypy[@]}" benches/versions tests/it/authority.py
     "${mypy[@]}" benches/evidence/run.py scripts/released_api.py
     "${mypy[@]}" benches/offsite tests/it/s3_server.py tests/it/year
-    "${mypy[@]}" benches/snapshots/run.py
+    "${mypy[@]}" benches/snapshots
     "${mypy[@]}" benches/cluster
     "${mypy[@]}" tests/it/behaviour
 }
