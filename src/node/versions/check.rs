@@ -90,7 +90,8 @@ impl Versions<'_> {
         })?;
         let watch = |more: api::Progress| watch(api::Progress { bytes: bytes + more.bytes, ..more });
         let job = Job::begin(*self, &repository, &watch)?;
-        if repository.packs.retry_damaged() {
+        // A sweep may have read such records again already.
+        if repository.packs.retry_damaged() || repository.tally().missed > 0 {
             job.finish_erasure()?;
             job.recount()?;
         }
