@@ -185,7 +185,7 @@ impl ChangeSink for Notary {
             Standing::Together => {}
         }
         self.ledger.revive().map_err(trouble)?;
-        match self.ledger.space() {
+        match self.ledger.space_for_change() {
             Space::Ample => Ok(()),
             Space::Reserve | Space::Full => Err(SinkError::NoSpace("the disk is full".into())),
         }

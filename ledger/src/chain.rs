@@ -313,6 +313,19 @@ impl Ledger {
         }
     }
 
+    /// As [`Ledger::space`], for a change that is noted beside the ledger first. On btrfs, even that needs free blocks.
+    pub fn space_for_change(&self) -> Space {
+        const NO_ROOM: u64 = 1 << 20;
+
+        let space = self.space();
+        let had_plenty = self.plenty_at.load(Ordering::Acquire) > 0;
+        // The first write reports a reserve that cannot be removed.
+        if !had_plenty && self.store.free_space().is_some_and(|free| free < NO_ROOM) && self.ease().is_ok() {
+            return self.space();
+        }
+        space
+    }
+
     /// Call this before a write. It releases the reserve when space is low, and refuses when that is not enough, because
     /// RocksDB's own background writes must not meet a full disk.
     fn make_room(&self) -> Result<()> {

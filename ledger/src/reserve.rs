@@ -123,7 +123,10 @@ impl Reserve {
     /// whether there is plenty beside it.
     fn make(&self) -> io::Result<()> {
         let file = OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&self.path)?;
-        let made = fallocate(&file, FallocateFlags::empty(), 0, PLENTY).map_err(io::Error::from);
+        // These are two steps, because btrfs frees no part of an extent.
+        let allocate =
+            |(start, length)| fallocate(&file, FallocateFlags::empty(), start, length).map_err(io::Error::from);
+        let made = [(0, self.size), (self.size, PLENTY - self.size)].into_iter().try_for_each(allocate);
         if let Err(error) = made.and_then(|()| file.set_len(self.size)) {
             self.release()?;
             return Err(error);

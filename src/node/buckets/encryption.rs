@@ -417,6 +417,10 @@ impl Node {
             let error = Error::new(Kind::Busy, format!("{name} is not up to date on this machine yet"));
             return Err(error.hint("start the other machines, and try again"));
         }
+        // Otherwise only one of the two key files would change.
+        if self.ledger.space_for_change() != wizefs_ledger::Space::Ample {
+            return Err(Error::new(Kind::NoSpace, "the passphrase is not changed, because the disk is full"));
+        }
         let was_open = self.open.lock().contains_key(name);
         let key = match (self.recovered(&conf, request)?, &request.old) {
             (Some(key), _) => key,

@@ -59,7 +59,8 @@ impl Protection {
 
         let disk = repository.disk();
         if disk.is_full && disk.free < size.saturating_add(FOR_LEDGER) {
-            return Err(Error::new(Kind::NoSpace, "the disk is too full to write the next file"));
+            // Only this file is skipped, because others may be smaller, or need no room.
+            return Err(Error::new(Kind::Failed, "the disk has no room for it"));
         }
         Ok(())
     }

@@ -107,6 +107,29 @@ fn an_erasure_includes_a_large_copy_that_is_running_and_names_a_twin_without_a_c
     );
 }
 
+// docs: VERSIONS#space
+#[test]
+fn a_full_disk_skips_only_the_files_that_need_room_and_changes_no_passphrase_as_root() {
+    on_a_disk(
+        r#"photos() { mkdir $1/photos; noise 60M | tee $1/photos/a > $1/photos/b; noise 60M other > $1/photos/c; }
+        begin ext4 adopted 0; wizefs create vault --encrypt --passfile pass; rm -r m/photos; wizefs sync
+        fallocate -l $(($(df -B1 --output=avail disk | tail -1) - (10 << 20))) disk/filler; wizefs bucket hold s case
+
+        never 1 wizefs restore s --deleted 2> said; says 'photos/a.*no room' < said; cmp m/photos/c <(noise 60M other)
+        echo 'another four long words' > new; never 1 wizefs bucket passwd vault --passfile pass --new-passfile new
+        rm disk/filler; mkdir v; wizefs mount vault v --passfile pass; wizefs stop"#,
+    );
+}
+
+// docs: VERSIONS#space
+#[test]
+fn campaign_a_full_btrfs_lets_remove_and_erase_as_root() {
+    on_a_disk(
+        r#"begin btrfs adopted 70; never 1 dd if=/dev/zero of=disk/filler bs=1M; sync -f disk; never 1 dd if=/dev/zero of=disk/more bs=4k
+        eventually rm m/photos/1; rm m/photos/{2..40}; wizefs forget --content s -y | says photos/40; wizefs stop"#,
+    );
+}
+
 // docs: VERSIONS#what-is-kept
 #[test]
 fn campaign_a_file_system_with_reflinks_keeps_an_overwritten_content_without_room_as_root() {
