@@ -398,9 +398,11 @@ impl Packs {
             let now = state.packs.get(&key).map(Pack::indexed);
             now.is_none_or(|now| now.length < known.length).then_some((key, now))
         });
-        self.index.clear_losses(shrunk)?;
-        state.has_losses = false;
-        Ok(())
+        let shrunk: Vec<(PackKey, Option<Indexed>)> = shrunk.collect();
+        let had_losses = std::mem::take(&mut state.has_losses);
+        // The status needs the state, also while the disk hangs.
+        drop(state);
+        self.index.clear_losses(shrunk.into_iter()).inspect_err(|_| self.state.lock().has_losses |= had_losses)
     }
 
     /// Where a record is, if it is kept.

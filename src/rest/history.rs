@@ -205,7 +205,7 @@ async fn forget(
         // It may be only the beginning of an id.
         let txid = match txid.parse::<wizefs_ledger::TxId>() {
             Ok(_) => txid,
-            Err(_) => node.forget_with_content(&txid, true)?.forgotten.txid,
+            Err(_) => node.forget_with_content(&txid, true)?.reply.forgotten.txid,
         };
         // Otherwise the holder of a token could erase its own name.
         let logged = txid.parse().ok().map(|txid| node.logged(&txid)).transpose()?.flatten();
@@ -214,16 +214,18 @@ async fn forget(
             owner?;
         }
 
-        let reply = node.forget_with_content(&txid, query.dry_run)?;
+        let api::Warned { reply, warning } = node.forget_with_content(&txid, query.dry_run)?;
         let bucket = match transaction.as_ref().and_then(|it| it.file()) {
             Some(change) => node.ledger().bucket(&change.bucket).map_err(crate::node::errors::ledger)?,
             None => None,
         };
-        let Some(bucket) = bucket else { return Ok(Offsite::of(&node).after_erasure(reply, query.dry_run, None)) };
+        let Some(bucket) = bucket else {
+            return Ok(Offsite::of(&node).after_erasure(reply, query.dry_run, None).and(warning));
+        };
 
         let name = crate::name::BucketName::new(bucket.record.name.as_str())?;
         let erased_in = ErasedIn { name: &name, is_deleted: bucket.record.closed };
-        Ok(Offsite::of(&node).after_erasure(reply, query.dry_run, Some(erased_in)))
+        Ok(Offsite::of(&node).after_erasure(reply, query.dry_run, Some(erased_in)).and(warning))
     })
     .await
 }

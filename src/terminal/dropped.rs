@@ -10,7 +10,7 @@ impl fmt::Display for Dropped {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut parts: Vec<String> = Vec::new();
         if self.second_copies > 0 {
-            parts.push(format!("the second copies of {}", count(self.second_copies, "present file")));
+            parts.push(format!("the second copies of {}", count(self.second_copies, "unchanged file")));
         }
         if self.versions > 0 {
             parts.push(count(self.versions, "old version"));

@@ -140,7 +140,7 @@ fn overwriting_more_than_a_small_disk_has_fails_no_write_and_leaves_the_margin_f
         fs::write(root.mnt("docs", "a"), random(10 + seed, 4 << 20)).unwrap();
         root.run_long("sync").expect(0);
         // The ledger grows too.
-        assert!(free() > 240 * MIB && bytes_of_packs(&root) <= disk_mib / 4 * MIB, "{} are free", free());
+        assert!(free() > 250 * MIB && bytes_of_packs(&root) <= disk_mib / 4 * MIB, "{} are free", free());
     }
     assert_eq!(small.each_ref().map(|version| version.get(&root)), [0, 0]);
 

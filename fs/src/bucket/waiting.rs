@@ -7,6 +7,7 @@ use crate::path::BucketPath;
 use crate::recorder::Occasion;
 use crate::stat::{Kind, change_clock_ns};
 use crate::stream::Waited;
+use rustix::io::Errno;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -57,8 +58,11 @@ impl LoopbackBucket {
 
     /// The files at or below `scope` whose contents are not reported yet.
     fn changing_files(&self, scope: &BucketPath) -> FsResult<Vec<Arc<Inode>>> {
-        // A missing file has only its removal to deliver.
-        let Ok((top, _)) = self.find(scope) else { return Ok(Vec::new()) };
+        let top = match self.find(scope) {
+            // A missing file has only its removal to deliver.
+            Err(error) if matches!(error.errno(), Errno::NOENT | Errno::NOTDIR) => return Ok(Vec::new()),
+            found => found?.0,
+        };
         if top.kind != Kind::Directory {
             return Ok(Vec::from_iter(self.recorder.is_changing(&top).then_some(top)));
         }

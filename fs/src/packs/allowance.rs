@@ -62,10 +62,11 @@ impl Room {
 
 impl State {
     /// `None` if no contents are wanted.
-    pub(super) fn room(&self, need: Need, is_small: bool) -> Option<Room> {
-        let limit = self.limit?;
-        // Nothing is dropped while a store is away, so large contents must leave some room for documents.
-        let limit = if self.remote.has_store() && !is_small { limit - limit / 8 } else { limit };
+    pub(super) fn room(&self, need: Need, size: u64) -> Option<Room> {
+        let (limit, is_small) = (self.limit?, size <= SMALL_BYTES);
+        // Nothing is dropped while a store is away, so the last eighth is for documents of which it holds dozens.
+        let is_document = is_small && size <= limit / 256;
+        let limit = if self.remote.has_store() && !is_document { limit - limit / 8 } else { limit };
         let allowance = &self.allowance;
         let version = allowance.replaced.max(limit);
 
@@ -103,7 +104,7 @@ impl Packs {
     /// Whether a content of this size fits, even if none of its pieces is here yet.
     pub(crate) fn has_room(&self, need: Need, size: u64) -> FsResult<bool> {
         let state = self.state.lock();
-        let Some(room) = state.room(need, size <= SMALL_BYTES) else { return Ok(false) };
+        let Some(room) = state.room(need, size) else { return Ok(false) };
         let bytes = state.local_bytes();
         drop(state);
         Ok(self.spread().unsent.saturating_add(size) <= self.capacity_for(bytes, room)?)

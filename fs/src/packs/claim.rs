@@ -1,4 +1,4 @@
-//! Makes sure that a content stays when the bucket loses it: no sweep may drop it meanwhile, and no power cut may take it.
+//! Protects a kept content from sweeps and power cuts while its file is overwritten or removed.
 
 use super::allowance::Need;
 use super::record::Entry;

@@ -179,8 +179,8 @@ impl Packs {
         Ok(rustix::fs::linkat(CWD, self.loose_path(content), dir.as_fd(), name, AtFlags::empty())?)
     }
 
-    /// A file of the bucket is no copy of itself. Remove the loose file of a content if it is the inode with these attributes.
-    /// Returns whether it has another one.
+    /// Remove the loose file of a content if it is a hard link to the bucket's file `own`, which a write would change too.
+    /// Returns whether a separate loose file has the content.
     pub(crate) fn release_loose(&self, content: Entry, own: &Stat) -> FsResult<bool> {
         match self.find_loose(content)? {
             Some(file) if (file.dev(), file.ino()) == (own.dev, own.ino) => {

@@ -82,8 +82,8 @@ impl Level {
 pub(super) struct Writer {
     pin: Pin,
     need: Need,
-    /// Nothing is stored until it is known whether the content is small, because that decides its room.
-    is_small: bool,
+    /// The bytes so far. Nothing is stored until it is known whether the content is small, because that decides its room.
+    size: u64,
     /// The bytes behind the last cut.
     rest: Vec<u8>,
     /// The pieces first.
@@ -96,7 +96,7 @@ impl Packs {
         let mut state = self.state.lock();
         state.limit?;
         let pin = Pin::new(self, &mut state, Pinned { entries: Vec::new(), is_of_reader: false });
-        Some(Writer { pin, need, is_small: true, rest: Vec::new(), levels: Vec::new() })
+        Some(Writer { pin, need, size: 0, rest: Vec::new(), levels: Vec::new() })
     }
 
     /// A writer for a pass that hashes a content, unless none are wanted.
@@ -225,8 +225,8 @@ impl Writer {
     /// Add the next bytes.
     pub(super) fn update(&mut self, bytes: &[u8]) -> FsResult<()> {
         self.rest.extend_from_slice(bytes);
-        self.is_small &= self.rest.len() as u64 <= SMALL_BYTES;
-        if self.is_small { Ok(()) } else { self.cut(MAX_PIECE_BYTES) }
+        self.size += bytes.len() as u64;
+        if self.size <= SMALL_BYTES { Ok(()) } else { self.cut(MAX_PIECE_BYTES) }
     }
 
     /// Add all bytes of a reader, and return their BLAKE3.
@@ -276,7 +276,7 @@ impl Writer {
         let entry = Entry { id: record.id, size };
         let mut state = self.pin.packs.state.lock();
         if !self.claim(&mut state, entry, (record.kind == Kind::List).then_some(&record.body))? {
-            let room = state.room(self.need, self.is_small).ok_or_else(no_room)?;
+            let room = state.room(self.need, self.size).ok_or_else(no_room)?;
             self.pin.packs.append(&mut state, record, size, Some(room))?;
             state.note_new_record(record.id);
             self.pin.entries(&mut state).push(entry);

@@ -2,6 +2,7 @@
 
 use super::history::Names;
 use super::notes::Notes;
+use super::waiting::Behind;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -19,7 +20,9 @@ impl Node {
     /// # Errors
     /// [`Kind::Refused`] for a transaction that is unknown, pending, current or not about a file.
     pub fn forget(&self, txid: &str, dry_run: bool) -> Result<api::Forgotten> {
-        self.forget_with_content(txid, dry_run).map(|reply| reply.forgotten)
+        let api::Warned { reply, warning } = self.forget_with_content(txid, dry_run)?;
+        Behind(warning).log();
+        Ok(reply.forgotten)
     }
 
     /// The name of the bucket of a transaction about a file, if that is open.
@@ -30,7 +33,7 @@ impl Node {
     }
 
     /// As [`Node::forget`], and say if the kept content stays for another version.
-    pub(crate) fn forget_with_content(&self, txid: &str, dry_run: bool) -> Result<api::ForgetReply> {
+    pub(crate) fn forget_with_content(&self, txid: &str, dry_run: bool) -> Result<api::Warned<api::ForgetReply>> {
         let txid = self.whole_id(txid)?;
         if self.ledger.standing() != Standing::Alone {
             let text = "nothing can be erased while several machines keep the history: the others would still have it";
@@ -41,9 +44,8 @@ impl Node {
             self.ledger.prepare_erasure().map_err(errors::ledger)?;
         }
 
-        if let Some(name) = self.open_bucket_of(&txid)? {
-            self.wait_before_erasure(&name, &wizefs_fs::BucketPath::ROOT).log();
-        }
+        let wait = |name: BucketName| self.wait_before_erasure(&name, &wizefs_fs::BucketPath::ROOT).0;
+        let warning = self.open_bucket_of(&txid)?.and_then(wait);
         if !self.ledger.pending_changes(u64::MAX).is_empty()
             && let Err(error) = self.seal()
         {
@@ -56,7 +58,7 @@ impl Node {
         let transaction = logged.map(|logged| Names::default().line(self, &logged)).transpose()?;
         let reply = |(index, block), content_stays| {
             let forgotten = api::Forgotten { v: api::V, txid: txid.to_string(), index, block, dry_run };
-            Ok(api::ForgetReply { forgotten, content_stays, transaction })
+            Ok(api::Warned { reply: api::ForgetReply { forgotten, content_stays, transaction }, warning })
         };
         if let Some(place) = Notes::of(self).forget(&txid, dry_run)? {
             return reply(place, None);

@@ -11,7 +11,7 @@ use super::{former_rows, remote};
 use crate::error::Result;
 use crate::node::errors;
 use jiff::tz::TimeZone;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::{Mutex, MutexGuard, RwLock};
 use std::collections::{BTreeSet, VecDeque};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -35,7 +35,7 @@ pub(super) struct Repository {
     /// As it is stored. Only a job changes it.
     tally: Mutex<Tally>,
     /// The same.
-    retention: Mutex<Retention>,
+    retention: RwLock<Retention>,
     days: Mutex<Days>,
     /// What the last erasure has counted.
     pub(super) counted: Mutex<Option<Counted>>,
@@ -71,7 +71,7 @@ impl Repository {
             id,
             settings: Mutex::new(Settings::load(&folder, had_packs)),
             tally: Mutex::new(tally.unwrap_or_else(|| Tally::beginning_at(ledger.size()))),
-            retention: Mutex::new(retention.unwrap_or_default()),
+            retention: RwLock::new(retention.unwrap_or_default()),
             days: Mutex::new(rows::get(ledger, &key(rows::DAYS))?.unwrap_or_default()),
             ledger: Arc::clone(ledger),
             counted: Mutex::default(),
@@ -128,14 +128,15 @@ impl Repository {
     }
 
     pub(super) fn retention(&self) -> Retention {
-        self.retention.lock().clone()
+        self.retention.read().clone()
     }
 
-    /// The change holds for this process even if it cannot be stored.
+    /// The change holds for this process even if it cannot be stored. Readers do not wait for the disk, because `status` must answer
+    /// while that hangs.
     pub(super) fn change_retention(&self, change: impl FnOnce(&mut Retention)) -> Result<()> {
-        let mut retention = self.retention.lock();
+        let mut retention = self.retention.upgradable_read();
         let before = retention.clone();
-        change(&mut retention);
+        retention.with_upgraded(change);
         if *retention == before {
             return Ok(());
         }

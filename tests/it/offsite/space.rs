@@ -119,7 +119,7 @@ fn campaign_a_block_that_is_too_large_for_another_machine_is_rescued() {
 fn a_busy_file_leaves_room_for_other_saves_while_the_store_is_away() {
     with_store().shell(
         "wizefs bucket versions docs --space 8M; wizefs node; mv store away
-        for n in $(seq 12); do noise 1200K $n > db; wizefs put db docs; noise 20K $n > letter; wizefs put letter docs; wizefs sync; done
+        for n in $(seq 24); do noise 500K $n > db; wizefs put db docs; noise 20K $n > letter; wizefs put letter docs; wizefs sync; done
         wizefs versions docs/letter --json | never 1 grep '\"kept\":false'
 
         mv away store; wizefs sync --offsite; wizefs offsite rescue rescue docs/db --to back; cmp db back/db",

@@ -181,6 +181,8 @@ rows! {
         prepare: |office| {
             needs_fuse(office)?;
             office.shell("wizefs mount docs; echo fdatasync 0 > failing; mkdir root/mnt/docs/new");
+            // The keeper then hangs too, while it notes the date.
+            office.shell("pass_days 1");
             office.wait_for("the stall", || office.shell("truncate -s +60 clock; get /v1/problems").stdout.contains("stalled"));
             Some(())
         },
