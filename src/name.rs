@@ -197,6 +197,11 @@ pub(crate) fn pasted(word: impl AsRef<OsStr>) -> String {
     }
 }
 
+/// Whether a path is in a folder, at any depth.
+pub(crate) fn is_below(path: &BucketPath, folder: &BucketPath) -> bool {
+    folder.is_root() || path.as_bytes().strip_prefix(folder.as_bytes()).is_some_and(|rest| rest.starts_with(b"/"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

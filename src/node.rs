@@ -40,10 +40,11 @@ pub(crate) use files::order::Order;
 pub(crate) use files::replaced::Replaced;
 pub use files::search::SearchQuery;
 pub(crate) use mounts::ending::MOUNT_WATCHER;
+pub(crate) use mounts::history::{HISTORY_MOUNTER, HistoryMounts};
 pub use mounts::in_place::uncovered;
 pub use mounts::mountpoint::{ALLOW_OTHERS, may_allow_other, our_mounts};
 pub(crate) use mounts::notes::MountNotes;
-pub(crate) use mounts::past::PastMounts;
+pub(crate) use mounts::past::{PastMounts, Shown};
 pub(crate) use mounts::wanted::WantedMounts;
 pub use sessions::{Download, Sessions};
 

@@ -67,6 +67,11 @@ impl Terminal {
         std::io::stdin().is_terminal() && std::io::stderr().is_terminal() && !self.json
     }
 
+    /// Whether stdout is a terminal, so that no script relies on the form of a list.
+    pub(crate) fn is_read_by_person(&self) -> bool {
+        self.relative
+    }
+
     /// Print that something was done.
     pub fn done(&self, text: &str) {
         if !self.quiet && !self.json {

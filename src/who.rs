@@ -43,10 +43,27 @@ pub(crate) fn client(actor: &api::Actor) -> Actors {
     Actor::Client(serde_json::to_string(actor).unwrap_or_default().into()).into()
 }
 
+/// The reverse of [`client`].
+fn as_client(actors: &Actors) -> Option<api::Actor> {
+    let [Actor::Client(json)] = actors.as_slice() else { return None };
+    serde_json::from_str(json).ok()
+}
+
 /// The limits of a client's token.
 pub(crate) fn limits(client: &Actors) -> Option<api::Permissions> {
-    let [Actor::Client(json)] = client.as_slice() else { return None };
-    serde_json::from_str::<api::Actor>(json).ok()?.limits
+    as_client(client)?.limits
+}
+
+/// The client of this thread, in a restore that has begun after a block. An undo finds its changes by that.
+pub(crate) fn restoring_after(block: u64) -> Actors {
+    let actor = as_client(&crate::acting::client()).unwrap_or_else(|| api::Actor::via("command"));
+    client(&api::Actor { restore: Some(block), ..actor })
+}
+
+/// What is recorded about actors if accounts are not: only that a restore has made the change.
+fn describe_anonymously(actors: &Actors) -> Vec<api::Actor> {
+    let restoring = as_client(actors).filter(|actor| actor.restore.is_some());
+    Vec::from_iter(restoring.map(|actor| api::Actor { restore: actor.restore, ..api::Actor::via(&actor.via) }))
 }
 
 /// Whether the client of this thread or task has the role `write`.
@@ -119,9 +136,11 @@ impl Attribution {
         rows: &[Row],
     ) -> Result<Vec<TxId>> {
         let mut described: HashMap<&Actors, Vec<api::Actor>> = HashMap::new();
-        for actors in by.iter().filter(|actors| !actors.is_empty() && self.is_on()) {
+        let describe = if self.is_on() { describe } else { describe_anonymously };
+        for actors in by {
             described.entry(actors).or_insert_with(|| describe(actors));
         }
+        described.retain(|_, found| !found.is_empty());
         let Some(time_us) = drafts.first().map(|draft| draft.time_us).filter(|_| !described.is_empty()) else {
             return self.ledger.submit_own(drafts, rows);
         };
@@ -163,7 +182,9 @@ impl Attribution {
         {
             return Ok(id);
         }
-        if let Some(uid) = by.iter().find(|actor| actor.program.is_some()).and_then(|actor| actor.uid) {
+        if let Some(uid) =
+            by.iter().find(|actor| actor.program.is_some() && actor.restore.is_none()).and_then(|actor| actor.uid)
+        {
             let count_row = [COUNT_ROW, &uid.to_be_bytes()].concat();
             let count = number(&count_row)?.map_or(0, u64::from_be_bytes);
             if count >= MAX_RECORDS {

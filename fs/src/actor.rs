@@ -84,6 +84,14 @@ impl Actors {
         }
     }
 
+    /// As [`Actors::current`], but nobody for a process, whose description costs system calls.
+    pub(crate) fn current_client() -> Self {
+        match ACTING.with_borrow(Subject::clone) {
+            Subject::Known(actors) => actors,
+            Subject::Process { .. } => Self::default(),
+        }
+    }
+
     /// Let this thread act for them.
     pub fn act(&self) -> Acting {
         Acting(ACTING.replace(Subject::Known(self.clone())))

@@ -393,6 +393,14 @@ impl AnyBucket {
         }
     }
 
+    /// Whether it is known that the puts since the last snapshot have all permissions of their files, because none has had an ACL.
+    ///
+    /// # Errors
+    /// The error of the sink.
+    pub fn is_free_of_acls(&self) -> FsResult<bool> {
+        self.inner().map_or(Ok(false), |bucket| bucket.recorder().is_free_of_acls())
+    }
+
     /// As [`AnyBucket::request_snapshot`], even if nothing has changed. Its manifest reuses no part of the last one, which may be lost.
     pub fn request_full_snapshot(&self) {
         if let Some(bucket) = self.inner() {

@@ -1,5 +1,6 @@
 //! Reads what a file has beside its content. Snapshots keep that, and copies get it from the bucket's home.
 
+mod access;
 mod giving;
 
 pub use giving::Applied;

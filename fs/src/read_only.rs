@@ -20,6 +20,9 @@ impl<T: ReadFs> ReadFs for ReadOnly<T> {
     fn lookup(&self, parent: Ino, name: &OsStr) -> FsResult<Attr> {
         self.0.lookup(parent, name)
     }
+    fn admit(&self, ino: Ino, who: Caller, wanted: u32) -> FsResult<()> {
+        self.0.admit(ino, who, wanted)
+    }
     fn known(&self, ino: Ino, parent: bool) -> FsResult<Attr> {
         self.0.known(ino, parent)
     }

@@ -142,6 +142,9 @@ impl CachePolicy {
     /// For a file system in which nothing changes.
     pub(crate) const IMMUTABLE: Self =
         Self { ttl: Duration::from_secs(24 * 60 * 60), exclusive: true, close_is_silent: true, immutable: true };
+    /// For a read-only file system that must be asked each time.
+    pub(crate) const NONE: Self =
+        Self { ttl: Duration::ZERO, exclusive: false, close_is_silent: true, immutable: false };
 }
 
 /// The kernel's side of a mount. Its caches must be invalidated after each change that does not come through the mount.
@@ -243,6 +246,11 @@ pub trait ReadFs: Send + Sync {
     fn getxattr(&self, ino: Ino, name: &OsStr) -> FsResult<Vec<u8>>;
     /// Names of the extended attributes, each followed by a NUL byte.
     fn listxattr(&self, ino: Ino) -> FsResult<Vec<u8>>;
+    /// Refuse a process that the kernel has let pass. `wanted` is 4 to read, and 1 to search. Only the requests that the kernel
+    /// has not cached are checked.
+    fn admit(&self, _ino: Ino, _who: Caller, _wanted: u32) -> FsResult<()> {
+        Ok(())
+    }
 }
 
 /// Operations that a writable bucket adds.

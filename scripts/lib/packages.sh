@@ -62,6 +62,7 @@ missing_for_test() {
     has setfacl || echo acl
     has mkfs.xfs || echo xfsprogs
     has mkfs.btrfs || echo btrfs-progs
+    has mkfs.exfat && has mount.exfat-fuse || echo exfatprogs exfat-fuse
     has chromium || echo chromium
     has findmnt || echo util-linux
     has mkfs.ext4 || echo e2fsprogs

@@ -16,6 +16,12 @@ pub(crate) struct RestoreQuery {
     pub(crate) exact: bool,
     /// Restore only the deleted files, each as it was last. With `at`, only those that were deleted since.
     pub(crate) deleted: bool,
+    /// With `deleted`: only the newest group. A file whose name is in use comes back beside the present one.
+    pub(crate) last: bool,
+    /// The same for the group with this id, of which 12 digits are enough.
+    pub(crate) group: Option<String>,
+    /// Revert what the first restore after this block has written, except the paths that have changed since.
+    pub(crate) undo: Option<u64>,
     /// Leave lock files and temporary files as they are.
     pub(crate) skip_temporary: bool,
     /// Restore the present file or folder from its name of that moment, even if another one had this path then.
@@ -30,6 +36,27 @@ pub(crate) struct RestoreQuery {
     pub(crate) plan_id: Option<String>,
     /// Only say what would happen.
     pub(crate) dry_run: bool,
+}
+
+impl RestoreQuery {
+    /// Refuse fields that exclude each other, and add those that others imply.
+    pub(crate) fn checked(self) -> Result<RestoreQuery, Error> {
+        let is_id =
+            |digits: &String| (12..=64).contains(&digits.len()) && digits.bytes().all(|it| it.is_ascii_hexdigit());
+        let problem = if self.deleted && self.by.is_some() {
+            "deleted excludes by"
+        } else if self.undo.is_some() && (self.deleted || self.by.is_some() || self.at.is_some()) {
+            "undo excludes at, by and deleted"
+        } else if !self.deleted && (self.last || self.group.is_some()) {
+            "last and group need deleted"
+        } else if !self.group.iter().all(is_id) {
+            "a group is named by 12 to 64 digits of its id"
+        } else {
+            let group = self.group.map(|digits| digits.to_ascii_lowercase());
+            return Ok(RestoreQuery { delete: self.delete || self.undo.is_some(), group, ..self });
+        };
+        Err(Error::new(Kind::Usage, problem))
+    }
 }
 
 /// The optional body of a restore of deleted files.
@@ -86,9 +113,12 @@ pub(crate) struct Restored {
     /// The number of pipes, sockets and devices that stay. No snapshot says that they were there then.
     #[serde(default)]
     pub(crate) special: u64,
-    /// The paths that stay because of `by`. Absent if there is none.
+    /// With `by` or `undo`: the paths that stay, because they have changed since. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) of_others: Vec<WirePath>,
+    /// The new paths of the deleted files whose names are in use. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) beside: Vec<WirePath>,
     /// With `by`: the account that has restored, which is the `by` of an undo.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) undo_by: Option<String>,
@@ -125,7 +155,7 @@ pub(crate) struct Restored {
     /// If the path was that of another file or folder then: where the present one was. Absent if not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) other_path: Option<WirePath>,
-    /// The block to restore, with `delete`, to undo this. Null if nothing was changed.
+    /// The block before the restore. As `undo`, it reverts this one; as `at` with `delete`, all changes since. Null if nothing was changed.
     pub(crate) undo: Option<u64>,
     /// The path to restore for that. It is a folder above the restored path, if that had to be made.
     pub(crate) undo_path: WirePath,
@@ -141,17 +171,13 @@ pub(crate) struct Restored {
 impl Restored {
     /// The command that undoes the changes, as a hint.
     pub(crate) fn undo_hint(&self) -> Option<String> {
-        let mut command = undo_command(&self.bucket, &self.undo_path.bytes(), self.undo?);
-        if let Some(account) = &self.undo_by {
-            command += &format!(" --by {}", pasted(account));
-        }
-
+        let command = undo_command(&self.bucket, &self.undo_path.bytes(), self.undo?);
         let aim = if self.not_undone == 0 { "to undo this" } else { "to go back to what was recorded before" };
         Some(format!("{aim}: {command}"))
     }
 }
 
-/// The command that makes a path what it was after a block, as a shell takes it.
+/// The command that undoes the restore of a path after a block, as a shell takes it.
 pub(crate) fn undo_command(bucket: &BucketName, path: &[u8], block: u64) -> String {
     let mut target = [bucket.as_str().as_bytes(), path].join(&b'/');
     target.truncate(target.len() - usize::from(path.is_empty()));
@@ -163,7 +189,7 @@ pub(crate) fn undo_command(bucket: &BucketName, path: &[u8], block: u64) -> Stri
             format!("$'{}'", bytes.escape_ascii())
         }
     };
-    format!("wizefs restore {target} --at {block} --delete")
+    format!("wizefs restore {target} --undo {block}")
 }
 
 /// What a restore is about to do.
@@ -218,6 +244,8 @@ pub(crate) enum TreeLine {
         /// The permission bits of the first entry that the folders above it have made useless.
         #[serde(default)]
         blocked: u32,
+        #[serde(default)]
+        decrypted: bool,
     },
     /// A folder comes before its entries.
     Entry(TreeEntry),

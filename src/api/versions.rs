@@ -223,6 +223,9 @@ pub(crate) struct Moment {
     /// Whether this is a snapshot before the time that was asked for, because files were being written then, or a busy file got no version.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_earlier: bool,
+    /// The saves that were finished at the time that was asked for, and that this tree lacks. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) lacks: Option<LackedSaves>,
     /// Whether `time` means this moment only with its fraction of a second. Absent if not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) needs_fraction: bool,
@@ -232,6 +235,25 @@ pub(crate) struct Moment {
     /// The time that voters have signed for the block of the last change, if the author's time differs by more than an hour.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) block_time: Option<String>,
+}
+
+/// The files whose last saves a folder lacks.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct LackedSaves {
+    /// Their number.
+    pub(crate) count: u64,
+    /// The first thousand.
+    pub(crate) paths: Vec<WirePath>,
+    /// A WHEN that has these saves.
+    pub(crate) at: String,
+}
+
+impl std::fmt::Display for LackedSaves {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let names: Vec<String> = self.paths.iter().map(|path| path.text().to_owned()).collect();
+        let (names, at) = (crate::error::listed_among(&names, self.count), self.at.get(..12).unwrap_or(&self.at));
+        write!(f, "this tree lacks saves that were finished by then, which --at {at} has: {names}")
+    }
 }
 
 /// A place in a history at which the clock went back.
@@ -302,6 +324,30 @@ pub(crate) struct PastEntry {
     /// In such a list: whether the trash has it. Absent if not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) in_trash: bool,
+    /// In a recursive one: whether it was deleted outside wizefs, so that the time is unknown. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) missing: bool,
+    /// In a recursive one: whether another file has had its path since. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) name_in_use: bool,
+    /// In a recursive one: the `id` of its group.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) group: Option<String>,
+}
+
+/// The files that one program of one account has deleted without a pause.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct Deletion {
+    /// What `restore` takes as `group`.
+    pub(crate) id: String,
+    /// When the last one was deleted. Null for the files that were deleted outside wizefs.
+    pub(crate) time: Option<String>,
+    /// Who has deleted them, if that is recorded.
+    pub(crate) by: Vec<super::Actor>,
+    /// Their number.
+    pub(crate) files: u64,
+    /// The paths of the first few, as text.
+    pub(crate) names: Vec<String>,
 }
 
 /// `wizefs list --at`.
@@ -316,6 +362,9 @@ pub(crate) struct PastEntries {
     /// In a recursive list of deleted files: the number of lock files and temporary files, which are left out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) temporary: Option<u64>,
+    /// On the first page of such a list: at most `n` groups, the newest first. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) groups: Vec<Deletion>,
     /// The moment.
     pub(crate) moment: Moment,
 }
@@ -400,6 +449,9 @@ pub(crate) struct PastMountList {
     pub(crate) v: u32,
     /// The mounts, oldest moment first.
     pub(crate) mounts: Vec<PastMount>,
+    /// Where the history is mounted. Absent if it is not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) history: Option<String>,
 }
 
 /// `wizefs mount`.

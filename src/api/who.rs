@@ -57,6 +57,9 @@ pub(crate) struct Actor {
     /// The machine that has passed the request on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) node: Option<String>,
+    /// If the change is a step of a restore: the block after which that began.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) restore: Option<u64>,
     /// The limits of its token. They are not recorded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(ignore)]

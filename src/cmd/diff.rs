@@ -41,8 +41,9 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     let out = context.out;
     let mut count = 0;
     context.with_node(|client| {
-        let from = moment::find_since(&out, client, &bucket, &from)?;
-        let to = moment::find(&out, client, &bucket, &to)?;
+        let question = moment::Question::about(&bucket, &path);
+        let from = moment::find(&out, client, question.since(true), &from)?;
+        let to = moment::find(&out, client, question, &to)?;
         let [first, last] =
             [&from, &to].map(|moment| format!("block {} ({})", moment.block, moment::local_time(moment)));
         out.caption(&format!("from {first} to {last}"));

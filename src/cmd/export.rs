@@ -94,8 +94,8 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         let at = args.at.as_deref().filter(|when| !matches!(When::parse(when), Ok(When::Now)));
         let at = match at {
             Some(typed) => {
-                let found = moment::choose(out, client, &bucket, typed)?;
-                format!("&at={}", moment::query_of_folder(&When::parse(typed)?, &found))
+                moment::choose(out, client, moment::Question::ahead_of(&bucket, &path), typed)?;
+                format!("&at={}", moment::query_of(&When::parse(typed)?))
             }
             None => String::new(),
         };

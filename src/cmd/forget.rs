@@ -128,10 +128,11 @@ fn forget_contents(context: &Context, args: &Args, typed: &OsStr) -> Result<()> 
     let out = &context.out;
     let Target { bucket, path, .. } = super::real_path::target(context, typed)?;
     let shown = typed.to_string_lossy();
-    let before = args
-        .before
-        .as_deref()
-        .map(|when| context.with_node(|client| super::moment::choose(out, client, &bucket, when)));
+    let before = args.before.as_deref().map(|when| {
+        context.with_node(|client| {
+            super::moment::choose(out, client, super::moment::Question::about(&bucket, &path), when)
+        })
+    });
     let before = before.transpose()?;
     let until = before.as_ref().map_or_else(String::new, |moment| format!("&before={}", super::moment::query(moment)));
     let force = if args.force { "&force=true" } else { "" };

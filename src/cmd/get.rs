@@ -71,7 +71,10 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     // A progress bar would be drawn between the lines of the file.
     talk.quiet |= to_stdout && std::io::stdout().is_terminal();
     let download = |client: &Client, write: &mut dyn FnMut(&[u8]) -> Result<()>| {
-        let moment = when.as_ref().map(|when| moment::find(&talk, client, &bucket, when)).transpose()?;
+        let moment = when
+            .as_ref()
+            .map(|when| moment::find(&talk, client, moment::Question::about(&bucket, &path), when))
+            .transpose()?;
         let at = moment.as_ref().map_or_else(String::new, |moment| format!("&at={}", moment::query(moment)));
         let progress = Progress::start(&talk, format!("fetching {bucket}/{path}"), Measure::Bytes, None);
         fetch(client, &format!("/v1/buckets/{origin}/files/{file}?check_first=true{at}"), &progress, write)

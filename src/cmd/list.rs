@@ -2,14 +2,18 @@
 
 use super::status::{bucket_table, last_findings};
 use super::{Context, complete, missing_root, moment};
-use crate::api::{self, Buckets, BucketsReply, Entries, Entry, EntryState, PastEntries, PastEntry};
+use crate::api::{self, Actor, Buckets, BucketsReply, Deletion, Entries, Entry, EntryState, PastEntries, PastEntry};
 use crate::client::{segment, segments};
 use crate::error::Result;
-use crate::name::{BucketName, pasted};
+use crate::name::{Target, escape, pasted};
 use crate::terminal::{Table, Terminal, count, short, size};
 use crate::when::When;
 use clap_complete::engine::ArgValueCompleter;
+use std::collections::HashMap;
 use std::ffi::OsString;
+
+/// A terminal shows this many files of each group of deleted ones.
+const MOST_OF_A_GROUP: usize = 10;
 
 /// List the buckets, or the files of one.
 #[derive(Debug, clap::Args)]
@@ -80,7 +84,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let bucket = segment(target.bucket.as_str().as_bytes());
     let uri = format!("/v1/buckets/{bucket}/entries/{}", segments(target.path.as_bytes()));
     if args.at.is_some() || args.deleted {
-        return list_past(context, args, &target.bucket, &uri);
+        return list_past(context, args, &target, &uri);
     }
     let found: Entries = context.with_node(|client| client.get(&uri))?;
     if context.out.json {
@@ -95,11 +99,12 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
 }
 
 /// Print a folder as it was, or what was deleted from it.
-fn list_past(context: &Context, args: &Args, bucket: &BucketName, uri: &str) -> Result<()> {
-    let out = &context.out;
+fn list_past(context: &Context, args: &Args, target: &Target, uri: &str) -> Result<()> {
+    let (out, bucket) = (&context.out, &target.bucket);
     let when = args.at.as_deref().map_or(Ok(When::Now), When::parse)?;
     let found: PastEntries = context.with_node(|client| {
-        let moment = moment::find(out, client, bucket, &when)?;
+        let ask = if args.deleted { moment::Question::ahead_of } else { moment::Question::about };
+        let moment = moment::find(out, client, ask(bucket, &target.path), &when)?;
         let query = if args.deleted {
             format!("deleted=true&recursive={}", args.recursive || !out.json)
         } else {
@@ -116,22 +121,73 @@ fn list_past(context: &Context, args: &Args, bucket: &BucketName, uri: &str) -> 
         true => format!("deleted from {bucket} until block {}", found.moment.block),
         false => format!("{bucket} as it was {}", moment::describe(&found.moment)),
     });
-    let notes = |one: &PastEntry| {
-        let how = if one.in_trash { "moved to the trash" } else { "deleted" };
-        let deleted = one.deleted.as_ref().map(|time| format!(" ({how} {})", out.time(time))).unwrap_or_default();
-        let open = if one.was_open { " (was being written)" } else { "" };
-        format!("{deleted}{open}{}", if one.kept { "" } else { " (not kept)" })
-    };
-    table(out, found.entries.iter().map(|one| (&one.entry, notes(one))))?;
+    let is_grouped = out.is_read_by_person() && !found.groups.is_empty();
+    if is_grouped {
+        print_groups(out, &found)?;
+    } else {
+        let notes = |one: &PastEntry| {
+            let how = if one.in_trash { "moved to the trash" } else { "deleted" };
+            match &one.deleted {
+                Some(time) => format!(" ({how} {}){}", out.time(time), remarks(one)),
+                None if one.missing => format!(" (deleted outside wizefs){}", remarks(one)),
+                None => remarks(one),
+            }
+        };
+        table(out, found.entries.iter().map(|one| (&one.entry, notes(one))))?;
+    }
 
     let shown = pasted(args.target.as_deref().unwrap_or_default());
     if let Some(temporary @ 1..) = found.temporary {
         out.hint(&format!("without {}; wizefs log {shown} has them", count(temporary, "temporary file")));
     }
-    if args.deleted && !found.entries.is_empty() {
-        out.hint(&format!("to restore all of them: wizefs restore {shown} --deleted"));
+    if is_grouped && found.groups.iter().any(|group| group.files > MOST_OF_A_GROUP as u64) {
+        out.hint(&format!("to see all files: wizefs list {shown} --deleted | less"));
+    }
+    if is_grouped {
+        out.hint(&format!("to restore the first group: wizefs restore {shown} --deleted --last; another: --group ID"));
+    } else if args.deleted && !found.entries.is_empty() {
+        out.hint(&format!(
+            "to restore what was deleted last: wizefs restore {shown} --deleted --last; without --last, all"
+        ));
     }
     Ok(())
+}
+
+fn remarks(one: &PastEntry) -> String {
+    let all =
+        [(one.was_open, " (was being written)"), (!one.kept, " (not kept)"), (one.name_in_use, " (name in use again)")];
+    all.into_iter().filter_map(|(applies, remark)| applies.then_some(remark)).collect()
+}
+
+fn print_groups(out: &Terminal, found: &PastEntries) -> Result<()> {
+    let mut files: HashMap<Option<&String>, Vec<&PastEntry>> = HashMap::new();
+    for file in &found.entries {
+        files.entry(file.group.as_ref()).or_default().push(file);
+    }
+    found
+        .groups
+        .iter()
+        .try_for_each(|group| print_group(out, group, &files.remove(&Some(&group.id)).unwrap_or_default()))
+}
+
+fn print_group(out: &Terminal, group: &Deletion, files: &[&PastEntry]) -> Result<()> {
+    let by = if group.by.is_empty() { String::new() } else { format!(" by {}", Actor::list(&group.by)) };
+    let when = group.time.as_ref().map_or_else(|| "outside wizefs".to_owned(), |time| out.time(time));
+    out.line(&escape(&format!("{}  {}, {when}{by}", short(&group.id), count(group.files, "file"))))?;
+
+    for file in files.iter().take(MOST_OF_A_GROUP) {
+        let trash = if file.in_trash { " (in the trash)" } else { "" };
+        out.line(&escape(&format!(
+            "    {}  {}{trash}{}",
+            file.entry.path.text(),
+            size(file.entry.size),
+            remarks(file)
+        )))?;
+    }
+    match files.len().saturating_sub(MOST_OF_A_GROUP) {
+        0 => Ok(()),
+        more => out.line(&format!("    and {more} more")),
+    }
 }
 
 /// Each entry has the notes that follow its path.

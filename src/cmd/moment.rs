@@ -7,25 +7,48 @@ use crate::name::BucketName;
 use crate::terminal::{Measure, Progress, Terminal};
 use crate::when::When;
 use axum::http::Method;
+use wizefs_fs::BucketPath;
 
 /// The help for WHEN.
 pub(super) const HELP: &str = "\
 WHEN is a block (812), a transaction from wizefs versions, a time (2026-03-31 14:05, yesterday 2pm, monday), a span back \
 from now (90s, 15m, 2h, 3d, 1w), or now. A month, date, minute or second means its end.";
 
+/// What a command asks the node for.
+#[derive(Clone, Copy)]
+pub(super) struct Question<'a> {
+    bucket: &'a BucketName,
+    /// The node waits only for the saves at or below it.
+    path: Option<&'a BucketPath>,
+    is_since: bool,
+}
+
+impl<'a> Question<'a> {
+    /// The answer pins the moment for the next request. Only that of a whole bucket needs a snapshot.
+    pub(super) fn about(bucket: &'a BucketName, path: &'a BucketPath) -> Question<'a> {
+        Question { bucket, path: Some(path).filter(|path| !path.is_root()), is_since: false }
+    }
+
+    /// The next request has the WHEN again, and takes a snapshot if it needs one.
+    pub(super) fn ahead_of(bucket: &'a BucketName, path: &'a BucketPath) -> Question<'a> {
+        Question { bucket, path: Some(path), is_since: false }
+    }
+
+    /// Whether a time before the bucket means its creation.
+    pub(super) fn since(self, is_since: bool) -> Question<'a> {
+        Question { is_since, ..self }
+    }
+}
+
 /// Find the moment, with progress while the node indexes the history. Further requests use [`query`] of it. This comes before each
 /// of them, because an older node would ignore the moment and answer with the present.
-pub(super) fn find(out: &Terminal, client: &Client, bucket: &BucketName, when: &When) -> Result<Moment> {
-    ask(out, client, bucket, &format!("at={}", segment(when.to_string().as_bytes())))
-}
-
-/// As [`find`], but a time before the bucket means its creation.
-pub(super) fn find_since(out: &Terminal, client: &Client, bucket: &BucketName, when: &When) -> Result<Moment> {
-    ask(out, client, bucket, &format!("at={}&since=true", segment(when.to_string().as_bytes())))
-}
-
-fn ask(out: &Terminal, client: &Client, bucket: &BucketName, query: &str) -> Result<Moment> {
-    let uri = format!("/v1/buckets/{bucket}/moment?{query}");
+pub(super) fn find(out: &Terminal, client: &Client, question: Question<'_>, when: &When) -> Result<Moment> {
+    let Question { bucket, path, is_since } = question;
+    let mut uri = format!("/v1/buckets/{bucket}/moment?at={}&since={is_since}", query_of(when));
+    // A query has only text.
+    if let Some(path) = path.filter(|path| str::from_utf8(path.as_bytes()).is_ok()) {
+        uri += &format!("&path={}", segment(path.as_bytes()));
+    }
     let bar = Progress::start(out, format!("reading the history of {bucket}"), Measure::Transactions, None);
     let mut found: Option<Moment> = None;
     client.lines(Method::GET, &uri, None::<&()>, |line, _| {
@@ -53,10 +76,10 @@ fn ask(out: &Terminal, client: &Client, bucket: &BucketName, query: &str) -> Res
 }
 
 /// As [`find`] for a WHEN as it was typed, and say which moment that is.
-pub(super) fn choose(out: &Terminal, client: &Client, bucket: &BucketName, typed: &str) -> Result<Moment> {
+pub(super) fn choose(out: &Terminal, client: &Client, question: Question<'_>, typed: &str) -> Result<Moment> {
     let when = When::parse(typed)?;
     let means = if matches!(when, When::Block(_)) { "means the moment" } else { "is" };
-    find(out, client, bucket, &when).inspect(|moment| out.caption(&format!("{typed} {means} {}", describe(moment))))
+    find(out, client, question, &when).inspect(|moment| out.caption(&format!("{typed} {means} {}", describe(moment))))
 }
 
 /// The moment as the value of a query.
@@ -64,13 +87,9 @@ pub(super) fn query(moment: &Moment) -> String {
     segment(moment.at.as_bytes())
 }
 
-/// As [`query`], for a request that may be about a folder. The node decides whether a time means an earlier snapshot.
-pub(super) fn query_of_folder(when: &When, moment: &Moment) -> String {
-    match when {
-        When::Time(_) | When::Now if !moment.has_existed => segment(moment.time.as_bytes()),
-        When::Time(_) => segment(when.to_string().as_bytes()),
-        _ => query(moment),
-    }
+/// A WHEN as the value of a query. A span has become a time, so it means the same in each request.
+pub(super) fn query_of(when: &When) -> String {
+    segment(when.to_string().as_bytes())
 }
 
 /// Say that a folder is that of an earlier snapshot, or that it may never have existed.
@@ -83,6 +102,10 @@ pub(super) fn warn_if_mixed(out: &Terminal, moment: &Moment) {
             "this is not a snapshot, so files that were open may be inconsistent{}",
             instead.unwrap_or_default()
         ));
+    }
+
+    if let Some(lacks) = &moment.lacks {
+        out.alert(&lacks.to_string());
     }
 }
 

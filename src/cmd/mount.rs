@@ -26,6 +26,7 @@ use clap_complete::engine::ArgValueCompleter;
 use rustix::process::{Pid, Signal, kill_process};
 use std::path::PathBuf;
 use std::time::Instant;
+use wizefs_fs::BucketPath;
 
 /// Mount a bucket as an ordinary folder.
 #[derive(Debug, clap::Args)]
@@ -38,7 +39,8 @@ Examples:
   wizefs mount work --in-place            an adopted folder over itself: programs keep using its path
   wizefs mount work --at-start            now, and again whenever the node starts
   wizefs mount docs --fg                  stay in the foreground; Ctrl-C unmounts
-  wizefs mount docs --at 2026-03-31       as it was then, read-only, at ROOT/mnt/docs@BLOCK", moment::HELP))]
+  wizefs mount docs --at 2026-03-31       as it was then, read-only, at ROOT/mnt/docs@BLOCK
+  wizefs mount docs --history ~/old       its snapshots, as read-only folders by date", moment::HELP))]
 pub struct Args {
     /// The bucket
     #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
@@ -55,6 +57,9 @@ pub struct Args {
     /// Mount the bucket as it was at WHEN, read-only and beside the present
     #[arg(long, value_name = "WHEN", conflicts_with_all = ["in_place", "at_start", "fg"])]
     at: Option<String>,
+    /// Mount its snapshots in this empty folder, as read-only folders by date
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["mountpoint", "at", "in_place", "fg", "new_backing", "wanted_by"])]
+    history: Option<PathBuf>,
     /// Use the folder that is now at the path of the adopted one, as after replacing its disk
     #[arg(long, conflicts_with = "at")]
     new_backing: bool,
@@ -104,14 +109,14 @@ impl Args {
 /// # Errors
 /// As `Node::mount` and `server::run`; [`Kind::Background`] if the node dies without a message.
 pub fn run(context: &Context, args: &Args) -> Result<u8> {
-    let bucket = match args.at {
-        Some(_) => super::real_path::bucket(context, &args.origin)?,
-        None => BucketName::new(&args.origin)?,
+    let bucket = match args.at.is_some() || args.history.is_some() {
+        true => super::real_path::bucket(context, &args.origin)?,
+        false => BucketName::new(&args.origin)?,
     };
     let when = args.at.as_deref().map(When::parse).transpose()?;
     let passphrase = passphrase(context, args, &bucket)?;
     let request = MountRequest {
-        mountpoint: args.mountpoint.as_deref().map(super::absolute).transpose()?,
+        mountpoint: args.mountpoint.as_deref().or(args.history.as_deref()).map(super::absolute).transpose()?,
         in_place: args.in_place,
         read_only: args.read_only,
         durability: args.durability,
@@ -127,10 +132,13 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
     if args.new_backing {
         let uri = format!("/v1/buckets/{}/backing", first.bucket);
         context.with_lasting_node(&args.listen, |client| client.call::<Checked>(Method::POST, &uri, None::<&()>))?;
-        context.out.warn("check the owner and permissions of its top folder: an empty one is closed to other users");
+        context.out.warn(
+            "check the permissions of its top folder: an empty one gets those of the last snapshot, or is closed",
+        );
     }
     match (when, args.wanted_by) {
         (Some(when), _) => mount_past(context, args, first, when)?,
+        _ if args.history.is_some() => mount_history(context, args, &first)?,
         _ if args.at_start => mount_at_start(context, args, &first)?,
         _ if args.fg => return foreground::run(context, args, first),
         (None, Some(by)) => system::run(context, args, by, first)?,
@@ -145,13 +153,33 @@ fn mount_past(context: &Context, args: &Args, first: FirstMount, when: When) -> 
     let reply = match context.running_node(&config)? {
         Some(client) => {
             args.listen.agree(|| client.get("/v1/status"))?;
-            let moment = moment::find(&context.out, &client, &first.bucket, &when)?;
-            let uri = format!("/v1/buckets/{}/mounts?at={}", first.bucket, moment::query_of_folder(&when, &moment));
+            moment::find(&context.out, &client, moment::Question::ahead_of(&first.bucket, &BucketPath::ROOT), &when)?;
+            let uri = format!("/v1/buckets/{}/mounts?at={}", first.bucket, moment::query_of(&when));
             client.call(Method::POST, &uri, Some(&first.request))?
         }
         None => become_node(context, &config, first, Some(when))?,
     };
     print_result(context, &reply, args.notifypid)
+}
+
+fn mount_history(context: &Context, args: &Args, first: &FirstMount) -> Result<()> {
+    let (out, bucket) = (&context.out, &first.bucket);
+    // A mistyped name must not start a node.
+    context.with_node(|client| client.get::<Checked>(&format!("/v1/buckets/{bucket}/check")))?;
+    let reply: MountReply = context.with_lasting_node(&args.listen, |client| {
+        args.listen.agree(|| client.get("/v1/status"))?;
+        moment::find(out, client, moment::Question::ahead_of(bucket, &BucketPath::ROOT), &When::Now)?;
+        let uri = format!("/v1/buckets/{bucket}/history?at_start={}", args.at_start);
+        client.call(Method::POST, &uri, Some(&first.request))
+    })?;
+
+    let Mounted { mountpoint, pid, .. } = &reply.mounted;
+    out.done(&format!("the history of {bucket} is mounted at {} (read-only, pid {pid})", mountpoint.display()));
+    if args.at_start {
+        out.done("it is mounted again whenever the node starts");
+    }
+    out.hint(&format!("wizefs unmount {bucket}@history"));
+    if out.json { out.document(&reply) } else { Ok(()) }
 }
 
 /// Mount through a node that stays, and let it remember the mount.

@@ -118,7 +118,9 @@ fn prove(context: &Context, args: &Args, target: &Target, when: Option<&When>, c
     }
     let bucket = segment(target.bucket.as_str().as_bytes());
     let path = segments(target.path.as_bytes());
-    let moment = when.map(|when| moment::find(&context.out, client, &target.bucket, when)).transpose()?;
+    let moment = when
+        .map(|when| moment::find(&context.out, client, moment::Question::about(&target.bucket, &target.path), when))
+        .transpose()?;
     let at = moment.map_or_else(String::new, |moment| format!("&at={}", moment::query(&moment)));
     let query = format!("state={}&open={}&first={}{at}", args.state, args.open, args.first);
     let mut dated: DatedProof = client.get(&format!("/v1/buckets/{bucket}/proof/{path}?{query}"))?;

@@ -31,6 +31,7 @@ file is being written (13), or if it would replace bytes that are not kept (11).
 Examples:
   wizefs restore docs/report.txt          the content before the present one
   wizefs restore ./report.txt --at 'yesterday 14:00'
+  wizefs restore docs --deleted --last    what was deleted last
   wizefs restore docs/2026 --deleted      all files that were deleted from it
   wizefs restore docs --at 1h --delete    undo the last hour
   wizefs restore docs --at 3d --to old    write the files of three days ago into the folder old", moment::HELP))]
@@ -56,6 +57,15 @@ pub struct Args {
     /// Restore only the deleted files, each as it was last; with --at, those that were deleted since
     #[arg(long, conflicts_with_all = ["to", "delete", "by", "exact"])]
     deleted: bool,
+    /// With --deleted: only the newest group of wizefs list --deleted; a file whose name is in use comes back beside the present one
+    #[arg(long, requires = "deleted")]
+    last: bool,
+    /// As --last, for the group with this id
+    #[arg(long, value_name = "ID", requires = "deleted", conflicts_with = "last")]
+    group: Option<String>,
+    /// Revert what the restore after this block has written, except the paths that have changed since
+    #[arg(long, value_name = "BLOCK", conflicts_with_all = ["at", "to", "delete", "deleted"])]
+    undo: Option<u64>,
     /// Replace bytes that are not kept, and skip what cannot be brought back
     #[arg(long)]
     force: bool,
@@ -76,6 +86,8 @@ struct Request<'a> {
     target: Target,
     /// The moment, as the value of a query.
     at: Option<String>,
+    /// Whether `at` is the moment that the node has chosen before.
+    is_pinned: bool,
     /// The id of the plan to which the user has agreed.
     plan_id: Option<String>,
 }
@@ -87,20 +99,27 @@ impl Request<'_> {
 
     fn uri_with(&self, name: &str, dry_run: bool, force: bool) -> String {
         let Target { bucket, path, .. } = &self.target;
-        let at = self.at.as_ref().map(|at| format!("&at={at}")).unwrap_or_default();
-        let delete = if self.args.delete { "&delete=true" } else { "" };
-        let deleted = if self.args.deleted { "&deleted=true" } else { "" };
-        let exact = if self.args.exact { "&exact=true" } else { "" };
-        let links = if name == "tree" { "&links=true" } else { "" };
-        let plan_id = self.plan_id.as_ref().map(|id| format!("&plan_id={id}")).unwrap_or_default();
-        let by = match &self.args.by {
-            Some(account) => format!("&by={}", utf8_percent_encode(account.trim(), NON_ALPHANUMERIC)),
-            None => String::new(),
-        };
-        format!(
-            "{}?force={force}&dry_run={dry_run}{delete}{deleted}{exact}{links}{at}{by}{plan_id}",
-            route(bucket, name, path)
-        )
+        let Args { delete, deleted, exact, last, .. } = *self.args;
+        let mut uri = format!("{}?force={force}&dry_run={dry_run}", route(bucket, name, path));
+
+        // An older node refuses fields that it does not know.
+        let flags = [("delete", delete), ("deleted", deleted), ("exact", exact || self.is_pinned), ("last", last)];
+        for (field, _) in flags.into_iter().chain([("links", name == "tree")]).filter(|(_, is_set)| *is_set) {
+            uri += &format!("&{field}=true");
+        }
+
+        let encoded = |text: &String| utf8_percent_encode(text.trim(), NON_ALPHANUMERIC).to_string();
+        let values = [
+            ("at", self.at.clone()),
+            ("by", self.args.by.as_ref().map(encoded)),
+            ("group", self.args.group.as_ref().map(encoded)),
+            ("undo", self.args.undo.map(|block| block.to_string())),
+            ("plan_id", self.plan_id.clone()),
+        ];
+        for (field, value) in values {
+            uri.extend(value.map(|value| format!("&{field}={value}")));
+        }
+        uri
     }
 
     /// `ORIGIN[/PATH]`.
@@ -109,19 +128,22 @@ impl Request<'_> {
         if path.is_root() { bucket.to_string() } else { format!("{bucket}/{path}") }
     }
 
-    /// Find the moment once, because a span would mean another one in each request.
+    fn question(&self) -> moment::Question<'_> {
+        moment::Question::ahead_of(&self.target.bucket, &self.target.path).since(self.args.deleted)
+    }
+
+    /// Let the node index the history, and refuse a WHEN that means no moment.
     fn find_moment(&mut self, out: &Terminal, client: &Client, when: Option<&When>) -> Result<()> {
         if self.at.is_none() {
-            let find = if self.args.deleted { moment::find_since } else { moment::find };
-            let found = find(out, client, &self.target.bucket, when.unwrap_or(&When::Now))?;
-            self.at = when.map(|when| moment::query_of_folder(when, &found));
+            moment::find(out, client, self.question(), when.unwrap_or(&When::Now))?;
+            self.at = when.map(moment::query_of);
         }
         Ok(())
     }
 
     /// Let the node restore in the bucket.
     fn send(&self, out: &Terminal, client: &Client, dry_run: bool) -> Result<Restored> {
-        let before = (!dry_run).then(|| moment::find(out, client, &self.target.bucket, &When::Now)).transpose()?;
+        let before = (!dry_run).then(|| moment::find(out, client, self.question(), &When::Now)).transpose()?;
         let mut progress = Progress::start(out, format!("comparing {}", self.shown()), Measure::Bytes, None);
         let (mut result, mut undo, mut began) = (None, None, None::<Instant>);
         let sent = client.lines(Method::POST, &self.uri("restore", dry_run), None::<&()>, |line: RestoreLine, _| {
@@ -161,7 +183,7 @@ impl Request<'_> {
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let (out, target) = (&context.out, super::real_path::target(context, &args.target)?);
     let when = args.at.as_deref().map(When::parse).transpose()?;
-    let mut request = Request { args, target, at: None, plan_id: None };
+    let mut request = Request { args, target, at: None, is_pinned: false, plan_id: None };
     if args.to.is_none() && !args.yes && !args.dry_run && out.is_interactive() {
         let planned = context.with_node(|client| {
             request.find_moment(out, client, when.as_ref())?;
@@ -169,8 +191,9 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
         })?;
         confirm(out, args, &planned)?;
         // The files may have changed while the user was reading.
-        if !args.deleted && (args.at.is_some() || !planned.is_folder) {
+        if !args.deleted && args.undo.is_none() && (args.at.is_some() || !planned.is_folder) {
             request.at = Some(moment::query(&planned.moment));
+            request.is_pinned = true;
         }
         request.plan_id = planned.plan_id;
     }
@@ -199,7 +222,7 @@ pub(super) fn to_folder(
         force,
         ..Args::default()
     };
-    let mut request = Request { args: &args, target, at: None, plan_id: None };
+    let mut request = Request { args: &args, target, at: None, is_pinned: false, plan_id: None };
     request.find_moment(out, client, when)?;
     report(out, &request, &download::into_folder(out, client, &request, &folder)?)
 }
@@ -224,6 +247,9 @@ fn intention(args: &Args, planned: &Restored) -> String {
     parts.extend((planned.folders > 0).then(|| format!("change {}", count(planned.folders, "folder"))));
     if args.deleted {
         return format!("{}, each as it was last", parts.join(" and "));
+    }
+    if let Some(block) = args.undo {
+        return format!("{}, as before the restore after block {block}", parts.join(" and "));
     }
     format!("{}, as {}", parts.join(" and "), moment::describe(&planned.moment))
 }
@@ -288,7 +314,11 @@ fn warn_of_limits(out: &Terminal, args: &Args, result: &Restored) {
         out.warn(&format!("later changes of owners or permissions are {effect}: {}", named(&result.other_access)));
     }
     if !result.of_others.is_empty() {
-        out.warn(&format!("not restored, because other accounts have saved them since: {}", named(&result.of_others)));
+        let why = if args.undo.is_some() { "they have changed" } else { "other accounts have saved them" };
+        out.warn(&format!("not restored, because {why} since: {}", named(&result.of_others)));
+    }
+    if !result.beside.is_empty() {
+        out.warn(&format!("under a new name, because the old one is in use: {}", named(&result.beside)));
     }
     if result.lost > 0 {
         let files = count(result.lost, "file");
@@ -323,6 +353,7 @@ fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Res
         && result.inexact.is_empty()
         && result.journals.is_empty()
         && !lacks_metadata(result)
+        && result.moment.lacks.is_none()
         && (result.moment.has_existed || !result.is_folder);
     let text = match &request.args.to {
         Some(folder) => format!("{what} {moment}: {done} to {}", folder.display()),
@@ -330,6 +361,7 @@ fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Res
             format!("{what} has no such deleted files")
         }
         None if request.args.deleted => format!("{what}: {done}, each as it was last"),
+        None if request.args.undo.is_some() => format!("{what}: {done}, as before that restore"),
         None if request.args.by.is_some() => {
             format!("{what}: {done}, as before the changes of {}", request.args.by.as_deref().unwrap_or_default())
         }

@@ -18,10 +18,11 @@ If programs use the folder, the command fails with exit code 13 and names them.
 Examples:
   wizefs unmount docs
   wizefs unmount docs@815                 a mount of the past
+  wizefs unmount docs@history             the folders of its snapshots
   wizefs unmount docs --lazy              detach it now; it ends when its last program ends
   wizefs unmount docs --not-at-start      and do not mount it when the node starts")]
 pub struct Args {
-    /// The bucket, or ORIGIN@BLOCK for a mount of its past
+    /// The bucket, or ORIGIN@BLOCK or ORIGIN@history for a mount of its past
     #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
     origin: String,
     /// Detach it even if programs use it; it ends when the last of them ends
@@ -50,12 +51,13 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let (settings, unmounted, past) = context.with_node(|client| {
         let settings: Settings = client.get("/v1/settings")?;
         // An older node has no mounts of the past.
-        let past =
-            client.get(&format!("/v1/buckets/{name}/mounts")).map_or(Vec::new(), |list: PastMountList| list.mounts);
+        let list: Option<PastMountList> = client.get(&format!("/v1/buckets/{name}/mounts")).ok();
+        let (past, history) = list.map(|list| (list.mounts, list.history)).unwrap_or_default();
         let unmounted = unmount(client, &name, &format!("lazy={}&not_at_start={}", args.lazy, args.not_at_start));
-        let unmounted = unmounted.map_err(|error| match past.first() {
-            Some(mount) if error.kind == Kind::NotMounted => {
-                error.hint(format!("only its past is mounted: wizefs unmount {name}@{}", mount.block))
+        let other = past.first().map(|mount| mount.block.to_string()).or(history.map(|_| "history".to_owned()));
+        let unmounted = unmounted.map_err(|error| match other {
+            Some(other) if error.kind == Kind::NotMounted => {
+                error.hint(format!("only its past is mounted: wizefs unmount {name}@{other}"))
             }
             _ => error,
         })?;
@@ -108,16 +110,25 @@ fn unmount_for_unit(context: &Context, args: &Args, name: &BucketName) -> Result
     }
 }
 
-/// Unmount `ORIGIN@BLOCK`.
+/// Unmount `ORIGIN@BLOCK` or `ORIGIN@history`.
 fn unmount_past(context: &Context, args: &Args, bucket: &BucketName, block: &str) -> Result<()> {
-    let Ok(block) = block.parse::<u64>() else {
-        let error = Error::new(Kind::Usage, "a mount of the past is named ORIGIN@BLOCK, with the number of its block");
-        return Err(error.hint(format!("wizefs bucket versions {bucket} shows the mounts")));
+    let uri = match block.parse::<u64>() {
+        Ok(block) => format!("/v1/buckets/{bucket}/mounts/{block}?lazy={}", args.lazy),
+        Err(_) if block == "history" => {
+            format!("/v1/buckets/{bucket}/history?lazy={}&not_at_start={}", args.lazy, args.not_at_start)
+        }
+        Err(_) => {
+            let error =
+                Error::new(Kind::Usage, "a mount of the past is named ORIGIN@BLOCK, with the number of its block");
+            return Err(error.hint(format!("wizefs bucket versions {bucket} shows the mounts")));
+        }
     };
-    let uri = format!("/v1/buckets/{bucket}/mounts/{block}?lazy={}", args.lazy);
     let unmounted = context.with_node(|client| request(client, Method::DELETE, &uri))?;
     let how = if unmounted.detached { "detached" } else { "unmounted" };
-    context.out.done(&format!("{bucket}@{block} is {how} from {}", unmounted.mountpoint.display()));
+    context.out.done(&match unmounted.mountpoint.as_os_str().is_empty() {
+        true => format!("{bucket}@{block} is not mounted"),
+        false => format!("{bucket}@{block} is {how} from {}", unmounted.mountpoint.display()),
+    });
     if context.out.json { context.out.document(&unmounted) } else { Ok(()) }
 }
 

@@ -5,6 +5,7 @@ mod bare;
 pub(super) mod ending;
 pub(crate) mod fstab;
 pub(super) mod guard;
+pub(super) mod history;
 pub(super) mod in_place;
 pub(super) mod mountpoint;
 pub(super) mod notes;
@@ -127,10 +128,8 @@ impl Node {
             return Err(Error::new(Kind::BucketImporting, text).hint(continuing(&conf)));
         }
         self.refuse_mounted(name)?;
-        if request.allow_other && !mountpoint::may_allow_other() {
-            let error =
-                Error::new(Kind::Fuse, format!("{name} cannot be mounted for other users: /etc/fuse.conf forbids it"));
-            return Err(error.hint(mountpoint::ALLOW_OTHERS));
+        if request.allow_other {
+            mountpoint::expect_others_allowed(name)?;
         }
         let conf = self.unlock_to_mount(conf, request)?;
 

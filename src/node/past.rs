@@ -1,6 +1,7 @@
 //! A bucket as it was at one moment: its entries come from the ledger, and its contents from the packs.
 
 mod children;
+mod choice;
 mod content;
 pub(crate) mod databases;
 mod deleted;
@@ -9,18 +10,18 @@ pub(crate) mod documents;
 mod file_system;
 mod file_versions;
 mod former_name;
+mod history;
 mod listing;
 mod moment;
 mod proofs;
 pub(crate) mod restore;
 pub(crate) mod special_names;
-mod whole_tree;
 
+pub(crate) use choice::Asked;
 pub(crate) use diff::Diff;
-pub(in crate::node) use file_system::PastFs;
+pub(in crate::node) use file_system::{PastFs, Pause, Top};
 pub(crate) use file_versions::{Version, versions_of};
-pub(crate) use moment::has_pending;
-pub(crate) use moment::{has_pending_snapshot, record};
+pub(crate) use moment::{Scope, has_pending, has_pending_snapshot, record};
 pub(crate) use proofs::PastProof;
 
 use super::files::ledger_paths::tree_path;
@@ -84,18 +85,18 @@ impl PastFound {
 }
 
 impl PastTree {
-    /// The bucket that had this name at WHEN, as it was then. If that may be now, the last changes are recorded and sealed first.
+    /// The bucket that had this name at WHEN, as it was then. If that may be now, the changes in `scope` are made final first.
     /// `progress` gets the number of transactions while the history is indexed.
     ///
     /// # Errors
     /// [`Kind::Usage`] for a WHEN that means no moment of the bucket; [`Kind::BucketUnknown`]; [`Kind::Passphrase`] if it is locked.
     pub(crate) fn at(
         node: &Node,
-        name: &BucketName,
+        (name, scope): (&BucketName, Scope<'_>),
         when: &str,
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<PastTree> {
-        let tree = moment::locate(node, name, when, progress)?;
+        let tree = moment::locate(node, (name, scope), when, progress)?;
         let keys = keys_of(node, name, &tree.id)?;
         Ok(tree.with_keys(keys))
     }
@@ -106,11 +107,11 @@ impl PastTree {
     /// As there, except that the bucket may be locked.
     pub(crate) fn stored_at(
         node: &Node,
-        name: &BucketName,
+        (name, scope): (&BucketName, Scope<'_>),
         when: &str,
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<PastTree> {
-        moment::locate(node, name, when, progress)
+        moment::locate(node, (name, scope), when, progress)
     }
 
     /// As [`PastTree::stored_at`], but a time before the bucket means its creation.
@@ -119,14 +120,14 @@ impl PastTree {
     /// As there.
     pub(crate) fn stored_since(
         node: &Node,
-        name: &BucketName,
+        (name, scope): (&BucketName, Scope<'_>),
         when: &str,
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<PastTree> {
-        match moment::locate(node, name, when, progress) {
+        match moment::locate(node, (name, scope), when, progress) {
             Err(error) if error.kind == Kind::Usage && matches!(When::parse(when), Ok(When::Time(_))) => {
                 let first = moment::lifetimes(node, name)?.first().map(|bucket| bucket.id.to_string());
-                moment::locate(node, name, &first.ok_or(error)?, progress)
+                moment::locate(node, (name, scope), &first.ok_or(error)?, progress)
             }
             located => located,
         }
@@ -167,6 +168,12 @@ impl PastTree {
         let lifetime = moment::lifetimes(node, &self.name)?.into_iter().find(|lifetime| lifetime.id == self.id);
         let end = lifetime.and_then(|lifetime| lifetime.deleted).unwrap_or(self.past.end());
         Ok(PastTree { end, put_path: None, former: None, ..self.clone() })
+    }
+
+    /// The index up to the last block. A mount of the past outlives the one that it began with.
+    fn newest_past(&self, node: &Node) -> Result<Past> {
+        let newest = node.ledger.past(&self.id, &mut |_| ControlFlow::Continue(())).map_err(errors::ledger)?;
+        Ok(newest.unwrap_or_else(|| self.past.clone()))
     }
 
     /// Whether this is the bucket that has this name on this machine now.

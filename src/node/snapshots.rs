@@ -12,6 +12,7 @@ pub(crate) use record::Record;
 pub(in crate::node) use record::submit;
 pub(crate) use report::{delaying_files, inspect, latest_of, replace_manifest, request};
 pub(crate) use rights::{Rights, RightsAt, blocked_by};
+pub(crate) use source::Sources;
 
 use super::{Node, errors};
 use crate::error::Result;

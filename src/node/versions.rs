@@ -46,6 +46,7 @@ pub(crate) use hold::Holds;
 pub(super) use keeper::KEEPER;
 pub(crate) use protection::Protection;
 pub(crate) use remote::{COPY_IS_BEHIND, Remote};
+pub(in crate::node) use thinning::Period;
 
 use super::buckets::conf::bucket_id;
 use super::{Node, errors};

@@ -11,6 +11,7 @@ use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::ranges::conditions;
 use crate::http::{answer, blocking, body, bucket_at, content, target};
 use crate::name::BucketName;
+use crate::node::past::Scope;
 use crate::node::versions::Versions;
 use crate::node::{Fate, FromCopy, ListQuery, Node, Order, PutOptions};
 use crate::verify;
@@ -140,14 +141,14 @@ async fn list(
         Ok(match (&past.at, past.deleted) {
             (None, false) => api::Listing::Present(node.list_ordered(&name, &path, &query, order)?),
             (None, true) if past.recursive => api::Listing::Past(Box::new(
-                tree_at(&node, &name, "now")?.list_deleted_files(&node, &path, &query, order)?,
+                tree_at(&node, (&name, Scope::Saves(&path)), "now")?.list_deleted_files(&node, &path, &query, order)?,
             )),
-            (None, true) => {
-                api::Listing::Past(Box::new(tree_at(&node, &name, "now")?.list_deleted(&node, &path, &query, order)?))
-            }
-            (Some(when), false) => {
-                api::Listing::Past(Box::new(tree_at(&node, &name, when)?.list(&node, &path, &query, order)?))
-            }
+            (None, true) => api::Listing::Past(Box::new(
+                tree_at(&node, (&name, Scope::Saves(&path)), "now")?.list_deleted(&node, &path, &query, order)?,
+            )),
+            (Some(when), false) => api::Listing::Past(Box::new(
+                tree_at(&node, (&name, Scope::of(&path)), when)?.list(&node, &path, &query, order)?,
+            )),
             (Some(_), true) => return Err(Error::new(Kind::Usage, "deleted excludes at")),
         })
     })
@@ -257,8 +258,16 @@ pub(super) async fn content_at(
 ) -> Response {
     let reply = match at {
         Some(when) => {
-            blocking(move || content::past_reply(&node, &tree_at(&node, &name, &when)?, &path, &headers, check_first))
-                .await
+            blocking(move || {
+                content::past_reply(
+                    &node,
+                    &tree_at(&node, (&name, Scope::of(&path)), &when)?,
+                    &path,
+                    &headers,
+                    check_first,
+                )
+            })
+            .await
         }
         None => content::reply(node, name, path, &headers, check_first).await,
     };

@@ -7,11 +7,11 @@ use crate::http::access::{Access, Need};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::{answer, blocking, bucket_at, segment, target};
-use crate::name::BucketName;
+use crate::name::{BucketName, bucket_path};
 use crate::node::chain::history::Names;
-use crate::node::past::{Diff, PastTree, Version, versions_of};
+use crate::node::past::{Diff, PastTree, Scope, Version, versions_of};
 use crate::node::versions::unwatched;
-use crate::node::{Node, PastMounts};
+use crate::node::{HistoryMounts, Node, PastMounts, Shown};
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
@@ -62,6 +62,21 @@ pub(super) fn routes() -> Routes {
             unmount,
             about("Unmount a mount of the past").query::<UnmountQuery>().reply::<api::Unmounted>(),
         )
+        .merge(history_routes())
+}
+
+fn history_routes() -> Routes {
+    let mounted = about("Mount the snapshots of a bucket as read-only folders").query::<HistoryQuery>();
+    let unmounted = about("Unmount them").query::<UnmountQuery>().query::<EndQuery>().reply::<api::Unmounted>();
+    Routes::new()
+        .post(
+            "/v1/buckets/{bucket}/history",
+            Need::Owner,
+            Changes::LocalBucket,
+            mount_history,
+            mounted.body::<api::MountRequest>().reply::<api::MountReply>(),
+        )
+        .delete("/v1/buckets/{bucket}/history", Need::Owner, Changes::LocalBucket, unmount_history, unmounted)
 }
 
 fn compared() -> About {
@@ -71,8 +86,8 @@ fn compared() -> About {
 }
 
 /// The bucket at WHEN, for a reply that cannot show progress.
-pub(super) fn tree_at(node: &Node, name: &BucketName, when: &str) -> Result<PastTree> {
-    PastTree::at(node, name, when, &mut unwatched)
+pub(super) fn tree_at(node: &Node, bucket: (&BucketName, Scope<'_>), when: &str) -> Result<PastTree> {
+    PastTree::at(node, bucket, when, &mut unwatched)
 }
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -86,17 +101,21 @@ struct MomentQuery {
 struct SinceQuery {
     /// A time before the bucket means its creation.
     since: bool,
+    /// Wait only for the saves at or below this path, which may be empty, and take no snapshot.
+    path: Option<String>,
 }
 
 async fn moment(
     State(node): State<Arc<Node>>,
     uri: Uri,
     QueryParams(query): QueryParams<MomentQuery>,
-    QueryParams(SinceQuery { since }): QueryParams<SinceQuery>,
+    QueryParams(SinceQuery { since, path }): QueryParams<SinceQuery>,
 ) -> Response {
     let locate = if since { PastTree::stored_since } else { PastTree::stored_at };
     lines::working(move |watch| {
-        Ok(locate(&node, &bucket_at(&uri, 2)?, &query.at, &mut |progress| watch(progress))?.moment)
+        let path = path.map(|path| bucket_path(path.as_bytes())).transpose()?;
+        let scope = path.as_ref().map_or(Scope::Snapshot, Scope::Saves);
+        Ok(locate(&node, (&bucket_at(&uri, 2)?, scope), &query.at, &mut |progress| watch(progress))?.moment)
     })
     .await
 }
@@ -151,8 +170,8 @@ async fn diff(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Query
     let finder = Arc::clone(&node);
     let find = move || {
         let (name, path) = target(&uri)?;
-        let old = tree_at(&finder, &name, &query.from)?;
-        let new = tree_at(&finder, &name, query.to.as_deref().unwrap_or("now"))?;
+        let old = tree_at(&finder, (&name, Scope::of(&path)), &query.from)?;
+        let new = tree_at(&finder, (&name, Scope::of(&path)), query.to.as_deref().unwrap_or("now"))?;
         Diff::of(old, new, &finder, &path)
     };
     match blocking(find).await {
@@ -167,8 +186,21 @@ async fn diff(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Query
 }
 
 async fn mounts(State(node): State<Arc<Node>>, uri: Uri) -> Response {
-    answer(move || Ok(api::PastMountList { v: api::V, mounts: PastMounts::of(&node).list_named(&bucket_at(&uri, 2)?) }))
-        .await
+    answer(move || {
+        let (name, mounts) = (bucket_at(&uri, 2)?, PastMounts::of(&node));
+        let history = mounts.history_of(&name).map(|place| place.display().to_string());
+        Ok(api::PastMountList { v: api::V, mounts: mounts.list_named(&name), history })
+    })
+    .await
+}
+
+fn mount_request(access: &Access, sent: &Sent) -> Result<api::MountRequest> {
+    let request: api::MountRequest = sent.json()?;
+    access.require_for_paths(&[&request.mountpoint, &request.passfile])?;
+    if request.mountpoint.as_ref().is_some_and(|path| !path.is_absolute()) {
+        return Err(Error::new(Kind::Mountpoint, "the mountpoint must be an absolute path"));
+    }
+    Ok(request)
 }
 
 async fn mount(
@@ -178,15 +210,43 @@ async fn mount(
     QueryParams(query): QueryParams<MomentQuery>,
     sent: Sent,
 ) -> Response {
+    answer(move || PastMounts::of(&node).mount(&bucket_at(&uri, 2)?, &query.at, &mount_request(&access, &sent)?)).await
+}
+
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct HistoryQuery {
+    /// Also mount it like this whenever the node starts.
+    at_start: bool,
+}
+
+async fn mount_history(
+    access: Access,
+    State(node): State<Arc<Node>>,
+    uri: Uri,
+    QueryParams(query): QueryParams<HistoryQuery>,
+    sent: Sent,
+) -> Response {
     answer(move || {
-        let request: api::MountRequest = sent.json()?;
-        access.require_for_paths(&[&request.mountpoint, &request.passfile])?;
-        if request.mountpoint.as_ref().is_some_and(|path| !path.is_absolute()) {
-            return Err(Error::new(Kind::Mountpoint, "the mountpoint must be an absolute path"));
-        }
-        PastMounts::of(&node).mount(&bucket_at(&uri, 2)?, &query.at, &request)
+        HistoryMounts::of(&node).mount(&bucket_at(&uri, 2)?, &mount_request(&access, &sent)?, query.at_start)
     })
     .await
+}
+
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct EndQuery {
+    /// Do not mount it when the node starts.
+    not_at_start: bool,
+}
+
+async fn unmount_history(
+    State(node): State<Arc<Node>>,
+    uri: Uri,
+    QueryParams(UnmountQuery { lazy }): QueryParams<UnmountQuery>,
+    QueryParams(EndQuery { not_at_start }): QueryParams<EndQuery>,
+) -> Response {
+    answer(move || HistoryMounts::of(&node).unmount(&bucket_at(&uri, 2)?, lazy, not_at_start)).await
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -201,7 +261,7 @@ async fn unmount(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Qu
         let block = String::from_utf8_lossy(&segment(&uri, 4)).parse();
         let block =
             block.map_err(|_| Error::new(Kind::Usage, "a mount of the past is named by the number of its block"))?;
-        PastMounts::of(&node).unmount(&bucket_at(&uri, 2)?, block, query.lazy)
+        PastMounts::of(&node).unmount(&bucket_at(&uri, 2)?, Shown::Block(block), query.lazy)
     })
     .await
 }

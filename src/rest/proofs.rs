@@ -11,6 +11,7 @@ use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, segment, target};
 use crate::node::chain::proofs::ProofRequest;
 use crate::node::past::PastProof;
+use crate::node::past::Scope;
 use crate::node::{Node, errors};
 use crate::proof_check::dated_part;
 use crate::text_file;
@@ -83,7 +84,9 @@ async fn prove(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Quer
         let request = ProofRequest { state, open, first, newest: Witnesses::of(&node).are_used()? };
         let (name, path) = target(&uri)?;
         let mut dated = match at {
-            Some(when) => PastProof::of(&node, &tree_at(&node, &name, &when)?, &path).answer(request),
+            Some(when) => {
+                PastProof::of(&node, &tree_at(&node, (&name, Scope::of(&path)), &when)?, &path).answer(request)
+            }
             None => request.answer(&node, &name, &path),
         }?;
         let api::Proof { proof, state, .. } = &mut dated.made;
@@ -111,7 +114,8 @@ async fn slice(State(node): State<Arc<Node>>, uri: Uri, QueryParams(range): Quer
     let made = blocking(move || {
         let (name, path) = target(&uri)?;
         match range.at {
-            Some(when) => PastProof::of(&node, &tree_at(&node, &name, &when)?, &path).slice(range.first, range.last),
+            Some(when) => PastProof::of(&node, &tree_at(&node, (&name, Scope::of(&path)), &when)?, &path)
+                .slice(range.first, range.last),
             None => node.slice(&name, &path, range.first, range.last),
         }
     });

@@ -47,8 +47,8 @@ async fn restore(
     QueryParams(query): QueryParams<RestoreQuery>,
     sent: Sent,
 ) -> Response {
-    match target(&uri).and_then(|target| Ok((target, chosen(&query, &sent)?))) {
-        Ok(((name, path), chosen)) => lines::lines(move |lines| {
+    match target(&uri).and_then(|target| Ok((target, chosen(&query, &sent)?, query.checked()?))) {
+        Ok(((name, path), chosen, query)) => lines::lines(move |lines| {
             let result =
                 Restore { node: &node, name: &name, path: &path, query: &query, chosen: &chosen }.run(&mut |line| {
                     lines.line(&line)?;

@@ -8,6 +8,7 @@ use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{download_results, json, segment};
 use crate::name::bucket_path;
+use crate::node::past::Scope;
 use crate::node::{Download, Node};
 use crate::rest::files::{self, FetchQuery};
 use axum::extract::{Extension, State};
@@ -16,6 +17,7 @@ use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use std::sync::Arc;
+use wizefs_fs::BucketPath;
 
 pub(super) fn routes() -> Routes {
     let open = about("Open a session with a ticket").body::<api::OpenSession>().reply::<api::Session>();
@@ -95,7 +97,7 @@ async fn offer(State(node): State<Arc<Node>>, access: Access, sent: Sent) -> Res
         access.require(Need::Read, Some(&asked.bucket))?;
         // The download has no token, so this refuses the moments of an earlier bucket of that name.
         if let Some(when) = at.as_ref().filter(|_| access.is_filtered()) {
-            super::past::tree_at(&node, &asked.bucket, when)?;
+            super::past::tree_at(&node, (&asked.bucket, Scope::Saves(&BucketPath::ROOT)), when)?;
         }
 
         let bytes = match &asked.path.path_b64 {

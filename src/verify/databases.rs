@@ -29,7 +29,7 @@ pub(super) fn align(
         return Ok(Vec::new());
     }
 
-    let now = PastTree::at(node, name, "now", &mut unwatched)?;
+    let now = PastTree::at(node, (name, crate::node::past::Scope::Snapshot), "now", &mut unwatched)?;
     let mut aligned: Vec<Inexact> = Vec::new();
     for database in databases {
         let Fit::Earlier(snapshot) = now.fit_of(node, &database, now.end)? else { continue };

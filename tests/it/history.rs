@@ -4,7 +4,9 @@ mod deleted;
 mod documents;
 mod keeping;
 mod moments;
+mod previous_versions;
 mod retention;
+mod undo;
 
 use crate::root::TestRoot;
 use crate::snapshots::{ENCRYPTED, PLAIN, in_bucket};

@@ -83,6 +83,11 @@ fn campaign_the_manual_sets_up_a_server_for_people_a_scanner_and_an_auditor_as_r
         never 1 smb mail 'get letter stolen'
         wizefs sync; wizefs log docs/letter | grep games
 
+        old=$(ls srv/docs-history | tail -1); echo changed > srv/docs/letter; smb games 'allinfo letter' | grep -F $old
+        smb games "get $old/letter old"; cmp letter old
+        chown root srv/docs/letter; chmod 600 srv/docs/letter; never 1 smb games "get $old/letter revoked"
+        chown games srv/docs/letter; cat letter > srv/docs/letter; chmod 660 srv/docs/letter
+
         [ $(https /dav/docs/letter) = 401 ]
         [ $(https /dav/docs/scan.tmp -u scanner:$scanner -T scan) = 201 ]
         [ $(https /dav/docs/scan.tmp -u scanner:$scanner -X MOVE -H 'Destination: https://files.example/dav/docs/scan') = 201 ]

@@ -366,7 +366,7 @@ fn another_folder_loses_nothing_and_no_link_in_it_is_followed() {
         wizefs restore docs/d --at $B --to part; has part/a one; wizefs restore docs/d/a --at $B --to one; has one/a one
         mkdir used aside; echo mine > used/z; ends 11 restore docs --at $B --to used; [ "$(ls -A used)" = z ]; has used/z mine
         echo mine > aside/a; ln -s ../aside used/d; ln -sf ../aside/a used/z; ends 11 restore docs --at $B --to used
-        wizefs restore docs --at $B --to used --force; [ "$(state used)" = "$first" ]; has aside/a mine
+        chmod 700 used; wizefs restore docs --at $B --to used --force; [ "$(state used)" = "$first" ]; has aside/a mine
         rm used/z; mkdir used/z; ends 11 restore docs --at $B --to used --force; ends 11 restore docs --at $B --to pass --force"#,
     );
 }
@@ -420,12 +420,13 @@ fn campaign_a_restore_that_was_killed_can_be_continued_and_undone() {
     root.wait_for("the first file", || is_restored("1000"));
     root.signal(Signal::KILL);
     let killed = finish(restore);
-    let hint = killed.stderr.split_once("wizefs restore docs --at ").and_then(|(_, rest)| rest.split_once(" --delete"));
-    fs::write(root.outside().join("second.block"), hint.expect(&killed.stderr).0).unwrap();
+    let (_, undo) = killed.stderr.split_once("wizefs restore docs --undo ").expect(&killed.stderr);
+    fs::write(root.outside().join("undo.block"), undo.trim()).unwrap();
     root.expect_no_node();
     script(
         &root,
-        r#"wizefs mount docs m
+        r#"wizefs mount docs m; echo colleague > m/other
+        wizefs restore docs --undo $(cat undo.block); rm m/other; state m | cmp - second
         for name in first second; do wizefs restore docs --at $(cat $name.block) --delete; state m | cmp - $name; done
         wizefs verify docs"#,
     );
@@ -444,4 +445,49 @@ fn a_copy_passes_a_restore_to_the_home_and_writes_a_folder_itself() {
         &format!("wizefs restore docs --at {block} --to old; has old/a one; wizefs restore docs --at {block} --delete"),
     );
     assert_eq!(roots[0].run("get a docs -").expect(0).stdout, "one\n");
+}
+
+// docs: VERSIONS#copies
+#[test]
+fn a_version_that_cannot_be_fetched_is_not_called_lost() {
+    let roots = machines(&["office", "lab"]);
+    script(&roots[0], "wizefs create docs; wizefs sync docs --copies 2");
+    script(&roots[1], "wizefs bucket versions docs --space 1M");
+    let puts = "noise 3M > a; wizefs put a docs >&2; block; echo new > a; wizefs put a docs >&2; wizefs sync docs --copies 2 >&2";
+    let block = script(&roots[0], puts).stdout;
+
+    for line in [format!("get a docs old --at {block}"), format!("restore docs --at {block} --to old")] {
+        let said = roots[1].run(&line.replace('\n', "")).stderr;
+        assert!(said.contains("another machine has the content") && !said.contains("is not kept"), "{said}");
+    }
+}
+
+// docs: VERSIONS#restoring-into-another-folder
+#[test]
+fn decrypted_files_are_private_in_any_folder() {
+    let Some(root) = mounted("--encrypt") else { return };
+    script(
+        &root,
+        r#"chmod 755 m; mkdir m/d; echo one | tee m/a m/d/b; mkdir -m 755 empty used single; touch used/mine
+        for folder in new empty used; do wizefs restore docs --at now --to $folder; done; wizefs restore docs/a --at now --to single
+        [ "$(echo $(stat -c %a new empty used used/a used/d single single/a))" = '700 700 755 600 700 755 600' ]"#,
+    );
+}
+
+// docs: VERSIONS#restoring-into-another-folder
+#[test]
+fn an_entry_that_exfat_cannot_hold_ends_nothing_and_replaces_nothing_as_root() {
+    let Some(root) = mounted("").filter(|_| rustix::process::geteuid().is_root()) else { return };
+    script(
+        &root,
+        r#"truncate -s 16M image; mkfs.exfat image; loop=$(losetup --find --show image); mkdir usb
+        mount.exfat-fuse $loop usb; losetup -d $loop; trap 'umount -l usb' EXIT
+        mkdir m/a:b m/z; ln -s z m/link; noise 20M > m/large; for name in a:b/c IMG.JPG IMG.jpg z/last; do echo $name > m/$name; done
+
+        for force in '' --force; do
+            ends 11 restore docs --at now --to usb/docs $force; says '2 files restored'; says '4 paths skipped'
+            for name in IMG.jpg a:b large link; do says docs/$name:; done
+            has usb/docs/IMG.JPG IMG.JPG; has usb/docs/z/last z/last; [ "$(ls -A usb/docs | wc -l)" = 2 ]
+        done"#,
+    );
 }

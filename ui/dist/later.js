@@ -5888,13 +5888,14 @@ var DeletedList = ({ bucket, folder, picked }) => {
   const selection = useSelection(`${folder}?${view.filter}?${data?.total}`, load4);
   const mayRestore = canRestore(useFolder(bucket).folder);
   const total = data?.total ?? 0;
-  const restore = (paths) => {
+  const restore = (paths, group = "") => {
     const next = link("deleted", bucket, folder);
-    wanted.value = { bucket, path: folder, at: "", time: "", isFolder: true, next, deleted: paths };
+    wanted.value = { bucket, path: folder, at: "", time: "", isFolder: true, next, deleted: paths, group };
   };
   const ticked = [...selection.paths.keys()];
   const isAll = !view.filter && [0, total].includes(ticked.length);
   return /* @__PURE__ */ a("section", { class: "drop", "aria-label": t.files0, children: [
+    data?.groups && !view.filter && /* @__PURE__ */ a(Groups, { groups: data.groups, restore: mayRestore ? (id) => restore([], id) : null }),
     /* @__PURE__ */ a("div", { class: "tools row", hidden: total === 0 && !view.filter, children: [
       /* @__PURE__ */ a(Filter, { view }),
       mayRestore && (isAll || ticked.length > 0) && /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => restore(isAll ? [] : ticked), children: isAll ? t.past.restoreAll : t.past.restoreSelected(number(ticked.length)) })
@@ -5907,6 +5908,27 @@ var DeletedList = ({ bucket, folder, picked }) => {
       !!data?.temporary && t.past.temporaryLeftOut(data.temporary)
     ] }) })
   ] });
+};
+var GROUPS = 5;
+var Groups = ({ groups, restore }) => {
+  const [shown, setShown] = s(GROUPS);
+  const item = ({ id, time, by, files, names }) => /* @__PURE__ */ a("li", { children: [
+    /* @__PURE__ */ a("p", { children: [
+      /* @__PURE__ */ a("b", { children: t.past.deletedGroup(files) }),
+      " ",
+      [time ? local(time) : t.past.outside, safe(namesOf(by, t.who))].filter(Boolean).join(" · "),
+      /* @__PURE__ */ a("small", { children: `${names.map(safe).join(", ")}${files > names.length ? ", …" : ""}` })
+    ] }),
+    restore && /* @__PURE__ */ a("button", { type: "button", onClick: () => restore(id), children: t.past.restoreGroup(files) })
+  ] }, id);
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("ul", { class: "deletions", "aria-label": t.past.deletions, children: groups.slice(0, shown).map(item) }),
+    groups.length > shown && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setShown(shown + GROUPS), children: t.past.earlierDeletions }) })
+  ] });
+};
+var State = ({ entry }) => {
+  const text2 = entry.name_in_use ? t.past.nameInUse : entry.missing ? t.past.outside : entry.in_trash && t.past.inTrash;
+  return text2 && entry.kept ? /* @__PURE__ */ a(Mark, { state: "none", children: text2 }) : /* @__PURE__ */ a(PastState, { entry });
 };
 var Table2 = ({ bucket, folder, picked, view, data, selection, needs, load: load4 }) => {
   const { failure, run } = useWork();
@@ -5927,8 +5949,8 @@ var Table2 = ({ bucket, folder, picked, view, data, selection, needs, load: load
         }
       ) }),
       /* @__PURE__ */ a(Cells, { entry, name, href, time: entry.deleted ?? entry.modified }),
-      /* @__PURE__ */ a("td", { children: entry.in_trash ? /* @__PURE__ */ a(Mark, { state: "none", children: t.past.inTrash }) : /* @__PURE__ */ a(PastState, { entry }) })
-    ] }, path);
+      /* @__PURE__ */ a("td", { children: /* @__PURE__ */ a(State, { entry }) })
+    ] }, `${path} ${entry.txid}`);
   };
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a(Trouble, { failure }),
@@ -6423,6 +6445,9 @@ var Remarks = ({ of }) => /* @__PURE__ */ a($, { children: [
   !!of.special && /* @__PURE__ */ a("p", { children: t.restore.special(of.special) }),
   of.were_open.length > 0 && /* @__PURE__ */ a("p", { children: t.restore.wereOpen(of.were_open.length) }),
   of.moment.is_earlier && /* @__PURE__ */ a("p", { children: t.restore.earlier }),
+  of.moment.lacks && /* @__PURE__ */ a(Warning, { text: t.restore.lacks(of.moment.lacks.count), entries: of.moment.lacks.paths }),
+  of.beside && /* @__PURE__ */ a(Warning, { text: t.restore.beside, entries: of.beside }),
+  of.of_others && /* @__PURE__ */ a(Warning, { text: t.restore.changedSince, entries: of.of_others }),
   isMixed(of) && /* @__PURE__ */ a("p", { children: t.restore.mixed }),
   of.foreign && /* @__PURE__ */ a(Warning, { text: t.restore.foreign, entries: of.foreign }),
   of.inexact && /* @__PURE__ */ a(Warning, { text: t.restore.inexact(of.inexact.length), entries: of.inexact }),
@@ -6444,7 +6469,7 @@ var Plan = ({ what, plan, agree, again, close }) => {
       !hasWork && skipped.length === 0 && t.restore.nothingToDo
     ] }) }),
     /* @__PURE__ */ a(Remarks, { of: plan }),
-    what.isFolder && !what.deleted && /* @__PURE__ */ a(ChangesSince, { what }),
+    what.isFolder && !what.deleted && what.time !== null && /* @__PURE__ */ a(ChangesSince, { what }),
     /* @__PURE__ */ a(Skipped, { skipped }),
     lost > 0 && /* @__PURE__ */ a("div", { class: "trouble", children: [
       /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.restore.lost(lost) }) }),
@@ -6476,7 +6501,13 @@ var explained = (error, request2, awaitsStart) => {
   const failure = notice(error);
   return awaitsStart && failure.kind === "busy" ? new Failure("other-plan", failure.message) : failure;
 };
-var useRun = ({ bucket, path, at, deleted, undoes }) => {
+var queryOf = ({ at, time, deleted, group, undoes }, removes) => {
+  if (deleted) return group ? `deleted=true&group=${group}` : "deleted=true";
+  if (time === null) return `undo=${at}`;
+  return `${atQuery(at)}&delete=${removes}&skip_temporary=${!!undoes}&follow=${!!undoes}`;
+};
+var useRun = (what) => {
+  const { bucket, path, deleted } = what;
   const [run, setRun] = s({ isDry: true });
   const current = _(null);
   const stop = () => current.current?.abort();
@@ -6489,8 +6520,7 @@ var useRun = ({ bucket, path, at, deleted, undoes }) => {
       if (current.current === own3) setRun((old) => ({ ...old, ...news }));
     };
     setRun({ isDry });
-    const aim = deleted ? "deleted=true" : `${atQuery(at)}&delete=${removes}&skip_temporary=${!!undoes}&follow=${!!undoes}`;
-    const query = `${aim}&force=true&${isDry ? "dry_run=true" : `plan_id=${planId}`}`;
+    const query = `${queryOf(what, removes)}&force=true&${isDry ? "dry_run=true" : `plan_id=${planId}`}`;
     let awaitsStart = !isDry;
     work(
       `${routeOf(bucket, "restore", path)}?${query}`,
@@ -6549,7 +6579,7 @@ var Working = ({ run: { progress, plan } }) => {
   ] });
 };
 var Outcome = ({ result, name, what }) => {
-  const isExact = !what.deleted && result.newer + (result.special ?? 0) === 0 && result.were_open.length === 0 && !result.moment.may_hide_files && !result.inexact && !result.foreign && !result.journals && !result.moment.snapshot?.lacks_metadata && !isMixed(result);
+  const isExact = !what.deleted && result.newer + (result.special ?? 0) === 0 && result.were_open.length === 0 && !result.moment.may_hide_files && !result.inexact && !result.foreign && !result.journals && !result.of_others && !result.moment.lacks && !result.moment.snapshot?.lacks_metadata && !isMixed(result);
   const success = !isExact ? t.restore.doneNearly : what.time === null || what.undoes ? t.restore.undone : t.restore.done(name);
   return /* @__PURE__ */ a("div", { role: "status", children: [
     /* @__PURE__ */ a("p", { class: "big", children: result.skipped.length > 0 ? /* @__PURE__ */ a(Mark, { state: "bad", children: t.restore.notAll }) : /* @__PURE__ */ a(Mark, { state: "ok", children: success }) }),

@@ -76,6 +76,8 @@ export type Wanted = {
   undoes?: 'all' | 'edits';
   /** Restore these deleted files instead of a moment, or all of them if the list is empty. */
   deleted?: string[];
+  /** With `deleted`: the id of the group to restore. */
+  group?: string;
 };
 
 /** The question is asked above all screens, because the row that it came from may be gone before its Undo is wanted. */

@@ -1,11 +1,13 @@
 // Earlier versions are opened, proven and brought back, and a folder says what it keeps.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import {
   chmodSync,
   closeSync,
   existsSync,
   mkdirSync,
   openSync,
+  readdirSync,
   readFileSync,
   renameSync,
   rmSync,
@@ -457,6 +459,33 @@ test('chosen files come back from all subfolders and from the trash', async (t) 
     'one file is left',
     async () => (await page.locator('.files tbody a').allTextContents()).join() === 'a/1.txt',
   );
+});
+
+test('one click restores what one program has deleted, and its undo leaves later saves', async (t) => {
+  const node = withCase(t);
+  write(node, { 'cache.bin': 'litter', 'scan.pdf': 'contract', 'new.pdf': 'ticket', 'offer.txt': 'old' });
+  execFileSync('rm', [place(node, 'cache.bin')]);
+  mkdirSync(place(node, 'in'));
+  renameSync(place(node, 'new.pdf'), place(node, 'in/scan.pdf'));
+  renameSync(place(node, 'in/scan.pdf'), place(node, 'scan.pdf'));
+
+  const page = await visit(node, 'deleted/case');
+  await page.locator('tr', { hasText: 'scan.pdf' }).getByText('name in use again').waitFor();
+  assert.deepEqual(await look(page, 'deleted-groups'), []);
+  await button(page.getByRole('listitem').filter({ hasText: 'scan.pdf' }), 'Restore this file').click();
+  await says(page.getByRole('dialog'), 'these files get new ones');
+  assert.deepEqual(await look(page, 'deleted-beside'), []);
+  await press(page, 'Restore now');
+  await says(page.getByRole('dialog'), 'Files restored');
+  const names = () => readdirSync(place(node, '')).toSorted();
+  assert.deepEqual([names().length, read(node, names()[2]), read(node, 'scan.pdf')], [4, 'contract', 'ticket']);
+
+  write(node, { 'offer.txt': 'new' });
+  await press(page, 'Undo');
+  await says(page.getByRole('dialog'), '1 file will be deleted');
+  await press(page, 'Undo');
+  await until('the restored file is gone', () => names().length === 3);
+  assert.equal(read(node, 'offer.txt'), 'new');
 });
 
 test('the settings say what was dropped for room', async (t) => {

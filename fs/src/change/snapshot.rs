@@ -17,6 +17,8 @@ pub struct Snapshot {
     pub since: u64,
     /// The changes after which a written file was not in the log yet.
     pub gaps: Vec<Range<u64>>,
+    /// For each gap, the time of its last write. From then on, the files were as after the change at its end.
+    pub quiet_us: Vec<u64>,
     /// How many of the last changes are puts of files that were being written.
     pub partial: u64,
     /// The puts that have only a size, because their files could not be captured.

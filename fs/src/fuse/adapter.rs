@@ -21,6 +21,9 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 use std::time::SystemTime;
 
+const READ: u32 = 4;
+const SEARCH: u32 = 1;
+
 thread_local! {
     /// Reused by the reads of a worker thread.
     static READ_BUFFER: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
@@ -44,7 +47,7 @@ impl Filesystem for Adapter {
         if name == "." || name == ".." {
             return self.entry(self.vfs.known(Ino(parent.0), name == ".."), reply);
         }
-        match self.vfs.lookup(Ino(parent.0), name) {
+        match self.vfs.admit(Ino(parent.0), caller(req), SEARCH).and_then(|()| self.vfs.lookup(Ino(parent.0), name)) {
             // Inode number 0 lets the kernel cache that the name does not exist.
             Err(error) if error.errno() == rustix::io::Errno::NOENT && self.trust.exclusive => {
                 reply.entry(&self.trust.ttl, &NOTHING, Generation(0));
@@ -206,7 +209,10 @@ impl Filesystem for Adapter {
     fn open(&self, req: &Request, ino: INodeNo, flags: OpenFlags, _kill_suid_gid: bool, reply: ReplyOpen) {
         let _acting = acting(req);
         let flags = if self.replay.is_by(req.pid()) { libc::O_RDONLY } else { flags.0 };
-        self.open_file(Ino(ino.0), flags, caller(req), reply);
+        match self.vfs.admit(Ino(ino.0), caller(req), READ) {
+            Ok(()) => self.open_file(Ino(ino.0), flags, caller(req), reply),
+            Err(error) => reply.error(code(&error)),
+        }
     }
 
     fn read(
@@ -292,12 +298,12 @@ impl Filesystem for Adapter {
         empty(self.vfs.fsync(Fh(fh.0), datasync), reply);
     }
 
-    fn opendir(&self, _req: &Request, ino: INodeNo, _flags: OpenFlags, reply: ReplyOpen) {
+    fn opendir(&self, req: &Request, ino: INodeNo, _flags: OpenFlags, reply: ReplyOpen) {
         if self.trust.exclusive {
             // From now on the kernel opens directories without asking, and caches their listings.
             return reply.error(Errno::ENOSYS);
         }
-        match self.vfs.opendir(Ino(ino.0)) {
+        match self.vfs.admit(Ino(ino.0), caller(req), READ | SEARCH).and_then(|()| self.vfs.opendir(Ino(ino.0))) {
             Ok(fh) => {
                 self.handles.directories.lock().insert(fh);
                 reply.opened(FileHandle(fh.0), dir_flags(&self.trust));
@@ -392,8 +398,11 @@ impl Filesystem for Adapter {
         empty(set.and_then(|()| acl::was_set(&*self.vfs, Ino(ino.0), name, caller(req))), reply);
     }
 
-    fn getxattr(&self, _req: &Request, ino: INodeNo, name: &OsStr, size: u32, reply: ReplyXattr) {
-        xattr(acl::answer(name, self.vfs.getxattr(Ino(ino.0), name)), size, reply);
+    fn getxattr(&self, req: &Request, ino: INodeNo, name: &OsStr, size: u32, reply: ReplyXattr) {
+        // The other attributes need no permission, and the kernel itself asks for the ACL.
+        let is_content = name.as_bytes().starts_with(b"user.");
+        let admitted = if is_content { self.vfs.admit(Ino(ino.0), caller(req), READ) } else { Ok(()) };
+        xattr(acl::answer(name, admitted.and_then(|()| self.vfs.getxattr(Ino(ino.0), name))), size, reply);
     }
 
     fn listxattr(&self, _req: &Request, ino: INodeNo, size: u32, reply: ReplyXattr) {

@@ -146,18 +146,33 @@ impl AnyBucket {
 pub fn mount_immutable<T: ReadFs + 'static>(
     fs: Arc<T>,
     mountpoint: &Path,
+    options: MountOptions,
+) -> FsResult<Mount<Arc<T>>> {
+    mount_read_only(fs, mountpoint, options, CachePolicy::IMMUTABLE)
+}
+
+/// As [`mount_immutable`], but the kernel caches no names, so that [`ReadFs::admit`] sees each process.
+///
+/// # Errors
+/// The same errors.
+pub fn mount_uncached<T: ReadFs + 'static>(
+    fs: Arc<T>,
+    mountpoint: &Path,
+    options: MountOptions,
+) -> FsResult<Mount<Arc<T>>> {
+    mount_read_only(fs, mountpoint, options, CachePolicy::NONE)
+}
+
+fn mount_read_only<T: ReadFs + 'static>(
+    fs: Arc<T>,
+    mountpoint: &Path,
     mut options: MountOptions,
+    trust: CachePolicy,
 ) -> FsResult<Mount<Arc<T>>> {
     options.read_only = true;
     fill_reserve();
     let watch = Watch::default();
-    let adapter = adapter(
-        Arc::new(ReadOnly(Arc::clone(&fs))),
-        CachePolicy::IMMUTABLE,
-        Arc::default(),
-        &options,
-        Mounts::default(),
-    );
+    let adapter = adapter(Arc::new(ReadOnly(Arc::clone(&fs))), trust, Arc::default(), &options, Mounts::default());
     let session = mounted(adapter, watch.clone(), mountpoint, &options)?.spawn();
     let session = session.map_err(|error| FsError::os(at(mountpoint), error)).inspect_err(|_| undo(mountpoint))?;
     let entry = top_at(mountpoint).inspect(|entry| raise_readahead(entry.device));

@@ -33,7 +33,12 @@ impl Recorder {
     /// Those for whom this thread makes a change. What wizefs only finds is not their work.
     pub(crate) fn acting(&self, cause: Cause) -> Actors {
         let is_theirs = matches!(cause, Cause::Mount | Cause::Put);
-        if is_theirs && self.stream.sink().records_actors() { Actors::current() } else { Actors::default() }
+        match (is_theirs, self.stream.sink().records_actors()) {
+            (true, true) => Actors::current(),
+            // The sink must still know the steps of a restore.
+            (true, false) => Actors::current_client(),
+            (false, _) => Actors::default(),
+        }
     }
 
     /// List `inode` as unreported, and add to its actors. Returns whether one of them is new. Call this while

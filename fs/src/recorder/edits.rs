@@ -231,6 +231,7 @@ impl Recorder {
     }
 
     pub(crate) fn mark_unlogged(&self, inode: &Arc<Inode>, state: &mut EditState) {
+        self.snapshots.unlogged.note_write();
         if !std::mem::replace(&mut state.is_unlogged, true) {
             self.snapshots.unlogged.add(inode, &self.stream);
         }
@@ -264,6 +265,9 @@ impl Recorder {
         state.save_at = None;
         state.is_partial = false;
         if std::mem::take(&mut state.is_unlogged) {
+            if state.has_unseen_writer {
+                self.snapshots.unlogged.note_write();
+            }
             self.snapshots.unlogged.remove(inode.id, number);
         }
         self.note(Vec::new(), std::mem::take(&mut state.intents));

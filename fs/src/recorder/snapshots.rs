@@ -260,16 +260,20 @@ impl Recorder {
             let mut writing = inode.writing.lock();
             let mut state = inode.edits().state.lock();
             if state.is_unlogged && writing.writers > 0 {
+                // Its program is in the middle of a save, so no earlier moment of this gap was quiet.
+                self.snapshots.unlogged.note_write();
                 self.freeze(names, inode, (&mut writing, &mut state), occasion)?;
             }
         }
 
         let change = self.stream.last();
+        let gaps = self.snapshots.unlogged.take_gaps(change);
         let snapshot = Snapshot {
             time_us: now_us(),
             change,
             since: change,
-            gaps: self.snapshots.unlogged.take_gaps(change),
+            quiet_us: gaps.iter().map(|gap| gap.quiet_us).collect(),
+            gaps: gaps.into_iter().map(|gap| gap.changes).collect(),
             partial: change - last_finished,
             uncaptured: Vec::new(),
             is_requested: occasion == Occasion::Request,

@@ -124,7 +124,8 @@ fn write(
 ) -> Result<()> {
     let out = &context.out;
     let name = &target.bucket;
-    let tree = PastTree::stored_at(node, name, &when.to_string(), &mut unwatched)?;
+    let tree =
+        PastTree::stored_at(node, (name, crate::node::past::Scope::Snapshot), &when.to_string(), &mut unwatched)?;
 
     if Archives::of(node).was_stored(&tree.id)? {
         let path = folder.join(format!("{}.zip", name.as_str().trim_end_matches(".zip")));

@@ -7,7 +7,6 @@ use crate::client::{Client, Part, ended_early};
 use crate::cmd::overwrite;
 use crate::error::{Error, Kind, Result, listed};
 use crate::terminal::{Measure, Progress, Terminal};
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 /// Write what `request` names into `folder`.
@@ -23,31 +22,31 @@ pub(super) fn into_folder(out: &Terminal, client: &Client, request: &Request<'_>
     overwrite::keep_first(out, client, &replaced)?;
     let mut result = fetch(client, &request.uri("tree", false), |part| {
         match part {
-            Part::Line(TreeLine::Start { bytes, blocked, .. }) => {
+            Part::Line(TreeLine::Start { bytes, blocked, decrypted, .. }) => {
                 progress.set_total(bytes);
-                destination.blocked = blocked;
+                destination.blocked = if decrypted { 0o077 } else { blocked };
+                destination.is_decrypted = decrypted;
             }
-            Part::Line(TreeLine::Entry(entry)) => {
-                destination.add(&entry)?;
-            }
+            Part::Line(TreeLine::Entry(entry)) => destination.add(&entry)?,
             Part::Line(TreeLine::Abandoned) => destination.abandon(),
             Part::Line(TreeLine::Data { .. } | TreeLine::Done(_)) => {}
             Part::Bytes(bytes) => {
-                destination.write(bytes)?;
+                destination.write(bytes);
                 progress.add(bytes.len() as u64);
             }
         }
         Ok(())
     })?;
     destination.finish()?;
-    result.inexact.append(&mut destination.inexact);
+    destination.correct(&request.target.path, &mut result)?;
     drop(progress);
 
-    if destination.is_narrowed {
+    if result.decrypted && destination.is_exposed {
+        out.alert(&format!("these files are decrypted, and {} cannot keep other accounts out", folder.display()));
+    } else if result.decrypted {
+        out.warn("these files are decrypted, so only you can read them");
+    } else if destination.is_narrowed {
         out.warn("the copy has fewer permissions, because the original was below a private folder");
-    }
-    if result.decrypted && folder.metadata().is_ok_and(|top| top.mode() & 0o001 != 0) {
-        out.warn(&format!("these files are decrypted, and all accounts may enter {}", folder.display()));
     }
     Ok(Restored { lost, ..result })
 }

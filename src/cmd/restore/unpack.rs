@@ -1,11 +1,13 @@
 //! Writes the stream of a tree into a folder. No link in that folder is followed, and a file gets its name when it is complete.
+//! An entry that the folder cannot hold is skipped.
 
-use crate::api::{Inexact, TreeEntry, TreeKind};
+use crate::api::{Inexact, Restored, Skipped, TreeEntry, TreeKind};
 use crate::atomic_file;
 use crate::error::{Error, Kind, Result};
-use crate::name::bucket_path;
+use crate::name::{bucket_path, is_below};
 use rustix::fs::{AtFlags, CWD, FileType, Mode, OFlags};
 use rustix::io::Errno;
+use std::collections::HashSet;
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::io;
@@ -27,10 +29,19 @@ pub(super) struct Destination<'a> {
     /// The name of a file or link until it is complete.
     temporary: OsString,
     arriving: Option<Arriving>,
-    pub(super) inexact: Vec<Inexact>,
+    inexact: Vec<Inexact>,
+    /// The entries that could not be written, and why. All that is below a folder among them is skipped too.
+    skipped: Vec<(BucketPath, Error)>,
+    /// The files and links that the node has sent, and that are not written. Also the folders.
+    unwritten: HashSet<BucketPath>,
+    unwritten_folders: u64,
     /// The permission bits that the first entry must not give to anybody, and whether any were withheld.
     pub(super) blocked: u32,
     pub(super) is_narrowed: bool,
+    /// Whether `blocked` must also hold in a folder that stays open to others.
+    pub(super) is_decrypted: bool,
+    /// Whether the file system has ignored that.
+    pub(super) is_exposed: bool,
 }
 
 struct Folder {
@@ -38,6 +49,8 @@ struct Folder {
     path: BucketPath,
     /// What it gets when all is in it.
     metadata: Option<Metadata>,
+    /// The names that it had before, if they may be replaced. On a disk that ignores case, any other name may be a file of this run.
+    replaceable: HashSet<OsString>,
 }
 
 /// A file whose bytes are arriving.
@@ -70,6 +83,11 @@ fn metadata_of(entry: &TreeEntry) -> Metadata {
     metadata
 }
 
+fn names_in(folder: &OwnedFd) -> io::Result<HashSet<OsString>> {
+    let name_of = |entry: rustix::fs::DirEntry| OsStr::from_bytes(entry.file_name().to_bytes()).to_owned();
+    rustix::fs::Dir::read_from(folder)?.map(|entry| Ok(name_of(entry?))).collect()
+}
+
 /// Open a folder that gets its permissions later. An earlier run may have left it write-protected.
 fn open_privately(above: impl AsFd, name: &OsStr, flags: OFlags) -> io::Result<OwnedFd> {
     let fd = rustix::fs::openat(above, name, FOLDER | OFlags::PATH | flags, Mode::empty())?;
@@ -91,8 +109,13 @@ impl<'a> Destination<'a> {
             temporary,
             arriving: None,
             inexact: Vec::new(),
+            skipped: Vec::new(),
+            unwritten: HashSet::new(),
+            unwritten_folders: 0,
             blocked: 0,
             is_narrowed: false,
+            is_decrypted: false,
+            is_exposed: false,
         })
     }
 
@@ -140,11 +163,22 @@ impl<'a> Destination<'a> {
             self.begin(path.is_root(), &mut metadata).map_err(|error| self.failed(&BucketPath::ROOT, &error))?;
         }
         let Some((_, name)) = path.split_last() else { return Ok(()) };
+        if self.skipped.last().is_some_and(|(skipped, _)| is_below(&path, skipped)) {
+            self.count_unwritten(path, entry.kind);
+            return Ok(());
+        }
         let depth = path.components().count();
-        self.close_folders(depth)?;
+        self.close_folders(depth);
         if self.folders.len() != depth {
             return Err(malformed());
         }
+        if self.is_decrypted
+            && depth == 1
+            && self.stays_open().map_err(|error| self.failed(&BucketPath::ROOT, &error))?
+        {
+            metadata.mode &= !self.blocked;
+        }
+
         let added = match (entry.kind, &entry.target, entry.special) {
             (TreeKind::Directory, ..) => self.add_folder((&path, name), metadata),
             (TreeKind::File, ..) => self.add_file(&path, entry.size, metadata),
@@ -153,7 +187,55 @@ impl<'a> Destination<'a> {
             (TreeKind::Special, _, Some(special)) => self.add_special((&path, name), special, &metadata),
             _ => return Err(malformed()),
         };
-        added.map_err(|error| self.failed(&path, &error))
+        if let Err(error) = added {
+            self.skip(path, entry.kind, &error);
+        }
+        Ok(())
+    }
+
+    fn skip(&mut self, path: BucketPath, kind: TreeKind, error: &io::Error) {
+        self.abandon();
+        let mut why = self.failed(&path, error);
+        if why.kind == Kind::FileExists {
+            why.message += ", perhaps under a name that differs only in case";
+        }
+        self.skipped.push((path.clone(), why));
+        self.count_unwritten(path, kind);
+    }
+
+    fn count_unwritten(&mut self, path: BucketPath, kind: TreeKind) {
+        match kind {
+            TreeKind::Directory => self.unwritten_folders += 1,
+            TreeKind::Special => {}
+            TreeKind::File | TreeKind::Symlink | TreeKind::Link => drop(self.unwritten.insert(path)),
+        }
+    }
+
+    /// Add what has happened here to the result of the node, whose paths begin with `source`.
+    pub(super) fn correct(&mut self, source: &BucketPath, result: &mut Restored) -> Result<()> {
+        let in_bucket = |path: &BucketPath| match result.is_folder {
+            true if source.is_root() => Ok(path.clone()),
+            true => bucket_path(&[source.as_bytes(), path.as_bytes()].join(&b'/')),
+            false => Ok(source.clone()),
+        };
+        let by_node: HashSet<Vec<u8>> = result.skipped.iter().map(|skipped| skipped.path.bytes()).collect();
+
+        for path in &self.unwritten {
+            let is_counted = !by_node.contains(in_bucket(path)?.as_bytes());
+            result.restored = result.restored.saturating_sub(is_counted.into());
+        }
+        result.folders = result.folders.saturating_sub(self.unwritten_folders);
+        for (path, error) in &self.skipped {
+            result.skipped.push(Skipped::new(&in_bucket(path)?, error));
+        }
+        result.inexact.append(&mut self.inexact);
+        Ok(())
+    }
+
+    /// Whether other accounts may enter the top folder, and it keeps its permissions.
+    fn stays_open(&self) -> io::Result<bool> {
+        let top = self.folders.first().ok_or(Errno::BADF)?;
+        Ok(top.metadata.is_none() && rustix::fs::fstat(&top.fd)?.st_mode & 0o011 != 0)
     }
 
     fn folder(&self) -> io::Result<&OwnedFd> {
@@ -177,7 +259,7 @@ impl<'a> Destination<'a> {
             return self.open_top(Some(Metadata::default().with(folder)));
         }
         self.open_top(None)?;
-        if self.blocked != 0 && rustix::fs::fstat(self.folder()?)?.st_mode & 0o011 != 0 {
+        if self.blocked != 0 && self.stays_open()? {
             first.mode &= !self.blocked;
             self.is_narrowed = true;
         }
@@ -200,9 +282,10 @@ impl<'a> Destination<'a> {
             let is_changed = (is_too_open && is_own && !self.is_used()) || (is_protected && self.force);
             if !is_changed {
                 metadata = None;
+                let is_exposing = is_too_open && !self.is_decrypted;
                 self.note(
                     &BucketPath::ROOT,
-                    is_too_open.then_some("perhaps more permissions, because the folder existed"),
+                    is_exposing.then_some("perhaps more permissions, because the folder existed"),
                 );
             }
         }
@@ -212,18 +295,23 @@ impl<'a> Destination<'a> {
             Some(_) => open_privately(CWD, self.top.as_os_str(), OFlags::empty())?,
             None => rustix::fs::openat(CWD, self.top, FOLDER, Mode::empty())?,
         };
-        self.folders.push(Folder { fd, path: BucketPath::ROOT, metadata });
+        let replaceable = if self.force { names_in(&fd)? } else { HashSet::new() };
+        self.folders.push(Folder { fd, path: BucketPath::ROOT, metadata, replaceable });
         Ok(())
     }
 
+    fn may_replace(&self, name: &OsStr) -> bool {
+        self.folders.last().is_some_and(|folder| folder.replaceable.contains(name))
+    }
+
     fn add_folder(&mut self, (path, name): (&BucketPath, &OsStr), metadata: Metadata) -> io::Result<()> {
-        let above = self.folder()?;
+        let (above, may_replace) = (self.folder()?, self.may_replace(name));
         let is_folder = |mode| FileType::from_raw_mode(mode) == FileType::Directory;
         let is_ours = match rustix::fs::mkdirat(above, name, Mode::RWXU) {
             Err(Errno::EXIST) if is_folder(rustix::fs::statat(above, name, AtFlags::SYMLINK_NOFOLLOW)?.st_mode) => {
-                self.force
+                may_replace
             }
-            Err(Errno::EXIST) if self.force => {
+            Err(Errno::EXIST) if may_replace => {
                 rustix::fs::unlinkat(above, name, AtFlags::empty())?;
                 rustix::fs::mkdirat(above, name, Mode::RWXU).map(|()| true)?
             }
@@ -234,21 +322,29 @@ impl<'a> Destination<'a> {
             open_privately(above, name, OFlags::NOFOLLOW)?
         } else {
             let fd = rustix::fs::openat(above, name, FOLDER | OFlags::NOFOLLOW, Mode::empty())?;
-            self.note(path, Some("its own permissions, because the folder existed and --force was not given"));
+            self.note(
+                path,
+                Some(if self.force {
+                    "the permissions of a folder whose name differs only in case"
+                } else {
+                    "its own permissions, because the folder existed and --force was not given"
+                }),
+            );
             fd
         };
-        self.folders.push(Folder { fd, path: path.clone(), metadata: is_ours.then_some(metadata) });
+        let replaceable = if may_replace { names_in(&fd)? } else { HashSet::new() };
+        self.folders.push(Folder { fd, path: path.clone(), metadata: is_ours.then_some(metadata), replaceable });
         Ok(())
     }
 
     /// Leave only `depth` folders open.
-    fn close_folders(&mut self, depth: usize) -> Result<()> {
-        for Folder { fd, path, metadata } in self.folders.split_off(depth.min(self.folders.len())).into_iter().rev() {
-            if let Some(metadata) = metadata {
-                self.give(&path, &metadata, fd).map_err(|error| self.failed(&path, &error))?;
+    fn close_folders(&mut self, depth: usize) {
+        for Folder { fd, path, metadata, .. } in self.folders.split_off(depth.min(self.folders.len())).into_iter().rev()
+        {
+            if let Some(Err(error)) = metadata.map(|metadata| self.give(&path, &metadata, fd)) {
+                self.note(&path, Some(&format!("other permissions, because of: {}", crate::error::plain(&error))));
             }
         }
-        Ok(())
     }
 
     fn note(&mut self, path: &BucketPath, problem: Option<&str>) {
@@ -256,7 +352,10 @@ impl<'a> Destination<'a> {
     }
 
     fn give(&mut self, path: &BucketPath, metadata: &Metadata, fd: impl AsFd) -> io::Result<()> {
-        let applied = metadata.give_to(fd).map_err(|error| error.errno())?;
+        let applied = metadata.give_to(&fd).map_err(|error| error.errno())?;
+        let there = rustix::fs::fstat(&fd)?.st_mode;
+        let is_link = FileType::from_raw_mode(there) == FileType::Symlink;
+        self.is_exposed |= !is_link && metadata.mode & 0o077 == 0 && there & 0o007 != 0;
         self.note(path, Inexact::problem_of(applied));
         Ok(())
     }
@@ -294,6 +393,10 @@ impl<'a> Destination<'a> {
 
     /// Make a hard link to an earlier entry, or a copy on a file system without them.
     fn add_link(&self, name: &OsStr, first: &BucketPath) -> io::Result<()> {
+        // Another file may be in its place.
+        if self.unwritten.contains(first) {
+            return Err(Errno::NOENT.into());
+        }
         let mut file = self.folders.first().ok_or(Errno::BADF)?.fd.try_clone()?;
         for part in first.components() {
             file = rustix::fs::openat(&file, part, OFlags::PATH | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty())?;
@@ -323,13 +426,16 @@ impl<'a> Destination<'a> {
     }
 
     /// Write the next bytes of the last file. Zeros become holes.
-    pub(super) fn write(&mut self, bytes: &[u8]) -> Result<()> {
-        let mut arriving = self.arriving.take().ok_or_else(malformed)?;
-        sparse::write_at(&arriving.file, bytes, arriving.written)
-            .map_err(|error| self.failed(&arriving.path, &error))?;
-        arriving.written += bytes.len() as u64;
-        self.arriving = Some(arriving);
-        Ok(())
+    pub(super) fn write(&mut self, bytes: &[u8]) {
+        // The bytes of a skipped file still arrive.
+        let Some(mut arriving) = self.arriving.take() else { return };
+        match sparse::write_at(&arriving.file, bytes, arriving.written) {
+            Ok(()) => {
+                arriving.written += bytes.len() as u64;
+                self.arriving = Some(arriving);
+            }
+            Err(error) => self.skip(arriving.path, TreeKind::File, &error),
+        }
     }
 
     fn finish_file(&mut self) -> Result<()> {
@@ -344,12 +450,15 @@ impl<'a> Destination<'a> {
             }
             self.give_name(name)
         };
-        finish().map_err(|error| self.failed(&path, &error))
+        if let Err(error) = finish() {
+            self.skip(path, TreeKind::File, &error);
+        }
+        Ok(())
     }
 
     fn give_name(&self, name: &OsStr) -> io::Result<()> {
         let folder = self.folder()?;
-        atomic_file::rename(folder.as_fd(), self.temporary.as_ref(), name.as_ref(), self.force)
+        atomic_file::rename(folder.as_fd(), self.temporary.as_ref(), name.as_ref(), self.may_replace(name))
     }
 
     /// Remove the last file, if it is not complete.
@@ -363,10 +472,11 @@ impl<'a> Destination<'a> {
     /// The last entry is complete. Bring all of them to the disk.
     pub(super) fn finish(&mut self) -> Result<()> {
         self.finish_file()?;
-        self.close_folders(1)?;
+        self.close_folders(1);
         let synced = self.folders.first().map_or(Ok(()), |top| rustix::fs::syncfs(&top.fd));
         synced.map_err(|errno| self.failed(&BucketPath::ROOT, &errno.into()))?;
-        self.close_folders(0)
+        self.close_folders(0);
+        Ok(())
     }
 }
 

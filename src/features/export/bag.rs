@@ -98,7 +98,8 @@ pub(super) fn write(export: &Export, choice: &Choice, sink: &mut dyn Sink) -> Re
     bag.text(package::BAG_INFO, bag_info(&facts).as_bytes())?;
     bag.text(package::REPORT, report.to_html(&facts, choice).as_bytes())?;
 
-    let (txid, warnings) = bag.sign(&mut record)?;
+    let (txid, mut warnings) = bag.sign(&mut record)?;
+    warnings.extend(export.then.moment.lacks.as_ref().map(ToString::to_string));
     let confirming = choice.statements.iter().filter(|one| one.size > trail.last_index).map(|one| one.name.clone());
     let confirmed_by = confirming.collect::<BTreeSet<_>>().into_iter().collect();
     Ok(api::Exported {

@@ -7,12 +7,14 @@ use crate::name::{BucketKind, BucketName};
 use crate::node::copies::Copies;
 use crate::node::mounts::guard::Guard;
 use crate::node::mounts::mountpoint::{self, MountedThere};
+use crate::node::past::top_folder;
+use crate::node::snapshots::RightsAt;
 use crate::node::{Node, errors};
 use crate::registry::BucketConf;
 use crate::state_file;
 use serde::{Deserialize, Serialize};
 use std::ffi::OsStr;
-use std::fs::Permissions;
+use std::fs::{File, Permissions};
 use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
@@ -20,6 +22,7 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 use wizefs_fs::AnyBucket;
 use wizefs_fs::vfs::{Ino, ReadFs};
+use wizefs_ledger::TreePath;
 
 /// How many recorded files are looked for in a folder that may be a restored copy.
 const SAMPLE: usize = 64;
@@ -274,7 +277,31 @@ impl Node {
             return Ok(());
         }
         self.close_bucket(name)?;
+        self.give_top_its_rights(&conf)?;
         backing.remember()
+    }
+
+    /// Give an empty replacement the owner, mode and ACLs of the old top folder, before a snapshot has the new ones. If those are
+    /// unknown, it is closed, because they may have been all that kept other users out.
+    fn give_top_its_rights(&self, conf: &BucketConf) -> Result<()> {
+        let (id, folder) = (bucket_id(conf)?, &conf.originpath);
+        let failed = |e: std::io::Error| {
+            Error::io(Kind::Failed, format!("cannot set the permissions of {}", folder.display()), &e)
+        };
+        let top = File::open(folder).map_err(failed)?;
+
+        let past = self.ledger.past(&id, &mut |_| ControlFlow::Continue(())).map_err(errors::ledger)?;
+        let rights = past.map(|past| {
+            RightsAt::new(self, &past, past.end())?.of(self, &TreePath::root(), &top_folder(&id, None), None)
+        });
+        match rights.transpose()?.filter(|rights| rights.is_listed) {
+            // An ordinary user cannot set the owner or the group. The entry then gets fewer permissions.
+            Some(rights) => rights.metadata.give_to(&top).map(drop).map_err(errors::fs),
+            None => {
+                let mode = top.metadata().map_err(failed)?.mode();
+                top.set_permissions(Permissions::from_mode(mode & 0o7770)).map_err(failed)
+            }
+        }
     }
 
     /// Accept what is now at the path of a backing.
@@ -291,13 +318,7 @@ impl Node {
 
         Guard::release_at(self, folder);
         if folder.is_dir() && matches!(backing.sample()?, (0, 1..)) {
-            // The ledger lacks the permissions of the top folder, which may have been all that kept other users out.
-            let closed = folder
-                .metadata()
-                .and_then(|found| std::fs::set_permissions(folder, Permissions::from_mode(found.mode() & 0o7770)));
-            closed.map_err(|e| {
-                Error::io(Kind::Failed, format!("cannot close {} to other users", folder.display()), &e)
-            })?;
+            self.give_top_its_rights(&conf)?;
         }
         backing.remember()?;
         // The caller mounts it next, perhaps with other options.

@@ -60,7 +60,7 @@ impl<'n> Notes<'n> {
     /// Record a note, and seal it.
     pub(crate) fn add(&self, name: &BucketName, subject: Subject, text: &str) -> Result<api::Changed> {
         self.check(name, text)?;
-        past::record(self.node, name)?;
+        past::Scope::of(&subject.0).make_final(self.node, name)?;
         let path = (&subject.0).into();
         let txid = self.submit(name, &[subject], text)?.pop().unwrap_or_default();
         self.node.seal_or_keep()?;

@@ -40,6 +40,8 @@ struct Attempt {
     /// Whether a machine became unreachable, so that a retry may get more.
     is_interrupted: bool,
     last_failure: Option<Error>,
+    /// Why it has ended early. That is no failure for a job that fetches what fits.
+    no_room: Option<Error>,
 }
 
 impl Copies<'_> {
@@ -69,7 +71,11 @@ impl Copies<'_> {
 
             match self.keep_version(bucket, item) {
                 Ok(()) => attempt.has_fetched = true,
-                Err(error) if error.kind == Kind::NoSpace || self.node.is_stopping() => break,
+                Err(error) if error.kind == Kind::NoSpace || self.node.is_stopping() => {
+                    let message = format!("another machine has the content, but this one cannot take it: {error}");
+                    attempt.no_room = Some(Error { message, ..error });
+                    break;
+                }
                 Err(error) => {
                     let message = format!("an old version in {} has not arrived: {error}", bucket.record.name);
                     attempt.is_interrupted |= is_away(&error);
@@ -84,7 +90,7 @@ impl Copies<'_> {
         Cluster::of(self.node).has_others() && Versions::of(self.node).mode(id) == VersionsMode::On
     }
 
-    /// Fetch a version that somebody wants to read. Returns whether the packs have it afterwards.
+    /// Fetch a version that somebody wants to read. Returns false if no machine that is on keeps it. A failed transfer is an error.
     pub(in crate::node) fn fetch_version(&self, id: &BucketId, item: Item) -> Result<bool> {
         if !self.can_fetch(id) {
             return Ok(false);
@@ -94,9 +100,19 @@ impl Copies<'_> {
             return Ok(false);
         }
 
-        // The result of this attempt does not decide, because another reader or a background job may have fetched it meanwhile.
-        self.fetch_items(&bucket, &self.heard_others(), std::slice::from_ref(&item))?;
-        Versions::of(self.node).is_kept(id, item.size, &item.blake3)
+        let attempt = self.fetch_items(&bucket, &self.heard_others(), std::slice::from_ref(&item))?;
+        // Another reader or a background job may have fetched it meanwhile.
+        if Versions::of(self.node).is_kept(id, item.size, &item.blake3)? {
+            return Ok(true);
+        }
+        match attempt.last_failure.or(attempt.no_room) {
+            Some(error) => Err(error),
+            None if attempt.is_interrupted => {
+                let text = "this machine lacks the content, and another one that may have it has not answered";
+                Err(Error::new(Kind::Unreachable, text).hint("try again; wizefs nodes shows which ones are away"))
+            }
+            None => Ok(false),
+        }
     }
 
     /// Fetch all versions and manifests that this machine lacks and another one has.
@@ -173,6 +189,7 @@ impl Copies<'_> {
                 has_fetched: false,
                 is_interrupted: is_away(&error),
                 last_failure: Some(error),
+                no_room: None,
             });
             let is_finished = !attempt.is_interrupted && !self.node.is_stopping();
             let noted = if is_finished { self.note_history_sources(&id, &nodes) } else { Ok(()) };

@@ -38,20 +38,8 @@ impl Node {
                 }
             }
         }
-        let pending = self.ledger.pending_changes(self.ledger.pending().next);
-        self.seal()?;
-        for (id, _) in pending {
-            let Some(taken) = self.taken_over(&id)?.filter(|it| name.is_none_or(|name| name.as_str() == it)) else {
-                continue;
-            };
-            let text = format!("the last changes in {taken} are not recorded, because it has just got another home");
-            failed = failed.or(Some(
-                Error::new(Kind::Refused, text).hint("wizefs problems names the folder in which they are set aside"),
-            ));
-        }
-        if let Some(error) = failed {
-            return Err(error);
-        }
+        self.seal_changes(name)?;
+        failed.map_or(Ok(()), Err)?;
         let Unhashed { open_writers, hashing } = unhashed;
         for (what, files) in [("written", &open_writers), ("hashed", &hashing)] {
             if strict && !files.is_empty() {
@@ -60,6 +48,27 @@ impl Node {
         }
         let (height, transactions) = (self.ledger.tip().header.height, self.ledger.size());
         Ok(api::Synced { v: api::V, height, transactions, open_writers, hashing })
+    }
+
+    /// As [`Node::sync`], only for the finished saves at or below a path. This starts no snapshot.
+    pub(in crate::node) fn sync_path(&self, name: &BucketName, path: &wizefs_fs::BucketPath) -> Result<()> {
+        self.bucket(name)?.fs()?.record_file(path).map_err(errors::fs)?;
+        self.seal_changes(Some(name))
+    }
+
+    /// Make the pending changes final. Those of this bucket, or of any, must not come too late.
+    fn seal_changes(&self, name: Option<&BucketName>) -> Result<()> {
+        let pending = self.ledger.pending_changes(self.ledger.pending().next);
+        self.seal()?;
+        for (id, _) in pending {
+            if let Some(taken) = self.taken_over(&id)?.filter(|it| name.is_none_or(|name| name.as_str() == it)) {
+                let text =
+                    format!("the last changes in {taken} are not recorded, because it has just got another home");
+                return Err(Error::new(Kind::Refused, text)
+                    .hint("wizefs problems names the folder in which they are set aside"));
+            }
+        }
+        Ok(())
     }
 
     /// Record the last changes of a bucket, and leave them pending. Returns the files that are still being written.

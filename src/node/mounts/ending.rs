@@ -152,6 +152,7 @@ impl Node {
         // The last work of a node that stops still needs its keys.
         if !self.is_stopping() && !PastMounts::of(self).has(&bucket.id) {
             self.forget_key(name);
+            PastMounts::of(self).end_locked();
         }
         bucket.has_ended_mount.store(true, Ordering::Release);
 

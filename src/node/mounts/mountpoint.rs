@@ -24,6 +24,11 @@ pub(in crate::node) enum MountedThere {
 /// How to allow ordinary users to mount for other users.
 pub const ALLOW_OTHERS: &str = "if you need it: echo user_allow_other | sudo tee -a /etc/fuse.conf";
 
+pub(super) fn expect_others_allowed(name: &BucketName) -> Result<()> {
+    let text = || format!("{name} cannot be mounted for other users: /etc/fuse.conf forbids it");
+    if may_allow_other() { Ok(()) } else { Err(Error::new(Kind::Fuse, text()).hint(ALLOW_OTHERS)) }
+}
+
 /// Whether this user may give other users access to a mount.
 pub fn may_allow_other() -> bool {
     rustix::process::geteuid().is_root()

@@ -1,6 +1,6 @@
-//! Mounts of the past: each shows a bucket at one moment, read-only and beside the present.
+//! Mounts of the past: each shows a bucket at one moment, or its history, read-only and beside the present.
 //!
-//! An encrypted bucket is unlocked as long as it has any mount. `ROOT/past-mounts.json` lists the places while there are some, so
+//! An encrypted bucket is unlocked as long as it has any mount of a moment. `ROOT/past-mounts.json` lists the places while there are some, so
 //! that the next node can clear what a killed one left.
 
 use super::{busy, mountpoint, remove_folder, threads};
@@ -10,8 +10,8 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::buckets::encryption::open_key;
 use crate::node::copies::Copies;
-use crate::node::past::{PastFs, PastTree};
-use crate::node::versions::unwatched;
+use crate::node::past::{Asked, PastFs, PastTree, Pause, Scope, Top};
+use crate::node::versions::{Versions, unwatched};
 use crate::node::{Node, errors};
 use crate::registry::text_of;
 use crate::text_file;
@@ -21,7 +21,7 @@ use std::io::Read;
 use std::path::PathBuf;
 use std::sync::Arc;
 use wizefs_fs::cipher::BucketKeys;
-use wizefs_fs::fuse::mount_immutable;
+use wizefs_fs::fuse::{mount_immutable, mount_uncached};
 use wizefs_fs::sealed::KEY_FILE;
 use wizefs_fs::{BucketPath, Mount, MountOptions, UnmountError, clear_stale_mount};
 use wizefs_ledger::{BucketId, BucketKey};
@@ -35,6 +35,23 @@ pub(in crate::node) struct State {
     cleared: Mutex<Vec<Noted>>,
     /// The bucket that a restore from the offsite store has unlocked.
     unlocked: Mutex<Option<(BucketId, Arc<BucketKeys>)>>,
+    pub(super) wanted: super::history::Wanted,
+}
+
+/// What a mount shows. It follows the `@` in its name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Shown {
+    Block(u64),
+    History,
+}
+
+impl std::fmt::Display for Shown {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Shown::Block(block) => write!(f, "{block}"),
+            Shown::History => f.write_str("history"),
+        }
+    }
 }
 
 struct Mounted {
@@ -49,19 +66,25 @@ struct Mounted {
 struct Noted {
     bucket: BucketName,
     block: u64,
+    #[serde(default)]
+    is_history: bool,
     mountpoint: PathBuf,
     /// wizefs created the folder, and removes it.
     is_own_folder: bool,
 }
 
 impl Noted {
-    fn is(&self, name: &BucketName, block: u64) -> bool {
-        self.bucket == *name && self.block == block
+    fn shown(&self) -> Shown {
+        if self.is_history { Shown::History } else { Shown::Block(self.block) }
     }
 
-    /// `ORIGIN@BLOCK`.
+    fn is(&self, name: &BucketName, shown: Shown) -> bool {
+        self.bucket == *name && self.shown() == shown
+    }
+
+    /// `ORIGIN@BLOCK` or `ORIGIN@history`.
     fn name(&self) -> String {
-        format!("{}@{}", self.bucket, self.block)
+        format!("{}@{}", self.bucket, self.shown())
     }
 }
 
@@ -96,6 +119,20 @@ impl Mounted {
         tracing::info!(mount = name, "unmounted");
         Ok(slot.is_some())
     }
+
+    /// Afterwards no program gets a byte from it.
+    fn end(&self) -> Result<()> {
+        let cached = self.fs.end();
+        let detached = self.unmount(true);
+        self.drop_cached(cached);
+        detached.map(drop)
+    }
+
+    fn drop_cached(&self, inodes: Vec<wizefs_fs::vfs::Ino>) {
+        if let Some(mount) = &*self.mount.lock() {
+            inodes.into_iter().for_each(|ino| mount.drop_cached(ino));
+        }
+    }
 }
 
 fn cannot(what: &str, name: &str, error: &wizefs_fs::FsError) -> Error {
@@ -120,25 +157,56 @@ impl<'n> PastMounts<'n> {
     pub(crate) fn mount(&self, name: &BucketName, when: &str, request: &api::MountRequest) -> Result<api::MountReply> {
         if request.allow_other {
             let text = "the past cannot be mounted for other users, because old permissions may be wider than today's";
-            return Err(Error::new(Kind::Usage, text).hint("omit --allow-other, and unset WIZEFS_ALLOW_OTHER"));
+            return Err(Error::new(Kind::Usage, text)
+                .hint("omit --allow-other, and unset WIZEFS_ALLOW_OTHER; --history checks both"));
         }
+        let tree = PastTree::stored_at(self.node, (name, Scope::Snapshot), when, &mut unwatched)?;
+        self.unlock_and_show(tree, request, |tree| {
+            Ok((tree.choose(self.node, Asked::of(when)?, &BucketPath::ROOT)?, Top::Files))
+        })
+    }
+
+    /// Mount the snapshots of a bucket as folders.
+    pub(super) fn mount_history(&self, name: &BucketName, request: &api::MountRequest) -> Result<api::MountReply> {
+        let node = self.node;
+        if request.allow_other {
+            mountpoint::expect_others_allowed(name)?;
+        }
+        let present = node.with_mount(name, super::Mounted::place);
+        if present.zip(request.mountpoint.as_deref()).is_some_and(|(top, path)| mountpoint::real(path).starts_with(top))
+        {
+            let error = Error::new(Kind::Mountpoint, format!("the history of {name} cannot be mounted inside {name}"));
+            return Err(error.hint("choose a folder beside it"));
+        }
+
+        let newest = node.ledger.tip().header.height.to_string();
+        let tree = PastTree::stored_at(node, (name, Scope::Snapshot), &newest, &mut unwatched)?;
+        if !tree.is_here(node) || Versions::of(node).mode(&tree.id) == api::VersionsMode::Off {
+            let error = Error::new(Kind::NOT_KEPT, format!("this machine keeps no versions of {name}"));
+            return Err(error.hint(format!("to keep them from now on: wizefs bucket versions {name} on")));
+        }
+        self.unlock_and_show(tree, request, |tree| Ok((tree, Top::Snapshots { is_shared: request.allow_other })))
+    }
+
+    /// `choose` gets the tree with its keys.
+    fn unlock_and_show(
+        &self,
+        tree: PastTree,
+        request: &api::MountRequest,
+        choose: impl FnOnce(PastTree) -> Result<(PastTree, Top)>,
+    ) -> Result<api::MountReply> {
         if request.in_place {
             return Err(Error::new(Kind::Usage, "the past cannot be mounted in place").hint("omit --in-place"));
         }
-        let tree = PastTree::stored_at(self.node, name, when, &mut unwatched)?;
-        let tree = tree.for_path(self.node, when, &wizefs_fs::BucketPath::default())?;
+        let name = &tree.name.clone();
         let _one_at_a_time = self.node.lifecycle.lock();
         if self.node.is_stopping() {
             return Err(Error::new(Kind::Stopping, "the node is stopping"));
         }
         self.remove_ended();
-        if let Some((mounted, place)) = self.find(name, tree.moment.block) {
-            let name = mounted.noted.name();
-            let error = Error::new(Kind::AlreadyMounted, format!("{name} is already mounted at {}", place.display()));
-            return Err(error.hint(format!("wizefs unmount {name}")));
-        }
         let was_unlocked = self.node.unlocked.lock().contains_key(name);
-        let mounted = self.keys(&tree, request).and_then(|keys| self.show(tree.with_keys(keys), request));
+        let chosen = self.keys(&tree, request).and_then(|keys| choose(tree.with_keys(keys)));
+        let mounted = chosen.and_then(|(tree, top)| self.show(tree, top, request));
         if mounted.is_err() && !was_unlocked {
             self.node.lock_again(name);
         }
@@ -206,23 +274,40 @@ impl<'n> PastMounts<'n> {
         open_key(&tree.name, &tree.id, &bytes, passphrase)
     }
 
-    fn show(&self, tree: PastTree, request: &api::MountRequest) -> Result<api::MountReply> {
+    fn show(&self, tree: PastTree, top: Top, request: &api::MountRequest) -> Result<api::MountReply> {
         let (node, bucket, moment) = (self.node, tree.name.clone(), tree.moment.clone());
-        let name = format!("{bucket}@{}", moment.block);
-        let fs = Arc::new(PastFs::new(node, tree)?);
+        let is_history = top != Top::Files;
+        let shown = if is_history { Shown::History } else { Shown::Block(moment.block) };
+        let name = format!("{bucket}@{shown}");
+        if let Some((_, place)) = self.find(&bucket, shown) {
+            let error = Error::new(Kind::AlreadyMounted, format!("{name} is already mounted at {}", place.display()));
+            return Err(error.hint(format!("wizefs unmount {name}")));
+        }
+        let fs = Arc::new(PastFs::new(node, tree, top)?);
         let wanted = request.mountpoint.as_deref();
         let default = node.root.mnt().join(&name);
         let was_dead = clear_stale_mount(wanted.unwrap_or(&default)).map_err(errors::fs)?;
         let backing = node.registry.lock().backing(&bucket).unwrap_or_else(|| node.root.buckets());
         let place = mountpoint::prepare_with_default(&node.root, &bucket, &backing, wanted, &default)?;
         place.open(false)?;
-        let noted =
-            Noted { bucket: bucket.clone(), block: moment.block, mountpoint: place.path, is_own_folder: place.ours };
-        let options =
-            MountOptions { name, allow_other: false, read_only: true, noexec: request.noexec, threads: threads() };
+        let noted = Noted {
+            bucket: bucket.clone(),
+            block: moment.block,
+            is_history,
+            mountpoint: place.path,
+            is_own_folder: place.ours,
+        };
+        let options = MountOptions {
+            name,
+            allow_other: request.allow_other,
+            read_only: true,
+            noexec: request.noexec,
+            threads: threads(),
+        };
         let mount = text_of(&noted.mountpoint).and_then(|_| {
             self.save_places(Some(&noted));
-            mount_immutable(Arc::clone(&fs), &noted.mountpoint, options).map_err(|e| cannot("mount", &noted.name(), &e))
+            let mount = if is_history { mount_uncached } else { mount_immutable };
+            mount(Arc::clone(&fs), &noted.mountpoint, options).map_err(|e| cannot("mount", &noted.name(), &e))
         });
         let mount = mount.inspect_err(|_| {
             remove_folder(&noted.mountpoint, noted.is_own_folder);
@@ -231,7 +316,7 @@ impl<'n> PastMounts<'n> {
         tracing::info!(mount = noted.name(), mountpoint = %noted.mountpoint.display(), "mounted");
         let mounted = api::Mounted {
             v: api::V,
-            cleared_stale: self.take_cleared(&bucket, moment.block).is_some() || was_dead,
+            cleared_stale: self.take_cleared(&bucket, shown).is_some() || was_dead,
             bucket,
             mountpoint: noted.mountpoint.clone(),
             read_only: true,
@@ -241,21 +326,24 @@ impl<'n> PastMounts<'n> {
             bypassing: Vec::new(),
         };
         self.state.mounts.lock().push(Arc::new(Mounted { noted, fs, mount: Mutex::new(Some(mount)) }));
-        Ok(api::MountReply { mounted, moment: Some(moment) })
+        Ok(api::MountReply { mounted, moment: (!is_history).then_some(moment) })
     }
 
-    /// Unmount `ORIGIN@BLOCK`.
+    /// Unmount `ORIGIN@BLOCK` or `ORIGIN@history`.
     ///
     /// # Errors
     /// [`Kind::NotMounted`]; unless `lazy`, [`Kind::Busy`] names the processes that use it.
-    pub(crate) fn unmount(&self, name: &BucketName, block: u64, lazy: bool) -> Result<api::Unmounted> {
+    pub(crate) fn unmount(&self, name: &BucketName, shown: Shown, lazy: bool) -> Result<api::Unmounted> {
         let _one_at_a_time = self.node.lifecycle.lock();
-        let (mountpoint, detached) = match (self.find(name, block), self.take_cleared(name, block)) {
+        let (mountpoint, detached) = match (self.find(name, shown), self.take_cleared(name, shown)) {
             (Some((mounted, place)), _) => (place, mounted.unmount(lazy)?),
             (None, Some(dead)) => (dead.mountpoint, false),
             (None, None) => {
-                let error = Error::new(Kind::NotMounted, format!("{name}@{block} is not mounted"));
-                return Err(error.hint(format!("wizefs mount {name} --at {block}")));
+                let error = Error::new(Kind::NotMounted, format!("{name}@{shown} is not mounted"));
+                return Err(error.hint(match shown {
+                    Shown::Block(block) => format!("wizefs mount {name} --at {block}"),
+                    Shown::History => format!("wizefs mount {name} --history DIR"),
+                }));
             }
         };
         self.remove_ended();
@@ -263,7 +351,12 @@ impl<'n> PastMounts<'n> {
         Ok(api::Unmounted { v: api::V, bucket: name.clone(), mountpoint, detached, node_ends })
     }
 
-    /// The mounts of a bucket's past, oldest moment first.
+    /// Where the history of a bucket is mounted.
+    pub(crate) fn history_of(&self, name: &BucketName) -> Option<PathBuf> {
+        self.find(name, Shown::History).map(|(_, place)| place)
+    }
+
+    /// The mounts of a bucket's moments, oldest first.
     pub(crate) fn list(&self, id: &BucketId) -> Vec<api::PastMount> {
         self.list_where(|mounted| mounted.fs.tree().id == *id)
     }
@@ -277,7 +370,12 @@ impl<'n> PastMounts<'n> {
         let listed = |mounted: Arc<Mounted>| {
             Some(api::PastMount { block: mounted.noted.block, mountpoint: mounted.place()?.display().to_string() })
         };
-        let mut list: Vec<_> = self.all().into_iter().filter(|mounted| is_wanted(mounted)).filter_map(listed).collect();
+        let mut list: Vec<_> = self
+            .all()
+            .into_iter()
+            .filter(|mounted| !mounted.noted.is_history && is_wanted(mounted))
+            .filter_map(listed)
+            .collect();
         list.sort_by_key(|mount| mount.block);
         list
     }
@@ -288,15 +386,36 @@ impl<'n> PastMounts<'n> {
     /// # Errors
     /// The kernel refused to detach one. It gives no bytes either.
     pub(crate) fn end_all(&self, id: &BucketId) -> Result<()> {
-        let end = |mounted: &Arc<Mounted>| {
-            let cached = mounted.fs.end();
-            let detached = mounted.unmount(true);
-            if let Some(mount) = &*mounted.mount.lock() {
-                cached.into_iter().for_each(|ino| mount.drop_cached(ino));
+        self.of_bucket(id).iter().map(|mounted| mounted.end()).fold(Ok(()), Result::and)
+    }
+
+    /// As [`PastMounts::end_all`], but the history stays mounted. It gives no byte until the result is dropped.
+    ///
+    /// # Errors
+    /// The same errors.
+    pub(in crate::node) fn before_erasure(&self, id: &BucketId) -> Result<Vec<Pause>> {
+        let mut pauses: Vec<Pause> = Vec::new();
+        let mut ended = Ok(());
+        for mounted in self.of_bucket(id) {
+            if mounted.noted.is_history {
+                let (pause, cached) = mounted.fs.pause();
+                mounted.drop_cached(cached);
+                pauses.push(pause);
+            } else {
+                ended = ended.and(mounted.end());
             }
-            detached.map(drop)
-        };
-        self.all().iter().filter(|mounted| mounted.fs.tree().id == *id).map(end).fold(Ok(()), Result::and)
+        }
+        ended.map(|()| pauses)
+    }
+
+    /// End the history of each bucket that was locked. For a caller that holds the lock `lifecycle`.
+    pub(super) fn end_locked(&self) {
+        for mounted in self.all().iter().filter(|mounted| mounted.fs.is_locked(self.node) && mounted.place().is_some())
+        {
+            if let Err(error) = mounted.end() {
+                tracing::warn!("a locked mount stays, and gives no bytes: {error}");
+            }
+        }
     }
 
     /// Unmount all when the node stops. Mounts in use are detached.
@@ -312,6 +431,7 @@ impl<'n> PastMounts<'n> {
     /// Forget the mounts that have ended, also through another program, and lock their buckets. Returns whether there was one. For a
     /// caller that holds the lock `lifecycle`.
     pub(super) fn remove_ended(&self) -> bool {
+        self.end_locked();
         let ended: Vec<_> = self.all().into_iter().filter(|mounted| mounted.has_ended()).collect();
         self.state.mounts.lock().retain(|mounted| !ended.iter().any(|other| Arc::ptr_eq(mounted, other)));
         for mounted in &ended {
@@ -330,9 +450,9 @@ impl<'n> PastMounts<'n> {
         !ended.is_empty()
     }
 
-    /// Whether programs can still use a mount of this bucket's past.
+    /// Whether programs can still use a mount of one of this bucket's moments.
     pub(super) fn has(&self, id: &BucketId) -> bool {
-        self.state.mounts.lock().iter().any(|mounted| mounted.fs.tree().id == *id)
+        self.of_bucket(id).iter().any(|mounted| !mounted.noted.is_history)
     }
 
     /// The keys that a mount of this bucket's past has.
@@ -364,14 +484,18 @@ impl<'n> PastMounts<'n> {
         self.save_places(None);
     }
 
-    fn take_cleared(&self, name: &BucketName, block: u64) -> Option<Noted> {
-        self.state.cleared.lock().extract_if(.., |noted| noted.is(name, block)).last()
+    fn take_cleared(&self, name: &BucketName, shown: Shown) -> Option<Noted> {
+        self.state.cleared.lock().extract_if(.., |noted| noted.is(name, shown)).last()
     }
 
     /// The visible mount with this name, and its place.
-    fn find(&self, name: &BucketName, block: u64) -> Option<(Arc<Mounted>, PathBuf)> {
-        let mut named = self.all().into_iter().filter(|mounted| mounted.noted.is(name, block));
+    fn find(&self, name: &BucketName, shown: Shown) -> Option<(Arc<Mounted>, PathBuf)> {
+        let mut named = self.all().into_iter().filter(|mounted| mounted.noted.is(name, shown));
         named.find_map(|mounted| mounted.place().map(|place| (mounted, place)))
+    }
+
+    fn of_bucket(&self, id: &BucketId) -> Vec<Arc<Mounted>> {
+        self.all().into_iter().filter(|mounted| mounted.fs.tree().id == *id).collect()
     }
 
     fn all(&self) -> Vec<Arc<Mounted>> {

@@ -1,6 +1,7 @@
 //! Makes the wanted mounts when the node starts, retries those that fail, and remounts those that disappear.
 
 use super::guard::Guard;
+use super::history::HistoryMounts;
 use super::mountpoint::{self, MountedThere, real};
 use super::wanted::WantedMounts;
 use crate::api::{self, MountRequest, WantedBy};
@@ -18,6 +19,7 @@ impl WantedMounts<'_> {
         for name in self.names() {
             self.node.attempts.plan(&name, None, Some(Duration::ZERO));
         }
+        HistoryMounts::of(self.node).plan_all();
     }
 
     pub(crate) fn due(&self) -> Vec<BucketName> {
@@ -33,6 +35,7 @@ impl WantedMounts<'_> {
         while self.node.attempts.has_untried() && !self.node.is_stopping() {
             std::thread::sleep(Duration::from_millis(20));
         }
+        HistoryMounts::of(self.node).mount_all();
     }
 
     pub(crate) fn mount_if_due(&self, name: &BucketName, mounted: &dyn Fn(&BucketName)) {

@@ -8,7 +8,6 @@ use crate::node::copies::Copies;
 use crate::node::versions::Versions;
 use crate::node::{Node, Recorded, errors};
 use crate::peer::copying::Item;
-use std::ops::ControlFlow;
 use wizefs_fs::error::FsResult;
 use wizefs_fs::{BucketPath, Verified};
 use wizefs_ledger::{Entry, TreePath};
@@ -195,7 +194,7 @@ impl PastTree {
     }
 
     /// A stored path at which the ledger has this content now.
-    fn present_path(&self, node: &Node, found: &PastFound) -> Result<Option<TreePath>> {
+    pub(super) fn present_path(&self, node: &Node, found: &PastFound) -> Result<Option<TreePath>> {
         let ledger = &node.ledger;
         let Some((_, blake3)) = found.entry.hashed().filter(|_| self.is_here(node)) else { return Ok(None) };
         let has_it = |path: &TreePath| -> Result<bool> {
@@ -206,9 +205,7 @@ impl PastTree {
             return Ok(Some(found.stored_path.clone()));
         }
 
-        // A mount of the past outlives the index that it began with.
-        let now = ledger.past(&self.id, &mut |_| ControlFlow::Continue(())).map_err(errors::ledger)?;
-        let Some(now) = now else { return Ok(None) };
+        let now = self.newest_past(node)?;
         let own = node.logged(&found.entry.content_txid())?.and_then(|put| put.index);
         let puts = now.puts_with_hash(ledger, &api::hex(&blake3)).map_err(errors::ledger)?;
 
@@ -226,7 +223,7 @@ impl PastTree {
     }
 
     /// The index has only the final changes.
-    fn after_pending_moves(&self, node: &Node, mut path: TreePath) -> TreePath {
+    pub(super) fn after_pending_moves(&self, node: &Node, mut path: TreePath) -> TreePath {
         for (_, _, transaction) in node.ledger.pending_from(0) {
             let Some(change) = transaction.file().filter(|change| change.bucket == self.id) else { continue };
             if let Some(moved) = change.op.moves().into_iter().find_map(|(to, from)| path.rebased(from, to)) {

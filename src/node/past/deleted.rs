@@ -1,5 +1,10 @@
 //! The deleted files of a whole tree, with those in the trash, and the last state of a deleted folder.
 
+mod groups;
+mod missing;
+
+pub(crate) use groups::Group;
+
 use super::documents::Documents;
 use super::special_names::{is_of_program, is_temporary};
 use super::{PastFound, PastTree};
@@ -9,25 +14,37 @@ use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use std::collections::{BTreeMap, HashMap};
 use std::ops::ControlFlow;
-use wizefs_fs::BucketPath;
+use wizefs_fs::{AnyBucket, BucketPath};
 use wizefs_ledger::state::DirectoryId;
 use wizefs_ledger::{Event, FileOp, TreePath, TxId};
 
-/// A file or link that was deleted, and whose path is free.
+/// What has become of a deleted file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Fate {
+    Removed,
+    InTrash,
+    /// Only the disk lacks it.
+    Missing,
+}
+
+/// A document or link that was deleted.
+#[derive(Clone)]
 pub(crate) struct Deleted {
+    /// The stored path that it would have now.
+    pub(crate) path: TreePath,
     /// Its last entry.
     pub(crate) found: PastFound,
-    /// The place in the log of its removal, or of its move into the trash.
+    /// The place in the log of its removal, or of its move into the trash. For a missing file, this is a guess.
     pub(crate) index: u64,
-    /// Whether the trash still has it.
-    pub(crate) is_in_trash: bool,
+    pub(crate) fate: Fate,
+    /// Whether another file has had its path since.
+    pub(crate) is_name_in_use: bool,
 }
 
 /// The deleted files at or below one path.
-#[derive(Default)]
 pub(crate) struct DeletedFiles {
-    /// By the stored path that each would have now. Of several with one path, this is the last.
-    pub(crate) files: BTreeMap<TreePath, Deleted>,
+    /// By path. Of several with one path, the last comes first.
+    pub(crate) files: Vec<Deleted>,
     /// The number of lock files and temporary files, which are left out.
     pub(crate) temporary: u64,
 }
@@ -43,7 +60,11 @@ struct Search<'a> {
     emptied_from: HashMap<TreePath, Option<u64>>,
     /// The deleted journals by their paths, each with that of its database.
     journals: BTreeMap<TreePath, (TreePath, Deleted)>,
-    found: DeletedFiles,
+    /// The last file of each free path.
+    last: BTreeMap<TreePath, Deleted>,
+    /// The documents whose names are in use again.
+    earlier: Vec<Deleted>,
+    temporary: u64,
 }
 
 impl Search<'_> {
@@ -62,16 +83,16 @@ impl Search<'_> {
         if self.documents.is_temporary(&now)?
             && let Some((end, then)) = self.documents.before_backup(removal)?
         {
-            return self.add(self.documents.path_now(end, &then)?, (end, then), false);
+            return self.add(self.documents.path_now(end, &then)?, (end, then), Fate::Removed);
         }
         match past.path(ledger, removal.index, &removal.directory, &removal.name).map_err(errors::ledger)? {
-            Some(then) => self.add(now, (removal.index, then), false),
+            Some(then) => self.add(now, (removal.index, then), Fate::Removed),
             None => Ok(()),
         }
     }
 
     /// Add the file that was last at the path `then`, at the position `end`. That path would be `now` today.
-    fn add(&mut self, now: TreePath, (end, then): (u64, TreePath), is_in_trash: bool) -> Result<()> {
+    fn add(&mut self, now: TreePath, (end, then): (u64, TreePath), fate: Fate) -> Result<()> {
         let mut path = now;
         let mut index = end;
         if self.documents.is_in_trash(&path) && !self.documents.is_in_trash(self.top) {
@@ -82,25 +103,42 @@ impl Search<'_> {
             }
         }
 
-        let known = self.found.files.get(&path).or(self.journals.get(&path).map(|(_, journal)| journal));
-        let is_known = known.is_some_and(|known| known.index >= index);
-        if is_known || path.below(self.top).is_none() {
+        if path.below(self.top).is_none() {
             return Ok(());
         }
+        let known = self.last.get(&path).or(self.journals.get(&path).map(|(_, journal)| journal));
+        let has_successor = known.is_some_and(|known| known.index >= index);
         let database = self.documents.database_of(&path)?;
         if database.is_none() && self.documents.is_temporary(&path)? || self.is_discarded_by_program(&path, end)? {
-            self.found.temporary += 1;
+            self.temporary += u64::from(!has_successor);
             return Ok(());
         }
 
-        if self.tree.entry(self.node, &path)?.is_none()
-            && let Some(entry) = self.tree.past.entry(&self.node.ledger, end, &then).map_err(errors::ledger)?
+        let Some(entry) = self.tree.past.entry(&self.node.ledger, end, &then).map_err(errors::ledger)? else {
+            return Ok(());
+        };
+        let is_name_in_use = has_successor || self.tree.entry(self.node, &path)?.is_some();
+        let found = self.tree.found_at(self.node, end, then, entry)?;
+        let deleted = Deleted { path: path.clone(), found, index, fate, is_name_in_use };
+        let earlier = match (database, is_name_in_use) {
+            (Some(database), false) => self.journals.insert(path, (database, deleted)).and(None),
+            (Some(_), true) => None,
+            (None, false) => self.last.insert(path, deleted),
+            (None, true) => Some(deleted),
+        };
+        earlier.map_or(Ok(()), |earlier| self.add_earlier(earlier))
+    }
+
+    /// A document whose name is in use counts while it can come back, and no present file has its content. A restore ends that.
+    fn add_earlier(&mut self, file: Deleted) -> Result<()> {
+        let Search { node, tree, .. } = *self;
+        let Some((size, blake3)) = file.found.entry.hashed().filter(|_| tree.size_of(&file.found.entry) > 0) else {
+            return Ok(());
+        };
+        if file.fate == Fate::InTrash
+            || Versions::of(node).is_kept(&tree.id, size, &blake3)? && tree.present_path(node, &file.found)?.is_none()
         {
-            let deleted = Deleted { found: self.tree.found_at(self.node, end, then, entry)?, index, is_in_trash };
-            match database {
-                Some(database) => drop(self.journals.insert(path, (database, deleted))),
-                None => drop(self.found.files.insert(path, deleted)),
-            }
+            self.earlier.push(Deleted { is_name_in_use: true, ..file });
         }
         Ok(())
     }
@@ -114,16 +152,16 @@ impl Search<'_> {
 
         for (path, (database, journal)) in std::mem::take(&mut self.journals) {
             let mut is_together = false;
-            if let Some(database) = self.found.files.get(&database) {
+            if let Some(database) = self.last.get(&database) {
                 let put = self.node.logged(&database.found.entry.content_txid())?.and_then(|put| put.index);
                 let is_soon = age(time_at(database.index)?, time_at(journal.index)?) <= MINUTE;
                 is_together = is_soon && put.is_some_and(|put| put < journal.index);
             }
 
             if is_together {
-                self.found.files.insert(path, journal);
+                self.last.insert(path, journal);
             } else {
-                self.found.temporary += 1;
+                self.temporary += 1;
             }
         }
         Ok(())
@@ -158,7 +196,7 @@ impl Search<'_> {
             });
             walked.map_err(errors::ledger)?;
         }
-        trashed.into_iter().try_for_each(|path| self.add(path.clone(), (tree.end, path), true))
+        trashed.into_iter().try_for_each(|path| self.add(path.clone(), (tree.end, path), Fate::InTrash))
     }
 }
 
@@ -167,11 +205,12 @@ impl PastTree {
         Documents::new(&node.ledger, &self.past, self.keys.as_deref())
     }
 
-    /// The files that were deleted at or below a stored path, which may be gone itself. The tree is that of now.
+    /// The files that were deleted at or below a stored path, which may be gone itself. The tree is that of now. With the stored
+    /// files of the bucket as `disk`, the missing ones are included.
     ///
     /// # Errors
     /// The ledger cannot be read.
-    pub(crate) fn deleted_files(&self, node: &Node, top: &TreePath) -> Result<DeletedFiles> {
+    pub(crate) fn deleted_files(&self, node: &Node, disk: Option<&AnyBucket>, top: &TreePath) -> Result<DeletedFiles> {
         let documents = self.documents(node);
         let mut search = Search {
             node,
@@ -181,7 +220,9 @@ impl PastTree {
             directories: HashMap::new(),
             emptied_from: HashMap::new(),
             journals: BTreeMap::new(),
-            found: DeletedFiles::default(),
+            last: BTreeMap::new(),
+            earlier: Vec::new(),
+            temporary: 0,
         };
         search.add_trash()?;
 
@@ -193,14 +234,20 @@ impl PastTree {
         visited.map_err(errors::ledger).and(added)?;
 
         search.add_journals()?;
-        Ok(search.found)
+        let mut files: Vec<Deleted> = search.last.into_values().chain(search.earlier).collect();
+        if let Some(disk) = disk {
+            files.extend(self.missing_files(node, disk, top)?);
+        }
+        files.sort_by(|a, b| (&a.path, a.is_name_in_use, b.index).cmp(&(&b.path, b.is_name_in_use, a.index)));
+        Ok(DeletedFiles { files, temporary: search.temporary })
     }
 
     /// Whether files that this tree lacks were deleted below a path, and can be restored.
     pub(super) fn lacks_deleted(&self, node: &Node, top: &BucketPath) -> Result<bool> {
         let now = self.latest(node)?;
-        for (path, file) in now.deleted_files(node, &now.stored_path(top)?)?.files {
-            if self.entry(node, &self.path_then(path))?.is_none() && !now.is_erased(node, &file.found)? {
+        let deleted = now.deleted_files(node, None, &now.stored_path(top)?)?.files;
+        for file in deleted.into_iter().filter(|file| !file.is_name_in_use) {
+            if self.entry(node, &self.path_then(file.path))?.is_none() && !now.is_erased(node, &file.found)? {
                 return Ok(true);
             }
         }

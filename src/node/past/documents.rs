@@ -224,17 +224,20 @@ impl<'a> Documents<'a> {
         Ok(path.is_root() || !self.past.entries_of(self.ledger, path, 1).map_err(errors::ledger)?.is_empty())
     }
 
-    /// The path of a document, unless that is at or below `top`, or it was deleted there.
-    pub(crate) fn home_outside(&self, document: u64, top: &TreePath) -> Result<Option<TreePath>> {
+    /// The last event of a document, with the last position at which it was in the tree, and its path then.
+    pub(super) fn last_place(&self, document: u64) -> Result<Option<(Event, u64, TreePath)>> {
         let now = self.past.end();
         let Some(last) = self.past.last_event(self.ledger, document, now).map_err(errors::ledger)? else {
             return Ok(None);
         };
         let end = if last.kind == EventKind::Removed { last.index } else { now };
-        let Some(path) = self.past.path(self.ledger, end, &last.directory, &last.name).map_err(errors::ledger)? else {
-            return Ok(None);
-        };
+        let path = self.past.path(self.ledger, end, &last.directory, &last.name).map_err(errors::ledger)?;
+        Ok(path.map(|path| (last, end, path)))
+    }
 
+    /// The path of a document, unless that is at or below `top`, or it was deleted there.
+    pub(crate) fn home_outside(&self, document: u64, top: &TreePath) -> Result<Option<TreePath>> {
+        let Some((last, end, path)) = self.last_place(document)? else { return Ok(None) };
         let now_path = self.path_now(end, &path)?;
         let home = self.home(end, &path)?.unwrap_or_else(|| now_path.clone());
         let mut places: Vec<TreePath> = vec![now_path.clone(), home.clone()];

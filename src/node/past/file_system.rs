@@ -1,17 +1,18 @@
-//! A bucket at one moment as a read-only file system. Nothing is read from the ledger before the kernel asks for it.
+//! A bucket at one moment, or at each of its snapshots, as a read-only file system. Nothing is read from the ledger before the kernel asks for it.
 
 use super::children::{Child, Children};
-use super::{PastFound, PastTree, join, mode_of};
+use super::history::{self, Dates};
+use super::{PastFound, PastTree, join, mode_of, moment};
 use crate::error::{Error, Kind, Result};
 use crate::node::Node;
-use crate::node::snapshots::RightsAt;
+use crate::node::snapshots::{RightsAt, Snapshot};
 use parking_lot::Mutex;
 use rustix::io::Errno;
 use std::collections::HashMap;
 use std::ffi::OsStr;
 use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use wizefs_fs::Metadata;
 use wizefs_fs::error::{FsError, FsResult};
@@ -22,13 +23,20 @@ use wizefs_fs::{BucketPath, PIECE_BYTES, Verified};
 use wizefs_ledger::state::DirectoryId;
 use wizefs_ledger::{Content, Entry};
 
+/// What the top folder of a mount has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::node) enum Top {
+    /// The files of its tree.
+    Files,
+    /// A folder for each snapshot of that bucket.
+    Snapshots { is_shared: bool },
+}
+
 /// The file system of a mount of the past.
 pub(in crate::node) struct PastFs {
     node: Weak<Node>,
     tree: PastTree,
-    rights: RightsAt,
-    /// The time of a folder that no snapshot has.
-    folder_time_ns: i64,
+    top: Top,
     /// The user and group of the node.
     own_ids: (u32, u32),
     /// What the kernel knows, and how often it has looked each up.
@@ -36,23 +44,38 @@ pub(in crate::node) struct PastFs {
     files: HandleTable<OpenFile>,
     folders: HandleTable<Vec<Listed>>,
     has_ended: AtomicBool,
+    /// The number of erasures that have begun, and of those that still run.
+    erasures: AtomicU64,
+    running_erasures: AtomicU32,
+}
+
+/// No snapshot of a mount can be entered while this lives.
+pub(in crate::node) struct Pause(Arc<PastFs>);
+
+impl Drop for Pause {
+    fn drop(&mut self) {
+        self.0.running_erasures.fetch_sub(1, Ordering::SeqCst);
+    }
+}
+
+/// One moment.
+struct View {
+    tree: PastTree,
+    rights: RightsAt,
+    /// The time of a folder that no snapshot has.
+    time_ns: i64,
+    /// [`PastFs::erasures`] when it was opened. The next one ends it.
+    erasures: u64,
+    /// Part of its inode numbers, if the mount has other moments too.
+    salt: Vec<u8>,
 }
 
 struct Inode {
+    view: Arc<View>,
     parent: Ino,
     found: PastFound,
-    /// If a snapshot has it.
+    /// If a snapshot has it, or other accounts must not get more than is known.
     metadata: Option<Metadata>,
-}
-
-impl Inode {
-    fn new(node: &Node, (tree, rights): (&PastTree, &RightsAt), parent: Ino, found: PastFound) -> Result<Inode> {
-        let mut rights = rights.of(node, &found.stored_path, &found.entry, None)?.without_revoked();
-        if let Some(keys) = &tree.keys {
-            keys.open_xattrs(&mut rights.metadata);
-        }
-        Ok(Inode { parent, found, metadata: rights.is_listed.then_some(rights.metadata) })
-    }
 }
 
 struct OpenFile {
@@ -68,21 +91,22 @@ struct Listed {
 }
 
 impl PastFs {
-    pub(in crate::node) fn new(node: &Node, tree: PastTree) -> Result<PastFs> {
-        let rights = tree.rights(node)?;
-        let root = Inode::new(node, (&tree, &rights), Ino::ROOT, tree.existing(node, &BucketPath::ROOT)?)?;
-        let time = tree.moment.time.parse::<jiff::Timestamp>().unwrap_or_default();
-        Ok(PastFs {
+    pub(in crate::node) fn new(node: &Node, tree: PastTree, top: Top) -> Result<PastFs> {
+        let fs = PastFs {
             node: Weak::clone(&node.weak),
-            rights,
             tree,
-            folder_time_ns: time.as_microsecond().saturating_mul(1000),
+            top,
             own_ids: (rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw()),
-            inodes: Mutex::new(HashMap::from([(Ino::ROOT, (Arc::new(root), 1))])),
+            inodes: Mutex::default(),
             files: HandleTable::default(),
             folders: HandleTable::default(),
             has_ended: AtomicBool::new(false),
-        })
+            erasures: AtomicU64::new(0),
+            running_erasures: AtomicU32::new(0),
+        };
+        let root = fs.top_of(node, fs.tree.clone(), (0, Vec::new()))?;
+        fs.inodes.lock().insert(Ino::ROOT, (Arc::new(root), 1));
+        Ok(fs)
     }
 
     pub(in crate::node) fn tree(&self) -> &PastTree {
@@ -95,13 +119,94 @@ impl PastFs {
         self.inodes.lock().keys().copied().collect()
     }
 
+    /// As [`PastFs::end`] for all that is open in the snapshots. After the pause, they can be entered again.
+    pub(in crate::node) fn pause(self: &Arc<Self>) -> (Pause, Vec<Ino>) {
+        self.running_erasures.fetch_add(1, Ordering::SeqCst);
+        self.erasures.fetch_add(1, Ordering::SeqCst);
+        let ended = self.inodes.lock().extract_if(|ino, _| *ino != Ino::ROOT).map(|(ino, _)| ino).collect();
+        (Pause(Arc::clone(self)), ended)
+    }
+
+    /// Whether it shows the history of an encrypted bucket that was locked since.
+    pub(in crate::node) fn is_locked(&self, node: &Node) -> bool {
+        self.top != Top::Files && self.tree.keys.is_some() && !node.unlocked.lock().contains_key(&self.tree.name)
+    }
+
+    fn is_shared(&self) -> bool {
+        self.top == Top::Snapshots { is_shared: true }
+    }
+
+    /// Whether this is the folder with the snapshots.
+    fn has_dates(&self, ino: Ino) -> bool {
+        ino == Ino::ROOT && self.top != Top::Files
+    }
+
     fn node(&self) -> FsResult<Arc<Node>> {
-        self.node.upgrade().filter(|_| !self.has_ended.load(Ordering::SeqCst)).ok_or_else(|| Errno::STALE.into())
+        let is_served = |node: &Arc<Node>| !self.has_ended.load(Ordering::SeqCst) && !self.is_locked(node);
+        self.node.upgrade().filter(is_served).ok_or_else(|| Errno::STALE.into())
+    }
+
+    fn expect_unerased(&self, inode: &Inode) -> FsResult<()> {
+        if inode.view.erasures == self.erasures.load(Ordering::SeqCst) { Ok(()) } else { Err(Errno::STALE.into()) }
     }
 
     fn inode(&self, ino: Ino) -> FsResult<Arc<Inode>> {
         self.node()?;
-        self.inodes.lock().get(&ino).map(|(inode, _)| Arc::clone(inode)).ok_or_else(|| Errno::STALE.into())
+        let inode = self.inodes.lock().get(&ino).map(|(inode, _)| Arc::clone(inode)).ok_or(Errno::STALE)?;
+        if ino == Ino::ROOT { Ok(inode) } else { self.expect_unerased(&inode).map(|()| inode) }
+    }
+
+    fn new_inode(&self, node: &Node, view: Arc<View>, parent: Ino, found: PastFound) -> Result<Inode> {
+        let mut rights = view.rights.of(node, &found.stored_path, &found.entry, None)?.without_revoked();
+        if let Some(keys) = &view.tree.keys {
+            keys.open_xattrs(&mut rights.metadata);
+        }
+        let metadata = (rights.is_listed || self.is_shared()).then_some(rights.metadata);
+        Ok(Inode { view, parent, found, metadata })
+    }
+
+    /// The top folder of a tree.
+    fn top_of(&self, node: &Node, tree: PastTree, (erasures, salt): (u64, Vec<u8>)) -> Result<Inode> {
+        let time = tree.moment.time.parse::<jiff::Timestamp>().unwrap_or_default();
+        let time_ns = time.as_microsecond().saturating_mul(1000);
+        let (rights, found) = (tree.rights(node)?, tree.existing(node, &BucketPath::ROOT)?);
+        self.new_inode(node, Arc::new(View { tree, rights, time_ns, erasures, salt }), Ino::ROOT, found)
+    }
+
+    /// The inode with this number, which is made unless the kernel knows it.
+    fn known_or(&self, ino: Ino, make: impl FnOnce() -> Result<Inode>) -> FsResult<Arc<Inode>> {
+        self.inode(ino).or_else(|_unknown| make().map(Arc::new).map_err(|error| self.failed(error)))
+    }
+
+    fn look_up_snapshot(&self, node: &Node, name: &OsStr) -> FsResult<Attr> {
+        // This is read first, so that a view ends if an erasure begins meanwhile.
+        let erasures = self.erasures.load(Ordering::SeqCst);
+        if self.running_erasures.load(Ordering::SeqCst) > 0 {
+            return Err(Errno::AGAIN.into());
+        }
+        let named = Dates::of(node, &self.tree).and_then(|dates| dates.named(name.as_bytes()));
+        let snapshot = named.map_err(|error| self.failed(error))?.ok_or(Errno::NOENT)?;
+
+        let salt = salt_of(&snapshot, erasures);
+        let ino = ino_from(&[&salt]);
+        let top = self.known_or(ino, || {
+            let tree = moment::after_index(node, &self.tree, snapshot.index)?.with_keys(self.tree.keys.clone());
+            let mut top = self.top_of(node, tree, (erasures, salt))?;
+            // File managers then show its date in local time.
+            top.metadata.iter_mut().for_each(|metadata| metadata.mtime_ns = top.view.time_ns);
+            Ok(top)
+        })?;
+        self.remember(ino, top)
+    }
+
+    fn snapshot_folders(&self, node: &Node) -> Result<Vec<Listed>> {
+        let erasures = self.erasures.load(Ordering::SeqCst);
+        let listed = |snapshot: &Snapshot| Listed {
+            name: history::name_of(snapshot).into(),
+            ino: ino_from(&[&salt_of(snapshot, erasures)]),
+            kind: stat::Kind::Directory,
+        };
+        Ok(Dates::of(node, &self.tree)?.listed()?.iter().rev().map(listed).collect())
     }
 
     /// Count a lookup of the kernel.
@@ -120,12 +225,13 @@ impl PastFs {
         let entry = &inode.found.entry;
         let size = self.tree.size_of(entry);
         let (mode, owner, mtime_ns) = match (&inode.metadata, entry.leaf()) {
+            _ if self.has_dates(ino) => (0o555, self.own_ids, crate::api::now_us().cast_signed() * 1000),
             (Some(listed), _) => (listed.mode, (listed.uid, listed.gid), listed.mtime_ns),
             (None, Some(leaf)) => (leaf.mode, (leaf.uid, leaf.gid), leaf.mtime_ns),
-            (None, None) => (mode_of(entry), self.own_ids, self.folder_time_ns),
+            (None, None) => (mode_of(entry), self.own_ids, inode.view.time_ns),
         };
         // An ordinary user could not read the files of another owner.
-        let (uid, gid) = if self.own_ids.0 == 0 { owner } else { self.own_ids };
+        let (uid, gid) = if self.own_ids.0 == 0 || self.is_shared() { owner } else { self.own_ids };
         let stat = Stat {
             dev: 0,
             ino: ino.0,
@@ -158,17 +264,20 @@ impl PastFs {
     }
 }
 
-/// The same version in the same folder has the same number in every mount, so that backup programs recognise it.
-fn ino_of(folder: &DirectoryId, child: &Child) -> Ino {
+/// The same version in the same folder has the same number in every mount of one moment, so that backup programs recognise it.
+fn ino_of(view: &View, folder: &DirectoryId, child: &Child) -> Ino {
     let identity = child.entry.directory_id().unwrap_or_else(|| child.entry.content_txid());
+    ino_from(&[&view.salt, &folder.0, &identity.0, &child.stored_name])
+}
+
+fn ino_from(parts: &[&[u8]]) -> Ino {
     let mut number = [0; 8];
-    blake3::Hasher::new()
-        .update(&folder.0)
-        .update(&identity.0)
-        .update(&child.stored_name)
-        .finalize_xof()
-        .fill(&mut number);
+    blake3::Hasher::new().update(&parts.concat()).finalize_xof().fill(&mut number);
     Ino(u64::from_le_bytes(number).max(Ino::ROOT.0 + 1))
+}
+
+fn salt_of(snapshot: &Snapshot, erasures: u64) -> Vec<u8> {
+    [&snapshot.txid.0[..], &erasures.to_le_bytes()].concat()
 }
 
 fn kind_of(entry: &Entry) -> stat::Kind {
@@ -194,14 +303,27 @@ fn fill(content: &Verified, offset: u64, buffer: &mut [u8]) -> FsResult<()> {
 impl ReadFs for PastFs {
     fn lookup(&self, parent: Ino, name: &OsStr) -> FsResult<Attr> {
         let (node, above) = (self.node()?, self.inode(parent)?);
-        let folder = above.found.entry.directory_id().ok_or(Errno::NOTDIR)?;
-        let child = self.tree.child(&node, &folder, name.as_bytes()).map_err(|error| self.failed(error))?;
+        if self.has_dates(parent) {
+            return self.look_up_snapshot(&node, name);
+        }
+
+        let (view, folder) = (&above.view, above.found.entry.directory_id().ok_or(Errno::NOTDIR)?);
+        let child = view.tree.child(&node, &folder, name.as_bytes()).map_err(|error| self.failed(error))?;
         let child = child.ok_or(Errno::NOENT)?;
-        let ino = ino_of(&folder, &child);
+        let ino = ino_of(view, &folder, &child);
         let stored_path = join(&above.found.stored_path, &child.stored_name).map_err(|_| Errno::NAMETOOLONG)?;
-        let found = self.tree.found(&node, stored_path, child.entry).map_err(|error| self.failed(error))?;
-        let inode = Inode::new(&node, (&self.tree, &self.rights), parent, found).map_err(|error| self.failed(error))?;
+        let found = view.tree.found(&node, stored_path, child.entry).map_err(|error| self.failed(error))?;
+        let inode = self.new_inode(&node, Arc::clone(view), parent, found).map_err(|error| self.failed(error))?;
         self.remember(ino, Arc::new(inode))
+    }
+
+    fn admit(&self, ino: Ino, who: Caller, wanted: u32) -> FsResult<()> {
+        if !self.is_shared() || [0, self.own_ids.0].contains(&who.uid) {
+            return Ok(());
+        }
+        let (node, inode) = (self.node()?, self.inode(ino)?);
+        let is_admitted = history::is_admitted_now(&node, &inode.view.tree, &inode.found, (who, wanted));
+        if is_admitted.map_err(|error| self.failed(error))? { Ok(()) } else { Err(Errno::ACCESS.into()) }
     }
 
     fn known(&self, ino: Ino, parent: bool) -> FsResult<Attr> {
@@ -236,18 +358,21 @@ impl ReadFs for PastFs {
             // The mount of the present does not open it either.
             return Err(FsError::Damaged("an encrypted file did not come through wizefs".into()));
         }
-        let content = self.tree.open(&node, &inode.found).map_err(|error| self.failed(error))?;
+        let content = inode.view.tree.open(&node, &inode.found).map_err(|error| self.failed(error))?;
         let fh = self.files.insert(OpenFile { inode, content: Mutex::new(content) });
-        Ok(Opened { fh, backing: None, is_unchanged: true })
+        // The kernel must not answer from its cache for a content that is gone.
+        Ok(Opened { fh, backing: None, is_unchanged: self.top == Top::Files })
     }
 
     fn read(&self, fh: Fh, offset: u64, buf: &mut [u8]) -> FsResult<usize> {
         let (node, file) = (self.node()?, self.files.get(fh)?);
+        self.expect_unerased(&file.inode)?;
         let content = file.content.lock().clone();
         let count = content.size().saturating_sub(offset).min(buf.len() as u64) as usize;
         let wanted = &mut buf[..count];
         if count > 0 && fill(&content, offset, wanted).is_err() {
-            let other = self.tree.open_checked(&node, &file.inode.found, &mut |other| fill(other, offset, wanted));
+            let other =
+                file.inode.view.tree.open_checked(&node, &file.inode.found, &mut |other| fill(other, offset, wanted));
             *file.content.lock() = other.map_err(|error| self.failed(error))?;
         }
         Ok(count)
@@ -278,9 +403,15 @@ impl ReadFs for PastFs {
         let dots = [(".", ino), ("..", inode.parent)];
         let mut listing =
             Vec::from(dots.map(|(name, ino)| Listed { name: name.into(), ino, kind: stat::Kind::Directory }));
-        let mut children = Children::of(&node, &self.tree, Some(folder));
+        if self.has_dates(ino) {
+            listing.extend(self.snapshot_folders(&node).map_err(|error| self.failed(error))?);
+            return Ok(self.folders.insert(listing));
+        }
+
+        let mut children = Children::of(&node, &inode.view.tree, Some(folder));
         while let Some(child) = children.next().map_err(|error| self.failed(error))? {
-            listing.push(Listed { ino: ino_of(&folder, &child), kind: kind_of(&child.entry), name: child.name });
+            let ino = ino_of(&inode.view, &folder, &child);
+            listing.push(Listed { ino, kind: kind_of(&child.entry), name: child.name });
         }
         Ok(self.folders.insert(listing))
     }
@@ -317,12 +448,18 @@ impl ReadFs for PastFs {
 
     fn getxattr(&self, ino: Ino, name: &OsStr) -> FsResult<Vec<u8>> {
         let inode = self.inode(ino)?;
-        Ok(inode.metadata.as_ref().and_then(|listed| listed.xattrs.get(name.as_bytes())).ok_or(Errno::NODATA)?.clone())
+        Ok(inode
+            .metadata
+            .as_ref()
+            .filter(|_| !self.has_dates(ino))
+            .and_then(|listed| listed.xattrs.get(name.as_bytes()))
+            .ok_or(Errno::NODATA)?
+            .clone())
     }
 
     fn listxattr(&self, ino: Ino) -> FsResult<Vec<u8>> {
         let inode = self.inode(ino)?;
-        let names = inode.metadata.iter().flat_map(|listed| listed.xattrs.keys());
+        let names = inode.metadata.iter().filter(|_| !self.has_dates(ino)).flat_map(|listed| listed.xattrs.keys());
         Ok(names.flat_map(|name| name.iter().copied().chain([0])).collect())
     }
 }

@@ -11,7 +11,7 @@ use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use std::ops::ControlFlow;
 use wizefs_fs::BucketPath;
-use wizefs_ledger::{BucketId, Cause, Content, Entry, Logged, Put, TxId};
+use wizefs_ledger::{BucketId, Cause, Content, Entry, Logged, Past, Put, TreePath, TxId};
 
 /// One put of a file or link.
 pub(crate) struct Version {
@@ -25,6 +25,8 @@ pub(crate) struct Version {
     /// Whether a snapshot has taken it in the middle of a save.
     pub(crate) is_partial: bool,
     pub(crate) is_damaged: bool,
+    /// If it was found by its path: the transaction with which that has lost it.
+    pub(crate) left_at: Option<TxId>,
 }
 
 /// Pass the versions of the file at `path` to `visit`, newest first, until it breaks. A put with only a size is a version only
@@ -49,9 +51,6 @@ pub(super) fn visit_versions(
     is_by_name: bool,
     visit: &mut dyn FnMut(Version) -> Result<ControlFlow<()>>,
 ) -> Result<()> {
-    /// A file may have been touched very often since its last save.
-    const MAX_BY_NAME: usize = 1000;
-
     // The past needs neither the backing nor the file.
     let has_unkept_edit =
         Foreign::of(node, name).and_then(|foreign| foreign.keep_edit(path)).is_ok_and(|is_kept| !is_kept);
@@ -70,28 +69,51 @@ pub(super) fn visit_versions(
     let text = format!("no version of {name}/{path} is recorded");
     let mut outcome =
         Err(Error::new(Kind::FileMissing, text).hint(format!("wizefs list {name} --deleted shows the deleted files")));
-    let mut step = |logged: Option<Logged>| {
+    let mut step = |logged: Option<Logged>, left_at: Option<TxId>| {
         let Some(version) = logged.and_then(|logged| version_in(node, &id, logged, present).transpose()) else {
             return ControlFlow::Continue(());
         };
-        outcome = version.and_then(&mut *visit);
+        outcome = version.and_then(|version| visit(Version { left_at, ..version }));
         outcome.as_ref().map_or(ControlFlow::Break(()), |flow| *flow)
     };
 
     // Without room for the index, the versions come in the order of the log.
     if is_by_name && let Ok(Some(past)) = node.ledger.past(&id, &mut |_| ControlFlow::Continue(())) {
-        let documents = Documents::new(&node.ledger, &past, None);
-        for held in past.entries_of(&node.ledger, &stored, MAX_BY_NAME).map_err(errors::ledger)? {
-            // Another folder may have had this path.
-            let is_here = documents.path_now(held.until, &held.path)? == stored
-                && documents.namesake(held.until, &held.path)?.is_none();
-            if is_here && !held.entry.is_directory() && step(node.logged(&held.entry.content_txid())?).is_break() {
+        for (put, left_at) in puts_by_name(node, &past, &stored)? {
+            if step(node.logged(&put)?, left_at).is_break() {
                 return outcome.map(drop);
             }
         }
     }
-    node.ledger.visit_saves(&id, &stored, from, &mut step).map_err(errors::ledger)?;
+    node.ledger.visit_saves(&id, &stored, from, &mut |logged| step(logged, None)).map_err(errors::ledger)?;
     outcome.map(drop)
+}
+
+/// The puts that a path has had, from the last one back, each with the transaction that has ended it. Then those that its name has
+/// had in the present folder, which may have been renamed.
+fn puts_by_name(node: &Node, past: &Past, stored: &TreePath) -> Result<Vec<(TxId, Option<TxId>)>> {
+    /// A file may have been touched very often since its last save.
+    const MOST: usize = 1000;
+
+    let ledger = &node.ledger;
+    let mut entries: Vec<(Entry, Option<TxId>)> = Vec::new();
+    let (mut end, mut left_at) = (past.end(), None);
+    for _ in 0..MOST {
+        entries.extend(past.entry(ledger, end, stored).map_err(errors::ledger)?.map(|entry| (entry, left_at)));
+        let change = ledger.last_change_before(&past.bucket(), stored, end).map_err(errors::ledger)?;
+        let Some(Logged { index: Some(index), txid, .. }) = change else { break };
+        (end, left_at) = (index, Some(txid));
+    }
+
+    let documents = Documents::new(ledger, past, None);
+    for held in past.entries_of(ledger, stored, MOST).map_err(errors::ledger)? {
+        if held.path != *stored && documents.path_now(held.until, &held.path)? == *stored {
+            entries.push((held.entry, None));
+        }
+    }
+
+    let files = entries.into_iter().filter(|(entry, _)| !entry.is_directory());
+    Ok(files.map(|(entry, left_at)| (entry.content_txid(), left_at)).collect())
 }
 
 fn version_in(node: &Node, id: &BucketId, logged: Logged, present: Option<TxId>) -> Result<Option<Version>> {
@@ -114,5 +136,6 @@ fn version_in(node: &Node, id: &BucketId, logged: Logged, present: Option<TxId>)
         put,
         is_kept,
         is_present,
+        left_at: None,
     }))
 }

@@ -29,7 +29,9 @@ impl PastTree {
 
     /// If this tree takes `path` for another file or folder than today's: where that was at this moment.
     pub(crate) fn other_path(&self, node: &Node, path: &BucketPath) -> Result<Option<BucketPath>> {
-        if self.former.is_some() || self.put_path.is_some() || self.find(node, path)?.is_none() {
+        let asked = self.stored_path(path)?;
+        let is_version_from_elsewhere = self.put_path.as_ref().is_some_and(|put_path| *put_path != asked);
+        if self.former.is_some() || is_version_from_elsewhere || self.find(node, path)?.is_none() {
             return Ok(None);
         }
         Ok(self.earlier_path(node, path)?.map(|earlier| self.opened_path(&earlier)))

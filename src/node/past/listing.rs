@@ -1,7 +1,7 @@
 //! Lists a folder as it was, and the entries that were deleted from it.
 
 use super::children::{Child, Children};
-use super::deleted::{Deleted, DeletedFiles};
+use super::deleted::{Deleted, DeletedFiles, Fate, Group};
 use super::{PastFound, PastTree, join, kind_name, mode_of};
 use crate::api::time_of;
 use crate::api::{self, EntryState};
@@ -111,28 +111,49 @@ impl PastTree {
             return Err(self.missing(path));
         }
 
-        let DeletedFiles { files, temporary } = self.deleted_files(node, &top)?;
-        let mut sorted: Vec<(Key, (BucketPath, Deleted))> = Vec::new();
-        for (stored, file) in files {
-            let path = self.opened_path(&stored);
+        // The past can be listed without the bucket's disk.
+        let bucket = node.stored_bucket(&self.name).ok();
+        let fs = bucket.as_ref().and_then(|bucket| bucket.fs().ok());
+        let DeletedFiles { files, temporary } =
+            self.deleted_files(node, fs.as_ref().map(|fs| fs.stored()).as_ref(), &top)?;
+        drop(fs);
+
+        let groups = Group::all_of(node, files)?;
+        let mut sorted: Vec<(Key, (BucketPath, &Group, &Deleted))> = Vec::new();
+        for (group, file) in groups.iter().flat_map(|group| group.files.iter().map(move |(_, file)| (group, file))) {
+            let path = self.opened_path(&file.path);
             // The order by time is that of the deletions.
             let facts = (self.size_of(&file.found.entry), file.index.cast_signed());
-            sorted.push((order.key(OsStr::from_bytes(path.as_bytes()), false, facts), (path, file)));
+            let mut key = order.key(OsStr::from_bytes(path.as_bytes()), false, facts);
+            // Several documents may have had one path.
+            key.2.push(0);
+            key.2.extend((!file.index).to_be_bytes());
+            sorted.push((key, (path, group, file)));
         }
         order.arrange(&mut sorted);
 
         let mut page = Page::new(query);
-        for (_, (path, Deleted { found, index, is_in_trash })) in sorted {
-            page.add(path.as_bytes(), || {
-                let mut listed = self.listed(node, &found)?;
-                listed.entry.path = (&path).into();
-                listed.deleted =
-                    node.ledger.transaction_at(index).map_err(errors::ledger)?.map(|it| time_of(it.time_us));
-                listed.in_trash = is_in_trash;
-                Ok(listed)
-            })?;
+        for (_, (path, group, file)) in sorted {
+            page.add(path.as_bytes(), || self.listed_as_deleted(node, group, file))?;
         }
-        Ok(api::PastEntries { temporary: Some(temporary), ..page.reply(self) })
+
+        let newest = groups.iter().take(if query.skip == 0 { query.n.unwrap_or(usize::MAX) } else { 0 });
+        let groups = newest.map(|group| group.summary(self)).collect();
+        Ok(api::PastEntries { temporary: Some(temporary), groups, ..page.reply(self) })
+    }
+
+    fn listed_as_deleted(&self, node: &Node, group: &Group, file: &Deleted) -> Result<api::PastEntry> {
+        let mut listed = self.listed(node, &file.found)?;
+        listed.entry.path = (&self.opened_path(&file.path)).into();
+        listed.in_trash = file.fate == Fate::InTrash;
+        listed.missing = file.fate == Fate::Missing;
+        listed.name_in_use = file.is_name_in_use;
+        listed.group = Some(group.id());
+        if !listed.missing {
+            let removal = node.ledger.transaction_at(file.index).map_err(errors::ledger)?;
+            listed.deleted = removal.map(|removal| time_of(removal.time_us));
+        }
+        Ok(listed)
     }
 
     /// A removed entry as its owner knows it, and the index of its removal.
@@ -181,6 +202,9 @@ impl PastTree {
             was_open: found.was_open,
             deleted: None,
             in_trash: false,
+            missing: false,
+            name_in_use: false,
+            group: None,
         })
     }
 }
@@ -221,6 +245,7 @@ impl Page<'_> {
             entries: self.entries,
             total: self.total as u64,
             temporary: None,
+            groups: Vec::new(),
             moment: tree.moment.clone(),
         }
     }

@@ -8,20 +8,49 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::snapshots::{Record, Snapshots};
+use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use crate::when::When;
 use std::ops::ControlFlow;
 use wizefs_fs::{BucketPath, Level};
 use wizefs_ledger::{Block, BucketId, Lifetime, Logged, Past};
 
-type Progress<'a> = dyn FnMut(api::Progress) -> ControlFlow<()> + 'a;
+pub(super) type Progress<'a> = dyn FnMut(api::Progress) -> ControlFlow<()> + 'a;
+
+/// What must be final before a question is answered that may concern the present.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Scope<'a> {
+    /// The finished saves at or below a path. Open files elsewhere cost nothing.
+    Saves(&'a BucketPath),
+    /// The whole bucket, with its open files.
+    Snapshot,
+}
+
+impl<'a> Scope<'a> {
+    /// A question about one path starts no snapshot.
+    pub(crate) fn of(path: &'a BucketPath) -> Scope<'a> {
+        if path.is_root() { Scope::Snapshot } else { Scope::Saves(path) }
+    }
+
+    pub(crate) fn make_final(self, node: &Node, name: &BucketName) -> Result<()> {
+        match self {
+            Scope::Saves(path) => node.make_final(name, path, Level::Saves),
+            Scope::Snapshot => record(node, name),
+        }
+    }
+}
 
 /// The bucket that had this name at WHEN, without keys.
-pub(super) fn locate(node: &Node, name: &BucketName, when: &str, progress: &mut Progress<'_>) -> Result<PastTree> {
+pub(super) fn locate(
+    node: &Node,
+    (name, scope): (&BucketName, Scope<'_>),
+    when: &str,
+    progress: &mut Progress<'_>,
+) -> Result<PastTree> {
     let mut search = Search { node, name, progress };
     match When::parse(when)? {
         When::Now => {
-            record(node, name)?;
+            scope.make_final(node, name)?;
             search.now()
         }
         When::Block(height) => search.after_block(height),
@@ -32,17 +61,26 @@ pub(super) fn locate(node: &Node, name: &BucketName, when: &str, progress: &mut 
             let tree = search.at_time(time_us)?;
             // Changes that are not final yet can only follow the last one.
             let is_newest = search.last_before(&tree.past, tree.past.end())? < tree.end;
-            // Only the next snapshot knows whether files were being written then.
-            let is_unknown = !tree.moment.has_existed && Snapshots::of(node, &tree.id).from(tree.end)?.is_none();
-            if (is_newest || (is_unknown && tree.moment.snapshot.is_some()))
-                && (node.open_bucket(&tree.id).is_some() || has_pending(node, &tree.id))
-            {
-                record(node, name)?;
+            // Only the next snapshot knows which files were being written then.
+            let is_unknown = match Snapshots::of(node, &tree.id).latest()? {
+                Some(latest) => latest.index < tree.end || latest.time_us <= time_us,
+                None => Versions::of(node).mode(&tree.id) != api::VersionsMode::Off,
+            };
+            let may_have_changes = node.open_bucket(&tree.id).is_some() || has_pending(node, &tree.id);
+            if (is_newest || is_unknown) && may_have_changes {
+                scope.make_final(node, name)?;
                 return search.at_time(time_us);
             }
             Ok(tree)
         }
     }
+}
+
+/// The same bucket after the transaction with this index.
+pub(super) fn after_index(node: &Node, tree: &PastTree, index: u64) -> Result<PastTree> {
+    let mut search = Search { node, name: &tree.name, progress: &mut |_| ControlFlow::Continue(()) };
+    let past = search.index(&tree.id)?;
+    search.tree_after(past, &search.logged(index)?)
 }
 
 /// Whether this is the bucket that has this name on this machine now.

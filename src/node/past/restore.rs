@@ -4,11 +4,12 @@
 //! with stored paths and contents. `recheck` finds what others have changed meanwhile. `export` sends a tree to a client instead.
 
 mod access;
-mod account;
 mod compare;
 mod export;
+mod footprint;
 mod journals;
 mod links;
+mod moment;
 mod moves;
 mod parents;
 mod plan;
@@ -18,23 +19,20 @@ mod workers;
 
 pub(crate) use export::Export;
 
-use super::file_versions::visit_versions;
-use super::former_name::Follow;
-use super::{PastFound, PastTree, is_unhashed};
+use super::{PastFound, PastTree, Scope, is_unhashed};
 use crate::api::{self, RestoreLine};
 use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, pasted};
+use crate::name::{BucketName, is_below};
 use crate::node::OpenBucket;
 use crate::node::copies::Copies;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::files::replaced::Replaced;
 use crate::node::health::mass_changes;
-use crate::node::snapshots::{self, RightsAt};
-use crate::node::versions::{Protection, Versions, unwatched};
+use crate::node::snapshots::{self, RightsAt, Sources};
+use crate::node::versions::{Protection, Versions};
 use crate::node::{Node, errors};
-use crate::when::When;
-use account::Footprint;
 use compare::Place;
+use footprint::{Footprint, Selection};
 use plan::Plan;
 use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
@@ -70,7 +68,10 @@ struct Job<'a> {
     stored: AnyBucket,
     files: Restoring,
     rights: RightsAt,
-    /// With `by` or `deleted`, it takes the place of `then`.
+    sources: Sources,
+    /// The path of the request, or the folder above it if a deleted file comes back beside it.
+    path: BucketPath,
+    /// With `by`, `deleted` or `undo`, it takes the place of `then`.
     footprint: Option<Footprint>,
     /// Whether unrecorded bytes can still become versions before the first step.
     may_keep: bool,
@@ -95,12 +96,12 @@ impl Restore<'_> {
         expect_same_bucket(&then, &bucket.id)?;
 
         let (mut job, mut fs) = self.job(&bucket, &protection, then, true, &mut progress)?;
-        let (mut plan, mut top) = Meter::watch(node, &mut progress, |meter| job.plan_for(self.path, meter))?;
+        let (mut plan, mut top) = Meter::watch(node, &mut progress, |meter| job.plan_for(&job.path, meter))?;
         if !plan.to_keep.is_empty() && !self.query.dry_run {
             job.keep_unrecorded(&plan.to_keep);
             drop(fs);
             (job, fs) = self.job(&bucket, &protection, job.then, false, &mut progress)?;
-            (plan, top) = Meter::watch(node, &mut progress, |meter| job.plan_for(self.path, meter))?;
+            (plan, top) = Meter::watch(node, &mut progress, |meter| job.plan_for(&job.path, meter))?;
         }
         // Getting files back is the way out of a disk that ransomware has filled.
         let _reserve = job.files.use_reserve();
@@ -130,6 +131,7 @@ impl Restore<'_> {
         }
         let mut progress = |progress| report(RestoreLine::Progress { progress, plan: None });
         let (taken, finished) = mass_changes::exempting(node, name, || {
+            let _marked = crate::who::restoring_after(job.now.moment.block).act();
             let taken = Meter::watch(node, &mut progress, |meter| job.take_all(&plan.steps, meter, &mut result));
             drop(fs);
             (taken, self.finish(&job, &mut result, &mut progress))
@@ -157,26 +159,28 @@ impl Restore<'_> {
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<(Job<'j>, impl Sized + use<'j>)> {
         let Restore { node, name, .. } = *self;
-        // An undo needs the present owners and ACLs.
-        snapshots::request(node, Some(name));
-        let now = PastTree::at(node, name, "now", progress)?;
+        if let Scope::Snapshot = self.scope(bucket) {
+            // An undo needs the present owners and ACLs.
+            snapshots::request(node, Some(name));
+        }
+        let now = PastTree::at(node, (name, self.scope(bucket)), "now", progress)?;
         seal_before(node)?;
-        let footprint = match &self.query.by {
-            Some(_) if self.query.deleted => return Err(Error::new(Kind::Usage, "deleted excludes by")),
-            Some(account) => Some(Footprint::of(node, account, &then, &now)?),
-            None if self.query.deleted => {
-                let since = self.query.at.as_ref().map_or(0, |_| then.end);
-                Some(Footprint::of_deleted(node, &now, (self.path, self.chosen), since)?)
-            }
-            None => None,
-        };
+
         let fs = bucket.fs()?;
         let files = Restoring::of(&fs).map_err(|error| errors::cannot("restore", name, self.path, error))?;
+        let footprint = self.footprint((&then, &now), (&fs.stored(), &files))?;
+        let mut beside = footprint.iter().flat_map(|footprint| &footprint.beside);
+        let path = match self.path.split_last() {
+            Some((folder, _)) if beside.any(|path| !is_below(path, self.path)) => folder,
+            _ => self.path.clone(),
+        };
         let job = Job {
             node,
             query: self.query,
             protection,
             rights: then.rights(node)?,
+            sources: Sources::default(),
+            path,
             then,
             now,
             stored: fs.stored(),
@@ -187,6 +191,43 @@ impl Restore<'_> {
         Ok((job, fs))
     }
 
+    /// What is recorded before and after the steps. Only a restore of the whole bucket waits for all open files. An archive has
+    /// no large ones, and is written by a sync.
+    fn scope(&self, bucket: &OpenBucket) -> Scope<'_> {
+        match self.query.deleted || self.query.undo.is_some() {
+            _ if bucket.is_archive() => Scope::Snapshot,
+            true => Scope::Saves(self.path),
+            false => Scope::of(self.path),
+        }
+    }
+
+    fn footprint(
+        &self,
+        (then, now): (&PastTree, &PastTree),
+        (disk, files): (&AnyBucket, &Restoring),
+    ) -> Result<Option<Footprint>> {
+        let Restore { node, path, query, .. } = *self;
+        if let Some(account) = &query.by {
+            return Footprint::of(node, account, then, now).map(Some);
+        }
+        if query.undo.is_some() {
+            let top_folder = files.metadata(&BucketPath::ROOT).map_err(errors::fs)?;
+            return Footprint::of_restore(node, (then, now), path, &top_folder).map(Some);
+        }
+        if !query.deleted {
+            return Ok(None);
+        }
+
+        let selection = match &query.group {
+            Some(digits) => Selection::Group(digits),
+            None if query.last => Selection::Newest,
+            None if self.chosen.is_empty() => Selection::All,
+            None => Selection::Paths(self.chosen),
+        };
+        let since = if query.at.is_some() { then.end } else { 0 };
+        Footprint::of_deleted(node, (now, disk), (path, selection), since).map(Some)
+    }
+
     /// Make the changes final, and add those of other programs to `result`.
     fn finish(
         &self,
@@ -195,53 +236,23 @@ impl Restore<'_> {
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<()> {
         job.stored.request_snapshot();
-        self.node.sync(Some(self.name), false)?;
-        job.recheck(self.path, &PastTree::at(self.node, self.name, "now", progress)?, result)
-    }
-
-    /// The bucket at the moment of the request. The default for a file is the last other save that its path has had, and for a
-    /// deleted folder its last whole state.
-    fn tree(&self, progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>) -> Result<PastTree> {
-        let Restore { node, name, path, query, .. } = *self;
-        if query.deleted {
-            let since = PastTree::stored_since(node, name, query.at.as_deref().unwrap_or("now"), progress)?;
-            return Ok(since.clone().with_keys(super::keys_of(node, name, &since.id)?));
+        match self.scope(&*self.node.bucket(self.name)?) {
+            Scope::Snapshot => drop(self.node.sync(Some(self.name), false)?),
+            Scope::Saves(_) => self.node.sync_path(self.name, &job.path)?,
         }
-
-        let when = match &query.at {
-            Some(when) => when.clone(),
-            None => self.default_moment(progress)?,
-        };
-        let tree = PastTree::at(node, name, &when, progress)?;
-        if query.by.is_some() {
-            return Ok(tree);
-        }
-
-        let tree = tree.following(node, path, if query.follow { Follow::Always } else { Follow::IfMissing })?;
-        match query.at {
-            _ if query.exact => Ok(tree),
-            Some(_) => tree.for_path(node, &when, path),
-            None => tree.for_deleted(node, path),
-        }
-    }
-
-    fn default_moment(&self, progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>) -> Result<String> {
-        // The versions of a deleted bucket need no present tree.
-        if let Ok(now) = PastTree::at(self.node, self.name, "now", progress)
-            && let Some((_, first)) = now.first_removal_in(self.node, &now.stored_path(self.path)?)?
-        {
-            return Ok(When::Before(first.to_string()).to_string());
-        }
-        self.last_other_version()
+        job.recheck(&job.path, &PastTree::at(self.node, (self.name, Scope::Saves(&job.path)), "now", progress)?, result)
     }
 
     /// Say whether the path was a folder, a file in the middle of a save, or a database with a journal.
     fn describe_top(&self, then: &PastTree, now: Option<&PastTree>, result: &mut api::Restored) -> Result<()> {
         result.former_path = then.former_name().map(|path| (&path).into());
-        if self.query.at.is_some() && self.query.by.is_none() && !self.query.deleted {
+        if self.query.deleted || self.query.undo.is_some() {
+            return Ok(());
+        }
+        if self.query.by.is_none() {
             result.other_path = then.other_path(self.node, self.path)?.map(|path| (&path).into());
         }
-        if let Some(top) = then.find(self.node, self.path)?.filter(|_| !self.query.deleted) {
+        if let Some(top) = then.find(self.node, self.path)? {
             result.is_folder = top.entry.is_directory();
             if !result.is_folder {
                 result.journals = journals::of_file(self.node, then, now.filter(|_| !top.was_open), self.path)?;
@@ -254,56 +265,6 @@ impl Restore<'_> {
             }
         }
         Ok(())
-    }
-
-    fn last_other_version(&self) -> Result<String> {
-        let stored_path = || PastTree::at(self.node, self.name, "now", &mut unwatched)?.stored_path(self.path);
-        let (mut present, mut other) = (None, None);
-        let listed = visit_versions(self.node, (self.name, self.path), true, &mut |version| {
-            if version.is_present && self.is_on_disk(&version.put.content)? {
-                present = Some(version.put.content);
-            } else if present.as_ref() != Some(&version.put.content) {
-                let has_bytes = present.as_ref().and_then(Content::file).is_some_and(|(size, _)| size > 0);
-                // Editors create an empty file under another name first.
-                let is_empty = matches!(version.put.content.file(), Some((0, _)));
-                let is_temporary = is_empty && (version.is_partial || version.put.path != stored_path()?);
-                if is_temporary || version.is_damaged || (version.is_partial && (has_bytes || !version.is_kept)) {
-                    // It counts only if the file has no save. A removed or emptied log comes back with its last lines.
-                    other.get_or_insert(version.logged.txid.to_string());
-                    return Ok(ControlFlow::Continue(()));
-                }
-                other = Some(version.logged.txid.to_string());
-                return Ok(ControlFlow::Break(()));
-            }
-            Ok(ControlFlow::Continue(()))
-        });
-        let target = format!("{}/{}", self.name, self.path);
-        listed.map_err(|error| match error.kind {
-            Kind::NotAFile => Error::new(Kind::Usage, format!("{target} is a folder, so it needs a moment: --at WHEN"))
-                .hint(format!("wizefs diff {} 1h shows what has changed in the last hour", pasted(&target))),
-            _ => error,
-        })?;
-        let none = || Error::new(Kind::FileMissing, format!("{target} has had no other content than the present one"));
-        other.ok_or_else(|| none().hint(format!("wizefs versions {}", pasted(&target))))
-    }
-
-    /// Whether the file has its recorded content. If not, that is the one to bring back.
-    fn is_on_disk(&self, recorded: &Content) -> Result<bool> {
-        let bucket = self.node.bucket(self.name)?;
-        let fs = bucket.fs()?;
-        Ok(match recorded {
-            Content::File { hashes: None, .. } => true,
-            Content::File { size, hashes: Some(hashes) } => {
-                let read = fs.open_for_parts(self.path, *size, &hashes.blake3).and_then(|content| content.check());
-                // The inner hashes may be what is damaged.
-                let hash = || fs.stored().check_content(&bucket.stored_path(self.path).ok()?, &hashes.blake3).ok();
-                read.is_ok() || hash().is_some_and(|found| found.hashes.blake3 == hashes.blake3)
-            }
-            Content::Symlink { target } => {
-                let found = fs.stored().inspect(&bucket.stored_path(self.path)?).map_err(errors::fs)?;
-                found.is_some_and(|found| found.target.as_ref() == Some(target))
-            }
-        })
     }
 }
 
@@ -435,10 +396,7 @@ impl Job<'_> {
         api::Restored {
             newer: plan.newer,
             special: plan.special,
-            of_others: of_others
-                .filter(|path| path == top || plan::is_below(path, top))
-                .map(|path| (&path).into())
-                .collect(),
+            of_others: of_others.filter(|path| path == top || is_below(path, top)).map(|path| (&path).into()).collect(),
             lost: plan.lost.len() as u64,
             lost_paths: plan.lost.iter().map(|(path, _)| (&self.opened(path)).into()).collect(),
             not_undone: plan.unrecorded.len() as u64,
@@ -448,6 +406,7 @@ impl Job<'_> {
             inexact: plan.doubts.iter().map(|(path, doubt)| self.inexact(path, doubt)).collect(),
             journals: plan.journals.clone(),
             other_access: plan.other_access.iter().map(|path| (&self.opened(path)).into()).collect(),
+            beside: self.footprint.iter().flat_map(|footprint| &footprint.beside).map(Into::into).collect(),
             undo_path: top.into(),
             ..empty_result(&self.then, self.query)
         }
@@ -497,6 +456,7 @@ fn empty_result(then: &PastTree, query: &api::RestoreQuery) -> api::Restored {
         newer: 0,
         special: 0,
         of_others: Vec::new(),
+        beside: Vec::new(),
         lost: 0,
         lost_paths: Vec::new(),
         skipped: Vec::new(),
@@ -551,9 +511,11 @@ fn unavailable(node: &Node, then: &PastTree, wanted: &PastFound) -> Result<Optio
         _ if is_unhashed(&wanted.entry) => {
             Some(Error::new(Kind::NOT_KEPT, "only its size was recorded then").without_hint())
         }
-        Some(Content::File { .. }) if !then.has_content(node, wanted)? && !then.fetch(node, wanted)? => {
-            Some(then.lacking(node, "its content of that moment"))
-        }
+        Some(Content::File { .. }) if !then.has_content(node, wanted)? => match then.fetch(node, wanted) {
+            Ok(true) => None,
+            Ok(false) => Some(then.lacking(node, "its content of that moment")),
+            Err(failed_transfer) => Some(failed_transfer),
+        },
         _ => None,
     })
 }

@@ -5,7 +5,7 @@ use crate::error::Result;
 use crate::node::errors;
 use crate::who::Records;
 use std::ops::ControlFlow;
-use wizefs_ledger::{Cause, Order};
+use wizefs_ledger::{Cause, FileOp, Order};
 
 /// A snapshot stands in for at most this much later work. A bucket may have had no snapshots for months.
 const MAX_LAG_US: u64 = 3600 * 1_000_000;
@@ -22,6 +22,15 @@ pub(crate) struct Position {
     last_index: u64,
     last_change: u64,
     last_time_us: u64,
+}
+
+/// Saves that were finished at a time, and that the log has only after it.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct LateSaves {
+    /// The index of the last one.
+    pub(crate) last: u64,
+    /// Whether no later change comes before it in the log.
+    pub(crate) are_next: bool,
 }
 
 impl Position {
@@ -62,6 +71,29 @@ impl Snapshots<'_> {
             return Ok(!next.record.gaps.iter().any(|(start, end)| (*start..*end).contains(&position.last_change)));
         }
         self.has_only_commands(position.before.as_ref().map_or(0, |snapshot| snapshot.index)..position.end)
+    }
+
+    /// The saves after the position `end`, which the log had at a time. The very time of a transaction means only that position.
+    pub(crate) fn late_saves(&self, end: u64, time_us: u64) -> Result<Option<LateSaves>> {
+        if self.position(end)?.last_time_us == time_us {
+            return Ok(None);
+        }
+
+        let mut late: Option<LateSaves> = None;
+        let mut last_number: Option<u64> = None;
+        self.each_change(end..u64::MAX, Order::OldestFirst, &mut |change, _, index| {
+            if last_number.is_none() {
+                last_number = self.from(index)?.and_then(|next| next.record.last_late_change(change.change, time_us));
+            }
+            if last_number.is_none_or(|last| change.change > last) {
+                return Ok(ControlFlow::Break(()));
+            }
+
+            let are_next = late.is_none_or(|late| late.are_next) && matches!(change.op, FileOp::Put(_));
+            late = Some(LateSaves { last: index, are_next });
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(late)
     }
 
     /// Whether no program has changed anything through the mount. A command records each change before the next.

@@ -20,6 +20,8 @@ pub(crate) struct Record {
     pub(in crate::node) since: u64,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(in crate::node) gaps: Vec<(u64, u64)>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(in crate::node) quiet: Vec<u64>,
     pub(in crate::node) partial: u64,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(in crate::node) unsure: Vec<u64>,
@@ -55,6 +57,13 @@ impl Record {
     /// Whether a rescue may prefer an earlier snapshot. After `sync`, the user relies on all files that it has not named.
     pub(in crate::node) fn may_be_skipped(&self) -> bool {
         !self.unsure.is_empty() && !self.requested
+    }
+
+    /// If the change with this number was late at a time, because its files were written already: the last such change.
+    pub(super) fn last_late_change(&self, number: u64, time_us: u64) -> Option<u64> {
+        let mut gaps = self.gaps.iter().zip(&self.quiet);
+        let ((_, end), quiet_us) = gaps.find(|((start, end), _)| (*start..=*end).contains(&number))?;
+        (*quiet_us <= time_us).then_some(*end)
     }
 
     /// The head of its manifest.
@@ -101,6 +110,7 @@ pub(in crate::node) fn submit(
         change: snapshot.change,
         since: snapshot.since,
         gaps: snapshot.gaps.iter().map(|gap| (gap.start, gap.end)).collect(),
+        quiet: snapshot.quiet_us.clone(),
         partial: snapshot.partial,
         unsure: snapshot.uncaptured.iter().copied().take(MAX_PUTS).collect(),
         requested: snapshot.is_requested && !snapshot.uncaptured.is_empty(),
@@ -116,5 +126,21 @@ pub(in crate::node) fn submit(
             Ok(())
         }
         stated => stated,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn changes_are_late_from_the_last_write_of_their_gap_on() {
+        let record = Record::parse(br#"{"gaps":[[3,5],[7,7]],"quiet":[100,200]}"#).unwrap();
+        let late =
+            [(3, 99), (3, 100), (5, 150), (6, 150), (7, 150), (7, 200)].map(|(n, at)| record.last_late_change(n, at));
+        assert_eq!(late, [None, Some(5), Some(5), None, None, Some(7)]);
+
+        let of_earlier_release = Record::parse(br#"{"gaps":[[3,5]]}"#).unwrap();
+        assert_eq!(of_earlier_release.last_late_change(3, u64::MAX), None);
     }
 }

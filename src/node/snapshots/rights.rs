@@ -3,7 +3,7 @@
 //! At a snapshot, its manifest has them. Between two, a manifest has those of the entries that have not changed in between. If none
 //! knows an entry, no account gets a permission by guess.
 
-use super::source::Source;
+use super::source::{Instead, Source, Sources};
 use super::{Snapshot, Snapshots};
 use crate::api;
 use crate::error::Result;
@@ -75,6 +75,12 @@ fn other_names(file: &manifest::Entry, in_others: &[(&Source, manifest::Entry)])
     count
 }
 
+/// Only the recorder knows that for the changes since the last snapshot.
+fn is_free_of_acls(node: &Node, id: &BucketId) -> Result<bool> {
+    let Some(bucket) = node.open_bucket(id) else { return Ok(false) };
+    bucket.fs_at_once().map_or(Ok(false), |fs| fs.is_free_of_acls().map_err(errors::fs))
+}
+
 /// The permissions of the group and of other accounts that a folder with this mode makes useless for everything below it.
 pub(crate) fn blocked_by(mode: u32) -> u32 {
     let group = if mode & 0o010 == 0 { 0o070 } else { 0 };
@@ -83,6 +89,11 @@ pub(crate) fn blocked_by(mode: u32) -> u32 {
 }
 
 impl Rights {
+    /// Those of an entry that keeps what it has on the disk.
+    pub(crate) fn as_present(metadata: Metadata) -> Rights {
+        Rights { metadata, is_listed: true, ..Rights::default() }
+    }
+
     /// Leave permissions only to the owner.
     pub(crate) fn close(&mut self) {
         self.metadata.mode &= !0o077;
@@ -121,35 +132,35 @@ impl Rights {
 
 impl RightsAt {
     pub(crate) fn new(node: &Node, past: &Past, end: u64) -> Result<RightsAt> {
+        RightsAt::sharing(node, &Sources::default(), past, end)
+    }
+
+    /// As [`RightsAt::new`], for a caller that needs many positions.
+    pub(crate) fn sharing(node: &Node, shared: &Sources, past: &Past, end: u64) -> Result<RightsAt> {
         let snapshots = Snapshots::of(node, &past.bucket());
         let position = snapshots.position(end)?;
-        let latest = snapshots.latest()?;
         let is_archive = snapshots.is_archive()?;
         // The later snapshots may be newer than the caller's index.
         let newest = node.ledger.past(&past.bucket(), &mut |_| ControlFlow::Continue(())).map_err(errors::ledger)?;
         let past = newest.as_ref().unwrap_or(past);
 
-        let mut sources: Vec<Source> = Vec::new();
-        if let Some(snapshot) = position.snapshot() {
-            sources.extend(Source::open(node, past, end, snapshot)?);
-        }
+        let open = |first: Option<&Snapshot>, instead| shared.open(node, (past, end), first, instead);
+        let mut sources = Vec::from_iter(open(position.snapshot(), Instead::None)?);
         let is_exact = !sources.is_empty();
         if !is_exact && !is_archive {
-            sources.extend(Source::nearest(node, past, end, position.before.as_ref())?);
-            match (Source::nearest(node, past, end, position.after.as_ref())?, &latest) {
-                (None, Some(latest)) if latest.index >= end => sources.extend(Source::open(node, past, end, latest)?),
-                (later, _) => sources.extend(later),
+            sources.extend(open(position.before.as_ref(), Instead::Earlier)?);
+            match open(position.after.as_ref(), Instead::Later)? {
+                None => sources.extend(open(snapshots.latest()?.filter(|it| it.index >= end).as_ref(), Instead::None)?),
+                later => sources.extend(later),
             }
         }
 
-        let has_only_commands = match sources.first() {
-            Some(first) if !first.is_later() => snapshots.has_only_commands(first.snapshot.index..end)?,
-            _ => false,
-        };
+        let has_only_commands = sources.first().map_or(Ok(false), |first| first.has_only_commands(node))?;
         let may_have_acls = match sources.last() {
             Some(last) if has_only_commands || (last.is_later() && position.witness().is_some()) => {
-                last.manifest.has_had_acls()
+                last.manifest().has_had_acls()
             }
+            _ if position.after.is_none() && !is_archive => !is_free_of_acls(node, &past.bucket())?,
             _ => !is_archive,
         };
         Ok(RightsAt { bucket: past.bucket(), sources, is_exact, is_archive, may_have_acls, has_only_commands })
@@ -157,7 +168,7 @@ impl RightsAt {
 
     /// The snapshot that has this very tree, if its manifest is kept.
     pub(crate) fn exact(&self) -> Option<&Snapshot> {
-        self.sources.first().filter(|_| self.is_exact).map(|source| &source.snapshot)
+        self.sources.first().filter(|_| self.is_exact).map(Source::snapshot)
     }
 
     /// The rights of a file after its last save, if it had extended attributes then. Later snapshots omit a file that a rescue lacked.
@@ -305,7 +316,7 @@ impl RightsAt {
     }
 
     fn uses_acls(&self) -> bool {
-        self.sources.iter().any(|source| source.manifest.has_had_acls())
+        self.sources.iter().any(|source| source.manifest().has_had_acls())
     }
 
     /// An ACL may have kept single accounts out of an entry that is open to all.
@@ -348,7 +359,7 @@ impl RightsAt {
             return Ok(Vec::new());
         }
 
-        let found = if_kept(source.manifest.specials_in(listed.metadata.inode, &|part| source.load(node, part)))?;
+        let found = if_kept(source.manifest().specials_in(listed.metadata.inode, &|part| source.load(node, part)))?;
         let mut specials = Vec::new();
         for entry in found.unwrap_or_default() {
             let is_allowed = |special: &Special| special.file_type == libc::S_IFIFO || !crate::who::has_role_write();

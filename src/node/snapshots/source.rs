@@ -5,9 +5,10 @@ use crate::error::Result;
 use crate::node::versions::Versions;
 use crate::node::versions::manifests::if_kept;
 use crate::node::{Node, errors};
-use std::collections::HashSet;
-use std::ops::ControlFlow;
-use std::sync::OnceLock;
+use parking_lot::{Mutex, MutexGuard};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::ops::{ControlFlow, Range};
+use std::sync::Arc;
 use wizefs_fs::error::FsResult;
 use wizefs_fs::manifest::{self, Manifest, Part};
 use wizefs_ledger::{Entry, FileOp, Order, Past, TreePath, TxId};
@@ -16,69 +17,134 @@ use wizefs_ledger::{Entry, FileOp, Order, Past, TreePath, TxId};
 const MAX_CHANGES: usize = 100_000;
 /// The most snapshots that are searched for a manifest. That is a week of a busy bucket whose packs are full.
 const MAX_SNAPSHOTS: usize = 10_000;
+/// The most manifests that stay open.
+const MAX_OPEN: usize = 512;
+
+/// Which snapshots may stand in for one whose manifest is not kept.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Instead {
+    None,
+    Earlier,
+    Later,
+}
+
+/// The snapshots that were opened so far. Positions share them, so that each change is read once.
+#[derive(Default)]
+pub(crate) struct Sources(Mutex<HashMap<Search, Option<Arc<Opened>>>>);
+
+/// The index of the snapshot at which a search for a manifest begins, and its direction.
+type Search = (u64, Instead);
 
 /// A snapshot whose manifest is kept.
-pub(super) struct Source {
-    pub(super) snapshot: Snapshot,
-    pub(super) manifest: Manifest,
+struct Opened {
+    snapshot: Snapshot,
+    manifest: Manifest,
     past: Past,
-    /// The position whose entries are looked up.
+    around: Mutex<Around>,
+}
+
+/// An open snapshot, and the position whose entries are looked up in it.
+pub(super) struct Source {
+    opened: Arc<Opened>,
     end: u64,
-    between: OnceLock<Result<Between>>,
 }
 
-/// The changes on the way from the position to the snapshot.
-#[derive(Default)]
-struct Between {
-    renames: Vec<FileOp>,
-    /// The folders that have got another owner, mode or ACL.
-    changed_folders: HashSet<TxId>,
-    is_incomplete: bool,
+/// The changes near a snapshot, as far as they were read.
+struct Around {
+    read: Range<u64>,
+    count: usize,
+    renames: BTreeMap<u64, FileOp>,
+    /// Where each folder has got another owner, mode or ACL.
+    changed_folders: HashMap<TxId, BTreeSet<u64>>,
+    /// Commands have made all changes from the snapshot to the start of this range, but not all to its end.
+    end_of_commands: Range<u64>,
 }
 
-impl Source {
-    pub(super) fn open(node: &Node, past: &Past, end: u64, snapshot: &Snapshot) -> Result<Option<Source>> {
+impl Sources {
+    /// The snapshot `first` as a source for the position `end`.
+    pub(super) fn open(
+        &self,
+        node: &Node,
+        (past, end): (&Past, u64),
+        first: Option<&Snapshot>,
+        instead: Instead,
+    ) -> Result<Option<Source>> {
+        let Some(first) = first else { return Ok(None) };
+        let mut all = self.0.lock();
+        let opened = match all.get(&(first.index, instead)) {
+            Some(known) => known.clone(),
+            None => Opened::nearest(node, past, first, instead)?.map(Arc::new),
+        };
+
+        if all.len() == MAX_OPEN {
+            all.clear();
+        }
+        all.insert((first.index, instead), opened.clone());
+        Ok(opened.map(|opened| Source { opened, end }))
+    }
+}
+
+impl Opened {
+    fn of(node: &Node, past: &Past, snapshot: &Snapshot) -> Result<Option<Opened>> {
         let Some(head) = snapshot.record.head() else { return Ok(None) };
         let load = |part| Versions::of(node).read_part(&past.bucket(), part);
         let Some(manifest) = if_kept(Manifest::open(head, &load))? else { return Ok(None) };
-        Ok(Some(Source { snapshot: snapshot.clone(), manifest, past: past.clone(), end, between: OnceLock::new() }))
+
+        let around = Around {
+            read: snapshot.index..snapshot.index,
+            count: 0,
+            renames: BTreeMap::new(),
+            changed_folders: HashMap::new(),
+            end_of_commands: snapshot.index..u64::MAX,
+        };
+        Ok(Some(Opened { snapshot: snapshot.clone(), manifest, past: past.clone(), around: Mutex::new(around) }))
     }
 
-    /// The first one from `first` on, going away from the position.
-    pub(super) fn nearest(node: &Node, past: &Past, end: u64, first: Option<&Snapshot>) -> Result<Option<Source>> {
+    fn nearest(node: &Node, past: &Past, first: &Snapshot, instead: Instead) -> Result<Option<Opened>> {
         let snapshots = Snapshots::of(node, &past.bucket());
-        let mut next = first.cloned();
+        let mut next = Some(first.clone());
         for _ in 0..MAX_SNAPSHOTS {
             let Some(snapshot) = next else { break };
-            if let Some(source) = Source::open(node, past, end, &snapshot)? {
-                return Ok(Some(source));
+            if let Some(opened) = Opened::of(node, past, &snapshot)? {
+                return Ok(Some(opened));
             }
-            next = if snapshot.index < end {
-                snapshots.before(snapshot.index)?
-            } else {
-                snapshots.from(snapshot.index + 1)?
+            next = match instead {
+                Instead::None => None,
+                Instead::Earlier => snapshots.before(snapshot.index)?,
+                Instead::Later => snapshots.from(snapshot.index + 1)?,
             };
         }
         Ok(None)
     }
+}
+
+impl Source {
+    pub(super) fn snapshot(&self) -> &Snapshot {
+        &self.opened.snapshot
+    }
+
+    pub(super) fn manifest(&self) -> &Manifest {
+        &self.opened.manifest
+    }
 
     pub(super) fn is_later(&self) -> bool {
-        self.snapshot.index >= self.end
+        self.snapshot().index >= self.end
     }
 
     /// Under stake, no machine takes owners, ACLs or devices from another.
     pub(super) fn is_trusted(&self, node: &Node) -> bool {
-        let is_own = self.snapshot.author == *node.wallet.public() && self.snapshot.record.origin.is_none();
+        let snapshot = self.snapshot();
+        let is_own = snapshot.author == *node.wallet.public() && snapshot.record.origin.is_none();
         is_own || !node.ledger.has_strangers()
     }
 
     pub(super) fn load(&self, node: &Node, part: Part) -> FsResult<Vec<u8>> {
-        Versions::of(node).read_part(&self.past.bucket(), part)
+        Versions::of(node).read_part(&self.opened.past.bucket(), part)
     }
 
     /// Whatever the snapshot has at a path.
     pub(super) fn look_up(&self, node: &Node, path: &TreePath) -> Result<Option<manifest::Entry>> {
-        Ok(if_kept(self.manifest.find(path.as_bytes(), &|part| self.load(node, part)))?.flatten())
+        Ok(if_kept(self.manifest().find(path.as_bytes(), &|part| self.load(node, part)))?.flatten())
     }
 
     /// This very entry, if only its name has changed between the position and the snapshot.
@@ -91,7 +157,7 @@ impl Source {
     }
 
     fn has_at(&self, node: &Node, path: &TreePath, entry: &Entry) -> Result<bool> {
-        let there = self.past.entry(&node.ledger, self.snapshot.index, path).map_err(errors::ledger)?;
+        let there = self.opened.past.entry(&node.ledger, self.snapshot().index, path).map_err(errors::ledger)?;
         let Some(there) = there.filter(|there| there.directory_id() == entry.directory_id()) else { return Ok(false) };
         if there.content_txid() == entry.content_txid() {
             return Ok(true);
@@ -99,51 +165,77 @@ impl Source {
 
         // A rename gives a folder another transaction, too.
         let Some(id) = entry.directory_id() else { return Ok(false) };
-        let between = self.between(node)?;
-        Ok(!between.is_incomplete && !between.changed_folders.contains(&id))
+        let (around, between) = (self.read_changes(node)?, self.between());
+        let is_read = around.read.start <= between.start && between.end <= around.read.end;
+        Ok(is_read && around.changed_folders.get(&id).is_none_or(|places| places.range(between).next().is_none()))
     }
 
     /// The path that an entry has in the snapshot.
     pub(super) fn follow(&self, node: &Node, path: &TreePath) -> Result<TreePath> {
-        let mut moved = path.clone();
-        for rename in &self.between(node)?.renames {
+        let apply = |moved: TreePath, (_, rename): (&u64, &FileOp)| {
             let step = |(to, from): (&TreePath, &TreePath)| {
-                let (old, new) = if self.is_later() { (from, to) } else { (to, from) };
-                let rest = moved.below(old)?;
-                if rest.is_empty() { Some(new.clone()) } else { new.join(rest) }
+                if self.is_later() { moved.rebased(from, to) } else { moved.rebased(to, from) }
             };
-            moved = rename.moves().into_iter().find_map(step).unwrap_or(moved);
-        }
-        Ok(moved)
-    }
-
-    fn between(&self, node: &Node) -> Result<&Between> {
-        self.between.get_or_init(|| self.read_changes(node)).as_ref().map_err(Clone::clone)
-    }
-
-    fn read_changes(&self, node: &Node) -> Result<Between> {
-        let (indexes, order) = if self.is_later() {
-            (self.end..self.snapshot.index, Order::OldestFirst)
-        } else {
-            (self.snapshot.index..self.end, Order::NewestFirst)
+            rename.moves().into_iter().find_map(step).unwrap_or(moved)
         };
 
-        let mut between = Between::default();
-        let mut count = 0;
-        Snapshots::of(node, &self.past.bucket()).each_change(indexes, order, &mut |change, _, index| {
+        let around = self.read_changes(node)?;
+        let renames = around.renames.range(self.between());
+        Ok(if self.is_later() { renames.fold(path.clone(), apply) } else { renames.rev().fold(path.clone(), apply) })
+    }
+
+    /// Whether this is an earlier snapshot, and no program has changed anything since.
+    pub(super) fn has_only_commands(&self, node: &Node) -> Result<bool> {
+        if self.is_later() {
+            return Ok(false);
+        }
+
+        let unknown = &mut self.opened.around.lock().end_of_commands;
+        if unknown.start < self.end && self.end < unknown.end {
+            match Snapshots::of(node, &self.opened.past.bucket()).has_only_commands(unknown.start..self.end)? {
+                true => unknown.start = self.end,
+                false => unknown.end = self.end,
+            }
+        }
+        Ok(self.end <= unknown.start)
+    }
+
+    /// The indexes between the position and the snapshot.
+    fn between(&self) -> Range<u64> {
+        self.end.min(self.snapshot().index)..self.end.max(self.snapshot().index)
+    }
+
+    /// Read on from the snapshot towards the position.
+    fn read_changes(&self, node: &Node) -> Result<MutexGuard<'_, Around>> {
+        let past = &self.opened.past;
+        let mut around = self.opened.around.lock();
+        let (unread, order) = match self.is_later() {
+            true => (self.end..around.read.start, Order::NewestFirst),
+            false => (around.read.end..self.end, Order::OldestFirst),
+        };
+
+        let mut reached = self.end;
+        Snapshots::of(node, &past.bucket()).each_change(unread, order, &mut |change, _, index| {
+            if around.count == MAX_CHANGES {
+                reached = if self.is_later() { index + 1 } else { index };
+                return Ok(ControlFlow::Break(()));
+            }
+            around.count += 1;
+
             match &change.op {
                 FileOp::Mkdir { path, .. } if !path.is_root() => {
-                    let folder = self.past.entry(&node.ledger, index, path).map_err(errors::ledger)?;
-                    between.changed_folders.extend(folder.and_then(|folder| folder.directory_id()));
+                    let folder = past.entry(&node.ledger, index, path).map_err(errors::ledger)?;
+                    if let Some(id) = folder.and_then(|folder| folder.directory_id()) {
+                        around.changed_folders.entry(id).or_default().insert(index);
+                    }
                 }
-                op if !op.moves().is_empty() => between.renames.push(op.clone()),
+                op if !op.moves().is_empty() => drop(around.renames.insert(index, op.clone())),
                 _ => {}
             }
-
-            count += 1;
-            between.is_incomplete = count == MAX_CHANGES;
-            Ok(if between.is_incomplete { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+            Ok(ControlFlow::Continue(()))
         })?;
-        Ok(between)
+
+        around.read = around.read.start.min(reached)..around.read.end.max(reached);
+        Ok(around)
     }
 }

@@ -12,7 +12,7 @@ use crate::name::{BucketName, bucket_path};
 use crate::node::chain::waiting::Behind;
 use crate::node::cluster::roles::{Roles, Step};
 use crate::node::copies::Copies;
-use crate::node::past::PastTree;
+use crate::node::past::{PastTree, Scope};
 use crate::node::{PastMounts, errors};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use wizefs_fs::BucketPath;
@@ -205,7 +205,7 @@ impl Versions<'_> {
         let other = other.map(|(_, path)| job.shown(&path)).transpose()?;
         let Some(forget) = forget else { return Ok(other) };
 
-        PastMounts::of(self.node).end_all(id)?;
+        let _paused = PastMounts::of(self.node).before_erasure(id)?;
         if repository.settings().mode == VersionsMode::Off && repository.packs.bytes() == 0 {
             return forget().map(|()| None);
         }
@@ -267,7 +267,7 @@ impl Versions<'_> {
         }
         let Behind(warning) = self.node.wait_before_erasure(name, path);
         let before = before
-            .map(|when| PastTree::stored_at(self.node, name, when, &mut |progress| watch(progress)))
+            .map(|when| PastTree::stored_at(self.node, (name, Scope::of(path)), when, &mut |progress| watch(progress)))
             .transpose()?;
         let id = self.named(name)?;
         let top = choice::stored_path(self.node, (name, &id), path)?;
@@ -288,7 +288,7 @@ impl Versions<'_> {
             return Ok(api::Warned { reply, warning });
         }
 
-        PastMounts::of(self.node).end_all(&id)?;
+        let _paused = PastMounts::of(self.node).before_erasure(&id)?;
         // If the notes are interrupted, the census would never hear of them.
         let counted = repository.counted.lock().take();
         let has_chosen = !choice.chosen.is_empty();

@@ -194,9 +194,10 @@ impl Versions<'_> {
                 return Err(error.hint(format!("wizefs bucket versions {name} on")));
             }
         };
+        let _paused;
         if request.mode.is_some_and(|mode| mode != VersionsMode::On) {
             Roles::of(self.node).check(Step::Erase(&job.bucket.id), false)?;
-            PastMounts::of(self.node).end_all(&job.bucket.id)?;
+            _paused = PastMounts::of(self.node).before_erasure(&job.bucket.id)?;
             if mode == old.mode { job.note_erasure() } else { job.note_named_erasure() }?;
             if old.mode == VersionsMode::On {
                 job.forget_replaced(mode)?;

@@ -23,7 +23,7 @@ use wizefs_fs::packs::{SMALL_BYTES, Sweep};
 use wizefs_ledger::{Past, Replaced};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
-pub(super) enum Period {
+pub(in crate::node) enum Period {
     Month,
     Day,
     Hour,
@@ -73,7 +73,7 @@ pub(super) struct OldVersions<'a> {
 
 impl Period {
     /// The beginning of the period that has a time, in the local zone. A time beyond the calendar is its own period.
-    pub(super) fn start_us(self, zone: &TimeZone, time_us: u64) -> u64 {
+    pub(in crate::node) fn start_us(self, zone: &TimeZone, time_us: u64) -> u64 {
         let start = |time: Zoned| match self {
             Period::Month => time.first_of_month()?.start_of_day(),
             Period::Day => time.start_of_day(),

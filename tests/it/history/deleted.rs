@@ -104,3 +104,50 @@ fn a_deleted_folder_comes_back_whole_or_says_what_it_lacks() {
         wizefs restore s/b 2>&1 | says 'restore --deleted'; has m/b/g 2"#,
     );
 }
+
+// docs: VERSIONS#deleted-files
+#[test]
+fn one_command_restores_what_one_program_has_deleted_at_one_time() {
+    run(
+        PLAIN,
+        r#"mkdir -p m/d/empty; for name in lock d/a d/b letter; do echo $name > m/$name; done; wizefs sync
+        unlink m/lock; rm -r m/d; find m/letter -delete
+        script -qec "$0 list s --deleted" /dev/null > listed
+        [ "$(echo $(grep -o '([a-z]*' listed | grep -E 'rm|find|unlink'))" = '(find (rm (unlink' ]
+
+        wizefs restore s --deleted --last; has m/letter letter; [ ! -e m/d ]
+        wizefs restore s --deleted --group $(grep -F '2 files' listed | cut -c1-12); has m/d/b d/b; [ -d m/d/empty ]; [ ! -e m/lock ]
+        never 11 wizefs restore s --deleted --group 000000000000; never 2 wizefs restore s --deleted --group xyz"#,
+    );
+}
+
+// docs: VERSIONS#deleted-files
+#[test]
+fn a_document_whose_name_is_in_use_is_listed_and_comes_back_beside_the_present_one() {
+    run_plain_and_encrypted(
+        r#"echo contract > m/scan.pdf; wizefs sync; rm m/scan.pdf; deleted=$(date +%s)
+        is_later() { [ $(date +%s) -gt $((deleted + 1)) ]; }; eventually is_later; echo ticket > m/scan.pdf; wizefs sync
+        wizefs list s --deleted | says 'scan.pdf.*name in use again'
+        wizefs restore s --deleted; [ "$(ls m)" = scan.pdf ]
+
+        wizefs restore s --deleted --last 2> said; has m/scan.pdf ticket; grep contract m/scan\ \(deleted\ 2*\).pdf
+        wizefs list s --deleted | never 1 grep scan
+        eval "$(sed -n 's/.*to undo this: //p' said)"; [ "$(ls m)" = scan.pdf ]
+        wizefs restore s/scan.pdf --deleted; has m/scan.pdf ticket; grep contract m/scan\ *"#,
+    );
+}
+
+// docs: VERSIONS#deleted-files
+#[test]
+fn files_that_went_while_the_node_was_off_are_a_group() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    root.shell(
+        r#"mkdir -p work/d m; for name in a d/b d/c; do echo $name > work/$name; done; chmod 640 work/d/b
+        wizefs create s --from work; wizefs mount s m; wizefs sync; rm m/a; wizefs unmount s
+        rm -r work/d; wizefs mount s m; wizefs sync
+
+        wizefs list s --deleted | grep 'd/b.*outside wizefs'
+        wizefs restore s --deleted --last; grep d/c m/d/c; [ $(stat -c %a m/d/b) = 640 ]; [ ! -e m/a ]
+        wizefs verify s; wizefs list s --deleted | never 1 grep d/"#,
+    );
+}

@@ -164,7 +164,8 @@ fn a_folder_that_is_moved_into_the_place_of_another_gets_nothing_of_it() {
         r#"for class in 7 8 9; do mkdir -p m/$class/max; echo $class > m/$class/max/report; echo $class > m/$class/max/only$class; done; first=$(take)
         rm m/7/max/only7; rm -r m/9; mv m/8 m/9; mv m/7 m/8; wizefs sync; wizefs versions s/8/max/only7
 
-        never 11 wizefs restore s/8/max/report; never 11 wizefs restore s/9 --deleted; [ ! -e m/9/max/only9 ]
+        wizefs restore s/8/max/report --dry-run 2>&1 | says 'another file.*was called s/7/max/report'
+        never 11 wizefs restore s/9 --deleted; [ ! -e m/9/max/only9 ]
         wizefs restore s/8 --at $first --dry-run 2>&1 | says 'was called s/7'; wizefs export s/8 past --at $first 2>&1 | says 'was called s/7'
         wizefs export s/9 package; never 1 grep -r only9 package
         curl -fsS --unix-socket root/node.sock -X POST "http://localhost/v1/buckets/s/restore/8?at=$first&follow=true"; has m/8/max/only7 7

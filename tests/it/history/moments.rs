@@ -31,3 +31,66 @@ fn each_printed_moment_reads_back_as_itself() {
         TZ=Europe/Berlim never 2 wizefs list s --at today 2> said; grep Berlim said"#,
     );
 }
+
+// docs: VERSIONS#snapshots
+#[test]
+fn each_quiet_moment_of_a_seeded_working_day_comes_back_exactly() {
+    let day = include_str!("working_day.py");
+    run_plain_and_encrypted(&format!(
+        r#"mkdir trees; python3 - {} "$0" > times <<'END'
+{day}
+END
+        while read -r step time; do
+            wizefs restore s --at $time --to got/$step 2> said; diff -r trees/$step got/$step; never 1 grep -E 'snapshot|lacks' said
+        done < times
+        [ $(wc -l < times) = 30 ]"#,
+        crate::seed::seed()
+    ));
+}
+
+// docs: VERSIONS#snapshots
+#[test]
+fn a_snapshot_that_stands_in_names_the_saves_that_it_lacks() {
+    run_plain_and_encrypted(
+        r#"mkdir m/d; echo 1 | tee m/d/db m/d/letter m/elsewhere; wizefs sync
+        exec 7>> m/d/db; echo 2 >&7; echo 2 | tee m/d/letter m/elsewhere; wizefs versions s/d/letter; wizefs versions s/elsewhere
+        busy=$(now); echo 3 >&7; wizefs sync; exec 7>&-
+
+        wizefs restore s/d --at $busy --to old 2> said; has old/letter 1; grep 'lacks saves.*: d/letter$' said
+        wizefs restore s/d --at $(sed -n 's/.*which --at \([0-9a-f]*\).*/\1/p' said) --to new; has new/letter 2
+        mkdir past; wizefs mount s past --at $busy 2>&1 | says 'lacks saves.*d/letter; elsewhere'
+        wizefs export s/d package --at $busy 2>&1 | says 'lacks saves.*d/letter'"#,
+    );
+}
+
+// docs: VERSIONS#restoring-files
+#[test]
+fn a_path_without_a_moment_gets_what_it_had_before_its_folder_was_swapped() {
+    run_plain_and_encrypted(
+        r#"for release in one two; do
+            mkdir m/next; echo draft > m/next/conf; wizefs sync; echo $release > m/next/conf; wizefs sync
+            if [ -e m/live ]; then mv m/live m/old; fi; mv m/next m/live
+        done
+        wizefs restore s/live/conf; has m/live/conf one; has m/old/conf one"#,
+    );
+}
+
+// docs: VERSIONS#saves
+#[test]
+fn a_question_about_one_path_starts_no_snapshot() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    root.shell(&in_bucket(
+        PLAIN,
+        r#"mkdir m/d; echo one | tee m/d/note m/d/gone; block=$(wizefs sync --json | grep -o '"height":[0-9]*' | cut -d: -f2)
+        exec 7> m/image; echo unsaved >&7; echo two > m/d/note; rm m/d/gone
+        snapshots() { wizefs log | grep -c snapshot; }; before=$(snapshots)
+
+        wizefs get d/note s - --at now | says two; wizefs list s --deleted | says gone; wizefs diff s/d/note $block | says changed
+        wizefs restore s/d/note --at now --to copy; wizefs restore s --deleted --last
+        wizefs restore s/d/note 2> said; grep one m/d/note; eval "$(sed -n 's/.*to undo this: //p' said)"; grep two m/d/note
+        wizefs restore s/d --at $block; grep one m/d/note
+
+        # Automatic ones are ten seconds apart.
+        [ $(snapshots) -le $((before + (SECONDS + 1) / 10)) ]"#,
+    ));
+}

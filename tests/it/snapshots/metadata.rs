@@ -11,6 +11,8 @@ const TREE: &str = r#"describe() (
         find . -type f -print0 | sort -z | xargs -0 md5sum; [ $(stat -c %b team/sparse) -lt 1000 ]
     )
     same() { describe $1 > found; diff wanted found; }
+    # A decrypted copy is private.
+    same_copy() { if [ -e root/buckets/s/wizefs.key ]; then [ $(stat -c %a $1) = 700 ]; chmod 751 $1; fi; same $1; }
     (
         cd m; mkdir -p team/partners team/archive; echo plain > team/plain; echo pay > team/partners/pay; echo old > team/archive/old
         ln team/plain team/partners/twin; cp team/plain team/alike; ln -s plain team/link; mkfifo -m 640 team/pipe
@@ -25,7 +27,8 @@ const TREE: &str = r#"describe() (
 // docs: VERSIONS#owners-and-permissions
 #[test]
 fn a_restore_brings_back_all_metadata() {
-    let script = r#"wizefs restore s --at $at --to out; same out; wizefs restore s --at $at --to out --force; same out
+    let script = r#"wizefs restore s --at $at --to out; same_copy out; chmod o-x,g-rx out
+        wizefs restore s --at $at --to out --force; chmod 751 out; same out
         setfacl -bR m/team; setfattr -x user.origin m/team/plain; ln -f m/team/plain m/team/alike; chmod 755 m
         rm m/team/partners/twin; cp m/team/plain m/team/partners/twin; ! is_root || chown -hR 7:7 m
         wizefs restore s --at $at 2>&1 | says 'is as it was'; same m
@@ -41,7 +44,7 @@ fn a_restore_brings_back_all_metadata() {
 fn a_rescue_brings_back_all_metadata() {
     let script = r#"wizefs offsite add store --recovery key; wizefs sync --offsite; wizefs stop; chmod -R u+w root; rm -r root
         wizefs offsite rescue key --json | never 1 grep warnings; up n; same n; wizefs verify s
-        wizefs restore s --at $(take) --to out; same out"#;
+        wizefs restore s --at $(take) --to out; same_copy out"#;
     for kind in [PLAIN, ENCRYPTED] {
         run(kind, &format!("{TREE}\n{script}"));
     }
@@ -69,6 +72,18 @@ fn a_repair_brings_back_owners_acls_links_and_holes() {
         rm $data/team/plain; echo bad > $data/team/plain; wizefs repair s/team/plain --from m/team/alike
         [ $data/team/plain -ef $data/team/partners/twin ]; wizefs verify s"#;
     run(PLAIN, &format!("{TREE}\n{script}"));
+}
+
+#[test]
+fn a_replaced_disk_gets_the_permissions_of_the_top_folder() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    root.shell(
+        r#"mkdir share m; echo a > share/a; wizefs create s --from share; wizefs mount s m
+        chmod 2770 m; setfacl -dm g::rwx,o::- m; setfacl -m u:1234:rx m; wizefs sync; getfacl share > wanted
+        for accept in 'wizefs mount s m --new-backing' true; do
+            wizefs stop; mv share old; mkdir share; rm -r old; $accept; wizefs repair s; getfacl share | diff wanted -; grep a share/a
+        done"#,
+    );
 }
 
 #[test]

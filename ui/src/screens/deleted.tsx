@@ -1,8 +1,10 @@
 // The files that were deleted from a folder and all folders below it, with those in the trash.
 import type { JSX } from 'preact';
-import type { PastEntries, PastEntry } from '../api-types.ts';
+import { namesOf } from '../actors.ts';
+import type { Deletion, PastEntries, PastEntry } from '../api-types.ts';
 import { ask } from '../api.ts';
-import { number, safe } from '../format.ts';
+import { local, number, safe } from '../format.ts';
+import { useState } from 'preact/hooks';
 import { useData } from '../live.ts';
 import { Mark, Trouble, useWork } from '../parts.tsx';
 import { canRestore, useFolder, wanted } from '../past.ts';
@@ -50,14 +52,17 @@ const DeletedList = ({ bucket, folder, picked }: Props): JSX.Element => {
   const mayRestore = canRestore(useFolder(bucket).folder);
   const total = data?.total ?? 0;
 
-  const restore = (paths: string[]): void => {
+  const restore = (paths: string[], group = ''): void => {
     const next = link('deleted', bucket, folder);
-    wanted.value = { bucket, path: folder, at: '', time: '', isFolder: true, next, deleted: paths };
+    wanted.value = { bucket, path: folder, at: '', time: '', isFolder: true, next, deleted: paths, group };
   };
   const ticked = [...selection.paths.keys()];
   const isAll = !view.filter && [0, total].includes(ticked.length);
   return (
     <section class="drop" aria-label={t.files0}>
+      {data?.groups && !view.filter && (
+        <Groups groups={data.groups} restore={mayRestore ? (id) => restore([], id) : null} />
+      )}
       <div class="tools row" hidden={total === 0 && !view.filter}>
         <Filter view={view} />
         {mayRestore && (isAll || ticked.length > 0) && (
@@ -79,6 +84,48 @@ const DeletedList = ({ bucket, folder, picked }: Props): JSX.Element => {
   );
 };
 
+/** So many groups are shown at first, and added by each click. */
+const GROUPS = 5;
+
+type GroupsProps = { groups: Deletion[]; restore: ((id: string) => void) | null };
+
+const Groups = ({ groups, restore }: GroupsProps): JSX.Element => {
+  const [shown, setShown] = useState(GROUPS);
+  const item = ({ id, time, by, files, names }: Deletion): JSX.Element => (
+    <li key={id}>
+      <p>
+        <b>{t.past.deletedGroup(files)}</b>{' '}
+        {[time ? local(time) : t.past.outside, safe(namesOf(by, t.who))].filter(Boolean).join(' · ')}
+        <small>{`${names.map(safe).join(', ')}${files > names.length ? ', …' : ''}`}</small>
+      </p>
+      {restore && (
+        <button type="button" onClick={() => restore(id)}>
+          {t.past.restoreGroup(files)}
+        </button>
+      )}
+    </li>
+  );
+  return (
+    <>
+      <ul class="deletions" aria-label={t.past.deletions}>
+        {groups.slice(0, shown).map(item)}
+      </ul>
+      {groups.length > shown && (
+        <p>
+          <button type="button" onClick={() => setShown(shown + GROUPS)}>
+            {t.past.earlierDeletions}
+          </button>
+        </p>
+      )}
+    </>
+  );
+};
+
+const State = ({ entry }: { entry: PastEntry }): JSX.Element => {
+  const text = entry.name_in_use ? t.past.nameInUse : entry.missing ? t.past.outside : entry.in_trash && t.past.inTrash;
+  return text && entry.kept ? <Mark state="none">{text}</Mark> : <PastState entry={entry} />;
+};
+
 type TableProps = Props & {
   view: View;
   data: PastEntries;
@@ -97,7 +144,7 @@ const Table = ({ bucket, folder, picked, view, data, selection, needs, load }: T
     const name = safe(decode(path.split('/').slice(depth).join('/') || path));
     const href = link('deleted-below', bucket, String(depth), path);
     return (
-      <tr key={path} aria-current={path === picked ? 'true' : undefined}>
+      <tr key={`${path} ${entry.txid}`} aria-current={path === picked ? 'true' : undefined}>
         <td class="pick">
           <input
             type="checkbox"
@@ -107,7 +154,9 @@ const Table = ({ bucket, folder, picked, view, data, selection, needs, load }: T
           />
         </td>
         <Cells entry={entry} name={name} href={href} time={entry.deleted ?? entry.modified} />
-        <td>{entry.in_trash ? <Mark state="none">{t.past.inTrash}</Mark> : <PastState entry={entry} />}</td>
+        <td>
+          <State entry={entry} />
+        </td>
       </tr>
     );
   };

@@ -125,6 +125,9 @@ export const Remarks = ({ of }: { of: Restored }): JSX.Element => (
     {!!of.special && <p>{t.restore.special(of.special)}</p>}
     {of.were_open.length > 0 && <p>{t.restore.wereOpen(of.were_open.length)}</p>}
     {of.moment.is_earlier && <p>{t.restore.earlier}</p>}
+    {of.moment.lacks && <Warning text={t.restore.lacks(of.moment.lacks.count)} entries={of.moment.lacks.paths} />}
+    {of.beside && <Warning text={t.restore.beside} entries={of.beside} />}
+    {of.of_others && <Warning text={t.restore.changedSince} entries={of.of_others} />}
     {isMixed(of) && <p>{t.restore.mixed}</p>}
     {of.foreign && <Warning text={t.restore.foreign} entries={of.foreign} />}
     {of.inexact && <Warning text={t.restore.inexact(of.inexact.length)} entries={of.inexact} />}
@@ -159,7 +162,7 @@ export const Plan = ({ what, plan, agree, again, close }: PlanProps): JSX.Elemen
         </b>
       </p>
       <Remarks of={plan} />
-      {what.isFolder && !what.deleted && <ChangesSince what={what} />}
+      {what.isFolder && !what.deleted && what.time !== null && <ChangesSince what={what} />}
       <Skipped skipped={skipped} />
       {lost > 0 && (
         <div class="trouble">

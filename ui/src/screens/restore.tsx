@@ -27,7 +27,14 @@ const explained = (error: unknown, request: AbortSignal, awaitsStart: boolean): 
   return awaitsStart && failure.kind === 'busy' ? new Failure('other-plan', failure.message) : failure;
 };
 
-const useRun = ({ bucket, path, at, deleted, undoes }: Wanted): Runner => {
+const queryOf = ({ at, time, deleted, group, undoes }: Wanted, removes: boolean): string => {
+  if (deleted) return group ? `deleted=true&group=${group}` : 'deleted=true';
+  if (time === null) return `undo=${at}`;
+  return `${atQuery(at)}&delete=${removes}&skip_temporary=${!!undoes}&follow=${!!undoes}`;
+};
+
+const useRun = (what: Wanted): Runner => {
+  const { bucket, path, deleted } = what;
   const [run, setRun] = useState<Run>({ isDry: true });
   const current = useRef<AbortController | null>(null);
   const stop = (): void => current.current?.abort();
@@ -41,10 +48,7 @@ const useRun = ({ bucket, path, at, deleted, undoes }: Wanted): Runner => {
     };
     setRun({ isDry });
     // With force, the node lists what it skips. It follows only the plan that the person has agreed to.
-    const aim = deleted
-      ? 'deleted=true'
-      : `${atQuery(at)}&delete=${removes}&skip_temporary=${!!undoes}&follow=${!!undoes}`;
-    const query = `${aim}&force=true&${isDry ? 'dry_run=true' : `plan_id=${planId}`}`;
+    const query = `${queryOf(what, removes)}&force=true&${isDry ? 'dry_run=true' : `plan_id=${planId}`}`;
     let awaitsStart = !isDry;
     work<Restored, Line>(
       `${routeOf(bucket, 'restore', path)}?${query}`,
@@ -130,6 +134,8 @@ const Outcome = ({ result, name, what }: { result: Restored; name: string; what:
     !result.inexact &&
     !result.foreign &&
     !result.journals &&
+    !result.of_others &&
+    !result.moment.lacks &&
     !result.moment.snapshot?.lacks_metadata &&
     !isMixed(result);
   const success = !isExact

@@ -41,6 +41,12 @@ export const past: typeof en.past = {
   deletedText:
     'Die Liste umfasst Unterordner und den Papierkorb. Wählen Sie Dateien zum Wiederherstellen aus, oder öffnen Sie eine, um ihre Versionen zu sehen.',
   inTrash: 'im Papierkorb',
+  nameInUse: 'Name wieder vergeben',
+  outside: 'außerhalb von wizefs gelöscht',
+  deletions: 'Letzte Löschungen',
+  earlierDeletions: 'Frühere Löschungen zeigen',
+  deletedGroup: (count) => files(count),
+  restoreGroup: (count) => (count === 1 ? 'Datei wiederherstellen' : 'Dateien wiederherstellen'),
   restoreAll: 'Alle wiederherstellen',
   restoreSelected: (count) => `${count} ausgewählte wiederherstellen`,
   temporaryLeftOut: (count) =>
@@ -56,7 +62,8 @@ export const restore: typeof en.restore = {
   title: (name) => `${name} wiederherstellen`,
   undoTitle: (name) => `Rückgängig machen: ${name}`,
   aim: (name, time) => `${name} wird auf den Stand vom ${time} zurückgesetzt.`,
-  undoAim: (name) => `${name} wird wieder wie vor dem Wiederherstellen.`,
+  undoAim: (name) =>
+    `Was das Wiederherstellen in ${name} geändert hat, wird zurückgenommen. Spätere Änderungen bleiben.`,
   undoFromAim: (name, time) =>
     `Das macht die Änderung vom ${time} und alle späteren in ${name} rückgängig, egal von wem sie stammen.`,
   deletedAim:
@@ -97,6 +104,9 @@ export const restore: typeof en.restore = {
   wereOpen: (count) =>
     `${files(count)} ${one(count, 'wurde', 'wurden')} damals gerade geschrieben und ${one(count, 'bekommt', 'bekommen')} einen früheren oder unfertigen Inhalt.`,
   earlier: 'Zu dieser Zeit wurden Dateien geändert, deshalb gilt ein früherer Snapshot.',
+  lacks: (count) => `Ihm fehlt der letzte Stand von ${files(count)}, der damals schon gespeichert war:`,
+  beside: 'Ihre Namen sind vergeben, deshalb bekommen diese Dateien neue:',
+  changedSince: 'Diese wurden seitdem geändert und bleiben, wie sie sind:',
   mixed: 'Von diesem Zeitpunkt gibt es keinen Snapshot. Dateien, die geöffnet waren, passen vielleicht nicht zusammen.',
   foreign: 'Diese Dateien wurden außerhalb von wizefs geändert oder beschädigt. Sie bleiben so markiert.',
   inexact: (count) => `Für ${entries(count)} lassen sich Eigentümer und Rechte nicht genau wiederherstellen.`,

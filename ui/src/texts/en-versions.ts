@@ -40,6 +40,12 @@ export const past = {
   deletedText:
     'This list includes subfolders and the trash. Select files to restore them, or open one to see its versions.',
   inTrash: 'in the trash',
+  nameInUse: 'name in use again',
+  outside: 'deleted outside wizefs',
+  deletions: 'Latest deletions',
+  earlierDeletions: 'Show earlier deletions',
+  deletedGroup: (count: number) => files(count),
+  restoreGroup: (count: number): string => (count === 1 ? 'Restore this file' : 'Restore these files'),
   restoreAll: 'Restore all',
   restoreSelected: (count: string) => `Restore ${count} selected`,
   temporaryLeftOut: (count: number) => `Lock files and temporary files are not listed (${count.toLocaleString('en')}).`,
@@ -55,7 +61,7 @@ export const restore = {
   title: (name: string) => `Restore ${name}`,
   undoTitle: (name: string) => `Undo: ${name}`,
   aim: (name: string, time: string) => `${name} will be restored to ${time}.`,
-  undoAim: (name: string) => `${name} will return to its state before the restore.`,
+  undoAim: (name: string) => `What the restore has changed in ${name} is reverted. Later changes stay.`,
   undoFromAim: (name: string, time: string) =>
     `This undoes the change of ${time} and all later changes in ${name}, whoever made them.`,
   deletedAim: 'Each deleted file is restored with its last content. No current file is changed.',
@@ -93,6 +99,9 @@ export const restore = {
   wereOpen: (count: number) =>
     `${files(count)} ${one(count, 'was', 'were')} being written then, and ${one(count, 'gets', 'get')} an earlier or unfinished content.`,
   earlier: 'Files were changing at that time, so an earlier snapshot is used.',
+  lacks: (count: number) => `It lacks the last saves of ${files(count)}, which were finished by then:`,
+  beside: 'Their names are in use, so these files get new ones:',
+  changedSince: 'These have changed since, and stay as they are:',
   mixed: 'There is no snapshot of this moment, so files that were open may be inconsistent.',
   foreign: 'These files were changed outside wizefs or damaged. They keep that mark.',
   inexact: (count: number) =>

@@ -50,9 +50,13 @@ fn key_in(row_key: &[u8]) -> Key {
 }
 
 impl Recorder {
+    pub(super) fn has_had_acls(&self) -> FsResult<bool> {
+        Ok(self.stream.row(ACLS)?.is_some())
+    }
+
     /// An entry has an ACL.
     pub(crate) fn note_acl(&self) -> FsResult<()> {
-        if self.stream.row(ACLS)?.is_none() {
+        if !self.has_had_acls()? {
             self.stream.note(vec![table::set(ACLS.to_vec(), &())?]);
         }
         Ok(())
@@ -125,7 +129,7 @@ impl Builder {
         let changed: Vec<Vec<u8>> = self.changed.iter().map(|key| nibbles(key).collect()).collect();
         let mut pages = Pages { sink, rows: Vec::new(), added: Vec::new(), pins: Vec::new() };
 
-        let has_had_acls = recorder.stream.row(ACLS)?.is_some();
+        let has_had_acls = recorder.has_had_acls()?;
         let head = match pages.head(base.map(|_| &changed[..]), has_had_acls) {
             Err(error) if error.errno() == Errno::NOSPC => return Ok(None),
             head => head?,

@@ -71,6 +71,12 @@ impl Recorder {
         }
     }
 
+    /// Whether it is known that no entry has had an ACL since the bucket has had snapshots, also after the last one.
+    pub(crate) fn is_free_of_acls(&self) -> FsResult<bool> {
+        let is_tracked = self.snapshots.are_on() && self.snapshots.state.lock().change.is_some();
+        Ok(is_tracked && !self.has_had_acls()?)
+    }
+
     /// Save the state after a snapshot. Then closing an unchanged bucket writes nothing, and works on a full disk.
     pub(super) fn save_state(&self, state: &State, last: u64) -> FsResult<()> {
         let saved = Saved { last, state: state.clone(), touched: Vec::new() };
@@ -86,7 +92,7 @@ impl Recorder {
         }
         let mut state = std::mem::take(&mut *self.snapshots.state.lock());
         let last = self.stream.last();
-        if !self.snapshots.unlogged.take_gaps(last + 1).is_empty() {
+        if self.snapshots.unlogged.take_gaps(last + 1).iter().any(|gap| !gap.changes.is_empty()) {
             state.change = None;
         }
 

@@ -69,10 +69,11 @@ pub(super) fn present_by_index(
 
     let mut found: BTreeMap<TreePath, Entry> = BTreeMap::new();
     for logged in changes_by_hash(node, (pattern, hash), id)? {
-        // Any folder may be known by a transaction.
-        let (Some(index), false) = (logged.index, logged.txid.to_string().starts_with(hash)) else {
-            return Ok(None);
-        };
+        let Some(index) = logged.index else { return Ok(None) };
+        // A folder is known by the last transaction that has named it, or has made it on the way to a file.
+        if logged.txid.to_string().starts_with(hash) {
+            found.extend(folders_named_by(node, &past, index, &logged)?);
+        }
         for event in past.events_at(&node.ledger, index).map_err(errors::ledger)? {
             if let Some(path) = past.document_path(&node.ledger, past.end(), event.document).map_err(errors::ledger)?
                 && let Some(entry) = node.ledger.entry(id, &path).map_err(errors::ledger)?
@@ -82,4 +83,24 @@ pub(super) fn present_by_index(
         }
     }
     Ok(Some(found))
+}
+
+/// The present entries of the folders in the paths of a change.
+fn folders_named_by(node: &Node, past: &Past, index: u64, logged: &Logged) -> Result<Vec<(TreePath, Entry)>> {
+    let ledger = &node.ledger;
+    let Some(change) = logged.transaction.as_ref().and_then(|it| it.file()) else { return Ok(Vec::new()) };
+    let (path, other) = change.op.paths();
+
+    let with_folders = |path: &TreePath| std::iter::successors(Some(path.clone()), |path| Some(path.split()?.0));
+    let mut folders: Vec<(TreePath, Entry)> = Vec::new();
+    for then in other.into_iter().chain([path]).flat_map(with_folders) {
+        let entry = past.entry(ledger, index + 1, &then).map_err(errors::ledger)?;
+        if let Some(directory) = entry.as_ref().and_then(Entry::directory_id)
+            && let Some(now) = past.directory_path(ledger, past.end(), &directory).map_err(errors::ledger)?
+            && let Some(entry) = ledger.entry(&past.bucket(), &now).map_err(errors::ledger)?
+        {
+            folders.push((now, entry));
+        }
+    }
+    Ok(folders)
 }

@@ -230,8 +230,18 @@ impl Job<'_> {
             it.metadata = Some(self.files.metadata(&it.path).map_err(errors::fs)?);
         }
 
-        // With `by`, each path has its own moment.
-        let all = if *end == self.then.end { &self.rights } else { &RightsAt::new(self.node, &self.now.past, *end)? };
+        // A folder that only leads to the paths of a footprint stays as it is.
+        let is_on_the_way = self.footprint.is_some() && entry.is_directory() && *end == self.now.end;
+        if let Some(present) = it.metadata.as_ref().filter(|_| is_on_the_way) {
+            it.rights = Rights::as_present(present.clone());
+            return Ok(());
+        }
+
+        // In a footprint, each path has its own moment.
+        let all = match *end == self.then.end {
+            true => &self.rights,
+            false => &RightsAt::sharing(self.node, &self.sources, &self.now.past, *end)?,
+        };
         it.rights = all.of(self.node, stored_path, entry, it.metadata.as_ref())?;
         if let Some(footprint) = &self.footprint {
             let path = it.path.as_bytes();

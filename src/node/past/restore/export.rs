@@ -7,15 +7,15 @@ use crate::api::lines::Lines;
 use crate::api::{self, TreeEntry, TreeLine};
 use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
-use crate::node::errors;
 use crate::node::past::content::KEPT_WITH_DAMAGE;
 use crate::node::past::{PastFound, PastTree, join, record};
 use crate::node::snapshots::{self, Rights, RightsAt, Snapshots};
 use crate::node::versions::Versions;
+use crate::node::{Node, errors};
 use std::collections::HashMap;
 use std::io::Write;
 use std::ops::ControlFlow;
-use wizefs_fs::{BucketPath, Metadata};
+use wizefs_fs::{BucketPath, Metadata, Restoring};
 use wizefs_ledger::Content;
 
 /// The stream of a tree.
@@ -23,6 +23,8 @@ pub(crate) struct Export<'a> {
     request: &'a Restore<'a>,
     then: PastTree,
     top: PastFound,
+    /// Of a file that is newer than all snapshots, if the disk still has it.
+    present: Option<Metadata>,
     rights: RightsAt,
     now: PastTree,
     rights_now: RightsAt,
@@ -32,6 +34,16 @@ pub(crate) struct Export<'a> {
 
 fn send(lines: &mut Lines, line: &TreeLine) -> Result<()> {
     if lines.line(line).is_break() { Err(stopped()) } else { Ok(()) }
+}
+
+fn present_metadata(node: &Node, then: &PastTree, file: &PastFound) -> Result<Option<Metadata>> {
+    let is_present =
+        node.ledger.entry(&then.id, &file.stored_path).map_err(errors::ledger)?.as_ref() == Some(&file.entry);
+    let Some(bucket) = node.open_bucket(&then.id).filter(|_| is_present) else { return Ok(None) };
+    // Without the file, the rights are found as for any other version.
+    let on_disk = Restoring::metadata_in(&bucket.fs()?.stored(), &bucket_path(file.stored_path.as_bytes())?);
+    let mtime_ns = file.entry.leaf().map(|leaf| leaf.mtime_ns);
+    Ok(on_disk.unwrap_or_default().filter(|on_disk| Some(on_disk.mtime_ns) == mtime_ns))
 }
 
 impl<'a> Export<'a> {
@@ -46,7 +58,8 @@ impl<'a> Export<'a> {
         let _protection = Versions::of(node).protect(&then.id);
         let top = then.with_last_attributes(node, request.path, then.existing(node, request.path)?)?;
         let position = Snapshots::of(node, &then.id).position(then.end)?;
-        if position.snapshot().is_none() && position.after.is_none() {
+        let is_newest = position.snapshot().is_none() && position.after.is_none();
+        if is_newest && top.entry.is_directory() {
             // Only the next snapshot has the rights of the newest entries.
             snapshots::request(node, Some(request.name));
             record(node, request.name)?;
@@ -55,11 +68,17 @@ impl<'a> Export<'a> {
         let rights = RightsAt::new(node, &then.past, top.end)?;
         let now = PastTree { end: then.past.end(), ..then.clone() };
         let rights_now = RightsAt::new(node, &now.past, now.end)?;
-        let export = Export { request, then, top, rights, now, rights_now, has_links };
+        let present = if is_newest && !top.entry.is_directory() { present_metadata(node, &then, &top)? } else { None };
+        let export = Export { request, then, top, present, rights, now, rights_now, has_links };
         let bytes = export.check(lines)?;
         send(
             lines,
-            &TreeLine::Start { bytes, moment: export.then.moment.clone(), blocked: export.blocked_by_parents()? },
+            &TreeLine::Start {
+                bytes,
+                moment: export.then.moment.clone(),
+                blocked: export.blocked_by_parents()?,
+                decrypted: is_encrypted,
+            },
         )?;
         let mut result = empty_result(&export.then, request.query);
         request.describe_top(&export.then, None, &mut result)?;
@@ -70,7 +89,7 @@ impl<'a> Export<'a> {
                 return export.send_specials(found, lines);
             }
 
-            let rights = export.rights.of(node, &found.stored_path, &found.entry, None)?.without_revoked();
+            let rights = export.rights_of(found)?;
             result.inexact.extend(rights.doubt.map(|doubt| api::Inexact { path: path.into(), problem: doubt.into() }));
             result.other_access.extend(export.is_stricter_now(found, &rights.metadata)?.then(|| path.into()));
             let file = (has_links && rights.has_links()).then(|| (rights.metadata.inode, found.entry.hashed()));
@@ -103,10 +122,17 @@ impl<'a> Export<'a> {
         send(lines, &TreeLine::Done(Box::new(result)))
     }
 
+    fn rights_of(&self, found: &PastFound) -> Result<Rights> {
+        match &self.present {
+            Some(present) => Ok(Rights::as_present(present.clone())),
+            None => Ok(self.rights.of(self.request.node, &found.stored_path, &found.entry, None)?.without_revoked()),
+        }
+    }
+
     /// The permission bits of the top entry that would let more accounts in without the folders above it, then or now.
     fn blocked_by_parents(&self) -> Result<u32> {
         let node = self.request.node;
-        let top = self.rights.of(node, &self.top.stored_path, &self.top.entry, None)?.without_revoked().metadata;
+        let top = self.rights_of(&self.top)?.metadata;
         let path_now = self.now.documents(node).path_now(self.top.end, &self.top.stored_path)?;
 
         let then = parents::blocked_above(node, &self.then, &self.rights, self.top.stored_path.clone(), &top)?;

@@ -132,7 +132,8 @@ impl Job<'_> {
             let folder = match former_folders.entry(former.txid) {
                 Slot::Occupied(known) => known.into_mut(),
                 Slot::Vacant(slot) => {
-                    slot.insert(RightsAt::new(node, past, end)?.of(node, &path, &former, present.first())?.metadata)
+                    let rights = RightsAt::sharing(node, &self.sources, past, end)?;
+                    slot.insert(rights.of(node, &path, &former, present.first())?.metadata)
                 }
             };
             if !present.iter().any(|successor| is_as_private(successor, folder)) {

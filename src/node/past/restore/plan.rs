@@ -8,6 +8,7 @@ use super::workers::Meter;
 use super::{Job, content_of, is_long_name_folder, journals, unavailable};
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::name::is_below;
 use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::past::{PastFound, is_foreign, is_unhashed};
@@ -85,10 +86,6 @@ struct Planner<'a> {
 fn identity(entry: &Entry) -> Option<Identity> {
     let leaf = entry.leaf()?;
     Some((entry.hashed()?, leaf.mode, leaf.mtime_ns, is_foreign(entry)))
-}
-
-pub(super) fn is_below(path: &BucketPath, folder: &BucketPath) -> bool {
-    folder.is_root() || path.as_bytes().strip_prefix(folder.as_bytes()).is_some_and(|rest| rest.starts_with(b"/"))
 }
 
 fn not_kept(why: &str) -> Error {

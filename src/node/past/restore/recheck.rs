@@ -1,9 +1,9 @@
 //! Finds what other programs have changed during a restore. The steps notice that only for their own paths, and only once.
 
-use super::{Job, content_of, plan::is_below};
+use super::{Job, content_of};
 use crate::api::{self, DiffChange};
 use crate::error::{Error, Kind, Result};
-use crate::name::bucket_path;
+use crate::name::{bucket_path, is_below};
 use crate::node::past::{Diff, PastFound, PastTree};
 use crate::parallel::in_parallel;
 use std::ops::ControlFlow;

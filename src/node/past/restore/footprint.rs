@@ -1,10 +1,14 @@
 //! Restores in which each path has its own moment. `--by` finds the paths that one account has changed, and what each of them had
-//! just before. `--deleted` finds the last state of each deleted file.
+//! just before.
+
+mod deleted;
+mod undo;
+
+pub(super) use deleted::Selection;
 
 use super::content_of;
 use crate::error::{Error, Kind, Result};
 use crate::node::past::databases::{Fit, database_of, journals_of};
-use crate::node::past::deleted::Deleted;
 use crate::node::past::{PastFound, PastTree};
 use crate::node::{Node, errors};
 use crate::who::Records;
@@ -18,10 +22,12 @@ use wizefs_ledger::{Entry, FileOp, History, Logged, Order, Put, TreePath};
 pub(super) struct Footprint {
     /// What each path should have, with the folders above them.
     pub(super) wanted: BTreeMap<Vec<u8>, Option<PastFound>>,
-    /// The paths of the account that stay, because others have saved them since.
+    /// The paths that stay, because others have changed them since.
     pub(super) of_others: BTreeSet<Vec<u8>>,
     /// The deleted files that stay away, because their folder is not the one that has its path today.
     pub(super) of_namesakes: Vec<TreePath>,
+    /// The new names of the deleted files whose own are in use, decrypted.
+    pub(super) beside: Vec<BucketPath>,
     /// The paths whose owners and permissions stay, because others have set them since.
     pub(super) with_present_access: BTreeSet<Vec<u8>>,
     /// The databases and journals that come from a snapshot, because their last versions may not fit together.
@@ -68,46 +74,6 @@ impl Footprint {
         replay.spare_moved()?;
         replay.found.align_databases(node, now)?;
         replay.add_folders()?;
-        Ok(replay.found)
-    }
-
-    /// The files that were deleted at or below `top` from a position on. If some are `chosen`, only those.
-    pub(super) fn of_deleted(
-        node: &Node,
-        now: &PastTree,
-        (top, chosen): (&BucketPath, &[BucketPath]),
-        since: u64,
-    ) -> Result<Footprint> {
-        let stored_top = now.stored_path(top)?;
-        let mut files = now.deleted_files(node, &stored_top)?.files;
-        files.retain(|_, file| file.index >= since);
-        let mut found = Footprint::default();
-
-        for path in chosen {
-            let stored = now.stored_path(path)?;
-            let Some(file) = files.get(&stored) else {
-                let text = format!("nothing was restored, because {}/{path} is not among the deleted files", now.name);
-                return Err(Error::new(Kind::FileMissing, text).hint("another file may have its name now"));
-            };
-            found.wanted.insert(stored.as_bytes().to_vec(), Some(file.found.clone()));
-        }
-        for (path, Deleted { found: file, .. }) in files.into_iter().filter(|_| chosen.is_empty()) {
-            if path != stored_top && now.is_erased(node, &file)? {
-                continue;
-            }
-            if path != stored_top && now.documents(node).namesake(file.end, &file.stored_path)?.is_some() {
-                found.of_namesakes.push(path);
-            } else {
-                found.wanted.insert(path.as_bytes().to_vec(), Some(file));
-            }
-        }
-        found.align_databases(node, now)?;
-
-        let mut replay = Replay::new(node, Vec::new(), now, found);
-        replay.add_folders()?;
-        if chosen.is_empty() {
-            replay.add_empty_folders(&stored_top)?;
-        }
         Ok(replay.found)
     }
 
@@ -169,6 +135,8 @@ struct Replay<'a> {
     displaced: Vec<PastFound>,
     /// The paths whose permissions or ACLs the account has set.
     with_own_access: BTreeSet<Vec<u8>>,
+    /// The index of the account's last change of each path.
+    last_changes: BTreeMap<Vec<u8>, u64>,
 }
 
 impl<'a> Replay<'a> {
@@ -181,6 +149,7 @@ impl<'a> Replay<'a> {
             found,
             displaced: Vec::new(),
             with_own_access: BTreeSet::new(),
+            last_changes: BTreeMap::new(),
         }
     }
 
@@ -251,6 +220,7 @@ impl<'a> Replay<'a> {
     /// Remember what a path had before the account first changed it.
     fn touch(&mut self, path: &[u8], index: u64) -> Result<()> {
         self.found.with_present_access.remove(path);
+        self.last_changes.insert(path.to_vec(), index);
         if !self.found.wanted.contains_key(path) {
             self.found.wanted.insert(path.to_vec(), self.before(path, index)?);
             self.found.of_others.remove(path);

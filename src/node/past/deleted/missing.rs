@@ -1,0 +1,106 @@
+//! Finds the files that the ledger has and the disk lacks. They were deleted while wizefs was off, or behind its mount.
+
+use super::{Deleted, Fate};
+use crate::error::Result;
+use crate::name::bucket_path;
+use crate::node::copies::Copies;
+use crate::node::past::{PastTree, join};
+use crate::node::{Node, errors};
+use rustix::io::Errno;
+use std::collections::HashSet;
+use wizefs_fs::{AnyBucket, Found};
+use wizefs_ledger::state::DirectoryId;
+use wizefs_ledger::{Entry, TreePath};
+
+struct Scan<'a> {
+    node: &'a Node,
+    tree: &'a PastTree,
+    disk: &'a AnyBucket,
+    /// Each with the position in the log at which it went, as far as that is known.
+    missing: Vec<(TreePath, Entry, Option<u64>)>,
+}
+
+impl Scan<'_> {
+    /// Compare all that is at or below a recorded entry. The flag says whether the disk has anything in its place.
+    fn add(&mut self, top: (TreePath, Entry, bool)) -> Result<()> {
+        let mut left = vec![(top, None)];
+        while let Some(((path, entry, is_there), went)) = left.pop() {
+            let Some(id) = entry.directory_id() else {
+                self.missing.extend((!is_there).then_some((path, entry, went)));
+                continue;
+            };
+
+            let folder = bucket_path(path.as_bytes())?;
+            let (listed, went) = match is_there.then(|| self.disk.list(&folder)) {
+                Some(Ok(listed)) => (listed, self.last_outside_change(&path, &id)?),
+                Some(Err(error)) if error.errno() == Errno::NOTDIR => (Vec::new(), went),
+                // `verify` reports a folder that cannot be read.
+                Some(Err(_)) => continue,
+                None => (Vec::new(), went),
+            };
+            let there: HashSet<&[u8]> = listed.iter().map(|found: &Found| found.path.as_bytes()).collect();
+
+            let children = self.tree.past.children(&self.node.ledger, self.tree.end, &id, b"", usize::MAX);
+            for (name, entry) in children.map_err(errors::ledger)? {
+                let path = join(&path, &name)?;
+                let is_there = there.contains(path.as_bytes());
+                left.push(((path, entry, is_there), went));
+            }
+        }
+        Ok(())
+    }
+
+    /// The position in the log that belongs to the time of a folder, unless wizefs has changed the folder since.
+    fn last_outside_change(&self, path: &TreePath, id: &DirectoryId) -> Result<Option<u64>> {
+        let (ledger, past) = (&self.node.ledger, &self.tree.past);
+        let found = self.disk.inspect(&bucket_path(path.as_bytes())?).map_err(errors::fs)?;
+        let Some(time_us) = found.and_then(|found| u64::try_from(found.mtime_ns / 1000).ok()) else { return Ok(None) };
+
+        let Some(position) = past.end_at_time(ledger, time_us).map_err(errors::ledger)? else { return Ok(None) };
+        let is_explained = past.may_have_changed(ledger, id, position..past.end()).map_err(errors::ledger)?;
+        Ok(Some(position).filter(|_| !is_explained))
+    }
+}
+
+impl PastTree {
+    /// The missing files at or below a stored path. The tree is that of now.
+    pub(super) fn missing_files(&self, node: &Node, disk: &AnyBucket, top: &TreePath) -> Result<Vec<Deleted>> {
+        // A copy may only be behind.
+        let is_home = self.is_here(node) && !Copies::of(node).is_copy(&self.id)?;
+        let Some(entry) = self.entry(node, top)?.filter(|_| is_home) else { return Ok(Vec::new()) };
+
+        let found = disk.inspect(&bucket_path(top.as_bytes())?).map_err(errors::fs)?;
+        let mut scan = Scan { node, tree: self, disk, missing: Vec::new() };
+        scan.add((top.clone(), entry, found.is_some()))?;
+        if scan.missing.is_empty() {
+            return Ok(Vec::new());
+        }
+
+        // A program may have removed or moved some of them during the scan.
+        disk.drain().map_err(errors::fs)?;
+        let mut files: Vec<Deleted> = Vec::new();
+        for (path, entry, went) in scan.missing {
+            let is_recorded = node.ledger.entry(&self.id, &path).map_err(errors::ledger)?.as_ref() == Some(&entry);
+            if is_recorded && !self.documents(node).is_temporary(&path)? && !self.documents(node).is_in_trash(&path) {
+                files.extend(self.missing_file(node, path, entry, went)?);
+            }
+        }
+        Ok(files)
+    }
+
+    /// Later snapshots lack the file, so it is taken from the moment of its last change.
+    fn missing_file(&self, node: &Node, path: TreePath, entry: Entry, went: Option<u64>) -> Result<Option<Deleted>> {
+        let (ledger, past) = (&node.ledger, &self.past);
+        let Some(end) = node.logged(&entry.txid)?.and_then(|logged| logged.index).map(|index| index + 1) else {
+            return Ok(None);
+        };
+        let then = match past.document(ledger, self.end, &path).map_err(errors::ledger)? {
+            Some(document) => past.document_path(ledger, end, document).map_err(errors::ledger)?,
+            None => None,
+        };
+
+        let found = self.found_at(node, end, then.unwrap_or_else(|| path.clone()), entry)?;
+        let index = went.unwrap_or(end).max(end);
+        Ok(Some(Deleted { path, found, index, fate: Fate::Missing, is_name_in_use: false }))
+    }
+}

@@ -1,0 +1,196 @@
+//! `--deleted`: chooses the deleted files that come back, and a free name for each.
+
+use super::{Footprint, Replay};
+use crate::api;
+use crate::error::{Error, Kind, Result};
+use crate::name::{bucket_path, pasted};
+use crate::node::past::deleted::{Deleted, Group};
+use crate::node::past::{PastTree, databases};
+use crate::node::{Node, errors};
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use wizefs_fs::{AnyBucket, BucketPath};
+use wizefs_ledger::TreePath;
+
+/// The longest name that file systems take, in bytes.
+const MAX_NAME: usize = 255;
+
+/// Which of the deleted files are wanted.
+#[derive(Clone, Copy)]
+pub(in crate::node::past::restore) enum Selection<'a> {
+    /// Each whose name is free.
+    All,
+    Newest,
+    /// The group with a transaction that begins with these digits.
+    Group(&'a str),
+    /// The last file of each of these paths.
+    Paths(&'a [BucketPath]),
+}
+
+/// `scan (deleted 2026-03-31).pdf`. From the second `attempt` on, it has that number too.
+fn name_beside(name: &[u8], date: &str, attempt: u32) -> Vec<u8> {
+    let number = if attempt > 1 { format!(" {attempt}") } else { String::new() };
+    let note = format!(" (deleted {date}{number})");
+
+    let dot = name.iter().rposition(|byte| *byte == b'.').filter(|at| *at > 0 && name.len() - at < MAX_NAME / 2);
+    let (stem, extension) = name.split_at(dot.unwrap_or(name.len()));
+    let room = MAX_NAME - note.len() - extension.len();
+    let length = str::from_utf8(stem).map_or(room.min(stem.len()), |text| text.floor_char_boundary(room));
+    [&stem[..length], note.as_bytes(), extension].concat()
+}
+
+struct Chooser<'a> {
+    node: &'a Node,
+    now: &'a PastTree,
+    top: &'a BucketPath,
+    found: Footprint,
+}
+
+impl Chooser<'_> {
+    /// `all` has the last file of each path first.
+    fn choose(&mut self, all: Vec<Deleted>, selection: Selection<'_>) -> Result<Vec<Deleted>> {
+        let Chooser { node, now, top, .. } = *self;
+        let stored_top = now.stored_path(top)?;
+        let mut chosen: Vec<Deleted> = Vec::new();
+
+        match selection {
+            Selection::Paths(paths) => {
+                let mut by_path = std::collections::HashMap::<TreePath, Deleted>::new();
+                by_path.extend(all.into_iter().rev().map(|file| (file.path.clone(), file)));
+                for path in paths {
+                    let text =
+                        || format!("nothing was restored, because {}/{path} is not among the deleted files", now.name);
+                    let file = by_path.get(&now.stored_path(path)?).cloned();
+                    chosen.push(file.ok_or_else(|| Error::new(Kind::FileMissing, text()).without_hint())?);
+                }
+            }
+            Selection::All if all.iter().all(|file| file.path == stored_top) => chosen.extend(all.into_iter().next()),
+            Selection::All => {
+                for file in self.without_erased(all)?.into_iter().filter(|file| !file.is_name_in_use) {
+                    match now.documents(node).namesake(file.found.end, &file.found.stored_path)? {
+                        Some(_) if file.path != stored_top => self.found.of_namesakes.push(file.path),
+                        _ => chosen.push(file),
+                    }
+                }
+            }
+            Selection::Newest | Selection::Group(_) => chosen = self.group(all, selection)?,
+        }
+        Ok(chosen)
+    }
+
+    fn group(&self, all: Vec<Deleted>, selection: Selection<'_>) -> Result<Vec<Deleted>> {
+        for group in Group::all_of(self.node, all)? {
+            let is_named = matches!(selection, Selection::Group(digits) if group.has_id(digits));
+            if is_named || matches!(selection, Selection::Newest) {
+                let files = self.without_erased(group.files.into_iter().map(|(_, file)| file).collect())?;
+                if is_named || !files.is_empty() {
+                    return Ok(files);
+                }
+            }
+        }
+
+        let Selection::Group(digits) = selection else { return Ok(Vec::new()) };
+        let target = pasted(format!("{}/{}", self.now.name, self.top));
+        let error = Error::new(Kind::FileMissing, format!("no files of the group {digits} are deleted here"));
+        Err(error.hint(format!("wizefs list {target} --deleted shows the groups")))
+    }
+
+    fn without_erased(&self, files: Vec<Deleted>) -> Result<Vec<Deleted>> {
+        let mut rest: Vec<Deleted> = Vec::new();
+        for file in files {
+            if !self.now.is_erased(self.node, &file.found)? {
+                rest.push(file);
+            }
+        }
+        Ok(rest)
+    }
+
+    fn is_free(&self, stored: &TreePath) -> Result<bool> {
+        Ok(!self.found.wanted.contains_key(stored.as_bytes()) && self.now.entry(self.node, stored)?.is_none())
+    }
+
+    fn add(&mut self, file: Deleted) -> Result<()> {
+        let mut stored = file.path.clone();
+        if file.is_name_in_use && !self.is_free(&stored)? {
+            stored = self.place_beside(&file)?;
+            self.found.beside.push(self.now.opened_path(&stored));
+        }
+        self.found.wanted.insert(stored.as_bytes().to_vec(), Some(file.found));
+        Ok(())
+    }
+
+    fn place_beside(&self, file: &Deleted) -> Result<TreePath> {
+        let removal = self.node.ledger.transaction_at(file.index).map_err(errors::ledger)?;
+        let time = Timestamp::from_microsecond(removal.map_or_else(api::now_us, |it| it.time_us).cast_signed());
+        let date = time.unwrap_or_default().to_zoned(TimeZone::system()).date().to_string();
+
+        let path = self.now.opened_path(&file.path);
+        let start = path.as_bytes().iter().rposition(|byte| *byte == b'/').map_or(0, |slash| slash + 1);
+        let (folder, name) = path.as_bytes().split_at(start);
+        let mut attempt = 1;
+        loop {
+            let beside = self.now.stored_path(&bucket_path(&[folder, &name_beside(name, &date, attempt)].concat())?)?;
+            if self.is_free(&beside)? {
+                return Ok(beside);
+            }
+            attempt += 1;
+        }
+    }
+}
+
+impl Footprint {
+    /// The files that were deleted at or below `top` from a position on.
+    pub(in crate::node::past::restore) fn of_deleted(
+        node: &Node,
+        (now, disk): (&PastTree, &AnyBucket),
+        (top, selection): (&BucketPath, Selection<'_>),
+        since: u64,
+    ) -> Result<Footprint> {
+        let stored_top = now.stored_path(top)?;
+        let mut all = now.deleted_files(node, Some(disk), &stored_top)?.files;
+        all.retain(|file| file.index >= since);
+        let database_of = |file: &Deleted| databases::database_of(&now.opened_path(&file.path));
+        let journals: Vec<Deleted> = all.iter().filter(|file| database_of(file).is_some()).cloned().collect();
+
+        let mut chooser = Chooser { node, now, top, found: Footprint::default() };
+        for file in chooser.choose(all, selection)? {
+            chooser.add(file)?;
+        }
+
+        // A journal has the last commits of its database, whoever has deleted it.
+        let mut found = chooser.found;
+        for journal in journals.into_iter().filter(|journal| !journal.is_name_in_use) {
+            let database = now.stored_path(&database_of(&journal).unwrap_or_default())?;
+            if matches!(selection, Selection::Newest | Selection::Group(_))
+                && found.wanted.contains_key(database.as_bytes())
+            {
+                found.wanted.entry(journal.path.as_bytes().to_vec()).or_insert(Some(journal.found));
+            }
+        }
+        found.align_databases(node, now)?;
+
+        let mut replay = Replay::new(node, Vec::new(), now, found);
+        replay.add_folders()?;
+        if !matches!(selection, Selection::Paths(_)) {
+            replay.add_empty_folders(&stored_top)?;
+        }
+        Ok(replay.found)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_beside_keeps_its_extension_and_fits_on_a_disk() {
+        let beside =
+            |name: &str, attempt| String::from_utf8(name_beside(name.as_bytes(), "2026-03-31", attempt)).unwrap();
+        assert_eq!(beside("scan.pdf", 1), "scan (deleted 2026-03-31).pdf");
+        assert_eq!(beside(".profile", 2), ".profile (deleted 2026-03-31 2)");
+
+        for name in [format!("{}.odt", "ä".repeat(125)), format!("a.{}", "b".repeat(250))] {
+            assert!((254..=255).contains(&beside(&name, 1).len()), "{name}");
+        }
+    }
+}
