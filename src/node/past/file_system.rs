@@ -43,6 +43,8 @@ pub(in crate::node) struct PastFs {
     inodes: Mutex<HashMap<Ino, (Arc<Inode>, u64)>>,
     files: HandleTable<OpenFile>,
     folders: HandleTable<Vec<Listed>>,
+    /// The snapshots of the last listing by name, because `ls -l` looks each up three times. The newest may still get a successor.
+    dates: Mutex<HashMap<Vec<u8>, Snapshot>>,
     has_ended: AtomicBool,
     /// The number of erasures that have begun, and of those that still run.
     erasures: AtomicU64,
@@ -100,6 +102,7 @@ impl PastFs {
             inodes: Mutex::default(),
             files: HandleTable::default(),
             folders: HandleTable::default(),
+            dates: Mutex::default(),
             has_ended: AtomicBool::new(false),
             erasures: AtomicU64::new(0),
             running_erasures: AtomicU32::new(0),
@@ -184,7 +187,11 @@ impl PastFs {
         if self.running_erasures.load(Ordering::SeqCst) > 0 {
             return Err(Errno::AGAIN.into());
         }
-        let named = Dates::of(node, &self.tree).and_then(|dates| dates.named(name.as_bytes()));
+        let listed = self.dates.lock().get(name.as_bytes()).cloned();
+        let named = match listed {
+            Some(snapshot) => Ok(Some(snapshot)),
+            None => Dates::of(node, &self.tree).and_then(|dates| dates.named(name.as_bytes())),
+        };
         let snapshot = named.map_err(|error| self.failed(error))?.ok_or(Errno::NOENT)?;
 
         let salt = salt_of(&snapshot, erasures);
@@ -206,7 +213,10 @@ impl PastFs {
             ino: ino_from(&[&salt_of(snapshot, erasures)]),
             kind: stat::Kind::Directory,
         };
-        Ok(Dates::of(node, &self.tree)?.listed()?.iter().rev().map(listed).collect())
+        let snapshots = Dates::of(node, &self.tree)?.listed()?;
+        let folders = snapshots.iter().rev().map(listed).collect();
+        *self.dates.lock() = snapshots.into_iter().skip(1).map(|it| (history::name_of(&it).into(), it)).collect();
+        Ok(folders)
     }
 
     /// Count a lookup of the kernel.
