@@ -9,6 +9,7 @@ pub(crate) mod cluster;
 pub(crate) mod copies;
 pub(crate) mod counters;
 pub(crate) mod errors;
+pub(crate) mod exclusions;
 pub(crate) mod files;
 pub(crate) mod health;
 mod listeners;
@@ -108,6 +109,8 @@ pub struct Node {
     opening: Mutex<()>,
     /// Create, delete, mount and unmount happen one at a time.
     lifecycle: Mutex<()>,
+    /// So do changes of exclusions.
+    excluding: Mutex<()>,
     /// Conditional changes happen one at a time.
     conditional: Mutex<()>,
     /// Lazily unmounted buckets, which programs may still use.
@@ -264,6 +267,7 @@ impl Node {
             unlocked: Mutex::default(),
             opening: Mutex::new(()),
             lifecycle: Mutex::new(()),
+            excluding: Mutex::new(()),
             conditional: Mutex::new(()),
             detached: Mutex::new(Vec::new()),
             uncovered: Mutex::default(),

@@ -69,6 +69,7 @@ impl Code {
     pub(crate) const MOUNT_DIFFERS: Code = acceptable(warning("mount-differs", "buckets"));
     pub(crate) const STRAY_FILES: Code = warning("stray-files", "buckets");
     pub(crate) const FILES_DIFFER: Code = warning("files-differ", "buckets");
+    pub(crate) const FILES_EXCLUDED: Code = acceptable(warning("files-excluded", "buckets"));
     pub(crate) const MASS_CHANGE: Code = acceptable(warning("mass-change", "buckets"));
     pub(crate) const VERSIONS_MISSING: Code = acceptable(warning("versions-missing", "versions"));
     pub(crate) const VERSIONS_DROPPED: Code = acceptable(warning("versions-dropped", "versions"));

@@ -25,6 +25,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::chain::marks::is_foreign;
 use crate::node::copies::Copies;
+use crate::node::exclusions::Exclusions;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::{Node, OpenBucket, errors};
 use pass::Pass;
@@ -94,6 +95,7 @@ struct Check<'a> {
     node: &'a Node,
     bucket: &'a OpenBucket,
     fs: &'a AnyBucket,
+    exclusions: &'a Exclusions,
     detail: Tell,
     /// When the progress was last reported.
     reported_at: &'a mut Instant,
@@ -126,19 +128,18 @@ impl Level {
         Level { path, recorded, found, ahead: Vec::new() }
     }
 
-    fn next(
-        &mut self,
-        fs: &AnyBucket,
-        position: Option<&RefCell<Position>>,
-        reads_disk: bool,
-    ) -> Result<Option<(Child, Option<ContentCheck>)>> {
+    fn next(&mut self, check: &Check<'_>) -> Result<Option<(Child, Option<ContentCheck>)>> {
+        let Check { fs, position, reads_disk, .. } = *check;
         if self.ahead.is_empty() {
-            let next = std::iter::from_fn(|| self.next_child().transpose());
-            let has_passed = |(path, ..): &Child| position.is_some_and(|position| position.borrow().has_passed(path));
-            let children = next
-                .filter(|child| !child.as_ref().is_ok_and(has_passed))
-                .take(ahead::NAMES)
-                .collect::<Result<Vec<_>>>()?;
+            let mut children: Vec<Child> = Vec::new();
+            while children.len() < ahead::NAMES
+                && let Some(child) = self.next_child()?
+            {
+                let has_passed = position.is_some_and(|position| position.borrow().has_passed(&child.0));
+                if !has_passed && !check.is_excluded(&child.0, child.1.as_ref(), child.2.as_ref())? {
+                    children.push(child);
+                }
+            }
             if reads_disk {
                 ahead::drop_cache(fs, &children);
             }
@@ -193,6 +194,11 @@ impl Check<'_> {
             let error = Error::new(Kind::FileMissing, format!("there is no {path} in {}", self.bucket.name));
             return Err(error.hint(format!("wizefs list {} shows the files", self.bucket.name)));
         }
+        if self.is_excluded(path, entry.as_ref(), found.as_ref())? {
+            let (name, path) = (&self.bucket.name, self.bucket.opened_path(path));
+            let error = Error::new(Kind::Refused, format!("{name}/{path} is excluded, so it is not compared"));
+            return Err(error.hint(format!("wizefs bucket exclude {name} shows the patterns")));
+        }
         match self.path(path, entry, found, None)? {
             ControlFlow::Continue(true) => self.directory(path),
             ControlFlow::Continue(false) => Ok(ControlFlow::Continue(())),
@@ -224,6 +230,16 @@ impl Check<'_> {
         }
     }
 
+    /// What is there now decides whether the path is a folder.
+    fn is_excluded(&self, path: &BucketPath, entry: Option<&Entry>, found: Option<&Found>) -> Result<bool> {
+        match (entry, found.map(|found| found.kind == FoundKind::Directory)) {
+            (Some(entry), is_folder) if is_folder.is_none_or(|is_folder| is_folder == entry.is_directory()) => {
+                self.exclusions.covers_entry(self.node, path.as_bytes(), entry)
+            }
+            (_, is_folder) => Ok(self.exclusions.covers(path.as_bytes(), is_folder == Some(true))),
+        }
+    }
+
     fn entry(&self, path: &BucketPath) -> Result<Option<Entry>> {
         self.node.ledger().entry(&self.bucket.id, &tree_path(path)?).map_err(errors::ledger)
     }
@@ -239,7 +255,7 @@ impl Check<'_> {
                 }
             }
             let Some(level) = levels.last_mut() else { return Ok(ControlFlow::Continue(())) };
-            let Some(((path, entry, found), checked)) = level.next(self.fs, self.position, self.reads_disk)? else {
+            let Some(((path, entry, found), checked)) = level.next(self)? else {
                 levels.pop();
                 continue;
             };

@@ -66,6 +66,16 @@ fn describe_anonymously(actors: &Actors) -> Vec<api::Actor> {
     Vec::from_iter(restoring.map(|actor| api::Actor { restore: actor.restore, ..api::Actor::via(&actor.via) }))
 }
 
+/// The actors of a change as `describe` gives them, each with the mark of an excluded put.
+fn describe_marked(actors: &Actors, describe: fn(&Actors) -> Vec<api::Actor>) -> Vec<api::Actor> {
+    let Some(Actor::Exclusion(round)) = actors.as_slice().last() else { return describe(actors) };
+    let mut described = describe(&actors.without(&Actor::Exclusion(*round).into()));
+    if described.is_empty() {
+        described.push(api::Actor::via("mount"));
+    }
+    described.into_iter().map(|actor| api::Actor { excluded: Some(*round), ..actor }).collect()
+}
+
 /// Whether the client of this thread or task has the role `write`.
 pub(crate) fn has_role_write() -> bool {
     limits(&crate::acting::client()).is_some_and(|limits| limits.role == Some(api::UserRole::Write))
@@ -138,7 +148,7 @@ impl Attribution {
         let mut described: HashMap<&Actors, Vec<api::Actor>> = HashMap::new();
         let describe = if self.is_on() { describe } else { describe_anonymously };
         for actors in by {
-            described.entry(actors).or_insert_with(|| describe(actors));
+            described.entry(actors).or_insert_with(|| describe_marked(actors, describe));
         }
         described.retain(|_, found| !found.is_empty());
         let Some(time_us) = drafts.first().map(|draft| draft.time_us).filter(|_| !described.is_empty()) else {

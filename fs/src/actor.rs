@@ -35,6 +35,8 @@ pub enum Actor {
     Client(Arc<str>),
     /// All after the eighth.
     Others,
+    /// Nobody. It says that a put in an encrypted bucket is excluded, by the patterns with this number.
+    Exclusion(u64),
 }
 
 /// All who have taken part in a change, each once. It is cheap to clone.
@@ -107,7 +109,9 @@ impl Actors {
         self.0.is_none()
     }
 
-    pub(crate) fn without(&self, others: &Self) -> Self {
+    /// Those that are not among `others`.
+    #[must_use]
+    pub fn without(&self, others: &Self) -> Self {
         let rest: Arc<[Actor]> =
             self.as_slice().iter().filter(|one| !others.as_slice().contains(one)).cloned().collect();
         Self((!rest.is_empty()).then_some(rest))

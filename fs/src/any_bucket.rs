@@ -339,6 +339,13 @@ impl AnyBucket {
         }
     }
 
+    /// From now on, neither import nor keep these paths.
+    pub fn exclude(&self, exclusion: Option<Arc<crate::Exclusion>>) {
+        if let Some(bucket) = self.inner() {
+            *bucket.recorder().exclusion.write() = exclusion;
+        }
+    }
+
     /// Return when the large contents that programs have overwritten are in the packs.
     pub fn finish_copies(&self) {
         if let Some(bucket) = self.inner() {

@@ -21,5 +21,5 @@ mod watchdog;
 
 pub use holders::{Holder, users_of};
 pub use mount::{Mount, MountOptions, UnmountError, clear_stale_mount, mount_immutable, mount_uncached};
-pub use mountinfo::{MountEntry, mount_holding, mount_table, parse_mount_table};
+pub use mountinfo::{MountEntry, fuse_mounts_in, mount_holding, mount_table, parse_mount_table};
 pub use watchdog::{Requests, Unanswered};

@@ -84,6 +84,10 @@ struct Import<'a> {
 impl Import<'_> {
     fn entry(&mut self, dir: &Arc<Inode>, name: &OsStr, dirs: &mut Vec<Arc<Inode>>) -> FsResult<()> {
         self.recorder.stream.admit(false)?;
+        // What is mounted there is not even asked for its attributes.
+        if self.is_excluded(dir, name, true)? && self.is_excluded(dir, name, false)? {
+            return Ok(());
+        }
         let (inode, stat) = match self.recorder.inodes.open_name(dir, name) {
             Ok(found) => found,
             Err(error) if error.errno() == Errno::NOENT => return Ok(()),
@@ -98,6 +102,9 @@ impl Import<'_> {
             }
             Err(error) => return Err(error),
         };
+        if self.is_excluded(dir, name, inode.kind == Kind::Directory)? {
+            return Ok(());
+        }
         let row = self.recorder.name_row(dir.id, name)?;
         let named = row.is_some_and(|row| row.id == inode.id.0);
         match inode.kind {
@@ -120,6 +127,11 @@ impl Import<'_> {
                 Err(FsError::Interrupted)
             }
         }
+    }
+
+    fn is_excluded(&self, dir: &Arc<Inode>, name: &OsStr, is_folder: bool) -> FsResult<bool> {
+        let Some(exclusion) = self.recorder.exclusion() else { return Ok(false) };
+        Ok(self.recorder.recorded_path(dir, name)?.is_some_and(|path| exclusion.covers(path.as_bytes(), is_folder)))
     }
 
     fn directory(&self, dir: &Arc<Inode>, name: &OsStr, inode: &Arc<Inode>, stat: &Stat) -> FsResult<()> {

@@ -61,6 +61,8 @@ pub struct Inode {
     pub recorded: AtomicBool,
     /// A directory that was made for a file that is being stored, and that is recorded together with the file.
     pub(crate) is_implied: AtomicBool,
+    /// Whether its names were excluded when that was last asked.
+    pub(crate) was_excluded: AtomicBool,
     /// Whether the file is known to have no capabilities. The kernel asks for them before the first write.
     pub(crate) capabilities: Capabilities,
     /// When the first of the latest refusals of a lease came, if none was granted since. [`Writing`] is released, and
@@ -224,6 +226,7 @@ impl Inode {
             hashed: Condvar::new(),
             recorded: AtomicBool::new(false),
             is_implied: AtomicBool::new(false),
+            was_excluded: AtomicBool::new(false),
             capabilities: Capabilities::default(),
             refused_since: Mutex::default(),
             edits: OnceLock::new(),

@@ -20,6 +20,7 @@ pub mod cipher;
 pub mod content;
 mod descriptors;
 pub mod error;
+mod exclusion;
 pub mod fuse;
 pub mod handle;
 pub mod hashing;
@@ -83,9 +84,10 @@ pub use change::{
     SinkError,
 };
 pub use error::FsError;
+pub use exclusion::{BadPattern, Exclusion};
 pub use fuse::{
-    Holder, Mount, MountEntry, MountOptions, Requests, Unanswered, UnmountError, clear_stale_mount, mount_holding,
-    mount_table, users_of,
+    Holder, Mount, MountEntry, MountOptions, Requests, Unanswered, UnmountError, clear_stale_mount, fuse_mounts_in,
+    mount_holding, mount_table, users_of,
 };
 pub use import::{ImportProgress, Unread};
 pub use interrupt::interruptible;

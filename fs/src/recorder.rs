@@ -7,6 +7,7 @@ mod actors;
 mod edits;
 mod ends;
 mod examine;
+mod excluded;
 mod folder_checks;
 mod foreign;
 mod former_names;
@@ -44,6 +45,7 @@ use crate::change::{Cause, Op, Row};
 use crate::content::KeptAs;
 use crate::content::{Aside, Outboards};
 use crate::error::{FsError, FsResult};
+use crate::exclusion::Exclusion;
 use crate::hashing::Hashing;
 use crate::inode::{Inode, InodeTable, Name};
 use crate::intent::{At, Intents};
@@ -125,6 +127,7 @@ pub struct Recorder {
     folder_checks: Mutex<folder_checks::FolderChecks>,
     removed_saves: Mutex<removed_saves::RemovedSaves>,
     pub(crate) shelf: OnceLock<Shelf>,
+    pub(crate) exclusion: RwLock<Option<Arc<Exclusion>>>,
     /// The files with views that are being copied into the packs.
     copying: Mutex<HashMap<Id, Arc<Inode>>>,
     /// The backing in the mount that everybody sees, if the inodes are in a private one.
@@ -229,6 +232,7 @@ impl Recorder {
             folder_checks: Mutex::default(),
             removed_saves: Mutex::default(),
             shelf: OnceLock::new(),
+            exclusion: RwLock::default(),
             copying: Mutex::default(),
             public_root: OnceLock::new(),
             linkable_disk: OnceLock::new(),
@@ -379,7 +383,7 @@ impl Recorder {
         // The beginning of a file that cannot fit would only take the room of others.
         let is_hopeless =
             kept_as == KeptAs::RepairCopy && self.shelf.get().is_some_and(|it| it.packs.is_too_large_to_copy(size));
-        if is_hopeless || self.stream.sink().declines(&path) {
+        if is_hopeless || self.is_excluded(inode) || self.stream.sink().declines(&path) {
             return self.outboards.hashing_unkept(file, size);
         }
         self.outboards.hashing_for(file, size, kept_as)
@@ -457,7 +461,7 @@ impl Recorder {
         if let Some(behind) = self.behind.get() {
             (behind.reported)(&ops);
         }
-        self.stream.emit_by(by, cause, ops, rows, pending)
+        self.stream.emit_by(self.marking_excluded(by, cause, &ops), cause, ops, rows, pending)
     }
 }
 

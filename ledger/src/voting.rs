@@ -45,6 +45,8 @@ pub mod records {
     pub const SNAPSHOT: &[u8] = b"\xFFsnapshot/";
     /// Versions that the home has erased. The id of their bucket follows. Under stake, it needs rules 3.
     pub const ERASED: &[u8] = b"\xFFerased/";
+    /// The exclusions of a bucket. Its id follows. Under stake, it needs rules 4.
+    pub const EXCLUDE: &[u8] = b"\xFFexclude/";
     /// A hold. The id of its bucket follows, in hex.
     pub const HOLD: &[u8] = b"\xFFhold/";
     /// The statement of a witness. Its name follows.
@@ -62,9 +64,9 @@ pub mod records {
         [SNAPSHOT, &bucket.0, &log_size.to_be_bytes(), &serial.to_be_bytes()].concat()
     }
 
-    /// The bucket in the key of a hold, a note, an export, a snapshot or an erasure.
+    /// The bucket in the key of a hold, a note, an export, a snapshot, an erasure or exclusions.
     pub fn bucket_in(key: &[u8]) -> Option<crate::hash::BucketId> {
-        match [NOTE, EXPORT, SNAPSHOT, ERASED].into_iter().find_map(|kind| key.strip_prefix(kind)) {
+        match [NOTE, EXPORT, SNAPSHOT, ERASED, EXCLUDE].into_iter().find_map(|kind| key.strip_prefix(kind)) {
             Some(rest) => rest.first_chunk().copied().map(crate::hash::Hash),
             None => str::from_utf8(key.strip_prefix(HOLD)?).ok()?.parse().ok(),
         }

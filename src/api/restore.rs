@@ -113,6 +113,9 @@ pub(crate) struct Restored {
     /// The number of pipes, sockets and devices that stay. No snapshot says that they were there then.
     #[serde(default)]
     pub(crate) special: u64,
+    /// The number of excluded files and folders that were left alone.
+    #[serde(default)]
+    pub(crate) excluded: u64,
     /// With `by` or `undo`: the paths that stay, because they have changed since. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) of_others: Vec<WirePath>,

@@ -60,6 +60,9 @@ pub(crate) struct Actor {
     /// If the change is a step of a restore: the block after which that began.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) restore: Option<u64>,
+    /// If the change puts an excluded file of an encrypted bucket: the round of the exclusions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) excluded: Option<u64>,
     /// The limits of its token. They are not recorded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(ignore)]

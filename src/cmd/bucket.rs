@@ -1,5 +1,6 @@
 //! `wizefs bucket`: settings of one bucket.
 
+mod exclude;
 pub(super) mod versions;
 
 use super::{Context, complete};
@@ -19,7 +20,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use wizefs_ledger::BucketKey;
 
-/// Choose the copies and versions of a bucket, hold it, change its passphrase, or print its recovery key.
+/// Choose the copies, versions and exclusions of a bucket, hold it, change its passphrase, or print its recovery key.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:
@@ -27,6 +28,7 @@ Examples:
   wizefs bucket copies docs 2             from now on, two machines must have them
   wizefs bucket readers docs lab vault    only these two get the files
   wizefs bucket versions docs             the old contents that this machine keeps
+  wizefs bucket exclude docs '*.iso'      these files get no versions and no backup
   wizefs bucket hold docs \"Case 17\"       nothing may be dropped or erased
   wizefs bucket passwd safe               change the passphrase of the bucket safe
   wizefs bucket recovery safe             print the key that opens it if the passphrase is lost
@@ -62,6 +64,8 @@ enum What {
     },
     /// Show or choose which contents this machine keeps
     Versions(versions::VersionsArgs),
+    /// Show or choose the paths that are not kept, copied or backed up
+    Exclude(exclude::ExcludeArgs),
     /// Show, begin or end a legal hold
     Hold(versions::HoldArgs),
     /// Change the passphrase
@@ -99,6 +103,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             show_readers(context, &BucketName::new(origin)?, (*none || !readers.is_empty()).then_some(readers))
         }
         What::Versions(args) => versions::versions(context, args),
+        What::Exclude(args) => exclude::run(context, args),
         What::Hold(args) => versions::hold(context, args),
         What::Passwd { origin, old, new_passfile, recovery } => {
             let new = PassArgs { passfile: new_passfile.clone(), extpass: None };

@@ -55,6 +55,9 @@ pub struct Args {
     /// Which contents to keep, so that they can be brought back [default: on; off for a read-only archive]
     #[arg(long, value_name = "MODE", value_enum, ignore_case = true)]
     versions: Option<VersionsMode>,
+    /// Neither import nor keep the paths that match, as in gitignore; may be repeated
+    #[arg(long, value_name = "PATTERN")]
+    exclude: Vec<String>,
     /// Encrypt names and contents of all files with a passphrase
     #[arg(long)]
     encrypt: bool,
@@ -100,7 +103,8 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         request.passfile = args.passfile.as_deref().map(absolute).transpose()?;
     }
     let (created, versions, is_staked) = context.with_node(|client| {
-        let created = create(context, client, &request, args.versions)?;
+        let created = create(context, client, &request, args)?;
+        print_exclusions(context, client, &created.bucket, &args.exclude);
         let uri = format!("/v1/buckets/{}/versions", segment(created.bucket.as_str().as_bytes()));
         let is_staked = client.get::<crate::api::StakeReply>("/v1/stake").is_ok_and(|reply| reply.is_staked);
         Ok((created, client.get::<VersionsReply>(&uri), is_staked))
@@ -141,7 +145,7 @@ fn read_passphrase(args: &Args, rescue: Option<&Rescue>) -> Result<Passphrase> {
     }))
 }
 
-fn create(context: &Context, client: &Client, request: &Create, versions: Option<VersionsMode>) -> Result<Created> {
+fn create(context: &Context, client: &Client, request: &Create, args: &Args) -> Result<Created> {
     let what = match &request.from {
         None => "creating".to_owned(),
         Some(from) if request.passphrase.is_some() => format!("encrypting a copy of {}", from.display()),
@@ -149,9 +153,10 @@ fn create(context: &Context, client: &Client, request: &Create, versions: Option
     };
     let bar = terminal::Progress::start(&context.out, what, Measure::Bytes, None);
     let mut created = None;
-    let mode = versions.and_then(|mode| mode.to_possible_value());
+    let mode = args.versions.and_then(|mode| mode.to_possible_value());
     let uri = format!("/v1/buckets{}", mode.map_or_else(String::new, |mode| format!("?versions={}", mode.get_name())));
-    let result = client.lines(Method::POST, &uri, Some(request), |line: CreateLine, _| {
+    let body = api::CreateRequest { create: request.clone(), exclude: args.exclude.clone() };
+    let result = client.lines(Method::POST, &uri, Some(&body), |line: CreateLine, _| {
         match line {
             CreateLine::Progress { progress } => bar.set(progress.bytes, progress.files),
             CreateLine::Created(bucket) => created = Some(bucket),
@@ -206,6 +211,20 @@ fn print_result(context: &Context, created: &Created, copied: Option<&Path>) {
     });
 }
 
+/// Name what the node has excluded by itself.
+fn print_exclusions(context: &Context, client: &Client, name: &BucketName, asked: &[String]) {
+    let uri = format!("/v1/buckets/{}/exclusions", segment(name.as_str().as_bytes()));
+    // A locked bucket does not answer, and has only the patterns that were asked for.
+    let mut patterns = client.get::<api::ExclusionsReply>(&uri).map(|reply| reply.patterns).unwrap_or_default();
+    patterns.retain(|pattern| !asked.contains(pattern));
+    if !patterns.is_empty() {
+        let paths = crate::error::listed(&patterns);
+        context
+            .out
+            .alert(&format!("these are excluded, because they cannot be read or are other FUSE mounts: {paths}"));
+    }
+}
+
 /// Say what the new bucket keeps, because that takes space.
 fn print_versions(context: &Context, backing: &Path, versions: Result<VersionsReply>) {
     match versions {
@@ -245,6 +264,7 @@ fn incomplete(context: &Context, created: &Created, copied: Option<&Path>) -> Er
     let error = Error::new(Kind::Failed, format!("the bucket {name} was created, but with {paths} {lack}"));
     error.hint(match copied {
         Some(folder) => format!("do not delete {}; the rest is in the bucket: wizefs mount {name}", folder.display()),
+        None if created.kind == BucketKind::Loopback => format!("the rest is recorded: wizefs mount {name} --in-place"),
         None => format!("the rest is recorded: wizefs mount {name}"),
     })
 }

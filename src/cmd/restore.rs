@@ -337,6 +337,9 @@ fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Res
     if result.newer > 0 {
         out.warn(&format!("{} left, because --delete was not given", count(result.newer, "newer path")));
     }
+    if result.excluded > 0 {
+        out.warn(&format!("{} left alone", count(result.excluded, "excluded path")));
+    }
     if result.special > 0 {
         let files = count(result.special, "special file");
         out.warn(&format!("{files} left, because pipes, sockets and devices are removed only with their folder"));

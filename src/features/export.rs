@@ -21,6 +21,7 @@ use crate::name::BucketName;
 use crate::node::Node;
 use crate::node::cluster::Cluster;
 use crate::node::copies::Readers;
+use crate::node::exclusions::Exclusions;
 use crate::node::past::{self, PastFound, PastTree};
 use crate::node::versions::{Protection, Versions};
 use crate::package::sink::Sink;
@@ -40,6 +41,7 @@ pub(crate) struct Export {
     is_partial: bool,
     /// Whether the contents of files in the trash are wanted.
     has_trash: bool,
+    exclusions: Exclusions,
     /// Whether no moment was named.
     is_present: bool,
     /// The moment, if it was named by a time.
@@ -102,6 +104,7 @@ impl Export {
         let key = Cluster::of(&node).proof_key()?;
         let has_trash = query.trash || then.documents(&node).is_in_trash(&top.stored_path);
         let export = Export {
+            exclusions: then.exclusions(&node)?,
             node,
             then,
             top,

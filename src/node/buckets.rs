@@ -2,7 +2,7 @@
 
 pub(super) mod backing;
 pub(crate) mod conf;
-pub(super) mod create;
+pub(crate) mod create;
 pub(super) mod encryption;
 pub(super) mod findings;
 pub(super) mod identity;
@@ -297,6 +297,8 @@ impl Node {
             (AnyBucket::Loopback(bucket), recovery)
         };
         super::versions::Versions::of(self).keep_losses_of(&bucket_id(conf)?, &fs);
+        let keys = || Ok(if let AnyBucket::Sealed(fs) = &fs { Some(Arc::clone(fs.keys())) } else { None });
+        super::exclusions::Exclusions::read(self, &bucket_id(conf)?, keys)?.apply(&fs);
         *recovered.lock() += recovery.recovered + recovery.foreign;
         Ok(fs)
     }

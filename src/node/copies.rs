@@ -6,6 +6,7 @@ mod compare;
 mod deleted;
 pub(super) mod distrust;
 mod download;
+mod excluded;
 mod fetching;
 mod final_rights;
 mod first_history;
@@ -284,6 +285,7 @@ impl<'a> Copies<'a> {
         let is_leaving = self.was_home(&bucket.id)? || !self.is_copy(&bucket.id)?;
         if !is_leaving {
             self.begin_comparison(bucket)?;
+            self.follow_exclusions(&bucket.id)?;
         }
         let size = self.node.ledger.size();
         self.prefetch_snapshot(bucket)?;
@@ -548,7 +550,7 @@ impl<'a> Copies<'a> {
         if !self.is_copy(bucket)? {
             return Ok(None);
         }
-        if self.has_lost_folder(&self.bucket_by_id(bucket)?.1)? {
+        if self.has_lost_folder(&self.bucket_by_id(bucket)?.1)? || self.unseen_round(bucket)?.is_some() {
             self.wake_copying();
             return Ok(None);
         }

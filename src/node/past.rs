@@ -176,6 +176,10 @@ impl PastTree {
         Ok(newest.unwrap_or_else(|| self.past.clone()))
     }
 
+    pub(crate) fn exclusions(&self, node: &Node) -> Result<super::exclusions::Exclusions> {
+        super::exclusions::Exclusions::read(node, &self.id, || Ok(self.keys.clone()))
+    }
+
     /// Whether this is the bucket that has this name on this machine now.
     pub(crate) fn is_here(&self, node: &Node) -> bool {
         moment::is_here(node, &self.name, &self.id)

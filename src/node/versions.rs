@@ -12,6 +12,7 @@ mod copy;
 mod days;
 mod erase;
 mod erasing_sweep;
+mod excluded;
 mod fetcher;
 mod fill;
 mod forget;

@@ -12,7 +12,7 @@ use wizefs_ledger::TreePath;
 
 const DAY_SECONDS: u64 = 86_400;
 /// The reasons that an exporter may give for a missing content.
-const REASONS: [Code; 3] = [Code::Trashed, Code::Damaged, Code::NotKept];
+const REASONS: [Code; 4] = [Code::Excluded, Code::Trashed, Code::Damaged, Code::NotKept];
 
 pub(crate) struct Summary<'a> {
     /// The times that the reader believes.

@@ -79,7 +79,9 @@ impl<'a> Fork<'a> {
         self.arrived.resume(own, &mut |body| match body {
             Body::File(_) | Body::CreateBucket { .. } | Body::DeleteBucket { .. } | Body::Copies { .. } => {}
             Body::KeyValue(pair)
-                if [records::WHO, records::NOTE, records::ERASED].iter().any(|kind| pair.key.starts_with(kind)) => {}
+                if [records::WHO, records::NOTE, records::ERASED, records::EXCLUDE]
+                    .iter()
+                    .any(|kind| pair.key.starts_with(kind)) => {}
             // The key of a snapshot has a position in the former log.
             Body::KeyValue(pair) if pair.key.starts_with(records::SNAPSHOT) => {
                 if let Some(bucket) = records::bucket_in(&pair.key) {

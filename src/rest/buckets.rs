@@ -12,6 +12,7 @@ use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{IF_WEAK, answer, bucket_at, warn_if_weak};
 use crate::name::BucketName;
+use crate::node::buckets::create::Keeping;
 use crate::node::buckets::removal::Deletion;
 use crate::node::copies::Copies;
 use crate::node::snapshots;
@@ -36,7 +37,7 @@ pub(super) fn routes() -> Routes {
             create,
             about("Create a bucket; with `from`, lines of progress come first")
                 .query::<CreateQuery>()
-                .body::<api::Create>()
+                .body::<api::CreateRequest>()
                 .reply::<api::Created>()
                 .lines::<api::CreateLine>()
                 .warning(IF_WEAK),
@@ -118,8 +119,8 @@ async fn create(
     QueryParams(query): QueryParams<CreateQuery>,
     sent: Sent,
 ) -> Response {
-    let request: api::Create = match sent.json() {
-        Ok(request) => request,
+    let (request, keeping) = match sent.json() {
+        Ok(api::CreateRequest { create, exclude }) => (create, Keeping { versions: query.versions, exclude }),
         Err(error) => return error.into_response(),
     };
     if let Err(error) = access.require_for_paths(&[&request.from, &request.passfile, &request.recovery]) {
@@ -129,7 +130,7 @@ async fn create(
     let warned = move |line| warn_if_weak(line, passphrase.as_ref().map(api::Passphrase::bytes));
     if query.detached && request.from.is_some() {
         return answer(move || {
-            Ok(warned(match node.create_detached_keeping(request, query.versions, query.mount)? {
+            Ok(warned(match node.create_detached_keeping(request, keeping, query.mount)? {
                 Started::Goes(progress) => api::CreateLine::Progress { progress },
                 Started::Done(created) => api::CreateLine::Created(*created),
             }))
@@ -137,14 +138,12 @@ async fn create(
         .await;
     }
     if request.from.is_none() {
-        let create =
-            move || node.create_keeping(&request, query.versions, &mut |_| std::ops::ControlFlow::Continue(()));
+        let create = move || node.create_keeping(&request, &keeping, &mut |_| std::ops::ControlFlow::Continue(()));
         return answer(move || create().map(api::CreateLine::Created).map(warned)).await;
     }
     lines::lines(move |lines| {
-        let created = node.create_keeping(&request, query.versions, &mut |progress| {
-            lines.line(&api::CreateLine::Progress { progress })
-        })?;
+        let created = node
+            .create_keeping(&request, &keeping, &mut |progress| lines.line(&api::CreateLine::Progress { progress }))?;
         // The bucket exists, even if nobody reads the last line.
         let _gone = lines.line(&warned(api::CreateLine::Created(created)));
         Ok(())

@@ -1,4 +1,4 @@
-//! `/v1` routes about what this machine keeps of a bucket: its settings, its hold, and its packs.
+//! `/v1` routes about what this machine keeps of a bucket: its settings, its hold, its exclusions, and its packs.
 
 use crate::api::{self, Working, lines};
 use crate::error::Result;
@@ -10,6 +10,7 @@ use crate::http::{answer, bucket_at, rest_of};
 use crate::name::bucket_path;
 use crate::node::Node;
 use crate::node::copies::Copies;
+use crate::node::exclusions::Excluder;
 use crate::node::versions::{Holds, Versions};
 use axum::extract::State;
 use axum::http::Uri;
@@ -46,6 +47,19 @@ pub(super) fn routes() -> Routes {
             held("Begin a legal hold").body::<api::HoldRequest>(),
         )
         .delete("/v1/buckets/{bucket}/hold", Need::Owner, Changes::LocalBucket, end_hold, held("End a legal hold"))
+        .get(
+            "/v1/buckets/{bucket}/exclusions",
+            Need::Read,
+            exclusions,
+            about("The patterns of the paths that are not kept").reply::<api::ExclusionsReply>(),
+        )
+        .post(
+            "/v1/buckets/{bucket}/exclusions",
+            Need::Owner,
+            Changes::LocalBucket,
+            exclude,
+            about("Add or remove such patterns").body::<api::ExclusionsRequest>().reply::<api::ExclusionsReply>(),
+        )
         .post(
             "/v1/buckets/{bucket}/packs/verify",
             Need::Owner,
@@ -106,6 +120,14 @@ async fn begin_hold(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Resp
 
 async fn end_hold(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     answer(move || Holds::of(&node).set(&bucket_at(&uri, 2)?, None)).await
+}
+
+async fn exclusions(State(node): State<Arc<Node>>, uri: Uri) -> Response {
+    answer(move || Excluder::of(&node, &bucket_at(&uri, 2)?).show()).await
+}
+
+async fn exclude(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
+    answer(move || Excluder::of(&node, &bucket_at(&uri, 2)?).change(&sent.json()?)).await
 }
 
 async fn check(State(node): State<Arc<Node>>, uri: Uri) -> Response {

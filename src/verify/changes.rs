@@ -5,6 +5,7 @@ use crate::api::{self, ChangeKind, ReviewedPath, Unread, VerifyLine, VerifySumma
 use crate::clock::SECOND;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
+use crate::node::exclusions::Exclusions;
 use crate::node::{Finished, Foreign, Node, WantedMounts, errors};
 use crate::problem::Problem;
 use crate::runner::{Pace, Worker};
@@ -115,6 +116,7 @@ fn own_differences(node: &Node, name: &BucketName, path: &BucketPath) -> Result<
         node,
         bucket: &bucket,
         fs: &used.stored(),
+        exclusions: &Exclusions::of(node, &bucket.id)?,
         detail: Tell::default(),
         reported_at: &mut Instant::now(),
         emit: &mut |line: &VerifyLine| {

@@ -6,6 +6,7 @@ use crate::api::{self, VerifyLine, VerifySummary};
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::BucketName;
 use crate::node::copies::Copies;
+use crate::node::exclusions::{Excluder, Exclusions};
 use crate::node::health::check_times::{CheckTimes, Target};
 use crate::node::{Finished, Node, errors};
 use std::cell::RefCell;
@@ -64,6 +65,7 @@ impl<'a> Pass<'a> {
         // Nobody needs a key to compare the copy of another machine's bucket.
         let bucket = node.stored_bucket(name)?;
         Copies::of(node).expect_comparable(name, &bucket.id)?;
+        Excluder::of(node, name).exclude_other_places(&bucket)?;
         let used = bucket.fs()?;
         // Of an encrypted bucket, what is stored is compared: the ledger has stored paths and hashes.
         let fs = used.stored();
@@ -84,6 +86,7 @@ impl<'a> Pass<'a> {
             node,
             bucket: &bucket,
             fs: &fs,
+            exclusions: &Exclusions::of(node, &bucket.id)?,
             detail,
             reported_at: &mut self.reported_at,
             emit: &mut |line: &VerifyLine| {

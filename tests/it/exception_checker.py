@@ -7,7 +7,8 @@ from time_checker import DAY
 
 CODES = """
 old-format earlier-moment later-changes changed-later later-notes deleted namesakes other-path second-history differs
-not-compared not-final part around-part trashed damaged not-kept unprovable left-out unlisted withheld gaps withheld-notes erasures
+not-compared not-final part around-part exclusions excluded trashed damaged not-kept unprovable left-out unlisted withheld gaps
+withheld-notes erasures
 foreign accepted recovered outside-changes unfinished not-snapshot encrypted no-author unconfirmed confirmed-late dated-ahead
 backwards
 """.split()
@@ -67,7 +68,7 @@ def of_rows(tables: Tables, rows: list[dict], trusted: list[tuple[int, int]]) ->
 def completed(facts: dict, found: Exceptions, lines: list[str] | None) -> dict:
     """The facts with all exceptions. A package of format 1 has no `lines` of stated.txt."""
     stated = Exceptions(lines or [])
-    explained = set(stated.items("trashed", "damaged", "not-kept"))
+    explained = set(stated.items("excluded", "trashed", "damaged", "not-kept"))
     found.each("left-out", (path for path in facts["missing"] if path not in explained))
     found.each("unlisted", facts["unlisted"])
     for code, applies in (("old-format", lines is None), ("part", facts["part"]), ("encrypted", facts["encrypted"])):

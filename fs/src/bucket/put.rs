@@ -192,7 +192,10 @@ impl LoopbackBucket {
         }
         let replaced = there.filter(|(inode, _)| inode.kind == Kind::File && new.recorded.is_none());
         // A path that cannot be found fails the put later.
-        let is_declined = self.recorder.stream.sink().declines(&|| self.recorder.path(dir, name).ok());
+        let path = || self.recorder.path(dir, name).ok();
+        let is_excluded = |it: Arc<crate::Exclusion>| path().is_some_and(|path| it.covers(path.as_bytes(), false));
+        let is_declined =
+            self.recorder.exclusion().is_some_and(is_excluded) || self.recorder.stream.sink().declines(&path);
         let temporary = self.recorder.staged.new_name()?;
         let temporary = &temporary.name;
         let (stage, hashed) = self.stage((dir, temporary), replaced, new, (data, is_declined))?;

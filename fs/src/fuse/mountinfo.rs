@@ -17,6 +17,7 @@ pub struct MountEntry {
     pub(super) id: u64,
     parent: u64,
     pub(super) device: u64,
+    is_fuse: bool,
 }
 
 /// All mounts that this process sees. Of several at one place, the topmost is the last.
@@ -56,6 +57,14 @@ pub fn mount_holding<'t>(table: &'t [MountEntry], path: &Path) -> Option<&'t Mou
     reached
 }
 
+/// The FUSE mounts below a folder without symbolic links. Those in a mount of wizefs that covers the folder do not count.
+#[doc(hidden)]
+pub fn fuse_mounts_in<'t>(table: &'t [MountEntry], folder: &Path) -> Vec<&'t MountEntry> {
+    let cover = table.iter().rfind(|entry| entry.mountpoint == folder && entry.bucket.is_some()).map(|entry| entry.id);
+    let is_below = |entry: &MountEntry| entry.mountpoint.starts_with(folder) && entry.mountpoint != folder;
+    table.iter().filter(|entry| entry.is_fuse && is_below(entry) && Some(entry.parent) != cover).collect()
+}
+
 /// The mount that programs see at `path` itself.
 pub(super) fn top_at(path: &Path) -> Option<MountEntry> {
     mount_holding(&mount_table().ok()?, path).filter(|entry| entry.mountpoint == path).cloned()
@@ -70,10 +79,11 @@ fn parse(line: &[u8]) -> Option<MountEntry> {
     let device = makedev(major.parse().ok()?, minor.parse().ok()?);
     let mountpoint = unescape(fields.nth(1)?);
     let mut last = fields.skip_while(|field| *field != b"-").skip(1);
-    let is_ours = last.next()? == b"fuse.wizefs";
+    let kind = last.next()?;
+    let is_ours = kind == b"fuse.wizefs";
     let source = String::from_utf8_lossy(last.next()?);
     let bucket = is_ours.then(|| source.trim_start_matches("wizefs:").to_owned());
-    Some(MountEntry { mountpoint, bucket, id, parent, device })
+    Some(MountEntry { mountpoint, bucket, id, parent, device, is_fuse: kind.starts_with(b"fuse") })
 }
 
 /// mountinfo writes space, tab, newline and backslash as three octal digits.

@@ -32,6 +32,8 @@ struct Renamed<'a> {
     to: Place<'a>,
     /// `None` if a path is too long to be recorded.
     paths: (Option<BucketPath>, Option<BucketPath>),
+    /// What is recorded instead of a rename, if it moves files to or from excluded paths.
+    crossing: Option<Vec<(Cause, Op)>>,
     id: u64,
 }
 
@@ -80,6 +82,25 @@ impl LoopbackFs {
         Ok(Locked { names, source, target: open_place(&self.recorder.inodes, to)?, secured: None })
     }
 
+    fn paths_of(&self, from: &Place<'_>, to: &Place<'_>) -> FsResult<(Option<BucketPath>, Option<BucketPath>)> {
+        Ok((self.recorder.recorded_path(&from.dir, from.name)?, self.recorder.recorded_path(&to.dir, to.name)?))
+    }
+
+    /// As [`Renamed::crossing`]. An exchange cannot be recorded so. It is refused as by a file system that has none.
+    fn crossing(
+        &self,
+        paths: &(Option<BucketPath>, Option<BucketPath>),
+        moved: &Stat,
+        exchanges: bool,
+    ) -> FsResult<Option<Vec<(Cause, Op)>>> {
+        let (Some(from), Some(to)) = paths else { return Ok(None) };
+        let crossing = self.recorder.changes_of_move((from, to), moved)?;
+        if exchanges && (crossing.is_some() || self.recorder.changes_of_move((to, from), moved)?.is_some()) {
+            return Err(rustix::io::Errno::INVAL.into());
+        }
+        Ok(crossing)
+    }
+
     pub(super) fn rename_name(
         &self,
         from: (Ino, &OsStr),
@@ -90,14 +111,19 @@ impl LoopbackFs {
         self.recorder.stream.admit(false)?;
         let (from, to) = (self.place(from.0, from.1)?, self.place(to.0, to.1)?);
         let _limit = self.recorder.limit_removed();
+        if self.recorder.exclusion().is_some()
+            && let (Some(from), Some(to)) = self.paths_of(&from, &to)?
+        {
+            self.recorder.before_move(&from, &to)?;
+        }
         let Locked { names, source: (inode, before), target, secured } = self.lock_both(&from, &to, flags)?;
-        let paths =
-            (self.recorder.recorded_path(&from.dir, from.name)?, self.recorder.recorded_path(&to.dir, to.name)?);
+        let paths = self.paths_of(&from, &to)?;
         let exchanges = flags.contains(RenameFlags::EXCHANGE);
         // The content of a directory could not be reported under such a path, and an exchange cannot be reported by half.
         if (paths.1.is_none() && (inode.kind == Kind::Directory || exchanges)) || (paths.0.is_none() && exchanges) {
             return Err(PathError::PathTooLong.into());
         }
+        let crossing = self.crossing(&paths, &before, exchanges)?;
         let same = target.as_ref().is_some_and(|(target, _)| Arc::ptr_eq(target, &inode));
         // Hold these until the table is updated. Otherwise a new writer would see a change time that is newer than the one in the
         // table.
@@ -130,7 +156,7 @@ impl LoopbackFs {
             self.recorder.inodes.moved(from, to, exchanges);
         }
         self.recorder.touch(&[from.key(), to.key()]);
-        let done = Renamed { names: &names, from, to, paths, id };
+        let done = Renamed { names: &names, from, to, paths, crossing, id };
         let moved = Side { inode: &inode, before, writing: &mut writing };
         let target = match (&target, &mut target_writing) {
             (Some((inode, before)), Some(writing)) => Some(Side { inode, before: *before, writing }),
@@ -176,8 +202,15 @@ impl LoopbackFs {
             }
             None => vec![done.id],
         };
-        let op = Op::Rename { from: from_path, to: to_path };
-        self.recorder.emit(done.names, Cause::Mount, op, rows, ends);
+        let Some(changes) = &done.crossing else {
+            self.recorder.emit(done.names, Cause::Mount, Op::Rename { from: from_path, to: to_path }, rows, ends);
+            return Ok(());
+        };
+        for of_one_cause in changes.chunk_by(|(one, _), (other, _)| one == other) {
+            let ops = of_one_cause.iter().map(|(_, op)| op.clone()).collect();
+            self.recorder.emit_all(done.names, of_one_cause[0].0, ops, std::mem::take(&mut rows), Vec::new());
+        }
+        self.recorder.note(Vec::new(), ends);
         Ok(())
     }
 

@@ -103,7 +103,7 @@ impl Recorder {
             Kind::Symlink if !purpose.destroys() && self.is_in_place(inode)? => self.learn_mark(inode),
             _ if inode.id == Id::ROOT || self.is_in_place(inode)? => Ok(()),
             Kind::Directory if self.behind.get().is_none() => self.links_to_examine(inode).map(drop),
-            Kind::Symlink => self.keep_symlink(inode, purpose),
+            Kind::Symlink if !self.is_excluded(inode) => self.keep_symlink(inode, purpose),
             _ => Ok(()),
         }
     }
@@ -267,6 +267,10 @@ impl Recorder {
     }
 
     fn read_and_compare(&self, inode: &Arc<Inode>, purpose: Purpose) -> FsResult<()> {
+        // An encrypted file opens only if its record vouches for it.
+        if !self.outboards.are_sealed() && self.is_excluded(inode) {
+            return Ok(());
+        }
         let _one_at_a_time = inode.edits().examining.lock();
         self.keep_replaced_by(inode)?;
         let links = self.links_to_examine(inode)?;

@@ -79,7 +79,11 @@ impl Recorder {
         self.shelf.get().map(|shelf| Arc::clone(&shelf.packs)).filter(|packs| packs.keeps_replaced())
     }
 
+    /// `None` if the file has none that must be kept.
     fn recorded_content(&self, inode: &Inode) -> FsResult<Option<Recorded>> {
+        if self.is_excluded(inode) {
+            return Ok(None);
+        }
         let Some(row) = self.inode_row(inode.id)?.filter(|row| row.size > 0 && !row.differs()) else { return Ok(None) };
         let content = row.content.hashes().map(|hashes| Entry { id: hashes.blake3, size: row.size });
         Ok(content.map(|content| Recorded { content, row }))

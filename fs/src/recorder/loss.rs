@@ -26,6 +26,8 @@ pub(crate) enum Loss {
     Name,
     /// A name, because of a command. That has handled the outside bytes itself.
     NameByCommand,
+    /// All protection, because it gets an excluded name.
+    Protection,
 }
 
 impl Loss {
@@ -34,7 +36,7 @@ impl Loss {
         match self {
             Loss::Bytes if super::edits::is_writing_back() => Refusal::Never,
             Loss::Bytes | Loss::End | Loss::Everything => Refusal::IfEstablished,
-            Loss::UnseenWriter(_) | Loss::Name | Loss::NameByCommand => Refusal::Never,
+            Loss::UnseenWriter(_) | Loss::Name | Loss::NameByCommand | Loss::Protection => Refusal::Never,
         }
     }
 }
@@ -58,12 +60,12 @@ impl Recorder {
         match loss {
             Loss::Bytes => self.examine_open(inode),
             Loss::End => self.examine(inode, Purpose::Write),
-            Loss::Everything | Loss::Name => self.examine(inode, Purpose::Removal),
+            Loss::Everything | Loss::Name | Loss::Protection => self.examine(inode, Purpose::Removal),
             Loss::UnseenWriter(flags) => self.prepare_unseen(inode, flags)?,
             Loss::NameByCommand => {}
         }
 
-        if matches!(loss, Loss::Name | Loss::NameByCommand) {
+        if matches!(loss, Loss::Name | Loss::NameByCommand) && !self.has_excluded_link(inode)? {
             return self.secure_leaving(inode, loss);
         }
         self.secure(inode, loss)
@@ -77,7 +79,7 @@ impl Recorder {
             }
             None => true,
         };
-        let is_ready = is_quick && self.is_untouched(inode, stat)?;
+        let is_ready = is_quick && self.is_untouched(inode, stat)? && !self.has_excluded_link(inode)?;
         Ok(is_ready.then(|| Secured { inode: Arc::clone(inode), loss, round: None, claim: None }))
     }
 
@@ -145,7 +147,7 @@ impl Recorder {
         act: impl FnOnce() -> FsResult<T>,
     ) -> FsResult<T> {
         let inode = &secured.inode;
-        let is_done = secured.round.is_some_and(|round| round == inode.edits().state.lock().round);
+        let is_done = self.is_excluded(inode) || secured.round.is_some_and(|it| it == inode.edits().state.lock().round);
         let leaving = if is_done { None } else { self.keep_leaving((inode, before, writing), at) };
         self.keep_saves(names, inode, writing, before);
 

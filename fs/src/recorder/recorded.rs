@@ -63,7 +63,7 @@ impl Recorder {
     ///
     /// # Errors
     /// The error of the sink.
-    fn recorded_names(&self, dir: Id) -> FsResult<Vec<(Vec<u8>, NameRow)>> {
+    pub(super) fn recorded_names(&self, dir: Id) -> FsResult<Vec<(Vec<u8>, NameRow)>> {
         let prefix = table::name_prefix(dir);
         let rows = self.stream.rows(&prefix)?.into_iter();
         rows.map(|(key, row)| Ok((key[prefix.len()..].to_vec(), table::decode(&row)?))).collect()

@@ -43,6 +43,7 @@ impl SealedBucket {
         let mut copying = Copying {
             fs: self.vfs(),
             source: Source { keys: has_names_of(source, &self.keys)?.then(|| Arc::clone(&self.keys)) },
+            exclusion: self.inner().recorder().exclusion(),
             watch,
             progress: ImportProgress::default(),
             unread: Vec::new(),
@@ -60,6 +61,7 @@ impl SealedBucket {
 struct Copying<'a> {
     fs: Arc<SealedFs>,
     source: Source,
+    exclusion: Option<Arc<crate::Exclusion>>,
     watch: Watch<'a>,
     progress: ImportProgress,
     unread: Vec<Unread>,
@@ -122,6 +124,9 @@ impl Copying<'_> {
     /// Copy what is at `from`, unless it was copied before.
     fn entry(&mut self, from: &Path, to: Place<'_>, path: &BucketPath) -> FsResult<()> {
         let stat = Stat::of_name(CWD, from.as_os_str()).map_err(|error| of_source(from, error.errno()))?;
+        if self.exclusion.as_ref().is_some_and(|it| it.covers_plain(path.as_bytes(), stat.kind == Kind::Directory)) {
+            return Ok(());
+        }
         let mut found = self.find(to)?;
         // Something else was there when an earlier call copied it.
         if let Some(other) = found.take_if(|found| found.stat.kind != stat.kind) {

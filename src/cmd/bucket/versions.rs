@@ -74,7 +74,7 @@ fn parse_space(text: &str) -> Result<Space, String> {
     if text.trim().eq_ignore_ascii_case("auto") { Ok(Space::Automatic) } else { parse_size(text).map(Space::Bytes) }
 }
 
-fn uri(name: &BucketName, what: &str) -> String {
+pub(super) fn uri(name: &BucketName, what: &str) -> String {
     format!("/v1/buckets/{}/{what}", segment(name.as_str().as_bytes()))
 }
 

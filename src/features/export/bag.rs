@@ -238,8 +238,8 @@ impl Bag<'_> {
                 }
                 return Ok(());
             }
-            if content.is_some_and(|content| content.file().is_some()) && export.is_trashed(path) {
-                self.stated.list(Code::Trashed, [shown()]);
+            if let Some(reason) = content.and_then(|it| it.file()).and_then(|_| export.reason_to_omit(path)) {
+                self.stated.list(reason, [shown()]);
                 listed.push((path.clone(), None));
                 return Ok(());
             }

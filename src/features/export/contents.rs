@@ -37,7 +37,7 @@ impl Export {
         let (mut open, mut gone, mut bytes) = (Vec::new(), Vec::new(), 0_u64);
         self.walk(&mut |path, entry| {
             let Some((size, blake3)) = entry.leaf().and_then(|leaf| leaf.content.file()) else { return Ok(()) };
-            bytes = bytes.saturating_add(if self.is_trashed(path) { 0 } else { size });
+            bytes = bytes.saturating_add(if self.reason_to_omit(path).is_some() { 0 } else { size });
             if !self.has_to_be_there(path, entry) {
                 return Ok(());
             }
@@ -77,8 +77,18 @@ impl Export {
     }
 
     /// Whether a content is left out, because its owner believes it to be deleted.
-    pub(super) fn is_trashed(&self, path: &TreePath) -> bool {
+    fn is_trashed(&self, path: &TreePath) -> bool {
         !self.has_trash && self.then.documents(&self.node).is_in_trash(path)
+    }
+
+    /// Why the content of a file is left out even of a complete package.
+    pub(super) fn reason_to_omit(&self, path: &TreePath) -> Option<Code> {
+        let is_excluded =
+            |path: &TreePath, is_folder| self.exclusions.covered_then_or_now(self.then.end, path.as_bytes(), is_folder);
+        if is_excluded(path, false) && !is_excluded(&self.top.stored_path, self.top.entry.is_directory()) {
+            return Some(Code::Excluded);
+        }
+        self.is_trashed(path).then_some(Code::Trashed)
     }
 
     pub(super) fn leaves_out_trash(&self) -> Result<bool> {
@@ -94,7 +104,7 @@ impl Export {
         let is_key = self.then.keys.is_some() && path.as_bytes() == KEY_FILE.as_bytes();
         !self.is_partial
             && !is_key
-            && !self.is_trashed(path)
+            && self.reason_to_omit(path).is_none()
             && entry.leaf().is_some_and(|leaf| leaf.content.file().is_some())
     }
 

@@ -199,6 +199,11 @@ impl Export {
             stated.flag(Code::Deleted, lifetime.id == self.then.id && lifetime.deleted.is_some());
             stated.count(Code::Namesakes, u64::from(lifetime.id != self.then.id));
         }
+        for (pattern, since_us, until_us) in self.exclusions.periods() {
+            let until = until_us.map_or_else(String::new, |time_us| format!(" {}", table::time(time_us)));
+            let pattern = table::shown(pattern.as_bytes());
+            stated.list(Code::Exclusions, [format!("{pattern}: {} \u{2013}{until}", table::time(since_us))]);
+        }
         stated.flag(Code::SecondHistory, evidence::has_second_history(&self.node)?);
 
         let has_snapshots = Snapshots::of(&self.node, &self.then.id).latest()?.is_some();

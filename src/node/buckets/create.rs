@@ -8,7 +8,9 @@ use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName, pasted};
 use crate::node::cluster::{Cluster, membership};
 use crate::node::copies::Copies;
+use crate::node::exclusions::Excluder;
 use crate::node::mounts::guard::Guard;
+use crate::node::mounts::in_place;
 use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use crate::recovery_key;
@@ -31,6 +33,14 @@ fn source_of(request: &api::Create) -> Option<PathBuf> {
     Rescue::of_request(request).map(|rescue| rescue.stored).or_else(|| request.from.clone())
 }
 
+/// What a new bucket keeps.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Keeping {
+    /// Instead of the default.
+    pub(crate) versions: Option<api::VersionsMode>,
+    pub(crate) exclude: Vec<String>,
+}
+
 impl Node {
     /// Create a bucket. If it adopts a directory or archive, its files are imported. `progress` may interrupt the import, and the
     /// same call resumes it.
@@ -43,16 +53,18 @@ impl Node {
         request: &api::Create,
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<api::Created> {
-        self.create_keeping(request, None, progress)
+        self.create_keeping(request, &Keeping::default(), progress)
     }
 
-    /// As [`Node::create`]. A new bucket keeps these versions instead of the default.
+    /// As [`Node::create`], with these settings.
     pub(crate) fn create_keeping(
         &self,
         request: &api::Create,
-        versions: Option<api::VersionsMode>,
+        keeping: &Keeping,
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<api::Created> {
+        let kind = request.kind.unwrap_or_else(|| BucketKind::of_name(&request.origin));
+        Excluder::of(self, &request.origin).expect_possible(kind, &keeping.exclude)?;
         let _running = self.imports.begin(&request.origin);
         let is_new_copy = request.passphrase.is_some() && !self.registry.lock().contains(&request.origin);
         // This reads every folder, so it comes before the lock.
@@ -70,11 +82,14 @@ impl Node {
                     conf
                 }
                 Some(conf) => self.with_passfile(conf, request.passfile.as_deref())?,
-                None if request.passphrase.is_some() => self.create_encrypted(request, versions)?,
-                None => self.create_new(request, versions, None)?,
+                None if request.passphrase.is_some() => self.create_encrypted(request, keeping)?,
+                None => self.create_new(request, keeping.versions, None)?,
             }
         };
         self.seal_or_keep()?;
+        if request.passphrase.is_none() {
+            self.exclude_first(&conf.origin, keeping)?;
+        }
         let imported = if conf.importing { self.import(&conf, progress) } else { Ok((None, Vec::new())) };
         if conf.source.is_some() {
             self.lock_again(&conf.origin);
@@ -92,6 +107,12 @@ impl Node {
             imported,
             unread,
         })
+    }
+
+    /// An encrypted bucket must be unlocked.
+    pub(super) fn exclude_first(&self, name: &BucketName, keeping: &Keeping) -> Result<()> {
+        let request = api::ExclusionsRequest { add: keeping.exclude.clone(), remove: Vec::new() };
+        if request.add.is_empty() { Ok(()) } else { Excluder::of(self, name).change(&request).map(drop) }
     }
 
     /// Find the bucket whose import an earlier, identical call did not finish.
@@ -187,12 +208,17 @@ impl Node {
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<(Option<api::Progress>, Vec<api::Unread>)> {
         let bucket = self.bucket(&conf.origin)?;
+        let excluder = Excluder::of(self, &conf.origin);
+        excluder.exclude_other_places(&bucket)?;
         let watch = &mut |so_far: &ImportProgress| progress(api::Progress { files: so_far.files, bytes: so_far.bytes });
         let imported = match (&*bucket.fs()?, &conf.source) {
             (AnyBucket::Sealed(sealed), Some(source)) => sealed.copy_from(source, watch),
             (fs, _) => fs.import(watch),
         };
         let (report, unread) = imported.map_err(errors::fs)?;
+        if in_place::is_possible(conf) {
+            excluder.exclude_unreadable(&bucket, unread.iter().map(|one| one.path.clone()).collect());
+        }
         // The first snapshot has the owners and ACLs.
         bucket.fs()?.snapshot().map_err(errors::fs)?;
         // The description may have changed during the import.

@@ -46,7 +46,7 @@ pub fn key_file(root: &Path, name: &BucketName) -> Option<PathBuf> {
     conf.is_none_or(|conf| conf.id == bucket.to_string()).then_some(stored)
 }
 
-pub(super) fn locked(name: &BucketName) -> Error {
+pub(in crate::node) fn locked(name: &BucketName) -> Error {
     Error::new(Kind::Passphrase, format!("{name} is encrypted, and locked")).hint(format!("wizefs mount {name}"))
 }
 
@@ -102,7 +102,7 @@ impl Node {
     pub(super) fn create_encrypted(
         &self,
         request: &api::Create,
-        versions: Option<api::VersionsMode>,
+        keeping: &super::create::Keeping,
     ) -> Result<BucketConf> {
         let name = &request.origin;
         may_encrypt(request, request.kind.unwrap_or_else(|| BucketKind::of_name(name)))?;
@@ -113,9 +113,10 @@ impl Node {
             _ => BucketKey::generate().map_err(|error| failed(name, error))?,
         };
         new_recovery.map_or(Ok(()), |path| recovery_key::save(&key, path))?;
-        let created = self.create_new(request, versions, Some(key)).and_then(|conf| {
+        let created = self.create_new(request, keeping.versions, Some(key)).and_then(|conf| {
             let bucket = self.bucket(name)?;
             self.restore_key_file(&conf, &bucket)?;
+            self.exclude_first(name, keeping)?;
             Ok(conf)
         });
         if !created.as_ref().is_ok_and(|conf| conf.importing) {

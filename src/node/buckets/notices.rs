@@ -6,6 +6,7 @@ use crate::name::BucketName;
 use crate::node::buckets::bucket_id;
 use crate::node::chain::marks::is_foreign;
 use crate::node::copies::Copies;
+use crate::node::exclusions::Exclusions;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::health::check_times::{CheckTimes, Target};
 use crate::node::health::incidents;
@@ -37,6 +38,7 @@ impl Node {
         let bucket = self.open_bucket(&id);
         let fs = bucket.as_ref().and_then(|bucket| bucket.fs_at_once());
         let is_copy = Copies::of(self).is_copy(&id)?;
+        let exclusions = Exclusions::of(self, &id)?;
         let mut waiting = [0; 3];
         let mut findings: Vec<Finding> = Vec::new();
         let mut lost: Vec<String> = Vec::new();
@@ -45,7 +47,7 @@ impl Node {
         for (key, (notice, stored)) in notices {
             match (notice, bucket.as_ref().zip(fs.as_ref())) {
                 // A copy fetches what differs.
-                _ if is_copy => {}
+                _ if is_copy || exclusions.covers(stored.as_bytes(), false) => {}
                 (Notice::Lost, _) => lost.push(format!("{name}/{stored}")),
                 (_, Some((bucket, fs))) => findings.extend(self.present_finding(bucket, &fs.stored(), &stored)?),
                 (_, None) => {

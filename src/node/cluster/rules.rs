@@ -32,15 +32,23 @@ fn can_raise(cluster: &Cluster<'_>) -> bool {
 }
 
 impl Cluster<'_> {
-    /// Refuse `what` while several machines do not have the rules for it.
+    /// Refuse stake or a shard, which `what` names, while several machines do not have the rules for it.
+    ///
+    /// # Errors
+    /// As [`Cluster::expect_rules_from`].
+    pub(crate) fn expect_rules(&self, what: &str) -> Result<()> {
+        self.expect_rules_from(ACTION_RULES, what)
+    }
+
+    /// Refuse `what` while several machines have lower rules than these.
     ///
     /// # Errors
     /// [`Kind::Unsupported`] names those with an older program; [`Kind::Busy`] while the rules are being raised.
-    pub(crate) fn expect_rules(&self, what: &str) -> Result<()> {
-        if self.node.ledger.nodes().is_none_or(|nodes| nodes.rules >= ACTION_RULES || nodes.list.len() == 1) {
+    pub(crate) fn expect_rules_from(&self, rules: u32, what: &str) -> Result<()> {
+        if self.node.ledger.nodes().is_none_or(|nodes| nodes.rules >= rules || nodes.list.len() == 1) {
             return Ok(());
         }
-        let old = self.others().into_iter().filter(|other| self.links().rules_of(other.number) < ACTION_RULES);
+        let old = self.others().into_iter().filter(|other| self.links().rules_of(other.number) < rules);
         let old: Vec<String> = old.map(|other| other.name.to_string()).collect();
         Err(match old.is_empty() {
             true => Error::new(Kind::Busy, format!("the chain is about to get the rules for {what}"))

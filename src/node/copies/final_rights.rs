@@ -10,6 +10,7 @@ use super::rollback::named;
 use crate::error::Result;
 use crate::name::BucketName;
 use crate::node::errors;
+use crate::node::exclusions::Exclusions;
 use crate::node::health::incidents;
 use crate::node::past::top_folder;
 use crate::node::snapshots::{Rights, RightsAt, Snapshots};
@@ -68,11 +69,13 @@ impl Copies<'_> {
             inexact: BTreeMap::new(),
         };
 
+        let exclusions = Exclusions::of(self.node, &bucket.id)?;
         let mut left = vec![(TreePath::root(), top)];
         while let Some((path, entry)) = left.pop() {
             if entry.is_directory() {
                 let children = self.node.ledger.list(&bucket.id, &path).map_err(errors::ledger)?.unwrap_or_default();
-                left.extend(children.into_iter().filter_map(|(name, entry)| Some((path.join(&name)?, entry))));
+                let children = children.into_iter().filter_map(|(name, entry)| Some((path.join(&name)?, entry)));
+                left.extend(exclusions.included(self.node, children.collect())?);
                 walk.make_specials(&path, &entry)?;
             }
             walk.give(&path, &entry)?;

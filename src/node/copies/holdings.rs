@@ -8,6 +8,7 @@ use crate::api::VersionsMode;
 use crate::error::Result;
 use crate::node::cluster::Cluster;
 use crate::node::errors;
+use crate::node::exclusions::Exclusions;
 use crate::node::files::stored::StoredFiles;
 use crate::node::versions::{Holds, Versions};
 use crate::peer::copying::{Holding, Item, Source};
@@ -191,9 +192,13 @@ impl Copies<'_> {
     }
 
     pub(super) fn present_items(&self, id: &BucketId) -> Result<Vec<Item>> {
+        let exclusions = Exclusions::of(self.node, id)?;
         let mut items: Vec<Item> = Vec::new();
         let visited = self.node.ledger.entries(id, &mut |path, entry| {
-            items.extend(Item::of(path, entry));
+            // After an error, the file counts.
+            if !exclusions.covers_entry(self.node, path.as_bytes(), entry).unwrap_or(false) {
+                items.extend(Item::of(path, entry));
+            }
             ControlFlow::Continue(())
         });
         visited.map_err(errors::ledger).map(|()| items)

@@ -16,6 +16,7 @@ use super::Copies;
 use super::sink::{self, ToDo};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::exclusions::Exclusions;
 use crate::node::versions::Versions;
 use crate::node::{Node, Replaced, errors};
 use index::Index;
@@ -48,6 +49,7 @@ struct Mirror<'a> {
     folder: &'a Path,
     /// For an adopted folder, in which people may have left files of their own.
     replaced: Option<&'a Replaced>,
+    exclusions: &'a Exclusions,
     /// Whether the home is not trusted with owners and rights.
     has_strangers: bool,
 }
@@ -140,6 +142,7 @@ impl<'a> Pass<'a> {
             index,
             folder,
             replaced,
+            exclusions: &Exclusions::of(copies.node, &bucket.id)?,
             has_strangers,
         })
     }

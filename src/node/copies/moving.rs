@@ -8,6 +8,7 @@ use super::sink::{self, ToDo};
 use crate::api::VersionsMode;
 use crate::error::{Kind, Result};
 use crate::node::errors;
+use crate::node::exclusions::Exclusions;
 use crate::node::versions::Versions;
 use crate::peer::Wanted;
 use std::ops::ControlFlow;
@@ -67,6 +68,9 @@ impl Copies<'_> {
             }
             entries.push((path, entry));
         }
-        Ok((entries.len() < MAX_PATHS).then_some(entries))
+        if entries.len() >= MAX_PATHS {
+            return Ok(None);
+        }
+        Exclusions::of(self.node, id)?.included(self.node, entries).map(Some)
     }
 }

@@ -7,6 +7,7 @@ use crate::error::{Result, listed};
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
 use crate::node::errors;
+use crate::node::exclusions::Exclusions;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::files::replaced::Replaced;
 use crate::node::health::incidents;
@@ -191,7 +192,11 @@ impl Copies<'_> {
 
         let mut differences: Vec<Difference> = Vec::new();
         let mut left: Vec<Found> = fs.list(&BucketPath::default()).map_err(errors::fs)?;
+        let exclusions = Exclusions::of(self.node, &bucket.id)?;
         while let Some(found) = left.pop() {
+            if exclusions.covers(found.path.as_bytes(), found.kind == FoundKind::Directory) {
+                continue;
+            }
             if found.kind == FoundKind::Directory {
                 match fs.list(&found.path) {
                     Ok(below) => left.extend(below),

@@ -8,6 +8,7 @@ use crate::api;
 use crate::error::{Result, listed};
 use crate::name::BucketName;
 use crate::node::errors;
+use crate::node::exclusions::Exclusions;
 use crate::node::health::mass_changes;
 use crate::node::snapshots::{Record, Snapshot, Snapshots};
 use crate::node::versions::Versions;
@@ -170,12 +171,13 @@ impl Rollback<'_> {
         let walked = self.past.walk(ledger, self.past.end(), &TreePath::root(), &mut |path, entry| {
             // `flaws` asks again, and returns the error.
             if entry.hashed().is_some_and(|content| !self.is_kept(content).unwrap_or(false)) {
-                lacking.push(path.clone());
+                lacking.push((path.clone(), entry.clone()));
             }
             ControlFlow::Continue(())
         });
         walked.map_err(errors::ledger)?;
-        Ok(lacking)
+        let included = Exclusions::of(self.copies.node, &self.bucket.id)?.included(self.copies.node, lacking)?;
+        Ok(included.into_iter().map(|(path, _)| path).collect())
     }
 
     /// The newest recent snapshot to which this machine can return. An earlier one undoes more, so it must have a file that this lacks.
@@ -275,6 +277,7 @@ impl Rollback<'_> {
     /// Each folder comes before what is in it.
     fn differences(&self, snapshot: &Snapshot) -> Result<Vec<Difference>> {
         let mut differences = Vec::new();
+        let exclusions = Exclusions::of(self.copies.node, &self.bucket.id)?;
         let mut folders = vec![(TreePath::root(), [Some(self.bucket.id); 2])];
 
         while let Some((folder, ids)) = folders.pop() {
@@ -289,6 +292,11 @@ impl Rollback<'_> {
 
             for (name, [then, now]) in entries {
                 let Some(path) = folder.join(&name).filter(|path| !is_key_file(self.bucket, path)) else { continue };
+                if let Some(entry) = then.as_ref().or(now.as_ref())
+                    && exclusions.covers_entry(self.copies.node, path.as_bytes(), entry)?
+                {
+                    continue;
+                }
                 let ids = [&then, &now].map(|entry| entry.as_ref().and_then(Entry::directory_id));
                 if ids != [None; 2] {
                     folders.push((path.clone(), ids));

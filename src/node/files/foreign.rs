@@ -8,6 +8,7 @@ use crate::node::buckets::identity::Backing;
 use crate::node::chain::marks::Marks;
 use crate::node::chain::marks::is_foreign;
 use crate::node::copies::Copies;
+use crate::node::exclusions::{Excluder, Exclusions};
 use crate::node::{Node, OpenBucket, errors};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
@@ -67,8 +68,10 @@ fn compare_times(bucket: &OpenBucket, fs: &AnyBucket, found: &Found, leaf: &Leaf
 }
 
 /// Only root can read this folder, which is at the top of each ext4.
+pub(in crate::node) const FOLDER_OF_FSCK: &[u8] = b"lost+found";
+
 pub(in crate::node) fn is_of_fsck(folder: &BucketPath) -> bool {
-    folder.as_bytes() == b"lost+found"
+    folder.as_bytes() == FOLDER_OF_FSCK
 }
 
 /// The foreign changes in one bucket.
@@ -291,6 +294,8 @@ impl<'n> Foreign<'n> {
         top: &BucketPath,
         is_wanted: &mut dyn FnMut(&BucketPath) -> Result<bool>,
     ) -> Result<Option<BucketPath>> {
+        Excluder::of(self.node, &self.bucket.name).exclude_other_places(&self.bucket)?;
+        let exclusions = Exclusions::of(self.node, &self.bucket.id)?;
         let mut folders = vec![top.clone()];
         let mut unreadable: Option<BucketPath> = None;
         while let Some(folder) = folders.pop().filter(|_| !self.node.is_stopping()) {
@@ -308,6 +313,9 @@ impl<'n> Foreign<'n> {
             };
             for one in listed.into_iter().filter(|one| one.kind != FoundKind::Special) {
                 let entry = one.path.components().last().and_then(|name| recorded.remove(name.as_bytes()));
+                if self.is_excluded(&exclusions, &one.path, one.kind == FoundKind::Directory) {
+                    continue;
+                }
                 folders.extend((one.kind == FoundKind::Directory).then(|| one.path.clone()));
                 if entry.is_none_or(|entry| compare(self.node, &self.bucket, &fs, &one, &entry) != Metadata::Unchanged)
                 {
@@ -315,7 +323,7 @@ impl<'n> Foreign<'n> {
                 }
             }
             drop(fs);
-            touched.extend(recorded.keys().filter_map(|name| folder.join(OsStr::from_bytes(name)).ok()));
+            touched.extend(self.included(&exclusions, &folder, recorded));
             for path in touched {
                 if is_wanted(&path)? {
                     return Ok(Some(path));
@@ -323,6 +331,25 @@ impl<'n> Foreign<'n> {
             }
         }
         Ok(unreadable)
+    }
+
+    fn is_excluded(&self, exclusions: &Exclusions, path: &BucketPath, is_folder: bool) -> bool {
+        exclusions.last_change().is_some()
+            && self.bucket.stored_path(path).is_ok_and(|stored| exclusions.covers(stored.as_bytes(), is_folder))
+    }
+
+    /// The paths of those entries of a folder that are not excluded.
+    fn included(
+        &self,
+        exclusions: &Exclusions,
+        folder: &BucketPath,
+        entries: impl IntoIterator<Item = (Vec<u8>, Entry)>,
+    ) -> Vec<BucketPath> {
+        let included = |(name, entry): (Vec<u8>, Entry)| {
+            let path = folder.join(OsStr::from_bytes(&name)).ok()?;
+            (!self.is_excluded(exclusions, &path, entry.is_directory())).then_some(path)
+        };
+        entries.into_iter().filter_map(included).collect()
     }
 
     /// How a path differs from the ledger, as far as its size, its times and the last check say. No content is read.
@@ -373,8 +400,10 @@ impl<'n> Foreign<'n> {
         let found = fs.list(folder).map_err(errors::fs)?;
         let names: BTreeSet<&[u8]> =
             found.iter().filter_map(|one| Some(one.path.components().last()?.as_bytes())).collect();
-        let Some((name, _)) = recorded.iter().find(|(name, _)| !names.contains(name.as_slice())) else { return Ok(()) };
-        let text = format!("{bucket}/{folder}/{} is recorded, but missing", String::from_utf8_lossy(name));
+        let missing = recorded.into_iter().filter(|(name, _)| !names.contains(name.as_slice()));
+        let missing = self.included(&Exclusions::of(self.node, &self.bucket.id)?, folder, missing);
+        let Some(path) = missing.first() else { return Ok(()) };
+        let text = format!("{bucket}/{path} is recorded, but missing");
         Err(Error::new(Kind::Damaged, text).hint(format!("wizefs verify {bucket}")))
     }
 

@@ -36,7 +36,7 @@ pub(super) fn prepare(conf: &BucketConf, wanted: Option<&Path>) -> Result<Place>
 }
 
 /// Whether a bucket can be mounted over its own folder.
-pub(super) fn is_possible(conf: &BucketConf) -> bool {
+pub(in crate::node) fn is_possible(conf: &BucketConf) -> bool {
     conf.adopted && conf.kind().is_ok_and(|kind| kind == BucketKind::Loopback)
 }
 

@@ -139,6 +139,7 @@ impl PastTree {
     fn lacked_saves(&self, node: &Node, top: &TreePath, end: u64) -> Result<Option<api::LackedSaves>> {
         let (ledger, documents) = (&node.ledger, self.documents(node));
         let snapshots = Snapshots::of(node, &self.id);
+        let exclusions = self.exclusions(node)?;
         let mut paths: BTreeSet<BucketPath> = BTreeSet::new();
         let mut last: Option<TxId> = None;
 
@@ -151,6 +152,7 @@ impl PastTree {
                 && let Some(path) = self.past.document_path(ledger, end, event.document).map_err(errors::ledger)?
                 && path.below(top).is_some()
                 && !documents.is_temporary(&path)?
+                && !exclusions.covers(path.as_bytes(), false)
             {
                 paths.insert(self.opened_path(&path));
             }

@@ -10,6 +10,7 @@ use super::special_names::{is_of_program, is_temporary};
 use super::{PastFound, PastTree};
 use crate::clock::{MINUTE, age};
 use crate::error::Result;
+use crate::node::exclusions::Exclusions;
 use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use std::collections::{BTreeMap, HashMap};
@@ -53,6 +54,7 @@ struct Search<'a> {
     node: &'a Node,
     tree: &'a PastTree,
     documents: Documents<'a>,
+    exclusions: Exclusions,
     top: &'a TreePath,
     /// The present paths of directories, with a name below each.
     directories: HashMap<DirectoryId, Option<TreePath>>,
@@ -103,7 +105,7 @@ impl Search<'_> {
             }
         }
 
-        if path.below(self.top).is_none() {
+        if path.below(self.top).is_none() || self.exclusions.covered_at(end, then.as_bytes(), false) {
             return Ok(());
         }
         let known = self.last.get(&path).or(self.journals.get(&path).map(|(_, journal)| journal));
@@ -216,6 +218,7 @@ impl PastTree {
             node,
             tree: self,
             documents,
+            exclusions: self.exclusions(node)?,
             top,
             directories: HashMap::new(),
             emptied_from: HashMap::new(),

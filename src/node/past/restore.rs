@@ -25,6 +25,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, is_below};
 use crate::node::OpenBucket;
 use crate::node::copies::Copies;
+use crate::node::exclusions::Exclusions;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::files::replaced::Replaced;
 use crate::node::health::mass_changes;
@@ -73,6 +74,8 @@ struct Job<'a> {
     path: BucketPath,
     /// With `by`, `deleted` or `undo`, it takes the place of `then`.
     footprint: Option<Footprint>,
+    /// What stays as it is.
+    exclusions: Exclusions,
     /// Whether unrecorded bytes can still become versions before the first step.
     may_keep: bool,
 }
@@ -180,6 +183,7 @@ impl Restore<'_> {
             protection,
             rights: then.rights(node)?,
             sources: Sources::default(),
+            exclusions: self.exclusions(&then)?,
             path,
             then,
             now,
@@ -189,6 +193,17 @@ impl Restore<'_> {
             may_keep,
         };
         Ok((job, fs))
+    }
+
+    /// None apply to a restore of an excluded path, of files that were deleted before their exclusion, or to an undo.
+    fn exclusions(&self, then: &PastTree) -> Result<Exclusions> {
+        let exclusions = then.exclusions(self.node)?;
+        if exclusions.last_change().is_none() {
+            return Ok(exclusions);
+        }
+        let is_folder = then.find(self.node, self.path)?.is_some_and(|top| top.entry.is_directory());
+        let is_named = exclusions.covered_then_or_now(then.end, then.stored_path(self.path)?.as_bytes(), is_folder);
+        Ok(if is_named || self.query.deleted || self.query.undo.is_some() { Exclusions::default() } else { exclusions })
     }
 
     /// What is recorded before and after the steps. Only a restore of the whole bucket waits for all open files. An archive has
@@ -324,11 +339,13 @@ impl Job<'_> {
         let mut differences: Vec<_> =
             missing.into_iter().filter_map(|place| self.examine(place, None, meter)).collect();
         differences.iter_mut().for_each(|folder| folder.specials.clear());
-        differences.extend(self.compare(top, meter)?);
+        let (below, excluded) = self.compare(top, meter)?;
+        differences.extend(below);
         self.keep_private(&mut differences)?;
         let mut plan = self.plan(differences, path.is_root(), meter)?;
         plan.journals.extend(self.footprint.iter().flat_map(|footprint| &footprint.unfit_journals).map(Into::into));
         plan.skipped.extend(left_out);
+        plan.excluded = excluded;
         self.refuse_unless_forced(&plan)?;
         Ok((plan, highest))
     }
@@ -396,6 +413,7 @@ impl Job<'_> {
         api::Restored {
             newer: plan.newer,
             special: plan.special,
+            excluded: plan.excluded,
             of_others: of_others.filter(|path| path == top || is_below(path, top)).map(|path| (&path).into()).collect(),
             lost: plan.lost.len() as u64,
             lost_paths: plan.lost.iter().map(|(path, _)| (&self.opened(path)).into()).collect(),
@@ -455,6 +473,7 @@ fn empty_result(then: &PastTree, query: &api::RestoreQuery) -> api::Restored {
         folders: 0,
         newer: 0,
         special: 0,
+        excluded: 0,
         of_others: Vec::new(),
         beside: Vec::new(),
         lost: 0,

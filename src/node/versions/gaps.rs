@@ -5,6 +5,7 @@ use super::days::days_before;
 use super::job::is_removal;
 use crate::error::Result;
 use crate::node::errors;
+use crate::node::exclusions::Exclusions;
 use crate::node::snapshots::{Snapshot, Snapshots};
 use std::ops::{ControlFlow, RangeInclusive};
 use wizefs_ledger::{Past, Replaced, TreePath};
@@ -80,7 +81,8 @@ impl Versions<'_> {
         scanned.map_err(errors::ledger)?;
 
         let mut lives: Vec<RangeInclusive<u64>> = Vec::new();
-        for row in near {
+        let exclusions = Exclusions::of(self.node, &id)?;
+        for row in near.into_iter().filter(|row| !exclusions.covered_then_or_now(end, row.path.as_bytes(), false)) {
             let start = self.node.logged(&row.put)?.and_then(|put| put.index).map_or(0, |put| put + 1);
             let is_lacking = start <= end && !self.is_kept(&id, row.size, &row.blake3)?;
             // A download that was deleted must not take all other files back in time.

@@ -7,6 +7,7 @@ use crate::api::lines::Watch;
 use crate::api::{self, VersionsMode};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::exclusions::Exclusions;
 use crate::node::{Node, errors};
 use parking_lot::MutexGuard;
 use std::cell::{Cell, OnceCell};
@@ -31,6 +32,7 @@ pub(super) enum Effort {
 }
 
 /// A content in the tree.
+#[derive(Clone, Copy)]
 pub(super) struct Present<'a> {
     pub(super) path: &'a TreePath,
     pub(super) entry: &'a Entry,
@@ -45,6 +47,7 @@ pub(super) struct Job<'a> {
     pub(super) repository: &'a Repository,
     pub(super) bucket: Bucket,
     pub(super) name: BucketName,
+    pub(super) exclusions: Exclusions,
     watch: Watch<'a>,
     progress: Cell<(u64, u64)>,
     /// Whether `watch` has stopped the job.
@@ -106,6 +109,7 @@ impl<'a> Job<'a> {
             versions,
             node,
             ledger: &node.ledger,
+            exclusions: Exclusions::of(node, &repository.id)?,
             repository,
             bucket,
             name,
@@ -134,6 +138,7 @@ impl<'a> Job<'a> {
         }
         self.expire()?;
         self.keep_archive(effort)?;
+        self.follow_exclusions()?;
         let settings = self.repository.settings();
         if settings.mode == VersionsMode::Off {
             let is_left = settings.source == Source::File && self.repository.packs.bytes() > 0;
@@ -210,7 +215,9 @@ impl<'a> Job<'a> {
                 let Some((size, blake3)) = entry.hashed() else {
                     return ControlFlow::Continue(());
                 };
-                step(self.advance(0, 0).and_then(|()| visit(Present { path, entry, size, blake3 })))
+                let present = Present { path, entry, size, blake3 };
+                let counts = self.advance(0, 0).and_then(|()| self.counts_present(&present));
+                step(counts.and_then(|counts| if counts { visit(present) } else { Ok(()) }))
             })
         })
     }
@@ -238,7 +245,11 @@ impl<'a> Job<'a> {
             let Some(last) = page.last() else { return Ok(()) };
             from = last.index + 1;
             self.advance(0, 0)?;
-            page.into_iter().filter(|row| !self.is_key_file(&row.path)).try_for_each(&mut *visit)?;
+            for row in page {
+                if !self.is_key_file(&row.path) && self.counts_replaced(&row)? {
+                    visit(row)?;
+                }
+            }
         }
     }
 }

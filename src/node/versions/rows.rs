@@ -33,6 +33,8 @@ pub(super) const UNDONE: u8 = b'r';
 pub(super) const UNASKED: u8 = b'a';
 /// The row of a bucket that was counted again with a correct index of the past.
 pub(super) const RECOUNTED: u8 = b'p';
+/// The row with the index of the last change of the exclusions that the tally has followed.
+pub(super) const EXCLUSIONS: u8 = b'E';
 /// Begins the row of a bucket whose packs may still have bytes that were erased. The bucket's id follows.
 const ERASURE: &[u8] = b"erasure";
 

@@ -13,7 +13,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::{BTreeMap, HashSet};
 use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
-use wizefs_ledger::{FileOp, History, Logged, Order, Past, Replaced, Transaction, TreePath, TxId};
+use wizefs_ledger::{Cause, FileOp, History, Logged, Order, Past, Replaced, Transaction, TreePath, TxId};
 
 /// The number of paths that a tally remembers of the missed contents.
 const MOST_NAMED: usize = 3;
@@ -125,7 +125,7 @@ impl Unkept {
     }
 }
 
-const CLASSES: [Class; 3] = [Class::Save, Class::Change, Class::Earlier];
+pub(super) const CLASSES: [Class; 3] = [Class::Save, Class::Change, Class::Earlier];
 
 /// Changes of the tally and its rows, which are written together.
 pub(super) struct Update<'a> {
@@ -177,9 +177,12 @@ impl<'a> Update<'a> {
         Ok(is_found)
     }
 
-    /// Add a row, or replace the one of the same put.
+    /// Add a row, or replace the one of the same put. An excluded content gets none.
     pub(super) fn set(&mut self, row: Unkept) -> Result<()> {
         self.remove(row.key())?;
+        if self.job.is_excluded(&row)? {
+            return Ok(());
+        }
         self.tally.unkept += 1;
         self.tally.unkept_bytes = self.tally.unkept_bytes.saturating_add(row.size);
         self.rows.insert(self.key(row.class, row.key()), Some(row));
@@ -347,8 +350,8 @@ impl Job<'_> {
             return Ok(());
         }
         self.drain()?;
-        let visited = self.ledger.entries(&self.bucket.id, &mut |_, entry| {
-            if let Some((_, blake3)) = entry.hashed() {
+        let visited = self.ledger.entries(&self.bucket.id, &mut |path, entry| {
+            if let Some((_, blake3)) = entry.hashed().filter(|_| !self.exclusions.covers(path.as_bytes(), false)) {
                 contents.remove(&blake3);
             }
             ControlFlow::Continue(())
@@ -389,6 +392,11 @@ impl Job<'_> {
             // Its content may have arrived after the erasure.
             self.note_erasure()?;
         }
+        // A recovery records a move from an excluded path without its puts.
+        let is_recovered_move =
+            transaction.file().is_some_and(|file| file.cause == Cause::Recovered && !file.op.moves().is_empty());
+        update.tally.needs_survey |= is_recovered_move && self.exclusions.last_change().is_some();
+
         let is_save = transaction.file().is_some_and(|file| file.prior.is_some());
         match content_put(transaction) {
             Some((content, path)) if !self.is_kept(content.0, &content.1)? => update.add(index, content, path, is_save),

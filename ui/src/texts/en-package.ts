@@ -73,6 +73,8 @@ export const en = {
     part: 'This is a part of the folder, and only the exporter says that it is complete',
     'around-part':
       'Other changes and notes about the paths of this part, or the folders above it, which the package does not show',
+    exclusions: 'Patterns of paths that are or were excluded, so that their contents are neither kept nor checked',
+    excluded: 'Files left out because they are excluded',
     trashed: 'Files left out because they are in the trash',
     damaged: 'Files left out because they are damaged',
     'not-kept': 'Files left out because their content is not available',

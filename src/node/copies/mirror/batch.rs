@@ -106,13 +106,23 @@ impl Mirror<'_> {
             && self.copy.list(&item.at).is_err_and(|error| error.errno() == rustix::io::Errno::ACCESS)
     }
 
-    /// The paths and the folders that they are in, each before what is in it.
+    /// The paths and the folders that they are in, each before what is in it. Excluded ones stay as they are.
     fn items(&self, paths: &[(TreePath, ToDo)]) -> Result<Vec<Item>> {
         let folders = paths.iter().filter_map(|(path, _)| Some((path.split()?.0, None)));
         let all: BTreeMap<_, _> = folders.chain(paths.iter().map(|(path, what)| (path.clone(), Some(*what)))).collect();
         let mut items = Vec::with_capacity(all.len());
         for (path, what) in all {
             let (entry, old) = (self.entry(&path)?, self.found(&path).ok().flatten());
+            let is_excluded = match &entry {
+                Some(entry) => self.exclusions.covers_entry(self.copies.node, path.as_bytes(), entry)?,
+                None => self
+                    .exclusions
+                    .covers(path.as_bytes(), old.as_ref().is_some_and(|it| it.kind == FoundKind::Directory)),
+            };
+            if is_excluded {
+                continue;
+            }
+
             let is_trusted = !self.has_strangers || entry.as_ref().is_some_and(|it| self.copies.has_stated_leaf(it));
             let taken = |mode| if is_trusted { mode } else { without_set_id(mode) };
             // A folder keeps the bits that it has, because its entry does not say who has stated them.

@@ -4,6 +4,7 @@ use super::{Deleted, Fate};
 use crate::error::Result;
 use crate::name::bucket_path;
 use crate::node::copies::Copies;
+use crate::node::exclusions::Exclusions;
 use crate::node::past::{PastTree, join};
 use crate::node::{Node, errors};
 use rustix::io::Errno;
@@ -16,6 +17,7 @@ struct Scan<'a> {
     node: &'a Node,
     tree: &'a PastTree,
     disk: &'a AnyBucket,
+    exclusions: Exclusions,
     /// Each with the position in the log at which it went, as far as that is known.
     missing: Vec<(TreePath, Entry, Option<u64>)>,
 }
@@ -25,6 +27,9 @@ impl Scan<'_> {
     fn add(&mut self, top: (TreePath, Entry, bool)) -> Result<()> {
         let mut left = vec![(top, None)];
         while let Some(((path, entry, is_there), went)) = left.pop() {
+            if self.exclusions.covers(path.as_bytes(), entry.is_directory()) {
+                continue;
+            }
             let Some(id) = entry.directory_id() else {
                 self.missing.extend((!is_there).then_some((path, entry, went)));
                 continue;
@@ -70,7 +75,7 @@ impl PastTree {
         let Some(entry) = self.entry(node, top)?.filter(|_| is_home) else { return Ok(Vec::new()) };
 
         let found = disk.inspect(&bucket_path(top.as_bytes())?).map_err(errors::fs)?;
-        let mut scan = Scan { node, tree: self, disk, missing: Vec::new() };
+        let mut scan = Scan { node, tree: self, disk, exclusions: self.exclusions(node)?, missing: Vec::new() };
         scan.add((top.clone(), entry, found.is_some()))?;
         if scan.missing.is_empty() {
             return Ok(Vec::new());

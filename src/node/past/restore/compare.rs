@@ -13,7 +13,7 @@ use crate::node::past::{PastFound, PastTree, is_foreign};
 use crate::node::snapshots::{Rights, RightsAt};
 use crate::parallel::in_parallel;
 use rustix::io::Errno;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use wizefs_fs::manifest::Special;
@@ -77,9 +77,10 @@ impl Difference {
 }
 
 impl Job<'_> {
-    /// The differences at and below `top`, each folder before what is in it.
-    pub(super) fn compare(&self, top: Place, meter: &Meter) -> Result<Vec<Difference>> {
+    /// The differences at and below `top`, each folder before what is in it. Also returns the number of excluded paths.
+    pub(super) fn compare(&self, top: Place, meter: &Meter) -> Result<(Vec<Difference>, u64)> {
         let (mut left, mut differences) = (vec![top], Vec::new());
+        let mut excluded: Vec<Place> = Vec::new();
         while !left.is_empty() {
             let mut batch = Vec::new();
             while batch.len() < BATCH
@@ -87,7 +88,9 @@ impl Job<'_> {
             {
                 let listed = self.list(&place);
                 if let Ok(listed) = &listed {
-                    left.extend(self.places_in(&place, listed)?.into_iter().rev());
+                    let mut places = self.places_in(&place, listed)?;
+                    excluded.extend(places.extract_if(.., |place| self.is_excluded(place)));
+                    left.extend(places.into_iter().rev());
                 }
                 batch.push((place, listed.err()));
             }
@@ -96,7 +99,23 @@ impl Job<'_> {
                 differences.extend(difference?);
             }
         }
-        Ok(differences)
+
+        // A newer folder stays if it has an excluded entry.
+        let folder_of = |path: &BucketPath| path.split_last().map(|(folder, _)| folder);
+        let present = excluded.iter().filter(|place| place.found.is_some());
+        let staying: BTreeSet<BucketPath> =
+            present.flat_map(|place| std::iter::successors(folder_of(&place.path), folder_of)).collect();
+        differences.retain(|it: &Difference| it.wanted.is_some() || !staying.contains(&it.path));
+        Ok((differences, excluded.len() as u64))
+    }
+
+    fn is_excluded(&self, place: &Place) -> bool {
+        let wanted = place.wanted.as_ref().map(|wanted| &wanted.entry);
+        let is_folder = match &place.found {
+            Some(found) => found.kind == FoundKind::Directory,
+            None => wanted.or(place.recorded.as_ref()).is_some_and(Entry::is_directory),
+        };
+        self.exclusions.covered_then_or_now(self.then.end, place.path.as_bytes(), is_folder)
     }
 
     fn list(&self, place: &Place) -> Result<Vec<Found>> {

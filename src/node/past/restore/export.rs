@@ -7,6 +7,7 @@ use crate::api::lines::Lines;
 use crate::api::{self, TreeEntry, TreeLine};
 use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
+use crate::node::exclusions::Exclusions;
 use crate::node::past::content::KEPT_WITH_DAMAGE;
 use crate::node::past::{PastFound, PastTree, join, record};
 use crate::node::snapshots::{self, Rights, RightsAt, Snapshots};
@@ -28,6 +29,7 @@ pub(crate) struct Export<'a> {
     rights: RightsAt,
     now: PastTree,
     rights_now: RightsAt,
+    exclusions: Exclusions,
     /// Whether the client knows hard links, pipes and devices.
     has_links: bool,
 }
@@ -69,7 +71,8 @@ impl<'a> Export<'a> {
         let now = PastTree { end: then.past.end(), ..then.clone() };
         let rights_now = RightsAt::new(node, &now.past, now.end)?;
         let present = if is_newest && !top.entry.is_directory() { present_metadata(node, &then, &top)? } else { None };
-        let export = Export { request, then, top, present, rights, now, rights_now, has_links };
+        let exclusions = request.exclusions(&then)?;
+        let export = Export { request, then, top, present, rights, now, rights_now, exclusions, has_links };
         let bytes = export.check(lines)?;
         send(
             lines,
@@ -84,7 +87,7 @@ impl<'a> Export<'a> {
         request.describe_top(&export.then, None, &mut result)?;
 
         let mut first_names: HashMap<_, api::WirePath> = HashMap::new();
-        export.walk(&mut |path, found| {
+        let excluded = export.walk(&mut |path, found| {
             if is_long_name_folder(&export.then, &bucket_path(found.stored_path.as_bytes())?) {
                 return export.send_specials(found, lines);
             }
@@ -119,6 +122,7 @@ impl<'a> Export<'a> {
             Ok(())
         })?;
         result.decrypted = is_encrypted;
+        result.excluded = excluded;
         send(lines, &TreeLine::Done(Box::new(result)))
     }
 
@@ -157,24 +161,28 @@ impl<'a> Export<'a> {
         Ok(access::differs(&present, copy))
     }
 
-    /// Call `visit` with each entry and the path that a user knows. A folder comes before what is in it.
-    fn walk(&self, visit: &mut dyn FnMut(&BucketPath, &PastFound) -> Result<()>) -> Result<()> {
+    /// Call `visit` with each entry and the path that a user knows. A folder comes before what is in it. Returns the number of
+    /// excluded entries.
+    fn walk(&self, visit: &mut dyn FnMut(&BucketPath, &PastFound) -> Result<()>) -> Result<u64> {
         let (node, then) = (self.request.node, &self.then);
         visit(self.request.path, &self.top)?;
         if !self.top.entry.is_directory() {
-            return Ok(());
+            return Ok(0);
         }
         let mut visited = Ok(());
+        let mut excluded = 0;
         let walked = then.past.walk(&node.ledger, then.end, &self.top.stored_path, &mut |path, entry| {
             visited = bucket_path(path.as_bytes()).and_then(|stored| {
-                if is_key_file(then, &stored) {
+                let is_excluded = self.exclusions.covered_then_or_now(then.end, path.as_bytes(), entry.is_directory());
+                excluded += u64::from(is_excluded);
+                if is_excluded || is_key_file(then, &stored) {
                     return Ok(());
                 }
                 visit(&then.asked_path(path), &then.found(node, path.clone(), entry.clone())?)
             });
             if visited.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
-        walked.map_err(errors::ledger).and(visited)
+        walked.map_err(errors::ledger).and(visited).map(|()| excluded)
     }
 
     /// Refuse the tree if a content is not kept. Returns the number of its bytes.

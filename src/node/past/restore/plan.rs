@@ -51,6 +51,7 @@ pub(super) struct Plan {
     pub(super) newer: u64,
     /// The number of pipes, sockets and devices that stay.
     pub(super) special: u64,
+    pub(super) excluded: u64,
 }
 
 impl Plan {

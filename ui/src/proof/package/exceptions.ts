@@ -13,7 +13,7 @@ export type Exception = { code: Code; count: number; items: string[] };
 /** The texts have the order of the list. */
 const CODES = Object.keys(en.exceptions) as Code[];
 /** The reasons that an exporter may give for a missing content. */
-const REASONS: Code[] = ['trashed', 'damaged', 'not-kept'];
+const REASONS: Code[] = ['excluded', 'trashed', 'damaged', 'not-kept'];
 const DAY = 86_400;
 
 export class Exceptions {
