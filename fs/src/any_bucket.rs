@@ -339,6 +339,11 @@ impl AnyBucket {
         }
     }
 
+    /// The number of the last change that was reported, even if the sink lacks it. A read-only archive has none.
+    pub fn last_change(&self) -> Option<u64> {
+        Some(self.inner()?.recorder().stream.last())
+    }
+
     /// From now on, neither import nor keep these paths.
     pub fn exclude(&self, exclusion: Option<Arc<crate::Exclusion>>) {
         if let Some(bucket) = self.inner() {

@@ -233,7 +233,7 @@ fn report(out: &Terminal, request: &Request<'_>, result: &Restored) -> Result<()
     } else {
         print_result(out, request, result)?;
     }
-    expect_none_skipped(result)
+    expect_none_skipped(out, result)
 }
 
 fn changes(result: &Restored) -> u64 {
@@ -374,7 +374,8 @@ fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Res
         None if changes(result) == 0 => format!("{what} is as it was {moment}: nothing had to be changed"),
         None => format!("{what} is as it was {moment}: {done}"),
     };
-    if result.skipped.is_empty() && result.journals.is_empty() {
+    let is_partly_undone = request.args.undo.is_some() && !result.of_others.is_empty();
+    if result.skipped.is_empty() && result.journals.is_empty() && !is_partly_undone {
         out.done(&text);
     } else {
         out.warn(&text);
@@ -385,11 +386,13 @@ fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Res
     Ok(())
 }
 
-fn expect_none_skipped(result: &Restored) -> Result<()> {
+fn expect_none_skipped(out: &Terminal, result: &Restored) -> Result<()> {
     let kinds = result.skipped.iter().map(|skipped| Kind::named(&skipped.kind));
     let Some(kind) = kinds.min_by_key(|kind| Skipped::rank(*kind)) else { return Ok(()) };
     let named = |it: &Skipped| format!("{}/{}: {}", result.bucket, it.path.text(), it.problem);
     let problems: Vec<_> = result.skipped.iter().map(named).collect();
+    // The error names the first ones.
+    problems.iter().skip(crate::error::MOST_NAMED).filter(|_| !out.json).for_each(|problem| out.alert(problem));
     let message = format!("{} skipped: {}", count(problems.len() as u64, "path"), listed(&problems));
     Err(Error { kind, message, hint: result.undo_hint() })
 }

@@ -14,7 +14,7 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Component, Path};
 
 /// Their paths below the root. `*` is any name.
-const PATTERNS: [&str; 12] = [
+const PATTERNS: [&str; 13] = [
     "wallets/*",
     "tls/*",
     "witnessed/*",
@@ -23,6 +23,7 @@ const PATTERNS: [&str; 12] = [
     "buckets/*/wizefs.conf",
     "buckets/*/wizefs.key",
     "buckets/*/mount.json",
+    "buckets/*/history.json",
     "buckets/*/label",
     "buckets/*/mass-changes",
     "buckets/*/backing.json",

@@ -19,6 +19,7 @@ const PROGRAMS: &str = r#"
     rsync() { local d=$(dirname $1); echo $2 > $d/.file.AbCdEf; mv $d/.file.AbCdEf $1; wizefs sync; }
     trash() { mkdir -p m/.Trash-1000/{files,info}; echo "Path=$1" > m/.Trash-1000/info/$(basename $1).trashinfo; mv $1 m/.Trash-1000/files/; wizefs sync; }
     has() { [ "$(cat $1)" = "$2" ]; }
+    next_seconds() { local since=$(date +%s); is_later() { [ $(date +%s) -gt $((since + 1)) ]; }; eventually is_later; }
 "#;
 
 fn run(kind: (&str, &str), script: &str) {

@@ -483,11 +483,17 @@ fn an_entry_that_exfat_cannot_hold_ends_nothing_and_replaces_nothing_as_root() {
         r#"truncate -s 16M image; mkfs.exfat image; loop=$(losetup --find --show image); mkdir usb
         mount.exfat-fuse $loop usb; losetup -d $loop; trap 'umount -l usb' EXIT
         mkdir m/a:b m/z; ln -s z m/link; noise 20M > m/large; for name in a:b/c IMG.JPG IMG.jpg z/last; do echo $name > m/$name; done
+        touch -d 2020-03-04 m/z/last
 
         for force in '' --force; do
             ends 11 restore docs --at now --to usb/docs $force; says '2 files restored'; says '4 paths skipped'
             for name in IMG.jpg a:b large link; do says docs/$name:; done
             has usb/docs/IMG.JPG IMG.JPG; has usb/docs/z/last z/last; [ "$(ls -A usb/docs | wc -l)" = 2 ]
-        done"#,
+        done
+        has_its_date() { [ $(date -r usb/docs/z/last +%Y) = 2020 ]; }; eventually has_its_date
+
+        mkdir m/calls; for number in $(seq 12); do echo > m/calls/$number:30; done; chmod 2700 m/calls
+        ends 11 restore docs/calls --at now --to usb/calls; says 'more permissions'
+        for number in $(seq 12); do says docs/calls/$number:30:; done"#,
     );
 }

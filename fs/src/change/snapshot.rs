@@ -13,12 +13,14 @@ pub struct Snapshot {
     pub time_us: u64,
     /// The number of the last change before it.
     pub change: u64,
-    /// From this change on, the tree after each change has existed, except in `gaps`.
+    /// From this change on, the tree after each change has existed, except in `gaps` and `long_gaps`.
     pub since: u64,
     /// The changes after which a written file was not in the log yet.
     pub gaps: Vec<Range<u64>>,
     /// For each gap, the time of its last write. From then on, the files were as after the change at its end.
     pub quiet_us: Vec<u64>,
+    /// Further gaps, each with that time. Each is only about the file of the change at its end.
+    pub long_gaps: Vec<(Range<u64>, u64)>,
     /// How many of the last changes are puts of files that were being written.
     pub partial: u64,
     /// The puts that have only a size, because their files could not be captured.

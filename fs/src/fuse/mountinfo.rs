@@ -109,8 +109,14 @@ mod tests {
     fn a_covered_mount_holds_no_path() {
         let mounts =
             [(5, 1, "/"), (6, 5, "/srv/docs"), (7, 5, "/srv"), (9, 8, "/data"), (8, 5, "/data"), (2, 8, "/data/a")];
-        let table =
-            mounts.map(|(id, parent, at)| MountEntry { mountpoint: at.into(), bucket: None, id, parent, device: 0 });
+        let table = mounts.map(|(id, parent, at)| MountEntry {
+            mountpoint: at.into(),
+            bucket: None,
+            is_fuse: false,
+            id,
+            parent,
+            device: 0,
+        });
 
         for (path, id) in [("/srv/docs", 7), ("/data", 9), ("/data/a/b", 9), ("/database", 5)] {
             assert_eq!(mount_holding(&table, Path::new(path)).unwrap().id, id, "{path}");
@@ -129,7 +135,14 @@ mod tests {
         let disk = parse(b"36 35 98:0 / /mnt\\040two rw,noatime master:1 - ext3 /dev/root rw").unwrap();
         assert_eq!(
             disk,
-            MountEntry { mountpoint: "/mnt two".into(), bucket: None, id: 36, parent: 35, device: makedev(98, 0) }
+            MountEntry {
+                mountpoint: "/mnt two".into(),
+                bucket: None,
+                is_fuse: false,
+                id: 36,
+                parent: 35,
+                device: makedev(98, 0)
+            }
         );
         let ours = parse(b"40 35 0:50 / /home/me/docs rw - fuse.wizefs wizefs:docs rw,user_id=0").unwrap();
         assert_eq!((ours.mountpoint.to_str(), ours.bucket.as_deref()), (Some("/home/me/docs"), Some("docs")));

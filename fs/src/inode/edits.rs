@@ -37,6 +37,8 @@ pub(crate) struct Edits {
 pub(crate) struct EditState {
     /// The present content has no place in the log yet.
     pub(crate) is_unlogged: bool,
+    /// When it may have last changed, in microseconds since 1970.
+    pub(crate) written_us: u64,
     /// The last put was taken while a program was in the middle of writing.
     pub(crate) is_partial: bool,
     /// A handle or a mapping may write without a request.

@@ -5,7 +5,7 @@ use crate::error::FsResult;
 use crate::owner_access::outside_grants;
 use crate::procfs::through_procfs;
 use crate::stat::{Id, Kind, Stat};
-use rustix::fs::{AtFlags, CWD, Gid, Mode, Timespec, Timestamps, UTIME_OMIT, Uid, XattrFlags};
+use rustix::fs::{AtFlags, CWD, Gid, Mode, Timespec, Timestamps, Uid, XattrFlags};
 use rustix::io::Errno;
 use std::ffi::OsStr;
 use std::os::fd::{AsFd, BorrowedFd};
@@ -117,7 +117,7 @@ impl Metadata {
         }
 
         if found.mtime_ns != self.mtime_ns {
-            applied.lacks_time = !self.give_time(fd)?;
+            applied.lacks_time = !self.give_time(fd, stat.atime_ns)?;
         }
         Ok(applied)
     }
@@ -149,15 +149,11 @@ impl Metadata {
         Ok(lacking)
     }
 
-    fn give_time(&self, fd: BorrowedFd<'_>) -> FsResult<bool> {
+    /// Some FUSE file systems ignore a call that sets only one of the two times.
+    fn give_time(&self, fd: BorrowedFd<'_>, atime_ns: i64) -> FsResult<bool> {
         const SECOND_NS: i64 = 1_000_000_000;
-        let times = Timestamps {
-            last_access: Timespec { tv_sec: 0, tv_nsec: UTIME_OMIT },
-            last_modification: Timespec {
-                tv_sec: self.mtime_ns.div_euclid(SECOND_NS),
-                tv_nsec: self.mtime_ns.rem_euclid(SECOND_NS),
-            },
-        };
+        let time = |ns: i64| Timespec { tv_sec: ns.div_euclid(SECOND_NS), tv_nsec: ns.rem_euclid(SECOND_NS) };
+        let times = Timestamps { last_access: time(atime_ns), last_modification: time(self.mtime_ns) };
         // For a symbolic link, this path leads to the link itself.
         if_possible(through_procfs(fd, |path| rustix::fs::utimensat(CWD, path, &times, AtFlags::empty())))
     }

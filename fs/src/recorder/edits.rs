@@ -231,7 +231,7 @@ impl Recorder {
     }
 
     pub(crate) fn mark_unlogged(&self, inode: &Arc<Inode>, state: &mut EditState) {
-        self.snapshots.unlogged.note_write();
+        state.written_us = crate::stream::now_us();
         if !std::mem::replace(&mut state.is_unlogged, true) {
             self.snapshots.unlogged.add(inode, &self.stream);
         }
@@ -266,9 +266,9 @@ impl Recorder {
         state.is_partial = false;
         if std::mem::take(&mut state.is_unlogged) {
             if state.has_unseen_writer {
-                self.snapshots.unlogged.note_write();
+                state.written_us = crate::stream::now_us();
             }
-            self.snapshots.unlogged.remove(inode.id, number);
+            self.snapshots.unlogged.remove(inode.id, number, state.written_us);
         }
         self.note(Vec::new(), std::mem::take(&mut state.intents));
     }

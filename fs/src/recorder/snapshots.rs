@@ -261,7 +261,7 @@ impl Recorder {
             let mut state = inode.edits().state.lock();
             if state.is_unlogged && writing.writers > 0 {
                 // Its program is in the middle of a save, so no earlier moment of this gap was quiet.
-                self.snapshots.unlogged.note_write();
+                state.written_us = now_us();
                 self.freeze(names, inode, (&mut writing, &mut state), occasion)?;
             }
         }
@@ -272,8 +272,9 @@ impl Recorder {
             time_us: now_us(),
             change,
             since: change,
-            quiet_us: gaps.iter().map(|gap| gap.quiet_us).collect(),
-            gaps: gaps.into_iter().map(|gap| gap.changes).collect(),
+            quiet_us: gaps.joined.iter().map(|gap| gap.quiet_us).collect(),
+            gaps: gaps.joined.into_iter().map(|gap| gap.changes).collect(),
+            long_gaps: gaps.long.into_iter().map(|gap| (gap.changes, gap.quiet_us)).collect(),
             partial: change - last_finished,
             uncaptured: Vec::new(),
             is_requested: occasion == Occasion::Request,

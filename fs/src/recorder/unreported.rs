@@ -131,8 +131,9 @@ impl Recorder {
         if let Some(dirty) = writing.dirty.take() {
             self.note_orphan(inode, &dirty, &inode.edits().state.lock());
             self.note(Vec::new(), dirty.intents);
-            // The removal is reported next.
-            self.mark_logged(inode, &mut inode.edits().state.lock(), self.stream.last() + 1);
+            // The removal of a recorded file is reported next.
+            let is_recorded = self.inode_row(inode.id).is_ok_and(|row| row.is_some());
+            self.mark_logged(inode, &mut inode.edits().state.lock(), self.stream.last() + u64::from(is_recorded));
             self.mark_clean(inode);
         }
         if let Some(flag) = &writing.hashing {

@@ -196,9 +196,14 @@ impl<'a> Destination<'a> {
     fn skip(&mut self, path: BucketPath, kind: TreeKind, error: &io::Error) {
         self.abandon();
         let mut why = self.failed(&path, error);
-        if why.kind == Kind::FileExists {
-            why.message += ", perhaps under a name that differs only in case";
-        }
+        why.message += match error.kind() {
+            io::ErrorKind::AlreadyExists => ", perhaps under a name that differs only in case",
+            io::ErrorKind::NotFound | io::ErrorKind::InvalidInput => {
+                ", perhaps because the disk does not allow this name"
+            }
+            _ => "",
+        };
+        self.inexact.pop_if(|note| note.path.bytes() == path.as_bytes());
         self.skipped.push((path.clone(), why));
         self.count_unwritten(path, kind);
     }
@@ -352,11 +357,15 @@ impl<'a> Destination<'a> {
     }
 
     fn give(&mut self, path: &BucketPath, metadata: &Metadata, fd: impl AsFd) -> io::Result<()> {
-        let applied = metadata.give_to(&fd).map_err(|error| error.errno())?;
+        let applied = metadata.give_to(&fd);
+        // Only the result shows what a disk without permissions has done.
         let there = rustix::fs::fstat(&fd)?.st_mode;
-        let is_link = FileType::from_raw_mode(there) == FileType::Symlink;
-        self.is_exposed |= !is_link && metadata.mode & 0o077 == 0 && there & 0o007 != 0;
-        self.note(path, Inexact::problem_of(applied));
+        if FileType::from_raw_mode(there) != FileType::Symlink && there & 0o077 & !metadata.mode != 0 {
+            self.is_exposed |= metadata.mode & 0o077 == 0;
+            self.note(path, Some("more permissions, because the disk does not store them"));
+        } else {
+            self.note(path, Inexact::problem_of(applied.map_err(|error| error.errno())?));
+        }
         Ok(())
     }
 

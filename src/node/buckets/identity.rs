@@ -120,11 +120,48 @@ impl<'a> Backing<'a> {
     /// Check the backing before it is opened, and remember it.
     pub(super) fn before_opening(&self) -> Result<()> {
         self.require()?;
+        if let Err(error) = self.prepare_replacement() {
+            // The disk may be read-only.
+            tracing::warn!(bucket = %self.conf.origin, %error, "its top folder may have other permissions than before");
+        }
         if let Err(error) = self.remember() {
             // A full disk must not keep the bucket closed. The next opening retries.
             tracing::warn!(bucket = %self.conf.origin, %error, "the identity of its backing is not saved");
         }
         Ok(())
+    }
+
+    /// Give a folder that replaces the backing the owner, mode and ACLs of the old one, before a snapshot has the new ones. If those
+    /// are unknown, an empty one is closed, because they may have been all that kept other users out.
+    fn prepare_replacement(&self) -> Result<()> {
+        let Backing { node, conf } = *self;
+        if conf.kind()? != BucketKind::Loopback || conf.importing || Copies::of(node).follows(conf)? {
+            return Ok(());
+        }
+        let (id, folder) = (bucket_id(conf)?, &conf.originpath);
+        let created = Identity::of(folder)?.created;
+        let is_empty = matches!(self.sample()?, (0, 1..));
+        if !is_empty && self.known().is_none_or(|known| known.created == created) {
+            return Ok(());
+        }
+
+        let failed = |e: std::io::Error| {
+            Error::io(Kind::Failed, format!("cannot set the permissions of {}", folder.display()), &e)
+        };
+        let top = File::open(folder).map_err(failed)?;
+        let past = node.ledger.past(&id, &mut |_| ControlFlow::Continue(())).map_err(errors::ledger)?;
+        let rights = past.map(|past| {
+            RightsAt::new(node, &past, past.end())?.of(node, &TreePath::root(), &top_folder(&id, None), None)
+        });
+        match rights.transpose()?.filter(|rights| rights.is_listed) {
+            // An ordinary user cannot set the owner or the group. The entry then gets fewer permissions.
+            Some(rights) => rights.metadata.give_to(&top).map(drop).map_err(errors::fs),
+            None if is_empty && conf.adopted => {
+                let mode = top.metadata().map_err(failed)?.mode();
+                top.set_permissions(Permissions::from_mode(mode & 0o7770)).map_err(failed)
+            }
+            None => Ok(()),
+        }
     }
 
     /// Whether the bucket is open, and its path now leads to another folder.
@@ -277,31 +314,8 @@ impl Node {
             return Ok(());
         }
         self.close_bucket(name)?;
-        self.give_top_its_rights(&conf)?;
+        backing.prepare_replacement()?;
         backing.remember()
-    }
-
-    /// Give an empty replacement the owner, mode and ACLs of the old top folder, before a snapshot has the new ones. If those are
-    /// unknown, it is closed, because they may have been all that kept other users out.
-    fn give_top_its_rights(&self, conf: &BucketConf) -> Result<()> {
-        let (id, folder) = (bucket_id(conf)?, &conf.originpath);
-        let failed = |e: std::io::Error| {
-            Error::io(Kind::Failed, format!("cannot set the permissions of {}", folder.display()), &e)
-        };
-        let top = File::open(folder).map_err(failed)?;
-
-        let past = self.ledger.past(&id, &mut |_| ControlFlow::Continue(())).map_err(errors::ledger)?;
-        let rights = past.map(|past| {
-            RightsAt::new(self, &past, past.end())?.of(self, &TreePath::root(), &top_folder(&id, None), None)
-        });
-        match rights.transpose()?.filter(|rights| rights.is_listed) {
-            // An ordinary user cannot set the owner or the group. The entry then gets fewer permissions.
-            Some(rights) => rights.metadata.give_to(&top).map(drop).map_err(errors::fs),
-            None => {
-                let mode = top.metadata().map_err(failed)?.mode();
-                top.set_permissions(Permissions::from_mode(mode & 0o7770)).map_err(failed)
-            }
-        }
     }
 
     /// Accept what is now at the path of a backing.
@@ -317,9 +331,7 @@ impl Node {
         }
 
         Guard::release_at(self, folder);
-        if folder.is_dir() && matches!(backing.sample()?, (0, 1..)) {
-            self.give_top_its_rights(&conf)?;
-        }
+        backing.prepare_replacement()?;
         backing.remember()?;
         // The caller mounts it next, perhaps with other options.
         self.attempts.end(name);

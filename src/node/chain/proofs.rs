@@ -162,8 +162,15 @@ impl ProofRequest {
         self.check(name, path, bucket.keys.is_some())?;
         // Under stake, no other member can prevent the proof of a final change, so other changes may stay pending.
         let may_leave_pending = node.ledger.is_staked() && !self.state;
-        let open_writers =
-            if may_leave_pending { node.sync_unsealed(name)? } else { node.sync(Some(name), false)?.open_writers };
+        bucket.fs()?.record_file(path).map_err(errors::fs)?;
+        // Only a snapshot gives a hash to a file that is still being written.
+        let needs_snapshot = bucket.fs()?.is_pending(path) || node.is_comparing(name);
+        let open_writers = match (needs_snapshot, may_leave_pending) {
+            (true, true) => node.sync_unsealed(name)?,
+            (true, false) => node.sync(Some(name), false)?.open_writers,
+            (false, true) => Vec::new(),
+            (false, false) => node.sync_path(name, path).map(|()| Vec::new())?,
+        };
         if open_writers.contains(&format!("{name}/{path}")) {
             return Err(unhashed(name, path));
         }

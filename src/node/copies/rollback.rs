@@ -367,8 +367,8 @@ impl Rollback<'_> {
         let node = self.copies.node;
         let change = self.copies.last_number(&self.bucket.id)?;
         let origin = Some(self.snapshots.origin_of(snapshot));
-        let (gaps, quiet) = Default::default();
-        let record = Record { change, since: change, gaps, quiet, partial: 0, origin, ..snapshot.record.clone() };
+        let (gaps, quiet, long) = Default::default();
+        let record = Record { change, since: change, gaps, quiet, long, partial: 0, origin, ..snapshot.record.clone() };
 
         record.state(&node.ledger, &self.bucket.id, api::now_us(), &[]).map_err(errors::ledger)?;
         node.seal()

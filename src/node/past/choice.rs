@@ -35,7 +35,7 @@ pub(crate) enum Asked {
 enum Rule {
     /// A busy file has lost its version of that position.
     LostVersion,
-    /// Files were being written.
+    /// Files in the folder were being written.
     OpenFiles,
     /// A database does not fit its journal.
     Databases,
@@ -98,6 +98,9 @@ impl PastTree {
             _ => self,
         };
 
+        let snapshots = Snapshots::of(node, &tree.id);
+        tree.moment.has_existed = snapshots.has_existed_below(&snapshots.position(tree.end)?, &top)?;
+
         for rule in rules(asked, Versions::of(node).mode(&tree.id)) {
             let Some(snapshot) = tree.snapshot_by(node, *rule, &top)? else { continue };
             let located = moment::locate(node, (&tree.name, Scope::Snapshot), &snapshot.to_string(), &mut unwatched)?;
@@ -118,6 +121,7 @@ impl PastTree {
         let snapshots = Snapshots::of(node, &self.id);
         let snapshot = match rule {
             Rule::LostVersion => Versions::of(node).complete_snapshot(&self.past, self.end, top)?,
+            Rule::OpenFiles if self.moment.has_existed => None,
             Rule::OpenFiles => snapshots.stand_in(&snapshots.position(self.end)?)?,
             Rule::Databases => return self.snapshot_for_databases(node, top),
         };

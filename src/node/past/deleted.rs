@@ -13,11 +13,12 @@ use crate::error::Result;
 use crate::node::exclusions::Exclusions;
 use crate::node::versions::Versions;
 use crate::node::{Node, errors};
-use std::collections::{BTreeMap, HashMap};
+use crate::who::Records;
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::ops::ControlFlow;
 use wizefs_fs::{AnyBucket, BucketPath};
 use wizefs_ledger::state::DirectoryId;
-use wizefs_ledger::{Event, FileOp, TreePath, TxId};
+use wizefs_ledger::{Event, FileOp, Logged, TreePath, TxId};
 
 /// What has become of a deleted file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,6 +41,25 @@ pub(crate) struct Deleted {
     pub(crate) fate: Fate,
     /// Whether another file has had its path since.
     pub(crate) is_name_in_use: bool,
+    pub(crate) part_of: Option<Whole>,
+}
+
+/// That without which a file is of no use.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Whole {
+    /// The database that was deleted at this place in the log.
+    Database(u64),
+    /// The folder of a program, from which another program has removed it. Only its group brings it back.
+    Folder,
+    /// Such a folder, whose path another one has now.
+    FormerFolder(TreePath),
+}
+
+impl Deleted {
+    /// Whether it comes back with all deleted files of its folder.
+    pub(crate) fn needs_no_group(&self) -> bool {
+        !self.is_name_in_use && self.part_of != Some(Whole::Folder)
+    }
 }
 
 /// The deleted files at or below one path.
@@ -60,8 +80,9 @@ struct Search<'a> {
     directories: HashMap<DirectoryId, Option<TreePath>>,
     /// For the folders of programs: the place of the first removal that has emptied each, if it is gone.
     emptied_from: HashMap<TreePath, Option<u64>>,
-    /// The deleted journals by their paths, each with that of its database.
-    journals: BTreeMap<TreePath, (TreePath, Deleted)>,
+    /// The deleted journals, each with the path of its database.
+    journals: Vec<(TreePath, Deleted)>,
+    records: Records,
     /// The last file of each free path.
     last: BTreeMap<TreePath, Deleted>,
     /// The documents whose names are in use again.
@@ -108,10 +129,11 @@ impl Search<'_> {
         if path.below(self.top).is_none() || self.exclusions.covered_at(end, then.as_bytes(), false) {
             return Ok(());
         }
-        let known = self.last.get(&path).or(self.journals.get(&path).map(|(_, journal)| journal));
-        let has_successor = known.is_some_and(|known| known.index >= index);
+        let has_successor = self.last.get(&path).is_some_and(|known| known.index >= index);
         let database = self.documents.database_of(&path)?;
-        if database.is_none() && self.documents.is_temporary(&path)? || self.is_discarded_by_program(&path, end)? {
+        let program = self.folder_of_program(&path, end)?;
+        let is_discarded = program.is_some() && !self.is_removed_by_other(end, &then)?;
+        if database.is_none() && self.documents.is_temporary(&path)? || is_discarded {
             self.temporary += u64::from(!has_successor);
             return Ok(());
         }
@@ -119,16 +141,19 @@ impl Search<'_> {
         let Some(entry) = self.tree.past.entry(&self.node.ledger, end, &then).map_err(errors::ledger)? else {
             return Ok(());
         };
-        let is_name_in_use = has_successor || self.tree.entry(self.node, &path)?.is_some();
+        let part_of = program.map(|folder| self.whole_of(folder, (&path, &then), end)).transpose()?;
+        let is_of_former = matches!(part_of, Some(Whole::FormerFolder(_)));
+        let is_name_in_use = has_successor || is_of_former || self.tree.entry(self.node, &path)?.is_some();
         let found = self.tree.found_at(self.node, end, then, entry)?;
-        let deleted = Deleted { path: path.clone(), found, index, fate, is_name_in_use };
-        let earlier = match (database, is_name_in_use) {
-            (Some(database), false) => self.journals.insert(path, (database, deleted)).and(None),
-            (Some(_), true) => None,
-            (None, false) => self.last.insert(path, deleted),
-            (None, true) => Some(deleted),
-        };
-        earlier.map_or(Ok(()), |earlier| self.add_earlier(earlier))
+        let deleted = Deleted { path: path.clone(), found, index, fate, is_name_in_use, part_of };
+
+        match database {
+            Some(database) => self.journals.push((database, deleted)),
+            None if is_of_former => self.earlier.push(deleted),
+            None if is_name_in_use => self.add_earlier(deleted)?,
+            None => self.last.insert(path, deleted).map_or(Ok(()), |earlier| self.add_earlier(earlier))?,
+        }
+        Ok(())
     }
 
     /// A document whose name is in use counts while it can come back, and no present file has its content. A restore ends that.
@@ -152,28 +177,42 @@ impl Search<'_> {
             Ok(ledger.transaction_at(index).map_err(errors::ledger)?.map_or(0, |logged| logged.time_us))
         };
 
-        for (path, (database, journal)) in std::mem::take(&mut self.journals) {
-            let mut is_together = false;
-            if let Some(database) = self.last.get(&database) {
+        let mut databases: HashMap<TreePath, Vec<Deleted>> = HashMap::new();
+        for file in self.last.values().chain(&self.earlier).filter(|_| !self.journals.is_empty()) {
+            databases.entry(file.path.clone()).or_default().push(file.clone());
+        }
+
+        let mut seen: HashSet<(TreePath, Option<u64>)> = HashSet::new();
+        for (path, journal) in std::mem::take(&mut self.journals) {
+            let mut own: Option<&Deleted> = None;
+            for database in databases.get(&path).into_iter().flatten() {
                 let put = self.node.logged(&database.found.entry.content_txid())?.and_then(|put| put.index);
                 let is_soon = age(time_at(database.index)?, time_at(journal.index)?) <= MINUTE;
-                is_together = is_soon && put.is_some_and(|put| put < journal.index);
+                let is_nearer =
+                    |other: &Deleted| database.index.abs_diff(journal.index) < other.index.abs_diff(journal.index);
+                if is_soon && put.is_some_and(|put| put < journal.index) && own.is_none_or(is_nearer) {
+                    own = Some(database);
+                }
             }
 
-            if is_together {
-                self.last.insert(path, journal);
-            } else {
-                self.temporary += 1;
-            }
+            // The newest journal of each database comes first.
+            let is_last = seen.insert((journal.path.clone(), own.map(|database| database.index)));
+            let Some(database) = own.filter(|_| is_last) else {
+                self.temporary += u64::from(is_last && !journal.is_name_in_use);
+                continue;
+            };
+            let is_name_in_use = database.is_name_in_use || journal.is_name_in_use;
+            self.earlier.push(Deleted { is_name_in_use, part_of: Some(Whole::Database(database.index)), ..journal });
         }
         Ok(())
     }
 
-    /// Whether git or the like has removed a file from its own folder. That would break if the file came back.
-    fn is_discarded_by_program(&mut self, path: &TreePath, end: u64) -> Result<bool> {
+    /// The folder of git or the like above a path, unless all of it is gone, and the file went with it. That would break if a single
+    /// file came back.
+    fn folder_of_program(&mut self, path: &TreePath, end: u64) -> Result<Option<TreePath>> {
         let mut folders = std::iter::successors(Some(path.clone()), |path| Some(path.split()?.0)).skip(1);
         let Some(folder) = folders.find(|folder| is_of_program(self.documents.opened(folder).as_bytes())) else {
-            return Ok(false);
+            return Ok(None);
         };
 
         if !self.emptied_from.contains_key(&folder) {
@@ -181,7 +220,37 @@ impl Search<'_> {
             self.emptied_from.insert(folder.clone(), first);
         }
         // A folder that has gone into the trash has no removals.
-        Ok(end < self.tree.end && self.emptied_from[&folder].is_none_or(|first| end < first))
+        let is_single = end < self.tree.end && self.emptied_from[&folder].is_none_or(|first| end < first);
+        Ok(is_single.then_some(folder))
+    }
+
+    /// Whether a known program has removed a file from such a folder, which is neither the folder's own nor the file's author.
+    fn is_removed_by_other(&mut self, index: u64, path: &TreePath) -> Result<bool> {
+        let Search { node, tree, .. } = *self;
+        let mut program_of = |logged: Option<Logged>| -> Result<Option<String>> {
+            let Some(logged) = logged else { return Ok(None) };
+            let record = self.records.of(&node.attribution, &logged).map_err(errors::ledger)?;
+            Ok(record.and_then(|record| record.by.first()?.program.clone()))
+        };
+
+        let remover = program_of(node.ledger.transaction_at(index).map_err(errors::ledger)?)?;
+        let is_own = |name: &str| is_of_program(format!(".{}", name.split('-').next().unwrap_or(name)).as_bytes());
+        let Some(remover) = remover.filter(|name| !is_own(name)) else { return Ok(false) };
+        let Some(entry) = tree.past.entry(&node.ledger, index, path).map_err(errors::ledger)? else { return Ok(false) };
+        Ok(program_of(node.logged(&entry.content_txid())?)? != Some(remover))
+    }
+
+    /// For a file that is at `now` in such a folder, and was at `then` at the position `end`.
+    fn whole_of(&self, folder: TreePath, (now, then): (&TreePath, &TreePath), end: u64) -> Result<Whole> {
+        let rest = now.as_bytes().len() - folder.as_bytes().len();
+        let former = then.as_bytes().len().checked_sub(rest).and_then(|at| TreePath::new(&then.as_bytes()[..at]).ok());
+        let id_at = |end: u64, path: &TreePath| {
+            let entry = self.tree.past.entry(&self.node.ledger, end, path).map_err(errors::ledger)?;
+            Ok::<_, crate::error::Error>(entry.and_then(|entry| entry.directory_id()))
+        };
+
+        let former_id = former.map(|former| id_at(end, &former)).transpose()?.flatten();
+        Ok(if former_id == id_at(self.tree.end, &folder)? { Whole::Folder } else { Whole::FormerFolder(folder) })
     }
 
     fn add_trash(&mut self) -> Result<()> {
@@ -222,7 +291,8 @@ impl PastTree {
             top,
             directories: HashMap::new(),
             emptied_from: HashMap::new(),
-            journals: BTreeMap::new(),
+            journals: Vec::new(),
+            records: Records::default(),
             last: BTreeMap::new(),
             earlier: Vec::new(),
             temporary: 0,
@@ -249,7 +319,7 @@ impl PastTree {
     pub(super) fn lacks_deleted(&self, node: &Node, top: &BucketPath) -> Result<bool> {
         let now = self.latest(node)?;
         let deleted = now.deleted_files(node, None, &now.stored_path(top)?)?.files;
-        for file in deleted.into_iter().filter(|file| !file.is_name_in_use) {
+        for file in deleted.into_iter().filter(Deleted::needs_no_group) {
             if self.entry(node, &self.path_then(file.path))?.is_none() && !now.is_erased(node, &file.found)? {
                 return Ok(true);
             }

@@ -45,6 +45,7 @@ pub(in crate::node) struct PastFs {
     folders: HandleTable<Vec<Listed>>,
     /// The snapshots of the last listing by name, because `ls -l` looks each up three times. The newest may still get a successor.
     dates: Mutex<HashMap<Vec<u8>, Snapshot>>,
+    admitted: history::Admitted,
     has_ended: AtomicBool,
     /// The number of erasures that have begun, and of those that still run.
     erasures: AtomicU64,
@@ -103,6 +104,7 @@ impl PastFs {
             files: HandleTable::default(),
             folders: HandleTable::default(),
             dates: Mutex::default(),
+            admitted: history::Admitted::default(),
             has_ended: AtomicBool::new(false),
             erasures: AtomicU64::new(0),
             running_erasures: AtomicU32::new(0),
@@ -322,6 +324,11 @@ impl ReadFs for PastFs {
         let child = child.ok_or(Errno::NOENT)?;
         let ino = ino_of(view, &folder, &child);
         let stored_path = join(&above.found.stored_path, &child.stored_name).map_err(|_| Errno::NAMETOOLONG)?;
+        if let Ok(known) = self.inode(ino)
+            && known.found.stored_path == stored_path
+        {
+            return self.remember(ino, known);
+        }
         let found = view.tree.found(&node, stored_path, child.entry).map_err(|error| self.failed(error))?;
         let inode = self.new_inode(&node, Arc::clone(view), parent, found).map_err(|error| self.failed(error))?;
         self.remember(ino, Arc::new(inode))
@@ -332,7 +339,14 @@ impl ReadFs for PastFs {
             return Ok(());
         }
         let (node, inode) = (self.node()?, self.inode(ino)?);
-        let is_admitted = history::is_admitted_now(&node, &inode.view.tree, &inode.found, (who, wanted));
+        let ask = || history::is_admitted_now(&node, &inode.view.tree, &inode.found, (who, wanted));
+        // No change is recorded for the permissions of the top folder, and each path begins there.
+        let is_logged_folder = inode.found.entry.is_directory() && ino != Ino::ROOT;
+        let change = node.open_bucket(&self.tree.id).and_then(|bucket| bucket.fs_at_once()?.last_change());
+        let is_admitted = match change.filter(|_| is_logged_folder) {
+            Some(change) => self.admitted.ask((ino, who, wanted), change, ask),
+            None => ask(),
+        };
         if is_admitted.map_err(|error| self.failed(error))? { Ok(()) } else { Err(Errno::ACCESS.into()) }
     }
 

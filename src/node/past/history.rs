@@ -2,7 +2,7 @@
 
 mod access;
 
-pub(super) use access::is_admitted_now;
+pub(super) use access::{Admitted, is_admitted_now};
 
 use super::PastTree;
 use crate::clock::{DAY, HOUR, age};

@@ -410,6 +410,7 @@ impl Job<'_> {
     fn result_before(&self, plan: &Plan, top: &BucketPath) -> api::Restored {
         let of_others = self.footprint.iter().flat_map(|footprint| &footprint.of_others);
         let of_others = of_others.flat_map(|path| BucketPath::new(&path[..])).map(|path| self.opened(&path));
+        let of_others = of_others.collect::<std::collections::BTreeSet<_>>().into_iter();
         api::Restored {
             newer: plan.newer,
             special: plan.special,

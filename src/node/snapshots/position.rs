@@ -5,7 +5,7 @@ use crate::error::Result;
 use crate::node::errors;
 use crate::who::Records;
 use std::ops::ControlFlow;
-use wizefs_ledger::{Cause, FileOp, Order};
+use wizefs_ledger::{Cause, FileOp, Order, TreePath};
 
 /// A snapshot stands in for at most this much later work. A bucket may have had no snapshots for months.
 const MAX_LAG_US: u64 = 3600 * 1_000_000;
@@ -68,9 +68,30 @@ impl Snapshots<'_> {
             return Ok(true);
         }
         if let Some(next) = position.witness() {
-            return Ok(!next.record.gaps.iter().any(|(start, end)| (*start..*end).contains(&position.last_change)));
+            return Ok(next.record.awaited_after(position.last_change).is_empty());
         }
         self.has_only_commands(position.before.as_ref().map_or(0, |snapshot| snapshot.index)..position.end)
+    }
+
+    /// As [`Snapshots::has_existed`], for the files at or below a stored path.
+    pub(crate) fn has_existed_below(&self, position: &Position, top: &TreePath) -> Result<bool> {
+        let has_existed = self.has_existed(position)?;
+        let Some(next) = position.witness().filter(|_| !has_existed && !top.is_root()) else { return Ok(has_existed) };
+
+        let awaited = next.record.awaited_after(position.last_change);
+        let mut is_concerned = false;
+        self.each_change(position.end..next.index, Order::OldestFirst, &mut |change, _, _| {
+            let (path, other) = change.op.paths();
+            let is_below = |path: &TreePath| path.below(top).is_some();
+            // A move may take the awaited file out of the folder.
+            let moves_out = other.is_some_and(|to| (is_below(path) && !is_below(to)) || top.below(path).is_some());
+            let is_awaited = awaited.iter().any(|numbers| numbers.contains(&change.change));
+
+            is_concerned = moves_out || (is_awaited && other.into_iter().chain([path]).any(is_below));
+            let has_more = awaited.iter().any(|numbers| change.change < *numbers.end());
+            Ok(if has_more && !is_concerned { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
+        })?;
+        Ok(!is_concerned)
     }
 
     /// The saves after the position `end`, which the log had at a time. The very time of a transaction means only that position.
@@ -80,12 +101,12 @@ impl Snapshots<'_> {
         }
 
         let mut late: Option<LateSaves> = None;
-        let mut last_number: Option<u64> = None;
+        let mut next: Option<Snapshot> = None;
         self.each_change(end..u64::MAX, Order::OldestFirst, &mut |change, _, index| {
-            if last_number.is_none() {
-                last_number = self.from(index)?.and_then(|next| next.record.last_late_change(change.change, time_us));
+            if next.is_none() {
+                next = self.from(index)?;
             }
-            if last_number.is_none_or(|last| change.change > last) {
+            if !next.as_ref().is_some_and(|next| next.record.is_late(change.change, time_us)) {
                 return Ok(ControlFlow::Break(()));
             }
 

@@ -3,6 +3,7 @@
 use crate::api;
 use crate::node::versions::manifests;
 use serde::{Deserialize, Serialize};
+use std::ops::RangeInclusive;
 use std::sync::atomic::{AtomicU64, Ordering};
 use wizefs_fs::manifest::Part;
 use wizefs_ledger::stake::records::{SNAPSHOT, snapshot_key};
@@ -22,6 +23,8 @@ pub(crate) struct Record {
     pub(in crate::node) gaps: Vec<(u64, u64)>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(in crate::node) quiet: Vec<u64>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(in crate::node) long: Vec<(u64, u64, u64)>,
     pub(in crate::node) partial: u64,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(in crate::node) unsure: Vec<u64>,
@@ -59,11 +62,20 @@ impl Record {
         !self.unsure.is_empty() && !self.requested
     }
 
-    /// If the change with this number was late at a time, because its files were written already: the last such change.
-    pub(super) fn last_late_change(&self, number: u64, time_us: u64) -> Option<u64> {
+    /// Whether the change with this number was late at a time, because its file was written already.
+    pub(super) fn is_late(&self, number: u64, time_us: u64) -> bool {
+        if let Some((.., quiet_us)) = self.long.iter().find(|(_, end, _)| *end == number) {
+            return *quiet_us <= time_us;
+        }
         let mut gaps = self.gaps.iter().zip(&self.quiet);
-        let ((_, end), quiet_us) = gaps.find(|((start, end), _)| (*start..=*end).contains(&number))?;
-        (*quiet_us <= time_us).then_some(*end)
+        gaps.any(|((start, end), quiet_us)| (*start..=*end).contains(&number) && *quiet_us <= time_us)
+    }
+
+    /// The later changes that may be about a file which the log lacked after the change with this number.
+    pub(super) fn awaited_after(&self, number: u64) -> Vec<RangeInclusive<u64>> {
+        let joined = self.gaps.iter().filter(|(start, end)| (*start..*end).contains(&number));
+        let long = self.long.iter().filter(|(start, end, _)| (*start..*end).contains(&number));
+        joined.map(|(_, end)| number + 1..=*end).chain(long.map(|(_, end, _)| *end..=*end)).collect()
     }
 
     /// The head of its manifest.
@@ -111,6 +123,7 @@ pub(in crate::node) fn submit(
         since: snapshot.since,
         gaps: snapshot.gaps.iter().map(|gap| (gap.start, gap.end)).collect(),
         quiet: snapshot.quiet_us.clone(),
+        long: snapshot.long_gaps.iter().map(|(gap, quiet_us)| (gap.start, gap.end, *quiet_us)).collect(),
         partial: snapshot.partial,
         unsure: snapshot.uncaptured.iter().copied().take(MAX_PUTS).collect(),
         requested: snapshot.is_requested && !snapshot.uncaptured.is_empty(),
@@ -133,14 +146,18 @@ pub(in crate::node) fn submit(
 mod tests {
     use super::*;
 
+    const RECORD: &[u8] = br#"{"gaps":[[3,5],[7,7]],"quiet":[100,200],"long":[[2,9,50]]}"#;
+
     #[test]
     fn changes_are_late_from_the_last_write_of_their_gap_on() {
-        let record = Record::parse(br#"{"gaps":[[3,5],[7,7]],"quiet":[100,200]}"#).unwrap();
-        let late =
-            [(3, 99), (3, 100), (5, 150), (6, 150), (7, 150), (7, 200)].map(|(n, at)| record.last_late_change(n, at));
-        assert_eq!(late, [None, Some(5), Some(5), None, None, Some(7)]);
+        let record = Record::parse(RECORD).unwrap();
+        let late = |time_us| (1..=10).filter(|number| record.is_late(*number, time_us)).collect::<Vec<_>>();
+        assert_eq!([49, 99, 100, 200].map(late), [&[][..], &[9], &[3, 4, 5, 9], &[3, 4, 5, 7, 9]]);
+    }
 
-        let of_earlier_release = Record::parse(br#"{"gaps":[[3,5]]}"#).unwrap();
-        assert_eq!(of_earlier_release.last_late_change(3, u64::MAX), None);
+    #[test]
+    fn a_long_gap_waits_only_for_its_own_file() {
+        let record = Record::parse(RECORD).unwrap();
+        assert_eq!([1, 3, 5, 9].map(|number| record.awaited_after(number)), [&[][..], &[4..=5, 9..=9], &[9..=9], &[]]);
     }
 }

@@ -125,8 +125,8 @@ fn one_command_restores_what_one_program_has_deleted_at_one_time() {
 #[test]
 fn a_document_whose_name_is_in_use_is_listed_and_comes_back_beside_the_present_one() {
     run_plain_and_encrypted(
-        r#"echo contract > m/scan.pdf; wizefs sync; rm m/scan.pdf; deleted=$(date +%s)
-        is_later() { [ $(date +%s) -gt $((deleted + 1)) ]; }; eventually is_later; echo ticket > m/scan.pdf; wizefs sync
+        r#"echo contract > m/scan.pdf; wizefs sync; rm m/scan.pdf; next_seconds
+        echo ticket > m/scan.pdf; wizefs sync
         wizefs list s --deleted | says 'scan.pdf.*name in use again'
         wizefs restore s --deleted; [ "$(ls m)" = scan.pdf ]
 
@@ -149,5 +149,29 @@ fn files_that_went_while_the_node_was_off_are_a_group() {
         wizefs list s --deleted | grep 'd/b.*outside wizefs'
         wizefs restore s --deleted --last; grep d/c m/d/c; [ $(stat -c %a m/d/b) = 640 ]; [ ! -e m/a ]
         wizefs verify s; wizefs list s --deleted | never 1 grep d/"#,
+    );
+}
+
+// docs: VERSIONS#deleted-files
+#[test]
+fn a_journal_follows_its_database_beside_a_new_one() {
+    run_plain_and_encrypted(
+        r#"echo pages > m/a.db; echo commits > m/a.db-wal; wizefs sync; rm m/a.db*; next_seconds
+        echo fresh > m/a.db; wizefs sync
+        wizefs restore s --deleted --last; grep pages m/a\ *.db; grep commits m/a\ *.db-wal; [ ! -e m/a.db-wal ]"#,
+    );
+}
+
+// docs: VERSIONS#deleted-files
+#[test]
+fn what_another_program_has_removed_from_a_repository_comes_back_with_its_group() {
+    run(
+        PLAIN,
+        r#"for name in part again; do git init -q m/$name; git -C m/$name -c user.name=a -c user.email=a@b commit --allow-empty -m $name; done
+        wizefs sync; rm -r m/part/.git/objects; wizefs restore s --deleted; [ ! -e m/part/.git/objects ]
+        wizefs restore s --deleted --last; git -C m/part fsck
+
+        find m/again/.git -delete; next_seconds; git init -q m/again; wizefs restore s/again --deleted --last
+        git --git-dir m/again/.git\ * log | says again; never 128 git -C m/again log"#,
     );
 }

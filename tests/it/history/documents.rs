@@ -161,7 +161,7 @@ fn a_folder_has_nothing_of_another_that_had_its_name_or_has_passed_through() {
 #[test]
 fn a_folder_that_is_moved_into_the_place_of_another_gets_nothing_of_it() {
     run_plain_and_encrypted(
-        r#"for class in 7 8 9; do mkdir -p m/$class/max; echo $class > m/$class/max/report; echo $class > m/$class/max/only$class; done; first=$(take)
+        r#"for class in 7 8 9; do mkdir -p m/$class/max; echo $class > m/$class/max/report; echo $class > m/$class/max/only$class; first=$(take); done
         rm m/7/max/only7; rm -r m/9; mv m/8 m/9; mv m/7 m/8; wizefs sync; wizefs versions s/8/max/only7
 
         wizefs restore s/8/max/report --dry-run 2>&1 | says 'another file.*was called s/7/max/report'

@@ -88,9 +88,22 @@ fn a_question_about_one_path_starts_no_snapshot() {
         wizefs get d/note s - --at now | says two; wizefs list s --deleted | says gone; wizefs diff s/d/note $block | says changed
         wizefs restore s/d/note --at now --to copy; wizefs restore s --deleted --last
         wizefs restore s/d/note 2> said; grep one m/d/note; eval "$(sed -n 's/.*to undo this: //p' said)"; grep two m/d/note
-        wizefs restore s/d --at $block; grep one m/d/note
+        wizefs restore s/d --at $block; grep one m/d/note; wizefs proof s/d/note -o proof
 
         # Automatic ones are ten seconds apart.
         [ $(snapshots) -le $((before + (SECONDS + 1) / 10)) ]"#,
     ));
+}
+
+// docs: VERSIONS#snapshots
+#[test]
+fn a_quiet_folder_has_neither_a_later_save_nor_an_older_tree_while_another_is_written() {
+    run_plain_and_encrypted(
+        r#"mkdir m/{app,d}; echo 1 > m/d/note; wizefs sync
+        exec 7> m/app/log; echo line >&7
+        echo 2 > m/d/note; echo lock > m/d/lock; rm m/d/lock; wizefs versions s/d/note; quiet=$(now); echo 3 > m/d/note
+        next_seconds; echo line >&7; wizefs sync; exec 7>&-
+
+        wizefs restore s/d --at $quiet --to got 2> said; has got/note 2; never 1 grep -E 'snapshot|lacks' said"#,
+    );
 }

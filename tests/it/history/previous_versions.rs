@@ -56,6 +56,7 @@ fn an_account_must_pass_the_old_and_the_present_permissions_as_root() {
         for name in open/{opened,acl,revoked,moved,hidden} closing/{a,gone}; do cat $old/$name; never 1 bob cat $old/$name; done
         never 2 bob ls $old/closing; never 1 bob stat $old/closing/a
 
+        rm -r m/closing; dated; never 1 bob cat $old/closing/a
         chmod 700 m; never 2 bob ls h; never 1 bob cat $old/open/same"#;
     run_plain_and_encrypted(&format!("{HISTORY}{script}"));
 }

@@ -34,7 +34,7 @@ fn campaign_three_years_on_a_small_disk_with_a_wrong_date_leave_each_month_and_t
             (cd m; find . -type f | sort | xargs cksum) > trees/$month
         done
 
-        wizefs bucket versions s 2>&1 | says 'dropped .* old versions'; [ $(ls trees | wc -l) -ge 36 ]
+        wizefs bucket versions s 2>&1 | says 'dropped .* old version'; [ $(ls trees | wc -l) -ge 36 ]
         for month in $(ls trees); do
             rm -rf tree; wizefs restore s --at $month --to tree; (cd tree; find . -type f | sort | xargs cksum) | cmp - trees/$month
         done

@@ -39,3 +39,19 @@ fn the_top_folder_gets_its_permissions_back_only_if_the_restore_has_changed_them
         wizefs sync; chmod 710 m; undo; [ $(stat -c %a m) = 710 ]; [ ! -e m/a ]"#;
     run(PLAIN, &format!("{UNDO}{script}"));
 }
+
+#[test]
+fn an_undo_follows_a_renamed_folder_and_an_earlier_undo() {
+    let script = r#"mkdir m/d; echo 1 > m/d/a; first=$(take); echo 2 > m/d/a; second=$(take); echo 3 > m/d/a
+        wizefs restore s --at $second 2> earlier; wizefs restore s --at $first 2> said
+        undo; has m/d/a 2; mv m/d m/e; mv earlier said; undo; has m/e/a 3"#;
+    run_plain_and_encrypted(&format!("{UNDO}{script}"));
+}
+
+#[test]
+fn a_database_stays_if_its_journal_has_changed_since() {
+    let script = r#"echo old | tee m/db m/note; first=$(take); echo new | tee m/db m/note
+        wizefs restore s --at $first 2> said; echo commits > m/db-wal; wizefs sync
+        undo; has m/note new; has m/db old; has m/db-wal commits; grep 'have changed since: db' undone"#;
+    run_plain_and_encrypted(&format!("{UNDO}{script}"));
+}

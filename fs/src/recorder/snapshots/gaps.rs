@@ -8,38 +8,48 @@ use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 /// So many fit into the record of a snapshot. Beyond that, the shortest pauses between them are forgotten.
 const MAX_GAPS: usize = 768;
+/// A file that is missing for this long gets a gap of its own, so that it concerns only its folder.
+const LONG_US: u64 = 1_000_000;
+const MAX_LONG_GAPS: usize = 256;
 
 #[derive(Debug, Default)]
-pub(crate) struct Unlogged {
-    state: Mutex<State>,
-    last_write_us: AtomicU64,
-}
+pub(crate) struct Unlogged(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
-    files: BTreeMap<Id, Arc<Inode>>,
-    /// The first change of the present gap, and when that began.
-    start: u64,
-    began_us: u64,
-    gaps: Vec<Gap>,
+    /// Each with the first change of its gap, and the time at which that began.
+    files: BTreeMap<Id, (Arc<Inode>, u64, u64)>,
+    gaps: Gaps,
 }
 
 /// A time in which the log was behind the files.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Gap {
-    /// The changes after which a file was missing. The log is up to date after the change `end`.
+    /// The changes after which a file was missing. The log has it after the change `end`.
     pub(super) changes: Range<u64>,
     began_us: u64,
     /// The last write. From then on, the files were as the log has them at the end of the gap.
     pub(super) quiet_us: u64,
 }
 
-/// Add the next gap.
-fn push(gaps: &mut Vec<Gap>, gap: Gap) {
+#[derive(Debug, Default)]
+pub(super) struct Gaps {
+    /// In order, and without overlaps.
+    pub(super) joined: Vec<Gap>,
+    /// Each is about the file of the change at its end.
+    pub(super) long: Vec<Gap>,
+}
+
+/// Add a gap that ends no earlier than the others.
+fn push(gaps: &mut Vec<Gap>, mut gap: Gap) {
+    while let Some(earlier) = gaps.pop_if(|earlier| earlier.changes.end >= gap.changes.start) {
+        gap.changes = earlier.changes.start.min(gap.changes.start)..earlier.changes.end.max(gap.changes.end);
+        gap.began_us = gap.began_us.min(earlier.began_us);
+        gap.quiet_us = gap.quiet_us.max(earlier.quiet_us);
+    }
     gaps.push(gap);
     if gaps.len() <= MAX_GAPS {
         return;
@@ -53,55 +63,52 @@ fn push(gaps: &mut Vec<Gap>, gap: Gap) {
     }
 }
 
-impl State {
-    fn end_gap(&mut self, end: u64, quiet_us: u64) {
-        if end >= self.start {
-            push(&mut self.gaps, Gap { changes: self.start..end, began_us: self.began_us, quiet_us });
-        }
-    }
-}
-
 impl Unlogged {
     pub(crate) fn add(&self, inode: &Arc<Inode>, stream: &Stream) {
-        let mut state = self.state.lock();
-        if state.files.is_empty() {
-            state.start = stream.last() + 1;
-            state.began_us = now_us();
-        }
-        state.files.insert(inode.id, Arc::clone(inode));
+        self.0.lock().files.insert(inode.id, (Arc::clone(inode), stream.last() + 1, now_us()));
     }
 
-    /// One of the files may have changed just now.
-    pub(crate) fn note_write(&self) {
-        self.last_write_us.store(now_us(), Ordering::Relaxed);
-    }
+    /// The log has the file from the change with this number on. It was last written at `quiet_us`.
+    pub(crate) fn remove(&self, id: Id, number: u64, quiet_us: u64) {
+        let State { files, gaps } = &mut *self.0.lock();
+        let Some((_, start, began_us)) = files.remove(&id).filter(|(_, start, _)| number >= *start) else { return };
 
-    /// The log has the file from the change with this number on.
-    pub(crate) fn remove(&self, id: Id, number: u64) {
-        let mut state = self.state.lock();
-        if state.files.remove(&id).is_some() && state.files.is_empty() {
-            state.end_gap(number, self.last_write_us.load(Ordering::Relaxed));
+        let gap = Gap { changes: start..number, began_us, quiet_us };
+        if now_us().saturating_sub(began_us) >= LONG_US && gaps.long.len() < MAX_LONG_GAPS {
+            gaps.long.push(gap);
+        } else {
+            push(&mut gaps.joined, gap);
         }
     }
 
     pub(super) fn all(&self) -> Vec<Arc<Inode>> {
-        self.state.lock().files.values().cloned().collect()
+        self.0.lock().files.values().map(|(inode, ..)| Arc::clone(inode)).collect()
     }
 
     /// The gaps up to a snapshot after this change.
-    pub(super) fn take_gaps(&self, change: u64) -> Vec<Gap> {
-        let mut state = self.state.lock();
-        if !state.files.is_empty() {
-            state.end_gap(change, now_us());
-            state.start = change + 1;
+    pub(super) fn take_gaps(&self, change: u64) -> Gaps {
+        let State { files, gaps } = &mut *self.0.lock();
+        for (_, start, began_us) in files.values_mut().filter(|(_, start, _)| change >= *start) {
+            push(&mut gaps.joined, Gap { changes: *start..change, began_us: *began_us, quiet_us: now_us() });
+            *start = change + 1;
         }
-        std::mem::take(&mut state.gaps)
+        std::mem::take(gaps)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn gaps_that_overlap_become_one_with_the_later_write() {
+        let mut gaps = Vec::new();
+        for (changes, quiet_us) in [(1..1, 10), (3..3, 30), (5..6, 50), (3..7, 40), (8..8, 80)] {
+            push(&mut gaps, Gap { changes, began_us: 0, quiet_us });
+        }
+        let found: Vec<_> = gaps.into_iter().map(|gap| (gap.changes, gap.quiet_us)).collect();
+        assert_eq!(found, [(1..1, 10), (3..7, 50), (8..8, 80)]);
+    }
 
     #[test]
     fn of_too_many_gaps_the_longest_pauses_stay() {

@@ -92,7 +92,8 @@ impl Recorder {
         }
         let mut state = std::mem::take(&mut *self.snapshots.state.lock());
         let last = self.stream.last();
-        if self.snapshots.unlogged.take_gaps(last + 1).iter().any(|gap| !gap.changes.is_empty()) {
+        let gaps = self.snapshots.unlogged.take_gaps(last + 1);
+        if gaps.joined.iter().chain(&gaps.long).any(|gap| !gap.changes.is_empty()) {
             state.change = None;
         }
 

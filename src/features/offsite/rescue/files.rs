@@ -121,7 +121,8 @@ impl Filler<'_> {
                 .push(format!("{path} is not used for {name}, so work there is neither recorded nor backed up"));
         }
 
-        for file_name in ["wizefs.key", "label", "mass-changes"] {
+        let history = (!self.from.is_trial).then_some("history.json");
+        for file_name in ["wizefs.key", "label", "mass-changes"].into_iter().chain(history) {
             if let Some(file) = self.file(name, file_name) {
                 small_files::write(self.node.root(), &format!("buckets/{name}/{file_name}"), file)?;
             }

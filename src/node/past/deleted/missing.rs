@@ -1,6 +1,7 @@
 //! Finds the files that the ledger has and the disk lacks. They were deleted while wizefs was off, or behind its mount.
 
 use super::{Deleted, Fate};
+use crate::api::Difference;
 use crate::error::Result;
 use crate::name::bucket_path;
 use crate::node::copies::Copies;
@@ -8,7 +9,7 @@ use crate::node::exclusions::Exclusions;
 use crate::node::past::{PastTree, join};
 use crate::node::{Node, errors};
 use rustix::io::Errno;
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use wizefs_fs::{AnyBucket, Found};
 use wizefs_ledger::state::DirectoryId;
 use wizefs_ledger::{Entry, TreePath};
@@ -83,14 +84,29 @@ impl PastTree {
 
         // A program may have removed or moved some of them during the scan.
         disk.drain().map_err(errors::fs)?;
+        let noticed = self.noticed_missing(node)?;
         let mut files: Vec<Deleted> = Vec::new();
         for (path, entry, went) in scan.missing {
             let is_recorded = node.ledger.entry(&self.id, &path).map_err(errors::ledger)?.as_ref() == Some(&entry);
             if is_recorded && !self.documents(node).is_temporary(&path)? && !self.documents(node).is_in_trash(&path) {
+                let mut way = std::iter::successors(Some(path.clone()), |path| Some(path.split()?.0));
+                let went = went.or_else(|| way.find_map(|step| noticed.get(&step).copied()));
                 files.extend(self.missing_file(node, path, entry, went)?);
             }
         }
         Ok(files)
+    }
+
+    /// The positions in the log at which a mount or a check has found paths missing.
+    fn noticed_missing(&self, node: &Node) -> Result<HashMap<TreePath, u64>> {
+        let mut noticed: HashMap<TreePath, u64> = HashMap::new();
+        for finding in node.findings(&self.name).findings.iter().filter(|it| it.difference == Difference::Missing) {
+            let time_us = finding.time.parse().map_or(0, |time: jiff::Timestamp| time.as_microsecond().unsigned_abs());
+            if let Some(position) = self.past.end_at_time(&node.ledger, time_us).map_err(errors::ledger)? {
+                noticed.insert(self.stored_path(&bucket_path(&finding.path.bytes())?)?, position);
+            }
+        }
+        Ok(noticed)
     }
 
     /// Later snapshots lack the file, so it is taken from the moment of its last change.
@@ -106,6 +122,6 @@ impl PastTree {
 
         let found = self.found_at(node, end, then.unwrap_or_else(|| path.clone()), entry)?;
         let index = went.unwrap_or(end).max(end);
-        Ok(Some(Deleted { path, found, index, fate: Fate::Missing, is_name_in_use: false }))
+        Ok(Some(Deleted { path, found, index, fate: Fate::Missing, is_name_in_use: false, part_of: None }))
     }
 }

@@ -135,8 +135,8 @@ struct Replay<'a> {
     displaced: Vec<PastFound>,
     /// The paths whose permissions or ACLs the account has set.
     with_own_access: BTreeSet<Vec<u8>>,
-    /// The index of the account's last change of each path.
-    last_changes: BTreeMap<Vec<u8>, u64>,
+    /// The account's last change of each path: the name that it had then, and the index.
+    last_changes: BTreeMap<Vec<u8>, (Vec<u8>, u64)>,
 }
 
 impl<'a> Replay<'a> {
@@ -220,7 +220,7 @@ impl<'a> Replay<'a> {
     /// Remember what a path had before the account first changed it.
     fn touch(&mut self, path: &[u8], index: u64) -> Result<()> {
         self.found.with_present_access.remove(path);
-        self.last_changes.insert(path.to_vec(), index);
+        self.last_changes.insert(path.to_vec(), (path.to_vec(), index));
         if !self.found.wanted.contains_key(path) {
             self.found.wanted.insert(path.to_vec(), self.before(path, index)?);
             self.found.of_others.remove(path);

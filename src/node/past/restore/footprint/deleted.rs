@@ -4,11 +4,12 @@ use super::{Footprint, Replay};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{bucket_path, pasted};
-use crate::node::past::deleted::{Deleted, Group};
-use crate::node::past::{PastTree, databases};
+use crate::node::past::PastTree;
+use crate::node::past::deleted::{Deleted, Group, Whole};
 use crate::node::{Node, errors};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
+use std::collections::HashMap;
 use wizefs_fs::{AnyBucket, BucketPath};
 use wizefs_ledger::TreePath;
 
@@ -44,6 +45,8 @@ struct Chooser<'a> {
     now: &'a PastTree,
     top: &'a BucketPath,
     found: Footprint,
+    /// The new paths of the folders of programs whose own are in use.
+    folders_beside: HashMap<TreePath, TreePath>,
 }
 
 impl Chooser<'_> {
@@ -55,7 +58,7 @@ impl Chooser<'_> {
 
         match selection {
             Selection::Paths(paths) => {
-                let mut by_path = std::collections::HashMap::<TreePath, Deleted>::new();
+                let mut by_path = HashMap::<TreePath, Deleted>::new();
                 by_path.extend(all.into_iter().rev().map(|file| (file.path.clone(), file)));
                 for path in paths {
                     let text =
@@ -66,7 +69,7 @@ impl Chooser<'_> {
             }
             Selection::All if all.iter().all(|file| file.path == stored_top) => chosen.extend(all.into_iter().next()),
             Selection::All => {
-                for file in self.without_erased(all)?.into_iter().filter(|file| !file.is_name_in_use) {
+                for file in self.without_erased(all)?.into_iter().filter(Deleted::needs_no_group) {
                     match now.documents(node).namesake(file.found.end, &file.found.stored_path)? {
                         Some(_) if file.path != stored_top => self.found.of_namesakes.push(file.path),
                         _ => chosen.push(file),
@@ -109,28 +112,52 @@ impl Chooser<'_> {
         Ok(!self.found.wanted.contains_key(stored.as_bytes()) && self.now.entry(self.node, stored)?.is_none())
     }
 
-    fn add(&mut self, file: Deleted) -> Result<()> {
-        let mut stored = file.path.clone();
-        if file.is_name_in_use && !self.is_free(&stored)? {
-            stored = self.place_beside(&file)?;
-            self.found.beside.push(self.now.opened_path(&stored));
+    /// Returns the path that it gets.
+    fn add(&mut self, file: &Deleted) -> Result<TreePath> {
+        let stored = match &file.part_of {
+            Some(Whole::FormerFolder(folder)) => {
+                if !self.folders_beside.contains_key(folder) {
+                    let beside = self.place_beside(folder, file.index)?;
+                    self.folders_beside.insert(folder.clone(), beside);
+                }
+                let path = file.path.rebased(folder, &self.folders_beside[folder]);
+                path.ok_or_else(|| Error::new(Kind::BadPath, format!("a path below {folder} is too long")))?
+            }
+            _ if file.is_name_in_use && !self.is_free(&file.path)? => self.place_beside(&file.path, file.index)?,
+            _ => file.path.clone(),
+        };
+        self.found.wanted.insert(stored.as_bytes().to_vec(), Some(file.found.clone()));
+        Ok(stored)
+    }
+
+    /// A journal has the last commits of its database, whoever has deleted it. So it follows that to the path `stored`.
+    fn add_journal(&mut self, journal: &Deleted, (database, stored): (&Deleted, &TreePath)) -> Result<()> {
+        let now = self.now;
+        let journal_path = now.opened_path(&journal.path);
+        let Some(suffix) = journal_path.as_bytes().strip_prefix(now.opened_path(&database.path).as_bytes()) else {
+            return Ok(());
+        };
+        let path = now.stored_path(&bucket_path(&[now.opened_path(stored).as_bytes(), suffix].concat())?)?;
+        if self.is_free(&path)? {
+            self.found.wanted.insert(path.as_bytes().to_vec(), Some(journal.found.clone()));
         }
-        self.found.wanted.insert(stored.as_bytes().to_vec(), Some(file.found));
         Ok(())
     }
 
-    fn place_beside(&self, file: &Deleted) -> Result<TreePath> {
-        let removal = self.node.ledger.transaction_at(file.index).map_err(errors::ledger)?;
+    /// Choose a free name beside a stored path whose entry was removed at this place in the log.
+    fn place_beside(&mut self, stored: &TreePath, index: u64) -> Result<TreePath> {
+        let removal = self.node.ledger.transaction_at(index).map_err(errors::ledger)?;
         let time = Timestamp::from_microsecond(removal.map_or_else(api::now_us, |it| it.time_us).cast_signed());
         let date = time.unwrap_or_default().to_zoned(TimeZone::system()).date().to_string();
 
-        let path = self.now.opened_path(&file.path);
+        let path = self.now.opened_path(stored);
         let start = path.as_bytes().iter().rposition(|byte| *byte == b'/').map_or(0, |slash| slash + 1);
         let (folder, name) = path.as_bytes().split_at(start);
         let mut attempt = 1;
         loop {
             let beside = self.now.stored_path(&bucket_path(&[folder, &name_beside(name, &date, attempt)].concat())?)?;
             if self.is_free(&beside)? {
+                self.found.beside.push(self.now.opened_path(&beside));
                 return Ok(beside);
             }
             attempt += 1;
@@ -149,24 +176,24 @@ impl Footprint {
         let stored_top = now.stored_path(top)?;
         let mut all = now.deleted_files(node, Some(disk), &stored_top)?.files;
         all.retain(|file| file.index >= since);
-        let database_of = |file: &Deleted| databases::database_of(&now.opened_path(&file.path));
-        let journals: Vec<Deleted> = all.iter().filter(|file| database_of(file).is_some()).cloned().collect();
-
-        let mut chooser = Chooser { node, now, top, found: Footprint::default() };
-        for file in chooser.choose(all, selection)? {
-            chooser.add(file)?;
-        }
-
-        // A journal has the last commits of its database, whoever has deleted it.
-        let mut found = chooser.found;
-        for journal in journals.into_iter().filter(|journal| !journal.is_name_in_use) {
-            let database = now.stored_path(&database_of(&journal).unwrap_or_default())?;
-            if matches!(selection, Selection::Newest | Selection::Group(_))
-                && found.wanted.contains_key(database.as_bytes())
-            {
-                found.wanted.entry(journal.path.as_bytes().to_vec()).or_insert(Some(journal.found));
+        let mut journals: HashMap<u64, Vec<Deleted>> = HashMap::new();
+        for file in &all {
+            if let Some(Whole::Database(index)) = file.part_of {
+                journals.entry(index).or_default().push(file.clone());
             }
         }
+
+        let mut chooser = Chooser { node, now, top, found: Footprint::default(), folders_beside: HashMap::new() };
+        let is_group = matches!(selection, Selection::Newest | Selection::Group(_));
+        let follows_database = |file: &Deleted| matches!(file.part_of, Some(Whole::Database(_))) && file.is_name_in_use;
+        for file in chooser.choose(all, selection)?.iter().filter(|file| !follows_database(file)) {
+            let stored = chooser.add(file)?;
+            for journal in journals.get(&file.index).into_iter().flatten().filter(|_| is_group || stored != file.path) {
+                chooser.add_journal(journal, (file, &stored))?;
+            }
+        }
+
+        let mut found = chooser.found;
         found.align_databases(node, now)?;
 
         let mut replay = Replay::new(node, Vec::new(), now, found);

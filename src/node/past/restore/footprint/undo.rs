@@ -1,14 +1,15 @@
 //! `--undo`: finds what one restore has written. Its changes are recorded with the block after which it began.
 
-use super::{Footprint, Replay};
+use super::{Footprint, Replay, moved, path_of};
 use crate::error::{Error, Kind, Result};
 use crate::name::pasted;
+use crate::node::past::databases::{database_of, journals_of};
 use crate::node::past::{PastTree, top_folder};
 use crate::node::snapshots::{RightsAt, Snapshots};
 use crate::node::{Node, errors};
 use std::ops::ControlFlow;
 use wizefs_fs::{BucketPath, Metadata};
-use wizefs_ledger::{Cause, Order, TreePath};
+use wizefs_ledger::{Cause, Entry, FileOp, Order, TreePath};
 
 impl Replay<'_> {
     /// Add the changes of the first restore at or below `top` that began after the moment `then`. Returns the position after them.
@@ -35,19 +36,65 @@ impl Replay<'_> {
             if is_own {
                 self.add_own(&change.op, index)?;
                 end = index + 1;
+            } else if let FileOp::Rename { from, to } = &change.op {
+                self.follow_written(from, to, index)?;
             }
             Ok(ControlFlow::Continue(()))
         })?;
         Ok(end)
     }
 
-    /// A path stays if it is no longer as the restore has left it.
-    fn leave_changed(&mut self) -> Result<()> {
-        for (path, index) in std::mem::take(&mut self.last_changes) {
-            let entry_at =
-                |end: u64| self.before(&path, end).map(|found| found.map(|found| (found.entry, found.was_open)));
-            if entry_at(index + 1)? != entry_at(self.now.end)? {
-                self.leave(&path);
+    /// Another program has renamed something. The undo follows what the restore has written.
+    fn follow_written(&mut self, from: &TreePath, to: &TreePath, index: u64) -> Result<()> {
+        let paths = self.found.below(from.as_bytes()).map(|(path, _)| path).chain([from.as_bytes()]);
+        let paths: Vec<Vec<u8>> = paths.map(<[u8]>::to_vec).collect();
+        self.follow(from, to, index)?;
+
+        for path in paths.into_iter().filter(|path| !self.found.wanted.contains_key(path)) {
+            let last_change = self.last_changes.remove(&path);
+            self.last_changes.extend(last_change.map(|last| (moved(&path, from, to), last)));
+        }
+        Ok(())
+    }
+
+    /// Whether a path has what the restore has left at `written`. Moves, and restores that have cancelled each other, change nothing.
+    fn is_unchanged(&mut self, path: &[u8], (written, index): (&[u8], u64)) -> Result<bool> {
+        let (left, now) = match (self.before(written, index + 1)?, self.before(path, self.now.end)?) {
+            (Some(left), Some(now)) if left.was_open == now.was_open => (left.entry, now.entry),
+            (left, now) => return Ok(left.is_none() && now.is_none()),
+        };
+        let state = |entry: &Entry| (entry.mode(), entry.leaf().map(|leaf| (leaf.content.clone(), leaf.uid, leaf.gid)));
+        let Some(last) = self.node.logged(&now.txid)?.filter(|_| state(&left) == state(&now)) else { return Ok(false) };
+
+        let op = last.transaction.as_ref().and_then(|transaction| Some(&transaction.file()?.op));
+        let is_moved = matches!(op, Some(FileOp::Rename { .. })) && left.content_txid() == now.content_txid();
+        let record = self.records.of(&self.node.attribution, &last).map_err(errors::ledger)?;
+        Ok(left == now || is_moved || record.is_some_and(|record| record.by.iter().any(|by| by.restore.is_some())))
+    }
+
+    /// A path stays if it is no longer as the restore has left it. A database stays with its journals, or it would be corrupt.
+    fn leave_changed(&mut self, end: u64) -> Result<()> {
+        let now = self.now;
+        let last_changes = std::mem::take(&mut self.last_changes);
+        for (path, (written, index)) in &last_changes {
+            if !self.is_unchanged(path, (written, *index))? {
+                self.leave(path);
+            }
+        }
+
+        for path in last_changes.keys() {
+            let path = now.opened_path(&path_of(path)?);
+            let database = database_of(&path).unwrap_or(path);
+            // With its suffix, a name may be too long.
+            let files = journals_of(&database).chain([database.clone()]).flat_map(|file| now.stored_path(&file));
+            let files: Vec<Vec<u8>> = files.map(|file| file.as_bytes().to_vec()).collect();
+
+            let mut has_changed = files.iter().any(|file| self.found.of_others.contains(file));
+            for file in files.iter().filter(|file| !last_changes.contains_key(*file)) {
+                has_changed |= !self.is_unchanged(file, (file, end - 1))?;
+            }
+            if has_changed {
+                files.iter().for_each(|file| self.leave(file));
             }
         }
         Ok(())
@@ -89,7 +136,7 @@ impl Footprint {
             let error = Error::new(Kind::NotFound, format!("no restore has changed {target} after block {block}"));
             return Err(error.hint(format!("wizefs diff {} {block} shows what has changed since", pasted(target))));
         }
-        replay.leave_changed()?;
+        replay.leave_changed(end)?;
         replay.spare_moved()?;
         replay.add_folders()?;
         Ok(replay.found)
