@@ -13,6 +13,7 @@ use crate::atomic_file::replace_file;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::service::{self, PACKAGED_ROOT};
+use crate::socket_owner::listening_user;
 use clap::builder::FalseyValueParser;
 use clap::{ArgAction, Parser};
 use std::ffi::OsString;
@@ -251,6 +252,7 @@ impl Config {
         let file = file::read(&root)?;
         let address = |flag: Option<Listen>, text: &Option<String>, default| match flag {
             Some(listen) => Ok(listen),
+            None if text.is_none() => from_file(&root, None, default).map(beside_other_accounts),
             None => from_file(&root, text.as_deref(), default),
         };
         let listen = address(flags.listen, &file.listen, DEFAULT_LISTEN)?;
@@ -288,6 +290,15 @@ impl Config {
             mount: file.mount,
             verify_every: file.verify_every.unwrap_or(0),
         })
+    }
+}
+
+/// Each account has its own node. If another one has a default port, this one takes any free port.
+fn beside_other_accounts(default: Listen) -> Listen {
+    let is_of_other = |address| listening_user(address).is_some_and(|uid| uid != rustix::process::geteuid().as_raw());
+    match default {
+        Listen::On(address) if is_of_other(address) => Listen::On(SocketAddr::new(address.ip(), 0)),
+        _ => default,
     }
 }
 

@@ -28,7 +28,7 @@ use std::sync::Arc;
 use tokio::task::JoinHandle;
 
 /// The workers of a node that serves, in the order of their last rounds.
-static WORKERS: [&Worker<Node>; 14] = [
+static WORKERS: [&Worker<Node>; 15] = [
     &witnesses::ASKER,
     &shards::ANCHORER,
     &offsite::SENDER,
@@ -36,6 +36,7 @@ static WORKERS: [&Worker<Node>; 14] = [
     &scheduled::CHECKER,
     &crate::node::MOUNT_WATCHER,
     &crate::verify::MOUNTER,
+    &crate::node::OWN_PATH_WATCHER,
     &crate::node::HISTORY_MOUNTER,
     &crate::node::snapshots::FIRST_SNAPSHOTS,
     &mass_changes::DETECTOR,

@@ -46,6 +46,7 @@ mod runner;
 pub mod server;
 mod service;
 pub mod site;
+mod socket_owner;
 mod spool;
 mod state_file;
 pub mod terminal;

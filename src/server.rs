@@ -1,7 +1,7 @@
 //! The process that serves: a node, its listeners, and how it stops.
 //!
-//! Signal handlers are installed and everything is written to the disk before the node reports that it serves. When it stops, the
-//! socket closes first. Then requests in progress are answered, buckets are unmounted (those in use are detached), and the
+//! Signal handlers are installed and everything is written to the disk before the node reports that it serves. After SIGTERM, it
+//! serves until programs have left its mounts. When it stops, the socket closes first. Then requests in progress are answered, buckets are unmounted (those in use are detached), and the
 //! remaining changes are settled and sealed.
 
 pub mod background;
@@ -20,7 +20,7 @@ use crate::http::auth::Guard;
 use crate::http::connections::{PATIENCE, Protocol, accept, reached, send_at_once};
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
-use crate::node::{Node, PastMounts, Role, Sessions, WantedMounts, uncovered};
+use crate::node::{Node, PastMounts, Role, Sessions, Stop, WantedMounts, uncovered};
 use crate::port;
 use crate::rest;
 use crate::root::{Root, RootLock, locked, socket, trial};
@@ -233,15 +233,15 @@ async fn serve(config: &Config, node: &Arc<Node>, first: Option<First>, reporter
             tracing::error!("a listener failed");
         }
     }
-    finish(node).await;
+    finish(node, Stop::after(*result.as_ref().unwrap_or(&None))).await;
     alive.abort();
     result
 }
 
 /// Unmount everything, and seal the changes of programs while this node is still connected with the others.
-async fn finish(node: &Arc<Node>) {
+async fn finish(node: &Arc<Node>, stop: Stop) {
     let last = Arc::clone(node);
-    if tokio::task::spawn_blocking(move || last.unmount_all()).await.is_err() {
+    if tokio::task::spawn_blocking(move || last.end_all_mounts(stop)).await.is_err() {
         tracing::error!("unmounting failed");
     }
     let last = Arc::clone(node);
@@ -291,7 +291,7 @@ async fn mount_first(node: Arc<Node>, first: First, reporter: &Reporter) -> Resu
         }
         let mounted = WantedMounts::of(&node).mount(&bucket, &request)?;
         verify::look_for_changes(&node, &bucket);
-        Ok(api::MountReply { mounted, moment: None })
+        Ok(WantedMounts::of(&node).reply(mounted))
     });
     loop {
         match tokio::time::timeout(STILL, &mut mounting).await {
@@ -381,10 +381,22 @@ fn log_status(node: &Node) {
 }
 
 async fn wait_for_end(node: &Arc<Node>, signals: &mut Signals, mut stopping: watch::Receiver<bool>) -> Option<u8> {
-    tokio::select! {
-        number = signals.next(node) => Some(number),
-        () = reached(&mut stopping) => None,
+    let number = tokio::select! {
+        number = signals.next(node) => number,
+        () = reached(&mut stopping) => return None,
+    };
+
+    if Stop::after(Some(number)) == Stop::BySystem {
+        tracing::info!("waiting until programs have left the mounts");
+        let own = Arc::clone(node);
+        // A logout sends SIGTERM and SIGHUP, so only the user can end the wait.
+        let interrupted = async { while Stop::after(Some(signals.next(node).await)) == Stop::BySystem {} };
+        tokio::select! {
+            _ = tokio::task::spawn_blocking(move || own.wait_for_programs(None)) => {}
+            () = interrupted => {}
+        }
     }
+    Some(number)
 }
 
 /// How TCP connections are protected: the token that clients must send, and the names and certificate of the node.

@@ -360,7 +360,13 @@ impl AnyBucket {
 
     /// Whether the file at a stored path would be kept without any room if it were removed or replaced now.
     pub fn can_keep_by_link(&self, stored: &BucketPath) -> bool {
-        self.inner().is_some_and(|bucket| bucket.can_link(stored))
+        !self.is_excluded(stored) && self.inner().is_some_and(|bucket| bucket.can_link(stored))
+    }
+
+    /// Whether the recorder keeps nothing of the file at a stored path.
+    pub fn is_excluded(&self, stored: &BucketPath) -> bool {
+        let exclusion = self.inner().and_then(|bucket| bucket.recorder().exclusion());
+        exclusion.is_some_and(|exclusion| exclusion.covers(stored.as_bytes(), false))
     }
 
     /// The stored paths of the large files whose hashes delay all later changes.

@@ -16,5 +16,8 @@ pub use keys::{BucketKeys, KEY_FILE_MAGIC, commitment};
 pub use name::{Label, SealedName, is_carrier};
 pub use record::{FileId, NotOpened, Opener, RECORD_BYTES, TEXT_BYTES, opened_size, stored_size};
 
+/// The name of the bucket's key file, which lies among its files and is shown to nobody in the mount.
+pub const KEY_FILE: &str = "wizefs.key";
+
 #[cfg(test)]
 mod tests;

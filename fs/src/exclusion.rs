@@ -1,8 +1,7 @@
 //! Which paths a list of patterns excludes. The rules are those of gitignore.
 
-use crate::cipher::{BucketKeys, is_carrier};
+use crate::cipher::{BucketKeys, KEY_FILE, is_carrier};
 use crate::path::BucketPath;
-use crate::sealed::KEY_FILE;
 use ignore::gitignore::{Gitignore, GitignoreBuilder};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;

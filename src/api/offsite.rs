@@ -193,8 +193,10 @@ pub(crate) struct Rescued {
     pub(crate) block: u64,
     pub(crate) time: String,
     pub(crate) buckets: u64,
-    /// The number of files that the ledger has in them.
+    /// The number of files that the ledger has in them, without the excluded ones.
     pub(crate) files: u64,
+    #[serde(default)]
+    pub(crate) excluded: u64,
     /// The paths that have not come back, each with the reason.
     pub(crate) lacks: Vec<String>,
     /// Whether damage in the store is among these reasons.

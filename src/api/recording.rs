@@ -38,6 +38,8 @@ pub(crate) enum NotRecordingReason {
     Passphrase,
     /// The node has tried to mount it.
     Failed,
+    /// It is mounted elsewhere, and programs have changed its adopted folder itself.
+    Elsewhere,
 }
 
 /// A bucket in `wizefs status`.

@@ -463,6 +463,9 @@ pub(crate) struct MountReply {
     /// The moment, for a mount of the past.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) moment: Option<Moment>,
+    /// Of an adopted folder that is mounted elsewhere: its own path, in which changes are not recorded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) own_path: Option<String>,
 }
 
 /// `wizefs forget TXID`.

@@ -19,14 +19,15 @@ use std::os::fd::AsRawFd;
 use std::os::unix::fs::MetadataExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 /// Create a bucket, or adopt a folder or archive as one.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:
   wizefs create docs                      an empty bucket
-  wizefs create work --from ~/work        adopt a folder in place, and record every file in it
+  wizefs create work --from ~/work --at-start
+                                          adopt a folder, and record its files and all later work in it
   wizefs create photos --kind zip --from ~/photos.zip
                                           the same with an archive, read-only
   wizefs create safe --encrypt            encrypt names and contents; asks for a new passphrase
@@ -67,7 +68,7 @@ pub struct Args {
     /// Write the recovery key to a new FILE; for encrypted files in --from, read theirs from FILE
     #[arg(long, value_name = "FILE", requires = "encrypt")]
     recovery: Option<PathBuf>,
-    /// Also mount the bucket
+    /// Also mount the bucket at ROOT/mnt/ORIGIN; for an adopted folder, use --at-start
     #[arg(long)]
     mount: bool,
     /// Mount it now and whenever the node starts, an adopted folder over itself
@@ -110,8 +111,12 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         Ok((created, client.get::<VersionsReply>(&uri), is_staked))
     })?;
     let copied = request.from.as_deref().filter(|_| encrypts);
+    let wants_mount = args.mount || args.at_start;
     if !created.unread.is_empty() {
-        return Err(incomplete(context, &created, copied));
+        let error = incomplete(context, &created, copied);
+        // The rest of an adopted folder must not stay unrecorded.
+        let is_mounted = wants_mount && copied.is_none() && mount_in_a_child(context, args);
+        return Err(if is_mounted { error.hint("the rest is recorded, and mounted") } else { error });
     }
     print_result(context, &created, copied);
     print_versions(context, &created.backing, versions);
@@ -123,7 +128,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     if rescue.is_some() && !encrypts {
         context.out.alert("these are the files of an encrypted bucket: --encrypt makes a bucket that can read them");
     }
-    if args.mount || args.at_start {
+    if wants_mount {
         return Err(mount_in_a_fresh_process(context, args, request.passphrase.as_ref()));
     }
     if context.out.json {
@@ -174,12 +179,22 @@ fn create(context: &Context, client: &Client, request: &Create, args: &Args) -> 
     }
 }
 
-/// Replace this process by `wizefs mount`, because only a process without threads can become the background node. Returns only
-/// on failure.
-fn mount_in_a_fresh_process(context: &Context, args: &Args, passphrase: Option<&Passphrase>) -> Error {
+fn mount_command(context: &Context, args: &Args) -> Command {
     let mut command = Command::new("/proc/self/exe");
     command.args(["mount", &args.origin]).args(context.global.to_args()).args(args.listen.to_args());
     command.args(args.at_start.then_some("--at-start"));
+    command
+}
+
+/// Returns whether that has worked. The child prints its own error.
+fn mount_in_a_child(context: &Context, args: &Args) -> bool {
+    mount_command(context, args).stdout(Stdio::null()).status().is_ok_and(|status| status.success())
+}
+
+/// Replace this process by `wizefs mount`, because only a process without threads can become the background node. Returns only
+/// on failure.
+fn mount_in_a_fresh_process(context: &Context, args: &Args, passphrase: Option<&Passphrase>) -> Error {
+    let mut command = mount_command(context, args);
     // In memory, so that it is not asked for a third time.
     let handed_over = match passphrase.map(in_memory).transpose() {
         Ok(handed_over) => handed_over,

@@ -37,6 +37,7 @@ Examples:
   wizefs mount docs                       at ROOT/mnt/docs; returns when the folder is usable
   wizefs mount docs ~/docs --read-only    at another place, for reading only
   wizefs mount work --in-place            an adopted folder over itself: programs keep using its path
+  wizefs mount work ~/new --in-place      the same after it was renamed or moved to ~/new
   wizefs mount work --at-start            now, and again whenever the node starts
   wizefs mount docs --fg                  stay in the foreground; Ctrl-C unmounts
   wizefs mount docs --at 2026-03-31       as it was then, read-only, at ROOT/mnt/docs@BLOCK
@@ -45,7 +46,7 @@ pub struct Args {
     /// The bucket
     #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
     origin: String,
-    /// An empty folder [default: ROOT/mnt/ORIGIN, which exists only while mounted]
+    /// An empty folder, or with --in-place the adopted one [default: ROOT/mnt/ORIGIN]
     #[arg(value_name = "MOUNTPOINT")]
     mountpoint: Option<PathBuf>,
     /// Mount an adopted folder over itself, so that programs find the bucket at the folder's own path
@@ -60,7 +61,7 @@ pub struct Args {
     /// Mount its snapshots in this empty folder, as read-only folders by date
     #[arg(long, value_name = "DIR", conflicts_with_all = ["mountpoint", "at", "in_place", "fg", "new_backing", "wanted_by"])]
     history: Option<PathBuf>,
-    /// Use the folder that is now at the path of the adopted one, as after replacing its disk
+    /// Use the folder that is now at the path of the adopted one, or with --in-place at MOUNTPOINT, whatever it has
     #[arg(long, conflicts_with = "at")]
     new_backing: bool,
     /// Set by mount.wizefs and wizefs@.service
@@ -130,7 +131,10 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
     let first = FirstMount { bucket, request };
 
     if args.new_backing {
-        let uri = format!("/v1/buckets/{}/backing", first.bucket);
+        let mut uri = format!("/v1/buckets/{}/backing", first.bucket);
+        if let Some(folder) = first.request.mountpoint.as_ref().filter(|_| args.in_place) {
+            uri += &format!("?path={}", segment(folder.as_os_str().as_encoded_bytes()));
+        }
         context.with_lasting_node(&args.listen, |client| client.call::<Checked>(Method::POST, &uri, None::<&()>))?;
         context.out.warn(
             "check the permissions of its top folder: an empty one gets those of the last snapshot, or is closed",
@@ -286,7 +290,7 @@ pub fn is_there(context: &Context, args: &Args) -> bool {
 }
 
 fn print_result(context: &Context, reply: &MountReply, notify: Option<i32>) -> Result<()> {
-    let MountReply { mounted, moment } = reply;
+    let MountReply { mounted, moment, own_path } = reply;
     let Mounted { bucket, mountpoint, pid, recovered, bypassing, .. } = mounted;
     let (name, what) = match moment {
         Some(moment) => {
@@ -303,11 +307,6 @@ fn print_result(context: &Context, reply: &MountReply, notify: Option<i32>) -> R
             .out
             .warn(&format!("checked {names} after an unclean shutdown; wizefs log {bucket} shows what had changed"));
     }
-    // Until the first stat, the kernel believes that root owns the top folder, and refuses its owner's chmod. The node cannot do this
-    // itself, because a kill during its own request would hang it. An error only means that this user has no access.
-    if *pid != std::process::id() {
-        drop(mountpoint.metadata());
-    }
 
     let how = if mounted.read_only { "read-only" } else { "read-write" };
     context.out.done(&format!("{what} is mounted at {} ({how}, pid {pid})", mountpoint.display()));
@@ -321,7 +320,12 @@ fn print_result(context: &Context, reply: &MountReply, notify: Option<i32>) -> R
         context.out.alert(&format!("these programs {text}"));
         context.out.hint("enter the folder again, in a shell with: cd \"$PWD\"");
     }
-    context.out.hint(&format!("wizefs unmount {name}"));
+    if let Some(folder) = own_path {
+        context.out.alert(&format!("work in {folder} itself is not recorded: it gets no version and no backup"));
+        context.out.hint(&format!("to record it: wizefs unmount {name}; wizefs mount {name} --in-place --at-start"));
+    } else {
+        context.out.hint(&format!("wizefs unmount {name}"));
+    }
     if context.out.json {
         context.out.document(reply)?;
     }

@@ -164,7 +164,7 @@ pub(super) fn bucket_table(out: &Terminal, buckets: &[BucketStatus], not_recordi
         let stopped = not_recording.iter().find(|one| one.bucket == bucket.origin);
         let (state, place) = match (bucket.state, &bucket.mountpoint, stopped) {
             _ if bucket.problem.is_some() => ("damaged", format!("! wizefs check {}", bucket.origin)),
-            (MountState::Mounted, Some(place), _) => ("mounted", place.display().to_string()),
+            (MountState::Mounted, Some(place), None) => ("mounted", place.display().to_string()),
             (MountState::Stale, _, Some(_)) => ("not recording", "! its node was killed".to_owned()),
             (.., Some(stopped)) => ("not recording", format!("! {}", stopped.message)),
             (MountState::Stale, ..) => ("stale", format!("! its node was killed; run: wizefs mount {}", bucket.origin)),

@@ -7,8 +7,10 @@ pub(crate) mod fstab;
 pub(super) mod guard;
 pub(super) mod history;
 pub(super) mod in_place;
+mod leaving;
 pub(super) mod mountpoint;
 pub(super) mod notes;
+pub(super) mod own_path;
 pub(super) mod past;
 mod recording;
 mod remounting;
@@ -47,8 +49,6 @@ const UNANSWERED: Duration = Duration::from_secs(10);
 pub(super) struct Mounted {
     mount: Mount,
     path: PathBuf,
-    /// wizefs created the folder, and removes it.
-    ours: bool,
     /// The request that created it, without a passphrase.
     request: api::MountRequest,
     /// The folder below it. For a mount in place, the one below its late disk.
@@ -57,6 +57,8 @@ pub(super) struct Mounted {
     bypassing: RefCell<Vec<wizefs_fs::Holder>>,
     /// The mount that has its adopted backing, unless it covers that.
     disk: Option<MountEntry>,
+    /// The watch over its adopted folder, unless it covers that.
+    own_path: Option<Arc<own_path::OwnPath>>,
 }
 
 impl Mounted {
@@ -131,7 +133,10 @@ impl Node {
         if request.allow_other {
             mountpoint::expect_others_allowed(name)?;
         }
-        let conf = self.unlock_to_mount(conf, request)?;
+        let mut conf = self.unlock_to_mount(conf, request)?;
+        if let Some(folder) = request.mountpoint.as_deref().filter(|_| request.in_place) {
+            conf = self.follow_backing(conf, folder)?;
+        }
 
         let wanted = request.mountpoint.as_deref().or(request.in_place.then_some(&*conf.originpath));
         let cleared_stale = self.clear_stale(name, wanted)?;
@@ -143,20 +148,21 @@ impl Node {
 
         let (place, bypassing) = if request.in_place {
             let place = in_place::prepare(&conf, request.mountpoint.as_deref())?;
+            self.expect_no_vault_in(&place.path)?;
             let bypassing = in_place::bypassing(&place.path);
             (place, bypassing)
         } else {
             (mountpoint::prepare(&self.root, name, &conf.originpath, wanted)?, Vec::new())
         };
         let is_copy = Copies::of(self).follows(&conf)?;
-        let bucket =
-            self.show(name, request, &place, is_copy).inspect_err(|_| remove_folder(&place.path, place.ours))?;
+        let is_new = place.ours && Guard::of(self, name).at(&place.path).is_none();
+        let bucket = self.show(name, request, &place, is_copy).inspect_err(|_| remove_folder(&place.path, is_new))?;
 
         tracing::info!(bucket = %name, mountpoint = %place.path.display(), "mounted");
         self.attempts.end(name);
         self.with_mount(name, |mounted| mounted.bypassing.replace(bypassing.clone()));
         Guard::of(self, name).move_strays();
-        WantedMounts::of(self).guard_if_wanted(name);
+        Guard::of(self, name).set();
         if is_copy {
             self.show_read_only(name, true);
         }
@@ -209,6 +215,8 @@ impl Node {
             Some(Arc::new(place.open(is_own_place)?))
         };
 
+        Guard::of(self, name).take_over(&place.path);
+
         // A copy is changed by the node. Its sink refuses programs, so that the same mount can accept them later.
         let read_only = request.read_only && !is_copy;
         let promises = Promises { durability: request.durability, read_only, exclusive: request.exclusive };
@@ -227,7 +235,7 @@ impl Node {
         };
         let mount = mounted.map_err(|e| {
             self.registry.lock().clear_mountpoint(name);
-            Error::new(Kind::Fuse, format!("cannot mount {name} at {}: {e}", place.path.display()))
+            mountpoint::refusal(format!("cannot mount {name} at {}", place.path.display()), &e)
         })?;
 
         let backing = self.registry.lock().backing(name).filter(|_| bucket.adopted && !request.in_place);
@@ -237,7 +245,7 @@ impl Node {
         *bucket.mount.lock() = Some(Mounted {
             mount,
             path: place.path.clone(),
-            ours: place.ours,
+            own_path: (bucket.adopted && !request.in_place).then(Arc::default),
             request,
             bare,
             bypassing: RefCell::default(),
@@ -373,8 +381,7 @@ impl Node {
         for path in [noted.as_deref(), Some(wanted.unwrap_or(&default))].into_iter().flatten() {
             cleared |= clear_stale_mount(path).map_err(errors::fs)?;
         }
-        if let Some(path) = noted {
-            remove_folder(&path, mountpoint::is_default(&self.root, &path));
+        if noted.is_some() {
             self.registry.lock().clear_mountpoint(name);
         }
         Ok(cleared)
@@ -395,7 +402,6 @@ impl Node {
                 }
             }
             if mountpoint::mounted_at(&path)? != mountpoint::MountedThere::Wizefs {
-                remove_folder(&path, mountpoint::is_default(&self.root, &path));
                 registry.clear_mountpoint(&name);
             }
         }

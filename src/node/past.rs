@@ -263,7 +263,13 @@ impl PastTree {
         self.found_at(node, self.end, stored_path, entry)
     }
 
-    fn found_at(&self, node: &Node, end: u64, stored_path: TreePath, entry: Entry) -> Result<PastFound> {
+    pub(in crate::node) fn found_at(
+        &self,
+        node: &Node,
+        end: u64,
+        stored_path: TreePath,
+        entry: Entry,
+    ) -> Result<PastFound> {
         if !is_unhashed(&entry) {
             return Ok(PastFound { stored_path, entry, was_open: false, end });
         }

@@ -97,7 +97,7 @@ impl Node {
         }
         let wanted = WantedMounts::of(self);
         for name in known.iter().chain(change.mount.iter().flatten()) {
-            wanted.update_guard(name);
+            wanted.follow_list(name);
         }
         Ok(self.settings())
     }

@@ -45,6 +45,7 @@ mod undone;
 pub(crate) use archives::Archives;
 pub(crate) use hold::Holds;
 pub(super) use keeper::KEEPER;
+pub(in crate::node) use lives::Lives;
 pub(crate) use protection::Protection;
 pub(crate) use remote::{COPY_IS_BEHIND, Remote};
 pub(in crate::node) use thinning::Period;

@@ -236,6 +236,9 @@ impl SyncQuery {
                 None => error.without_hint(),
             });
         }
+        if self.strict {
+            WantedMounts::of(node).expect_no_bypass(name)?;
+        }
         let mut snapshots = snapshots::latest_of(node, name, u64::MAX)?;
         snapshots.retain(|snapshot| !outdated.contains(&snapshot.bucket));
         Ok(api::SyncReply {

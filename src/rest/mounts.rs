@@ -22,14 +22,16 @@ pub(super) fn routes() -> Routes {
             Need::Owner,
             Changes::LocalBucket,
             mount,
-            about("Mount a bucket").query::<MountQuery>().body::<api::MountRequest>().reply::<api::Mounted>(),
+            about("Mount a bucket").query::<MountQuery>().body::<api::MountRequest>().reply::<api::MountReply>(),
         )
         .post(
             "/v1/buckets/{bucket}/backing",
             Need::Path,
             Changes::LocalBucket,
             accept_backing,
-            about("Accept the folder that is now at the path of an adopted one").reply::<api::Checked>(),
+            about("Accept the folder that is now at the path of an adopted one")
+                .query::<BackingQuery>()
+                .reply::<api::Checked>(),
         )
         .post(
             "/v1/buckets/{bucket}/unmount",
@@ -50,9 +52,23 @@ struct MountQuery {
     wanted_by: Option<api::WantedBy>,
 }
 
-async fn accept_backing(State(node): State<Arc<Node>>, uri: Uri) -> Response {
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct BackingQuery {
+    /// The absolute path of the folder, if it has another one now.
+    path: Option<String>,
+}
+
+async fn accept_backing(
+    State(node): State<Arc<Node>>,
+    uri: Uri,
+    QueryParams(query): QueryParams<BackingQuery>,
+) -> Response {
     answer(move || {
         let name = bucket_at(&uri, 2)?;
+        if let Some(path) = &query.path {
+            node.move_backing(&name, path.as_ref())?;
+        }
         node.accept_backing(&name)?;
         node.check(&name)
     })
@@ -83,7 +99,7 @@ async fn mount(
             None => mounts.mount(&name, &request)?,
         };
         verify::look_for_changes(&node, &name);
-        Ok(mounted)
+        Ok(mounts.reply(mounted))
     })
     .await
 }
@@ -99,6 +115,8 @@ struct UnmountQuery {
     unless_configured: bool,
     /// The unit that has wanted the mount stops.
     for_unit: bool,
+    /// A logout or a shutdown ends it: wait until programs have left, and keep the mountpoint write-protected.
+    for_system: bool,
 }
 
 async fn unmount(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<UnmountQuery>) -> Response {
@@ -114,6 +132,8 @@ async fn unmount(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Qu
         let stays_wanted = query.unless_configured && mounts.is_configured(&name)?;
         if query.not_at_start && !stays_wanted {
             mounts.unmount(&name, query.lazy)
+        } else if query.for_unit || query.for_system {
+            node.unmount_for_system(&name, query.lazy)
         } else {
             node.unmount(&name, query.lazy)
         }

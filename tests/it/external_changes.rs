@@ -301,9 +301,9 @@ fn what_cannot_be_looked_at_keeps_nobody_from_the_rest_as_root() {
         "mkdir -p folder/dead folder/late folder/sub; cd folder; echo a > a; echo s > sub/s; echo l > late/l",
     );
     let Some(()) = dead_mount(&folder.join("dead")) else { return };
-    let created = root.run("create docs --from folder --json").expect(1).json();
-    assert_eq!(created["unread"][0]["path"], "dead", "{created}");
-    root.run("mount docs").expect(0);
+    let created = root.run("create docs --from folder --mount").expect(0);
+    assert!(created.stderr.contains("other FUSE mounts: /dead"), "{created:?}");
+    root.run("bucket exclude docs /dead --remove").expect(0);
     let mounted = root.mnt("docs", "");
     let dead =
         |name: &str| assert_eq!(fs::metadata(mounted.join(name)).unwrap_err().raw_os_error(), Some(libc::ENOTCONN));
@@ -336,6 +336,21 @@ fn what_cannot_be_looked_at_keeps_nobody_from_the_rest_as_root() {
     assert_eq!((found.len(), found[0]["path"].as_str()), (2, Some("dead")), "{found:?}");
     root.run("accept docs/dead").expect(0);
     root.run("verify docs").expect(0);
+}
+
+// docs: VERSIONS#exclusions
+#[test]
+fn what_an_ordinary_user_cannot_read_is_excluded_and_the_rest_is_mounted_as_root() {
+    let Some(root) = TestRoot::with_fuse().filter(|_| rustix::process::geteuid().is_root()) else { return };
+    root.shell(
+        r#"mkdir -m 700 -p work/{lost+found,of-root}; echo a > work/a; chown 65534 . work work/a; cp "$0" program
+        as_user() { setpriv --reuid 65534 --regid 65534 --clear-groups ./program --root own "$@"; }
+        mknod -m 666 fuse c 10 229; export -f as_user never
+
+        unshare --mount bash -euxc 'mount --bind fuse /dev/fuse; trap "as_user stop" EXIT
+            never 1 as_user create s --from work --at-start 2> said; grep "excluded.*lost+found.*of-root" said
+            findmnt work; as_user verify s; as_user problems'"#,
+    );
 }
 
 #[test]

@@ -39,6 +39,7 @@ mod encrypted_keys;
 mod encrypted_rescue;
 mod encrypted_services;
 mod events;
+mod exclusions;
 mod exit_codes;
 mod export;
 mod export_exceptions;
@@ -145,6 +146,7 @@ mod as_both {
     pub(crate) mod attributes;
     pub(crate) mod copy_metadata;
     pub(crate) mod crash;
+    pub(crate) mod desktop;
     pub(crate) mod encrypted;
     pub(crate) mod external_changes;
     pub(crate) mod first_day;

@@ -5,8 +5,9 @@ from urllib.parse import urljoin
 import requests
 import schemathesis
 
-# A followed log does not end. The other fields would adopt, read or mount paths of the machine that runs this test.
-NEVER = {"follow", "from", "passfile", "mountpoint", "login"}
+# A followed log does not end. The other fields would adopt, read or mount paths of the machine that runs this test,
+# or need its /etc/fuse.conf.
+NEVER = {"follow", "from", "passfile", "mountpoint", "login", "allow_other"}
 # The doctor repairs the machine. The alerts would run invented commands, and fetch invented addresses.
 OUTSIDE = {"/v1/doctor/fix", "/v1/alerts"}
 # These are only tried with invented names, because the other requests need the existing buckets.

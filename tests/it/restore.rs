@@ -493,7 +493,7 @@ fn an_entry_that_exfat_cannot_hold_ends_nothing_and_replaces_nothing_as_root() {
         has_its_date() { [ $(date -r usb/docs/z/last +%Y) = 2020 ]; }; eventually has_its_date
 
         mkdir m/calls; for number in $(seq 12); do echo > m/calls/$number:30; done; chmod 2700 m/calls
-        ends 11 restore docs/calls --at now --to usb/calls; says 'more permissions'
+        ends 1 restore docs/calls --at now --to usb/calls; says 'more permissions'
         for number in $(seq 12); do says docs/calls/$number:30:; done"#,
     );
 }

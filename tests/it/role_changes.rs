@@ -229,7 +229,7 @@ fn erasures_and_old_permissions_move_with_the_bucket() {
 
     let read = format!("get a docs - --at {block}");
     vault.shell(&format!(
-        "eventually wizefs repair docs; never 14 wizefs {read}; eventually wizefs restore docs/b --at {block}
+        "eventually wizefs repair docs; eventually never 14 wizefs {read}; eventually wizefs restore docs/b --at {block}
         getfacl -n root/buckets/docs/data/b | grep user:777"
     ));
     assert_eq!(lab.run_long(&read).expect(0).stdout, "secret\n");

@@ -74,7 +74,7 @@ fn stray_files_are_named_and_keep_later_writes() {
         chmod u+w /proc/self/fd/8/.; touch /proc/self/fd/8/late; says 'late. (hidden below'");
 }
 
-// docs: OPERATIONS#late-and-replaced-disks
+// docs: OPERATIONS#moved-folders-and-replaced-disks
 #[test]
 fn a_late_disk_is_awaited_although_an_old_copy_is_below_it_as_root() {
     run_with_disk(

@@ -5,11 +5,12 @@ use crate::sources::{expect_none, sources};
 use std::collections::BTreeSet;
 
 /// The folders of the core.
-const CORE: [&str; 12] = [
+const CORE: [&str; 13] = [
     "buckets",
     "chain",
     "cluster",
     "copies",
+    "exclusions",
     "files",
     "health",
     "mounts",

@@ -17,6 +17,7 @@ import {
   More,
   NodeText,
   PassphraseField,
+  PatternField,
   ProblemLine,
   ProblemTitle,
   Problems,
@@ -61,6 +62,7 @@ import {
   missesChanges,
   notice,
   number,
+  patternsIn,
   plainLabelOf,
   post,
   reply,
@@ -214,10 +216,15 @@ var useAdding = () => {
 var AddFolder = () => {
   const [isNew, setIsNew] = s(false);
   const [encrypts, setEncrypts] = s(false);
+  const [exclude, setExclude] = s([]);
   const { fields, chosen } = useNewPassphrase();
   useOthers();
-  const wanted2 = { encrypts, passphrase: chosen };
-  const encryption = /* @__PURE__ */ a($, { children: [
+  const wanted2 = { encrypts, passphrase: chosen, exclude };
+  const choose = (wantsNew) => {
+    if (wantsNew !== isNew) setExclude([]);
+    setIsNew(wantsNew);
+  };
+  const options = /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("label", { class: "tick", children: [
       /* @__PURE__ */ a("input", { type: "checkbox", checked: encrypts, onChange: (event) => setEncrypts(event.currentTarget.checked) }),
       t.encrypt
@@ -225,6 +232,10 @@ var AddFolder = () => {
     encrypts && /* @__PURE__ */ a("div", { class: "narrow", children: [
       /* @__PURE__ */ a("p", { children: t.encryptText }),
       fields
+    ] }),
+    /* @__PURE__ */ a("details", { class: "narrow", children: [
+      /* @__PURE__ */ a("summary", { children: t.exclude }),
+      /* @__PURE__ */ a(PatternField, { set: (text2) => setExclude(patternsIn(text2)) })
     ] })
   ] });
   return /* @__PURE__ */ a($, { children: [
@@ -233,11 +244,11 @@ var AddFolder = () => {
     /* @__PURE__ */ a("p", { children: t.keeping.takesSpace }),
     /* @__PURE__ */ a(FromOthers, { addsFolder: true }),
     /* @__PURE__ */ a("div", { class: "tabs", role: "group", "aria-label": t.whichFolder, children: [
-      /* @__PURE__ */ a("button", { type: "button", "aria-pressed": !isNew, onClick: () => setIsNew(false), children: t.oneOfMine }),
-      /* @__PURE__ */ a("button", { type: "button", "aria-pressed": isNew, onClick: () => setIsNew(true), children: t.aNewOne })
+      /* @__PURE__ */ a("button", { type: "button", "aria-pressed": !isNew, onClick: () => choose(false), children: t.oneOfMine }),
+      /* @__PURE__ */ a("button", { type: "button", "aria-pressed": isNew, onClick: () => choose(true), children: t.aNewOne })
     ] }),
-    isNew ? /* @__PURE__ */ a(NewFolder, { wanted: wanted2, children: encryption }) : /* @__PURE__ */ a($, { children: [
-      encryption,
+    isNew ? /* @__PURE__ */ a(NewFolder, { wanted: wanted2, children: options }) : /* @__PURE__ */ a($, { children: [
+      options,
       /* @__PURE__ */ a(Choose, { wanted: wanted2 })
     ] })
   ] });
@@ -249,7 +260,7 @@ var NewFolder = ({ wanted: wanted2, children }) => {
     event.preventDefault();
     run(async () => {
       const origin = nameFor(name, await taken());
-      await post("/v1/buckets", { origin, ...keyOf(wanted2) });
+      await post("/v1/buckets", { origin, exclude: wanted2.exclude, ...keyOf(wanted2) });
       await connect(origin, keyOf(wanted2));
       await keepName(origin, name);
       leave(origin, wanted2, "folders");
@@ -276,7 +287,12 @@ var Choose = ({ wanted: wanted2 }) => {
   const choose = (place2) => run(async () => {
     const name = place2.split("/").at(-1) ?? "";
     const origin = nameFor(name, await taken());
-    await post("/v1/buckets?detached=true&mount=true", { origin, from: place2, ...keyOf(wanted2) });
+    await post("/v1/buckets?detached=true&mount=true", {
+      origin,
+      from: place2,
+      exclude: wanted2.exclude,
+      ...keyOf(wanted2)
+    });
     await keepName(origin, name);
     leave(origin, wanted2, "begun");
   });
@@ -520,11 +536,11 @@ var ForAll = ({ label, names, work, reload }) => {
   ] });
 };
 var Recording = ({ folders, problems, reload }) => {
-  const stopped = folders.not_recording ?? [];
+  const stopped = (folders.not_recording ?? []).filter(({ reason }) => reason !== "elsewhere");
   const unmounted = stopped.filter(({ reason }) => reason !== "passphrase").map(({ bucket }) => bucket);
   const mounted = folders.buckets.filter(({ state, home }) => state === "mounted" && !home).length;
   const problem = problems.find(
-    ({ code, severity }) => severity === "error" || ["not-recording", "stray-files", "mount-differs", "mass-change"].includes(code)
+    ({ code, severity }) => severity === "error" || ["not-recording", "stray-files", "mount-differs", "mass-change", "files-excluded"].includes(code)
   );
   const isPartial = !!folders.mounted_elsewhere?.length || !!folders.not_imported?.length || folders.buckets.some(({ importing }) => importing);
   let answer = mounted > 0 ? said("ok", t.safety.on(mounted)) : said("none", t.safety.noneMounted);
@@ -609,7 +625,7 @@ var Folders = () => {
       Card,
       {
         bucket,
-        stopped: data.not_recording?.find((one) => one.bucket === bucket.origin),
+        stopped: data.not_recording?.find((one) => one.bucket === bucket.origin && one.reason !== "elsewhere"),
         left: data.not_imported?.find((one) => one.bucket === bucket.origin),
         bypass: data.mounted_elsewhere?.find((one) => one.bucket === bucket.origin)?.folder,
         kept: status.data?.buckets.find((one) => one.origin === bucket.origin),

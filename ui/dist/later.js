@@ -20,6 +20,7 @@ import {
   More,
   MoreOfFolder,
   NodeText,
+  PatternField,
   ProblemTitle,
   Said,
   Tick,
@@ -85,6 +86,7 @@ import {
   parent,
   pastLink,
   pathOf,
+  patternsIn,
   plainLabelOf,
   post,
   randomPassphrase,
@@ -318,6 +320,7 @@ __export(de_files_exports, {
   activity: () => activity,
   compare: () => compare,
   editor: () => editor,
+  exclusions: () => exclusions,
   list: () => list
 });
 var list = {
@@ -403,6 +406,14 @@ var activity = {
   save: "Als CSV exportieren",
   file: (name) => `${name} Änderungen.csv`
 };
+var exclusions = {
+  title: "Ausgeschlossene Dateien",
+  text: "Ausgeschlossene Dateien erhalten keine Versionen, keine Kopien und keine Sicherung. Ihre Änderungen werden weiter aufgezeichnet, und jedes Nachweispaket nennt die Muster.",
+  examples: "Zum Beispiel: node_modules für jeden Ordner dieses Namens, *.iso für eine Dateiart, oder /build nur ganz oben.",
+  recorded: "Passen aufgezeichnete Dateien, bleiben ihre früheren Versionen, und wizefs meldet ein Problem, bis Sie es zur Kenntnis nehmen.",
+  remove: "Wieder einschließen",
+  leftAlone: (count) => `Ausgeschlossene Einträge bleiben unverändert (${count}).`
+};
 
 // src/texts/en-files.ts
 var en_files_exports = {};
@@ -410,6 +421,7 @@ __export(en_files_exports, {
   activity: () => activity2,
   compare: () => compare2,
   editor: () => editor2,
+  exclusions: () => exclusions2,
   list: () => list2
 });
 var list2 = {
@@ -495,6 +507,14 @@ var activity2 = {
   undo: "Undo from here",
   save: "Export CSV",
   file: (name) => `${name} changes.csv`
+};
+var exclusions2 = {
+  title: "Excluded files",
+  text: "Excluded files get no versions, copies or backup. Their changes are still recorded, and every evidence package lists the patterns.",
+  examples: "For example: node_modules for each folder of that name, *.iso for a kind of file, or /build only at the top.",
+  recorded: "If recorded files match, their earlier versions stay, and wizefs reports a problem until you acknowledge it.",
+  remove: "Include again",
+  leftAlone: (count) => `Excluded entries stay as they are (${count}).`
 };
 
 // src/texts/files.ts
@@ -6443,6 +6463,7 @@ var isMixed = (of) => !!of.is_folder && !of.undo_by && !of.moment.has_existed;
 var Remarks = ({ of }) => /* @__PURE__ */ a($, { children: [
   of.newer > 0 && /* @__PURE__ */ a("p", { children: t.restore.newer(of.newer) }),
   !!of.special && /* @__PURE__ */ a("p", { children: t.restore.special(of.special) }),
+  !!of.excluded && /* @__PURE__ */ a("p", { children: words.exclusions.leftAlone(of.excluded) }),
   of.were_open.length > 0 && /* @__PURE__ */ a("p", { children: t.restore.wereOpen(of.were_open.length) }),
   of.moment.is_earlier && /* @__PURE__ */ a("p", { children: t.restore.earlier }),
   of.moment.lacks && /* @__PURE__ */ a(Warning, { text: t.restore.lacks(of.moment.lacks.count), entries: of.moment.lacks.paths }),
@@ -6579,7 +6600,7 @@ var Working = ({ run: { progress, plan } }) => {
   ] });
 };
 var Outcome = ({ result, name, what }) => {
-  const isExact = !what.deleted && result.newer + (result.special ?? 0) === 0 && result.were_open.length === 0 && !result.moment.may_hide_files && !result.inexact && !result.foreign && !result.journals && !result.of_others && !result.moment.lacks && !result.moment.snapshot?.lacks_metadata && !isMixed(result);
+  const isExact = !what.deleted && result.newer + (result.special ?? 0) + (result.excluded ?? 0) === 0 && result.were_open.length === 0 && !result.moment.may_hide_files && !result.inexact && !result.foreign && !result.journals && !result.of_others && !result.moment.lacks && !result.moment.snapshot?.lacks_metadata && !isMixed(result);
   const success = !isExact ? t.restore.doneNearly : what.time === null || what.undoes ? t.restore.undone : t.restore.done(name);
   return /* @__PURE__ */ a("div", { role: "status", children: [
     /* @__PURE__ */ a("p", { class: "big", children: result.skipped.length > 0 ? /* @__PURE__ */ a(Mark, { state: "bad", children: t.restore.notAll }) : /* @__PURE__ */ a(Mark, { state: "ok", children: success }) }),
@@ -7456,6 +7477,46 @@ var History2 = ({ id, people }) => {
   ] });
 };
 
+// src/screens/exclusions.tsx
+var Exclusions = ({ bucket }) => {
+  const url = `/v1/buckets/${bucket}/exclusions`;
+  const { data, failure, reload } = useData(() => ask(url), [bucket]);
+  const removal = useWork();
+  const change = (request2) => post(url, request2).then(reload);
+  return /* @__PURE__ */ a("section", { "aria-label": words.exclusions.title, children: [
+    /* @__PURE__ */ a("h2", { children: words.exclusions.title }),
+    /* @__PURE__ */ a("p", { children: words.exclusions.text }),
+    /* @__PURE__ */ a(Trouble, { failure: failure ?? removal.failure }),
+    /* @__PURE__ */ a("ul", { class: "names", children: data?.patterns.map((pattern) => /* @__PURE__ */ a("li", { class: "row", children: [
+      /* @__PURE__ */ a("code", { children: safe(pattern) }),
+      /* @__PURE__ */ a(
+        "button",
+        {
+          type: "button",
+          disabled: removal.busy,
+          "aria-label": `${words.exclusions.remove}: ${safe(pattern)}`,
+          onClick: () => removal.run(() => change({ remove: [pattern] })),
+          children: words.exclusions.remove
+        }
+      )
+    ] }, pattern)) }),
+    /* @__PURE__ */ a(
+      AskButton,
+      {
+        title: t.exclude,
+        action: t.exclude,
+        disabled: !data,
+        send: (field) => change({ add: patternsIn(field("patterns")) }),
+        children: [
+          /* @__PURE__ */ a(PatternField, {}),
+          /* @__PURE__ */ a("p", { children: words.exclusions.examples }),
+          /* @__PURE__ */ a("p", { children: words.exclusions.recorded })
+        ]
+      }
+    )
+  ] });
+};
+
 // src/screens/versions.tsx
 var GIB = 1024 ** 3;
 var Versions = ({ bucket }) => {
@@ -7467,6 +7528,7 @@ var Versions = ({ bucket }) => {
     data && /* @__PURE__ */ a("div", { class: "narrow", children: [
       /* @__PURE__ */ a(Summary2, { kept: data }),
       /* @__PURE__ */ a(Limits, { kept: data, reload }),
+      /* @__PURE__ */ a(Exclusions, { bucket }),
       /* @__PURE__ */ a(Hold, { kept: data, reload })
     ] })
   ] });

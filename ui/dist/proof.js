@@ -4366,6 +4366,8 @@ var de = {
     "not-final": "Änderungen und Notizen, die noch nicht endgültig waren und fehlen",
     part: "Das ist ein Teil des Ordners, und nur der Absender sagt, dass er vollständig ist",
     "around-part": "Weitere Änderungen und Notizen zu den Pfaden dieses Teils oder zu Ordnern darüber, die das Paket nicht zeigt",
+    exclusions: "Muster für Pfade, die ausgeschlossen sind oder waren. Ihre Inhalte werden weder aufbewahrt noch geprüft",
+    excluded: "Dateien, die fehlen, weil sie ausgeschlossen sind",
     trashed: "Dateien, die fehlen, weil sie im Papierkorb sind",
     damaged: "Dateien, die fehlen, weil sie beschädigt sind",
     "not-kept": "Dateien, die fehlen, weil ihr Inhalt nicht verfügbar ist",
@@ -4472,6 +4474,8 @@ var en = {
     "not-final": "Changes and notes that were not final yet, and are left out",
     part: "This is a part of the folder, and only the exporter says that it is complete",
     "around-part": "Other changes and notes about the paths of this part, or the folders above it, which the package does not show",
+    exclusions: "Patterns of paths that are or were excluded, so that their contents are neither kept nor checked",
+    excluded: "Files left out because they are excluded",
     trashed: "Files left out because they are in the trash",
     damaged: "Files left out because they are damaged",
     "not-kept": "Files left out because their content is not available",
@@ -8305,7 +8309,7 @@ var Folder = class {
 
 // src/proof/package/exceptions.ts
 var CODES = Object.keys(en.exceptions);
-var REASONS = ["trashed", "damaged", "not-kept"];
+var REASONS = ["excluded", "trashed", "damaged", "not-kept"];
 var DAY2 = 86400;
 var Exceptions = class {
   #found = /* @__PURE__ */ new Map();

@@ -2293,39 +2293,6 @@ var parent = (path2) => path2.split("/").slice(0, -1).join("/");
 var last = (path2) => path2.split("/").at(-1) ?? "";
 var join = (folder, name) => folder ? `${folder}/${name}` : name;
 
-// src/save.ts
-var save = (url, name) => {
-  const anchor = document.createElement("a");
-  anchor.href = url;
-  anchor.download = name;
-  anchor.click();
-};
-var saveAs = (name, content, media = "application/octet-stream") => {
-  const url = URL.createObjectURL(new Blob([content], { type: media }));
-  save(url, name);
-  setTimeout(() => URL.revokeObjectURL(url), 6e4);
-};
-var POLL_INTERVAL = 1e3;
-var POLLS_UNTIL_BEGUN = 60;
-var follow2 = async (url) => {
-  for (let polls = 0; ; polls += 1) {
-    await new Promise((resolve) => {
-      setTimeout(resolve, POLL_INTERVAL);
-    });
-    const { running: running2 } = await ask(`/v1/downloads/results/${url.split("/").at(-1)}`);
-    if (!(running2 ?? polls < POLLS_UNTIL_BEGUN)) return;
-  }
-};
-var saveFrom = ({ url }) => {
-  save(url, "");
-  follow2(url).catch((error) => {
-    const failure = failureOf(error);
-    if (failure.kind !== "unreachable") report(failure);
-  });
-};
-var download = async (bucket, path2, at) => saveFrom(await post("/v1/downloads", { bucket, at, ...named(path2) }));
-var downloadArchive = async (bucket, folder, paths) => saveFrom(await post("/v1/archives", { bucket, folder: named(folder), paths: paths.map(named) }));
-
 // src/form.tsx
 var Ask = ({ title, action, isFinal, send: send2, close: close2, children }) => {
   const { busy, failure, run } = useWork();
@@ -2357,6 +2324,18 @@ var AskButton = ({ icon, label, disabled, ...dialog }) => {
 var Tick = ({ label, is, set }) => /* @__PURE__ */ a4("label", { class: "tick", children: [
   /* @__PURE__ */ a4("input", { type: "checkbox", checked: is, onChange: (event) => set(event.currentTarget.checked) }),
   label
+] });
+var patternsIn = (text) => text.match(/^[^#\s].*/gm) ?? [];
+var PatternField = ({ set }) => /* @__PURE__ */ a4("label", { children: [
+  t4.patterns,
+  /* @__PURE__ */ a4(
+    "textarea",
+    {
+      name: "patterns",
+      placeholder: "node_modules\n*.iso",
+      onInput: (event) => set?.(event.currentTarget.value)
+    }
+  )
 ] });
 var Until = ({ label, required }) => (
   // Swedish dates have the form that the field wants.
@@ -2397,6 +2376,39 @@ var Choose = ({ icon, label, isMain, isFolder, multiple, take }) => {
     )
   ] });
 };
+
+// src/save.ts
+var save = (url, name) => {
+  const anchor = document.createElement("a");
+  anchor.href = url;
+  anchor.download = name;
+  anchor.click();
+};
+var saveAs = (name, content, media = "application/octet-stream") => {
+  const url = URL.createObjectURL(new Blob([content], { type: media }));
+  save(url, name);
+  setTimeout(() => URL.revokeObjectURL(url), 6e4);
+};
+var POLL_INTERVAL = 1e3;
+var POLLS_UNTIL_BEGUN = 60;
+var follow2 = async (url) => {
+  for (let polls = 0; ; polls += 1) {
+    await new Promise((resolve) => {
+      setTimeout(resolve, POLL_INTERVAL);
+    });
+    const { running: running2 } = await ask(`/v1/downloads/results/${url.split("/").at(-1)}`);
+    if (!(running2 ?? polls < POLLS_UNTIL_BEGUN)) return;
+  }
+};
+var saveFrom = ({ url }) => {
+  save(url, "");
+  follow2(url).catch((error) => {
+    const failure = failureOf(error);
+    if (failure.kind !== "unreachable") report(failure);
+  });
+};
+var download = async (bucket, path2, at) => saveFrom(await post("/v1/downloads", { bucket, at, ...named(path2) }));
+var downloadArchive = async (bucket, folder, paths) => saveFrom(await post("/v1/archives", { bucket, folder: named(folder), paths: paths.map(named) }));
 
 // src/upload.ts
 var uploading = y3(null);
@@ -3082,7 +3094,7 @@ var isOfBackup = ({ area, code, subject }) => area === "offsite" || code === "re
 var placeOf = ({ code, area, subject }) => {
   if (code === "files-differ") return link("findings", subject);
   if (code === "mass-change") return link("activity", subject);
-  if (area === "versions") return link("versions", subject);
+  if (area === "versions" || code === "files-excluded") return link("versions", subject);
   if (area === "buckets") return link("folders");
   if (area === "witness") return WITNESSES;
   if (code === "token-without-role") return link("settings");
@@ -3155,7 +3167,7 @@ var missesChanges = (status) => !!status.not_recording?.some(({ reason }) => rea
 var Stopped = ({ why }) => /* @__PURE__ */ a4($, { children: [
   /* @__PURE__ */ a4(Mark, { state: why.reason === "mounting" ? "busy" : why.reason === "failed" ? "bad" : "warn", children: t4.notRecording }),
   /* @__PURE__ */ a4("br", {}),
-  t4.whyNotRecording[why.reason],
+  why.reason === "elsewhere" ? safe(why.message) : t4.whyNotRecording[why.reason],
   why.reason === "failed" && /* @__PURE__ */ a4($, { children: [
     " ",
     safe(why.message)
@@ -3404,17 +3416,19 @@ export {
   parent,
   last,
   join,
+  Ask,
+  AskButton,
+  Tick,
+  patternsIn,
+  PatternField,
+  Until,
+  untilOf,
+  Choose,
   saveAs,
   download,
   downloadArchive,
   Axes,
   Chart,
-  Ask,
-  AskButton,
-  Tick,
-  Until,
-  untilOf,
-  Choose,
   uploading,
   reply,
   start,

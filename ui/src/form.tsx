@@ -75,6 +75,20 @@ export const Tick = ({ label, is, set }: { label: string; is: boolean; set: (is:
   </label>
 );
 
+/** As in gitignore, an empty line or a comment is no pattern. */
+export const patternsIn = (text: string): string[] => text.match(/^[^#\s].*/gm) ?? [];
+
+export const PatternField = ({ set }: { set?: (text: string) => void }): JSX.Element => (
+  <label>
+    {t.patterns}
+    <textarea
+      name="patterns"
+      placeholder={'node_modules\n*.iso'}
+      onInput={(event) => set?.(event.currentTarget.value)}
+    />
+  </label>
+);
+
 /** A day that is not over yet. Its field is called `until`. */
 export const Until = ({ label, required }: { label: string; required: boolean }): JSX.Element => (
   // Swedish dates have the form that the field wants.

@@ -337,6 +337,16 @@ test('an older folder is invited to keep versions, and its settings and hold are
   await says(page, 'of 1 MiB are used');
   node.run('put', node.file('large.bin', noise(3 << 20)), 'case');
   await says(page, 'Some versions are not kept');
+  await press(page, 'Exclude files');
+  await dialog.getByLabel('Patterns').fill('node_modules\n[bad');
+  await press(page, 'Exclude files');
+  await says(dialog, 'pattern 2');
+  await dialog.getByLabel('Patterns').fill('node_modules\n\n*.iso');
+  assert.deepEqual(await look(page, 'exclude-files'), []);
+  await press(page, 'Exclude files');
+  await press(page, 'Include again: node_modules');
+  await button(page, 'Include again: node_modules').waitFor({ state: 'detached' });
+  assert.equal(node.run('bucket', 'exclude', 'case').trim(), '*.iso');
   await press(page, 'Start legal hold');
   await dialog.getByLabel('Reason').fill('Case 17');
   await press(page, 'Start legal hold');

@@ -9,6 +9,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::fs::File;
 use std::os::fd::OwnedFd;
 use std::os::unix::fs::FileExt;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// A burst begins after this many requests,
@@ -28,7 +29,7 @@ const BUSY: Duration = Duration::from_millis(10);
 #[derive(Debug)]
 pub(super) struct Burst {
     /// Readable when a request waits.
-    device: OwnedFd,
+    device: Arc<OwnedFd>,
     threads: usize,
     processors: usize,
     load: Option<File>,
@@ -53,7 +54,7 @@ struct State {
 }
 
 impl Burst {
-    pub(super) fn new(device: OwnedFd, threads: usize) -> Self {
+    pub(super) fn new(device: Arc<OwnedFd>, threads: usize) -> Self {
         let processors = std::thread::available_parallelism().map_or(1, usize::from);
         let load = File::open("/proc/loadavg").ok();
         Self { device, threads, processors, load, state: Mutex::new(State::new(Instant::now())), ended: Condvar::new() }
@@ -84,8 +85,7 @@ impl Burst {
     }
 
     fn poll(&self, start: Instant) {
-        let mut device = [PollFd::new(&self.device, PollFlags::IN)];
-        while start.elapsed() < POLL && poll(&mut device, Some(&Timespec::default())) == Ok(0) {
+        while start.elapsed() < POLL && !has_request(&self.device) {
             // The program may be waiting for this processor.
             std::thread::yield_now();
         }
@@ -143,6 +143,11 @@ impl State {
     }
 }
 
+/// Whether a request waits in the device of a mount.
+pub(super) fn has_request(device: &OwnedFd) -> bool {
+    poll(&mut [PollFd::new(device, PollFlags::IN)], Some(&Timespec::default())) != Ok(0)
+}
+
 /// Number of threads on this machine that run or could run, from the fourth field of `/proc/loadavg`.
 fn runnable(load: &File) -> Option<usize> {
     let mut bytes = [0; 80];
@@ -181,7 +186,7 @@ mod tests {
 
     #[test]
     fn a_thread_that_stands_aside_returns_if_no_other_one_answers() {
-        let burst = Burst::new(tempfile::tempfile().unwrap().into(), 2);
+        let burst = Burst::new(Arc::new(tempfile::tempfile().unwrap().into()), 2);
         let mut state = burst.state.lock();
         state.length = LENGTH_MIN;
         burst.stand_aside(state);

@@ -52,7 +52,18 @@ fn run_mount(mountpoint: &Path, options: &str) -> FsResult<OwnedFd> {
     } else {
         ""
     };
-    device?.ok_or_else(|| FsError::os(format!("{}: {}{cause}", what(), said.trim()), Errno::PERM))
+    let errno = if said.contains("mount failed: Permission denied") { Errno::ACCESS } else { Errno::PERM };
+    device?.ok_or_else(|| FsError::os(format!("{}: {}{cause}", what(), said.trim()), errno))
+}
+
+/// Until the first `stat`, the kernel believes that root owns the top folder, and refuses its owner's `chmod`. Another program has to
+/// make that call, because a kill during its own request would hang this process.
+pub(super) fn announce_owner(mountpoint: &Path) {
+    if !rustix::process::geteuid().is_root()
+        && let Err(error) = Command::new("stat").arg("--").arg(mountpoint).stdin(Stdio::null()).output()
+    {
+        tracing::debug!(%error, "the kernel learns the owner of the top folder later");
+    }
 }
 
 /// Receive a descriptor. `None` if the other end is closed without sending one.

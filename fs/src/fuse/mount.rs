@@ -132,7 +132,9 @@ impl AnyBucket {
         });
         let replayer = target.map(Replayer::start).transpose()?;
         let notifier = session.notifier();
-        self.served_to(Some(Arc::new(Mounted { notifier, control, contents, plain, replayer: replayer.clone() })));
+        let kernel = Mounted { notifier, control, watch: watch.clone(), contents, plain, replayer: replayer.clone() };
+        self.served_to(Some(Arc::new(kernel)));
+        fusermount::announce_owner(mountpoint);
         let (bucket, mountpoint, session) = (self.clone(), mountpoint.to_owned(), Some(session));
         let notify_unmounted = |bucket: &AnyBucket| bucket.served_to(None);
         Ok(Mount { bucket, notify_unmounted, mountpoint, entry, watch, replayer, session })
@@ -185,6 +187,7 @@ fn mount_read_only<T: ReadFs + 'static>(
 struct Mounted {
     notifier: Notifier,
     control: Option<Control>,
+    watch: Watch,
     contents: Arc<Contents>,
     plain: Arc<Plain>,
     replayer: Option<Arc<Replayer>>,
@@ -221,7 +224,7 @@ impl Kernel for Mounted {
     }
 
     fn is_busy(&self) -> bool {
-        self.control.as_ref().and_then(Control::waiting) != Some(0)
+        self.control.as_ref().and_then(Control::waiting).map_or_else(|| self.watch.has_requests(), |count| count > 0)
     }
 }
 
@@ -305,7 +308,10 @@ fn mounted(
     } else {
         fusermount::mount(mountpoint, &helper_options(options))?
     };
-    let served = device.try_clone().map(|device| Watched { inner, watch, burst: Burst::new(device, options.threads) });
+    let served = device.try_clone().map(Arc::new).map(|device| {
+        watch.device.get_or_init(|| Arc::downgrade(&device));
+        Watched { inner, watch, burst: Burst::new(device, options.threads) }
+    });
     // The kernel itself keeps other users out. It still sends requests in their name, such as the `close` of a file that they
     // inherited open.
     served.and_then(|served| Session::from_fd(served, device, SessionACL::All, config)).map_err(|error| {

@@ -1,7 +1,7 @@
 //! Makes sure that every request of the kernel is answered. If a handler panics, its program gets `EIO`, and requests that wait
 //! for long are listed. A program whose request is never answered could not even be killed.
 
-use super::burst::Burst;
+use super::burst::{Burst, has_request};
 use crate::busy;
 use crate::meter;
 use crate::vfs::Ino;
@@ -16,10 +16,11 @@ use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::io;
+use std::os::fd::OwnedFd;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant, SystemTime};
 
 /// A request that is being answered.
@@ -68,9 +69,22 @@ pub(super) struct Watch {
     slots: Arc<Mutex<Vec<Slot>>>,
     ended: Arc<AtomicBool>,
     pub(super) on_end: Arc<OnceLock<Box<dyn Fn() + Send + Sync>>>,
+    pub(super) device: Arc<OnceLock<Weak<OwnedFd>>>,
+}
+
+impl std::fmt::Debug for Watch {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Watch").finish_non_exhaustive()
+    }
 }
 
 impl Watch {
+    /// Whether a request waits, or is being answered. Unlike fusectl, this misses one that a thread has read just now.
+    pub(super) fn has_requests(&self) -> bool {
+        let is_waiting = self.device.get().and_then(Weak::upgrade).is_some_and(|device| has_request(&device));
+        is_waiting || self.oldest(Duration::ZERO).is_some()
+    }
+
     /// Whether the mount has ended, so that no more requests will arrive.
     pub(super) fn has_ended(&self) -> bool {
         self.ended.load(Ordering::Acquire)

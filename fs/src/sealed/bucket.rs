@@ -15,8 +15,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 use std::sync::Arc;
 
-/// The name of the bucket's key file, which lies among its files and is shown to nobody in the mount.
-pub const KEY_FILE: &str = "wizefs.key";
+pub use crate::cipher::KEY_FILE;
 
 /// A bucket whose files are stored encrypted.
 #[derive(Debug)]

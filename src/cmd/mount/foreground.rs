@@ -7,7 +7,7 @@ use crate::cmd::{ended, unmount};
 use crate::config::Config;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
-use crate::node::our_mounts;
+use crate::node::{Stop, our_mounts};
 use crate::server::background::Reporter;
 use crate::server::{self, FirstMount};
 use crate::terminal::interrupt;
@@ -39,11 +39,14 @@ pub(super) fn run(context: &Context, args: &Args, first: FirstMount) -> Result<u
             }
             Ok(0)
         }
-        Err(error) if error.kind.signal().is_some() => match unmount::unmount(&client, &first.bucket, "lazy=true") {
-            // A service manager sends its signal to the node too.
-            Err(e) if !matches!(e.kind, Kind::NotMounted | Kind::Unreachable | Kind::Stopping) => Err(e),
-            _ => ended(context, error.kind.signal()),
-        },
+        Err(error) if error.kind.signal().is_some() => {
+            let query = format!("lazy=true&for_system={}", Stop::after(error.kind.signal()) == Stop::BySystem);
+            match unmount::unmount(&client, &first.bucket, &query) {
+                // A service manager sends its signal to the node too.
+                Err(e) if !matches!(e.kind, Kind::NotMounted | Kind::Unreachable | Kind::Stopping) => Err(e),
+                _ => ended(context, error.kind.signal()),
+            }
+        }
         Err(error) => Err(error),
     }
 }

@@ -122,6 +122,9 @@ fn show(out: &Terminal, rescued: &Rescued) -> Result<()> {
         let (buckets, files) = (count(rescued.buckets, "bucket"), count(rescued.files, "file"));
         out.done(&format!("{buckets}, {files}, all match the ledger; older versions are fetched when needed"));
     }
+    if rescued.excluded > 0 {
+        out.warn(&format!("the backup does not have {}", count(rescued.excluded, "excluded file")));
+    }
     rescued.lacks.iter().try_for_each(|line| out.line(&format!("lacks    {line}")))?;
     rescued.warnings.iter().for_each(|warning| out.alert(warning));
     rescued.moved.iter().for_each(|name| out.warn(&format!("the files of {name} are now in a folder inside the root")));

@@ -15,6 +15,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::Node;
 use crate::node::copies::Copies;
+use crate::node::exclusions::Excluder;
 use crate::node::versions::Versions;
 use crate::offsite::Store;
 use crate::offsite::credentials::Credentials;
@@ -179,6 +180,7 @@ fn result(node: &Node, from: &Rescue, plan: Plan, filled: Filled) -> Result<Resc
     }
 
     let (buckets, tip) = (node.buckets()?, node.ledger().tip().header);
+    let excluded = buckets.iter().map(|it| Excluder::of(node, &it.origin).count_files()).sum::<Result<u64>>()?;
     Ok(Rescued {
         v: api::V,
         store: from.settings.store.clone(),
@@ -188,7 +190,8 @@ fn result(node: &Node, from: &Rescue, plan: Plan, filled: Filled) -> Result<Resc
         block: tip.height,
         time: api::time_of(tip.time_us),
         buckets: buckets.len() as u64,
-        files: buckets.iter().map(|bucket| bucket.files).sum(),
+        files: buckets.iter().map(|bucket| bucket.files).sum::<u64>().saturating_sub(excluded),
+        excluded,
         lacks: Vec::from_iter(plan.lacks),
         damaged: plan.is_damaged,
         moved: filled.moved,

@@ -154,7 +154,7 @@ pub(super) fn resolve(path: &Path) -> Result<PathBuf> {
 }
 
 /// Check a folder that a bucket is to adopt, and return its real path.
-fn folder(from: &Path, root: &Root, others: &Backings) -> Result<PathBuf> {
+pub(super) fn folder(from: &Path, root: &Root, others: &Backings) -> Result<PathBuf> {
     let real = resolve(from)?;
     if !real.is_dir() {
         return Err(

@@ -128,7 +128,10 @@ impl Node {
             return Ok(Some(conf));
         }
         let error = Error::new(Kind::BucketExists, format!("the bucket {} exists already", request.origin));
-        Err(error.hint(format!("choose another name, or delete it first: wizefs delete {}", request.origin)))
+        Err(error.hint(match in_place::is_possible(&conf) && !conf.originpath.exists() {
+            true => format!("choose another name{}", super::identity::if_moved(&conf)),
+            false => format!("choose another name, or delete it first: wizefs delete {}", request.origin),
+        }))
     }
 
     /// A new bucket, encrypted with `key` if there is one. Then it adopts nothing: an existing folder is copied into it.

@@ -6,6 +6,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::node::copies::Copies;
 use crate::node::mounts::guard::Guard;
+use crate::node::mounts::in_place;
 use crate::node::mounts::mountpoint::{self, MountedThere};
 use crate::node::past::top_folder;
 use crate::node::snapshots::RightsAt;
@@ -15,6 +16,7 @@ use crate::state_file;
 use serde::{Deserialize, Serialize};
 use std::ffi::OsStr;
 use std::fs::{File, Permissions};
+use std::io::ErrorKind;
 use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
@@ -71,6 +73,14 @@ enum Found {
     OtherDisk,
     /// Nothing is mounted where the disk of the backing was.
     NoDisk(PathBuf),
+}
+
+/// For an adopted folder, a sentence that continues a hint.
+pub(in crate::node) fn if_moved(conf: &BucketConf) -> String {
+    match in_place::is_possible(conf) {
+        true => format!(". If it was renamed or moved: wizefs mount {} NEW_PATH --in-place", conf.origin),
+        false => String::new(),
+    }
 }
 
 /// The backing of one bucket.
@@ -140,7 +150,10 @@ impl<'a> Backing<'a> {
         }
         let (id, folder) = (bucket_id(conf)?, &conf.originpath);
         let created = Identity::of(folder)?.created;
-        let is_empty = matches!(self.sample()?, (0, 1..));
+        // A closed folder hides its files too.
+        let is_gone = |file: &PathBuf| file.symlink_metadata().is_err_and(|e| e.kind() == ErrorKind::NotFound);
+        let files = self.some_files()?;
+        let is_empty = !files.is_empty() && files.iter().all(is_gone);
         if !is_empty && self.known().is_none_or(|known| known.created == created) {
             return Ok(());
         }
@@ -226,7 +239,8 @@ impl<'a> Backing<'a> {
         let BucketConf { origin, originpath, .. } = self.conf;
         if !backing::is_there(self.conf)? {
             let text = format!("the backing of {origin} is missing: {}", originpath.display());
-            return Err(Error::new(Kind::FileMissing, text).hint("mount or restore it and try again"));
+            let hint = format!("mount or restore it and try again{}", if_moved(self.conf));
+            return Err(Error::new(Kind::FileMissing, text).hint(hint));
         }
         let known = self.known();
         if known.is_none() && !self.is_adopted_folder()? {
@@ -274,6 +288,11 @@ impl<'a> Backing<'a> {
 
     /// How many of some recorded files are in the folder, and how many were looked for.
     fn sample(&self) -> Result<(usize, usize)> {
+        let files = self.some_files()?;
+        Ok((files.iter().filter(|file| file.symlink_metadata().is_ok()).count(), files.len()))
+    }
+
+    fn some_files(&self) -> Result<Vec<PathBuf>> {
         let mut files: Vec<PathBuf> = Vec::new();
         let visited = self.node.ledger.entries(&bucket_id(self.conf)?, &mut |path, entry| {
             if entry.leaf().is_some() {
@@ -281,9 +300,7 @@ impl<'a> Backing<'a> {
             }
             if files.len() < SAMPLE { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
-        visited.map_err(errors::ledger)?;
-
-        Ok((files.iter().filter(|file| file.symlink_metadata().is_ok()).count(), files.len()))
+        visited.map_err(errors::ledger).map(|()| files)
     }
 
     fn judge(&self, found: Found) -> Result<()> {
@@ -298,7 +315,8 @@ impl<'a> Backing<'a> {
         };
 
         let hint = format!(
-            "mount its disk, or put the folder back. If that is gone for good: wizefs mount {name} --new-backing; wizefs repair {name}"
+            "mount its disk, or put the folder back{}. If it is gone for good: wizefs mount {name} --new-backing; wizefs repair {name}",
+            if_moved(self.conf)
         );
         Err(Error::new(Kind::FileMissing, format!("the backing of {name} is missing: {why}")).hint(hint))
     }
@@ -316,6 +334,57 @@ impl Node {
         self.close_bucket(name)?;
         backing.prepare_replacement()?;
         backing.remember()
+    }
+
+    /// Follow an adopted folder that has left its path for this one. It is recognised by its inode, or on another disk by its files.
+    /// For a caller that holds the lifecycle lock.
+    pub(in crate::node) fn follow_backing(&self, conf: BucketConf, folder: &Path) -> Result<BucketConf> {
+        let old = Backing::of(self, &conf);
+        let moved = BucketConf { originpath: mountpoint::real(folder), ..conf.clone() };
+        let is_elsewhere = moved.originpath != mountpoint::real(&conf.originpath) && folder.is_dir();
+        if !is_elsewhere || !old.is_adopted_folder()? || old.require().is_ok() {
+            return Ok(conf);
+        }
+
+        let new = Backing::of(self, &moved);
+        // Without it, the folder is recognised by its files.
+        let saved = std::fs::read(old.file()).unwrap_or_default();
+        let (found, recorded) = new.sample()?;
+        if new.has_identity(&saved) || (recorded > 0 && 2 * found >= recorded) {
+            self.note_path(&conf, folder)
+        } else {
+            Ok(conf)
+        }
+    }
+
+    /// Give an adopted folder another path, whatever is there.
+    pub(crate) fn move_backing(&self, name: &BucketName, folder: &Path) -> Result<()> {
+        let _one_at_a_time = self.lifecycle.lock();
+        let conf = self.conf(name)?;
+        self.refuse_mounted(name)?;
+        if !Backing::of(self, &conf).is_adopted_folder()? || !folder.is_absolute() {
+            return Err(Error::new(Kind::Usage, "only an adopted folder can get another path, which must be absolute"));
+        }
+        self.note_path(&conf, folder).map(drop)
+    }
+
+    fn note_path(&self, conf: &BucketConf, folder: &Path) -> Result<BucketConf> {
+        let name = &conf.origin;
+        let mut others = self.backings();
+        others.retain(|(other, _)| other != name);
+        let moved = BucketConf { originpath: backing::folder(folder, &self.root, &others)?, ..conf.clone() };
+        crate::registry::text_of(&moved.originpath)?;
+
+        self.close_bucket(name)?;
+        Guard::release_at(self, &moved.originpath);
+        let (known, new) = (Backing::of(self, conf).known(), Backing::of(self, &moved));
+        self.registry.lock().put_bucket(&moved)?;
+        tracing::info!(bucket = %name, folder = %moved.originpath.display(), "its folder has moved");
+
+        // The old identity tells whether this is a replacement.
+        state_file::save(&new.file(), &known.map(|known| Identity { path: moved.originpath.clone(), ..known }))?;
+        new.prepare_replacement()?;
+        new.remember().map(|()| moved)
     }
 
     /// Accept what is now at the path of a backing.

@@ -7,6 +7,7 @@ use crate::name::{BucketKind, BucketName};
 use crate::node::cluster::Cluster;
 use crate::node::cluster::roles::{Roles, Step};
 use crate::node::copies::Copies;
+use crate::node::mounts::guard::Guard;
 use crate::node::versions::{Holds, Versions};
 use crate::node::{Node, WantedMounts, errors};
 use crate::notary::Notary;
@@ -163,6 +164,7 @@ impl Node {
         drop(registry);
         self.forget_checks(name);
         self.imports.forget(name);
+        Guard::of(self, name).release_all();
         if let Err(error) = WantedMounts::of(self).remove(name) {
             tracing::warn!(bucket = %name, %error, "it is still among the buckets to mount at the start");
         }

@@ -147,8 +147,9 @@ impl Cluster<'_> {
 
         let mut found = Vec::from_iter(self.stall());
         // A stall from before a restart stays listed until a majority is seen.
-        let is_undecided = self.has_others() && self.consensus().is_some_and(|raft| !raft.has_seen_majority());
-        if is_undecided && !self.is_staked() {
+        let is_starting = self.node.role != crate::node::Role::Command;
+        let is_undecided = self.consensus().map_or(is_starting, |raft| !raft.has_seen_majority());
+        if is_undecided && self.has_others() && !self.is_staked() {
             found.push(self.majority_problem().after(Duration::MAX));
         }
 

@@ -95,6 +95,25 @@ impl<'n> Excluder<'n> {
         Ok(ExclusionsReply { v: api::V, bucket: self.name.clone(), patterns: patterns.to_vec(), excluded_files: 0 })
     }
 
+    /// The number of recorded files that are excluded.
+    pub(crate) fn count_files(&self) -> Result<u64> {
+        let node = self.node;
+        let id = bucket_id(&node.conf(self.name)?)?;
+        let exclusions = Exclusions::of(node, &id)?;
+        if exclusions.last_change().is_none() {
+            return Ok(0);
+        }
+
+        let mut count = Ok(0);
+        let visited = node.ledger.entries(&id, &mut |path, entry| {
+            if let (Ok(before), false) = (&count, entry.is_directory()) {
+                count = exclusions.covers_entry(node, path.as_bytes(), entry).map(|is_one| before + u64::from(is_one));
+            }
+            ControlFlow::Continue(())
+        });
+        visited.map_err(errors::ledger).and(count)
+    }
+
     /// The change is final when this returns.
     ///
     /// # Errors

@@ -80,6 +80,14 @@ pub(crate) struct Foreign<'n> {
     bucket: Arc<OpenBucket>,
 }
 
+/// The entries of one folder, without the excluded ones.
+#[derive(Default)]
+pub(in crate::node) struct Compared {
+    pub(in crate::node) folders: Vec<BucketPath>,
+    /// Those that were added, removed or touched.
+    pub(in crate::node) touched: Vec<BucketPath>,
+}
+
 impl<'n> Foreign<'n> {
     /// # Errors
     /// As [`Node::bucket`].
@@ -173,7 +181,7 @@ impl<'n> Foreign<'n> {
     }
 
     /// As [`Foreign::difference`], but twice the same, because programs may be working.
-    fn lasting_difference(&self, path: &BucketPath) -> Result<Option<Difference>> {
+    pub(in crate::node) fn lasting_difference(&self, path: &BucketPath) -> Result<Option<Difference>> {
         let Some(difference) = self.difference(path) else { return Ok(None) };
         self.bucket.fs()?.drain().map_err(errors::fs)?;
         Ok(self.difference(path).filter(|again| *again == difference))
@@ -299,9 +307,7 @@ impl<'n> Foreign<'n> {
         let mut folders = vec![top.clone()];
         let mut unreadable: Option<BucketPath> = None;
         while let Some(folder) = folders.pop().filter(|_| !self.node.is_stopping()) {
-            let (fs, mut touched) = (self.bucket.fs()?, Vec::new());
-            let mut recorded: BTreeMap<_, _> = self.node.recorded_in(&self.bucket, &folder)?.into_iter().collect();
-            let listed = match fs.list(&folder) {
+            let Compared { folders: below, touched } = match self.touched_in(&exclusions, &folder)? {
                 // It must not hide the other folders.
                 Err(error) if !folder.is_root() && error.is_of_one() => {
                     if error.errno() != rustix::io::Errno::NOENT && unreadable.as_ref().is_none_or(is_of_fsck) {
@@ -309,21 +315,9 @@ impl<'n> Foreign<'n> {
                     }
                     continue;
                 }
-                listed => listed.map_err(errors::fs)?,
+                found => found.map_err(errors::fs)?,
             };
-            for one in listed.into_iter().filter(|one| one.kind != FoundKind::Special) {
-                let entry = one.path.components().last().and_then(|name| recorded.remove(name.as_bytes()));
-                if self.is_excluded(&exclusions, &one.path, one.kind == FoundKind::Directory) {
-                    continue;
-                }
-                folders.extend((one.kind == FoundKind::Directory).then(|| one.path.clone()));
-                if entry.is_none_or(|entry| compare(self.node, &self.bucket, &fs, &one, &entry) != Metadata::Unchanged)
-                {
-                    touched.push(one.path);
-                }
-            }
-            drop(fs);
-            touched.extend(self.included(&exclusions, &folder, recorded));
+            folders.extend(below);
             for path in touched {
                 if is_wanted(&path)? {
                     return Ok(Some(path));
@@ -331,6 +325,35 @@ impl<'n> Foreign<'n> {
             }
         }
         Ok(unreadable)
+    }
+
+    /// The inner error is one of its listing.
+    pub(in crate::node) fn touched_in(
+        &self,
+        exclusions: &Exclusions,
+        folder: &BucketPath,
+    ) -> Result<Result<Compared, FsError>> {
+        let fs = self.bucket.fs()?;
+        let mut recorded: BTreeMap<_, _> = self.node.recorded_in(&self.bucket, folder)?.into_iter().collect();
+        let listed = match fs.list(folder) {
+            Ok(listed) => listed,
+            Err(error) => return Ok(Err(error)),
+        };
+
+        let (mut folders, mut touched) = (Vec::new(), Vec::new());
+        for one in listed.into_iter().filter(|one| one.kind != FoundKind::Special) {
+            let entry = one.path.components().last().and_then(|name| recorded.remove(name.as_bytes()));
+            if self.is_excluded(exclusions, &one.path, one.kind == FoundKind::Directory) {
+                continue;
+            }
+            folders.extend((one.kind == FoundKind::Directory).then(|| one.path.clone()));
+            if entry.is_none_or(|entry| compare(self.node, &self.bucket, &fs, &one, &entry) != Metadata::Unchanged) {
+                touched.push(one.path);
+            }
+        }
+        drop(fs);
+        touched.extend(self.included(exclusions, folder, recorded));
+        Ok(Ok(Compared { folders, touched }))
     }
 
     fn is_excluded(&self, exclusions: &Exclusions, path: &BucketPath, is_folder: bool) -> bool {

@@ -29,7 +29,7 @@ impl Fate {
         let rest = match self {
             Fate::Kept => return None,
             Fate::Saved(folder) => format!("came from outside wizefs and has no version, so it is saved in {folder}"),
-            Fate::Unversioned => format!("is gone for good, because {name} keeps no old versions"),
+            Fate::Unversioned => format!("is gone for good, because {name} keeps no old versions of it"),
             Fate::Gone => "is gone for good, because it had no kept version".to_owned(),
         };
         Some(format!("the former content of {name}/{path} {rest}"))
@@ -75,6 +75,7 @@ impl Node {
             _ if !has_versions || is_unrecorded => false,
             // The recorder keeps a save that is on its way, and `status` says if that fails.
             _ if fs.is_pending(path) || fs.is_undelivered(path) => true,
+            _ if fs.is_excluded(&stored) => return Ok(Fate::Unversioned),
             Some(content) => {
                 versions.has_intact(&bucket.id, content) || versions.keep_file(&bucket.id, (fs, &stored), content)
             }

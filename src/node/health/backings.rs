@@ -120,7 +120,8 @@ pub(super) fn inspect(node: &Node, conf: &BucketConf) -> Result<Option<Problem>>
         },
         Backing::Missing => {
             let message = format!("{name}: the backing {place} is missing");
-            Ok(Some(Problem::new(Code::BUCKET_MISSING, name, message, "connect and mount its disk, or restore it")))
+            let remedy = format!("connect and mount its disk, or restore it{}", identity::if_moved(conf));
+            Ok(Some(Problem::new(Code::BUCKET_MISSING, name, message, remedy)))
         }
         Backing::Fails(errno) => {
             let message = format!("{name}: the disk of {place} fails: {}", plain(&errno.into()));

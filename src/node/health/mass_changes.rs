@@ -1,9 +1,10 @@
-//! Notices when one account overwrites or deletes many files of a bucket in a short time. It only reads final transactions, so it
+//! Notices when one account destroys many old contents of a bucket in a short time. It only reads final transactions, so it
 //! blocks nothing.
 
 mod burst;
 mod routine;
 mod scan;
+mod survivors;
 
 use crate::api::{Actor, VersionsMode};
 use crate::clock::{HOUR, MINUTE, age, timestamp};
@@ -73,6 +74,9 @@ struct Burst {
     before: u64,
     files: usize,
     last_us: u64,
+    /// The number of losses before its beginning, which look like ordinary work, and the last transaction before them.
+    #[serde(default)]
+    spared: Option<(usize, u64)>,
 }
 
 fn file(node: &Node, name: &BucketName) -> PathBuf {
@@ -174,7 +178,13 @@ pub(super) fn inspect(node: &Node, name: &BucketName) -> Result<Option<Problem>>
     let describe = |burst: &Burst| -> Result<String> {
         let account = account_at(node, burst.first)?;
         let time = timestamp(logged_at(node, burst.first)?.time_us);
-        Ok(format!("{account} overwrote or deleted at least {} files in {name}, starting at {time}", burst.files))
+        let mut text =
+            format!("{account} overwrote or deleted at least {} files in {name}, starting at {time}", burst.files);
+        if let Some((files, before)) = burst.spared {
+            let txid = logged_at(node, before)?.txid;
+            text += &format!(", and {files} before a pause, which only --at {txid} brings back too");
+        }
+        Ok(text)
     };
 
     let mut message = describe(first)?;
@@ -262,8 +272,8 @@ fn examine(node: &Node, id: &str, deadline: Option<Instant>) -> Result<()> {
 
     // A restore may have begun since, and `past` may have its first changes.
     let watch = Watch { from, ..state_file::load(&file(node, name))? };
-    let routine = Routine::new(node, &past, keys.as_deref(), deadline.is_none());
-    Scan::new(node, &past, watch, routine).run(name, must_stop)
+    let routine = Routine::new(node, &past, keys, deadline.is_none());
+    Scan::new(node, &past, watch, routine)?.run(name, must_stop)
 }
 
 /// Skip the changes of a copy that its home has had a minute to report. The others are examined if this machine takes over.

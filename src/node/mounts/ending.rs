@@ -1,5 +1,6 @@
 //! Ends mounts. Whoever ends one, [`Node::take_away`] removes it and locks its bucket, and [`Node::finish_mount`] records and closes.
 
+use super::guard::Guard;
 use super::past::PastMounts;
 use super::wanted::WantedMounts;
 use super::{Mounted, busy, covered, in_place, mountpoint, remove_folder};
@@ -34,6 +35,24 @@ pub(crate) static MOUNT_WATCHER: Worker<Node> = Worker {
 /// The lifecycle lock, if other requests may have it while files are hashed.
 type Yielding<'a, 'n> = Option<&'a mut MutexGuard<'n, ()>>;
 
+/// Why a mount ends.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Stop {
+    /// A command, or Ctrl-C.
+    ByUser,
+    /// A logout or a shutdown. Programs may still save.
+    BySystem,
+}
+
+impl Stop {
+    pub(crate) fn after(signal: Option<u8>) -> Stop {
+        match signal.map(i32::from) {
+            Some(libc::SIGTERM | libc::SIGHUP) => Stop::BySystem,
+            _ => Stop::ByUser,
+        }
+    }
+}
+
 /// A single `stat` makes a mount busy for a moment, and no process is found for it.
 fn unmount_patiently(mut mount: Mount) -> std::result::Result<Option<Mount>, Box<(Mount, UnmountError)>> {
     for pause_ms in [10, 50, 200] {
@@ -54,15 +73,27 @@ impl Node {
     /// # Errors
     /// [`Kind::NotMounted`]; unless `lazy`, [`Kind::Busy`] names the processes that use it.
     pub fn unmount(&self, name: &BucketName, lazy: bool) -> Result<api::Unmounted> {
-        self.end_mount(name, lazy, Some(&mut self.lifecycle.lock()))
+        self.end_mount(name, lazy, Stop::ByUser, Some(&mut self.lifecycle.lock()))
+    }
+
+    /// Like [`Node::unmount`], for a service manager. Programs get time to leave, and the mountpoint stays guarded.
+    pub(crate) fn unmount_for_system(&self, name: &BucketName, lazy: bool) -> Result<api::Unmounted> {
+        self.wait_for_programs(Some(name));
+        self.end_mount(name, lazy, Stop::BySystem, Some(&mut self.lifecycle.lock()))
     }
 
     /// Like [`Node::unmount`], for a caller that holds the lifecycle lock.
     pub(in crate::node) fn unmount_now(&self, name: &BucketName, lazy: bool) -> Result<api::Unmounted> {
-        self.end_mount(name, lazy, None)
+        self.end_mount(name, lazy, Stop::ByUser, None)
     }
 
-    fn end_mount(&self, name: &BucketName, lazy: bool, lifecycle: Yielding<'_, '_>) -> Result<api::Unmounted> {
+    fn end_mount(
+        &self,
+        name: &BucketName,
+        lazy: bool,
+        stop: Stop,
+        lifecycle: Yielding<'_, '_>,
+    ) -> Result<api::Unmounted> {
         let reply = |mountpoint: PathBuf, detached: bool, node_ends: bool| api::Unmounted {
             v: api::V,
             bucket: name.clone(),
@@ -73,7 +104,11 @@ impl Node {
 
         let Some((bucket, mounted)) = self.take_mount(name, |_| true) else {
             let was_awaited = WantedMounts::of(self).cancel(name);
-            return match self.remove_dead_mount(name) {
+            let removed = self.remove_dead_mount(name);
+            if stop == Stop::ByUser {
+                self.release_if_unmounted(name);
+            }
+            return match removed {
                 Err(error) if error.kind == Kind::NotMounted && was_awaited => Ok(reply(PathBuf::new(), false, false)),
                 removed => Ok(reply(removed?, false, false)),
             };
@@ -82,9 +117,27 @@ impl Node {
         let mountpoint = mounted.place();
         let detached = self.take_away(&bucket, mounted, lazy)?;
         WantedMounts::of(self).cancel(name);
+        self.leave(name, &mountpoint, stop);
         let finished = self.finish_mount(bucket, lifecycle);
         let node_ends = self.end_without_mounts();
         finished.map(|()| reply(mountpoint, detached, node_ends))
+    }
+
+    /// Leave the mountpoint that a bucket has had until now. Only a user gets it back.
+    fn leave(&self, name: &BucketName, mountpoint: &Path, stop: Stop) {
+        if stop == Stop::ByUser && self.release_if_unmounted(name) {
+            remove_folder(mountpoint, mountpoint::is_default(&self.root, mountpoint));
+        }
+    }
+
+    /// End the guards of a bucket that is neither mounted nor encrypted, except where it is wanted. Returns whether it is one.
+    pub(super) fn release_if_unmounted(&self, name: &BucketName) -> bool {
+        let guard = Guard::of(self, name);
+        let is_free = self.mount_request(name).is_none() && !guard.is_encrypted();
+        if is_free {
+            guard.release_unwanted();
+        }
+        is_free
     }
 
     /// Remove the mount that a killed node left, and return its place.
@@ -92,7 +145,7 @@ impl Node {
         if !self.registry.lock().contains(name) {
             return Err(Error::new(Kind::BucketUnknown, format!("no bucket is called {name}")));
         }
-        let not_mounted = |text: String| Err(Error::new(Kind::NotMounted, text).hint(format!("wizefs mount {name}")));
+        let not_mounted = |text: String| Err(Error::new(Kind::NotMounted, text).hint(self.mount_hint(name)));
 
         let noted = self.registry.lock().mountpoint(name).map(Path::to_owned);
         let Some(mountpoint) = noted.or_else(|| self.uncovered.lock().remove(name)) else {
@@ -128,6 +181,7 @@ impl Node {
         if mounted.request.in_place && path != mounted.path && !mounted.path.exists() {
             in_place::follow(&mut self.registry.lock(), name, &path);
         }
+        Guard::of(self, name).follow(&mounted.path, &path);
         if mounted.is_removed() {
             // Otherwise it would look like the mount of a killed node while its end is awaited.
             self.registry.lock().clear_mountpoint(name);
@@ -156,7 +210,6 @@ impl Node {
         }
         bucket.has_ended_mount.store(true, Ordering::Release);
 
-        remove_folder(&path, mounted.ours);
         self.registry.lock().clear_mountpoint(name);
         tracing::info!(bucket = %name, detached, "unmounted");
         self.events.unmounted(self.height(), name, &path, detached);
@@ -215,6 +268,10 @@ impl Node {
 
     /// Unmount all buckets when the node stops. Mounts in use are detached. [`Node::close`] records their changes.
     pub fn unmount_all(&self) {
+        self.end_all_mounts(Stop::ByUser);
+    }
+
+    pub(crate) fn end_all_mounts(&self, stop: Stop) {
         let _one_at_a_time = self.lifecycle.lock();
         PastMounts::of(self).unmount_all();
 
@@ -223,12 +280,24 @@ impl Node {
         buckets.sort_by_key(|bucket| !bucket.is_archive());
         for bucket in buckets {
             let Some(mounted) = bucket.mount.lock().take() else { continue };
-            let ended = match self.take_away(&bucket, mounted, true) {
+            let mountpoint = mounted.place();
+            let removed = self.take_away(&bucket, mounted, true);
+            self.leave(&bucket.name, &mountpoint, stop);
+            let ended = match removed {
                 Ok(_) if bucket.is_archive() && self.is_inside_mount(&bucket.name) => self.finish_mount(bucket, None),
                 removed => removed.map(drop),
             };
             if let Err(error) = ended {
                 tracing::error!("cannot unmount while the node stops: {error}");
+            }
+        }
+
+        // A unit may have been about to replace the dead mount of a killed node.
+        for name in self.bucket_names() {
+            if self.mount_state(&name).0 == api::MountState::Stale
+                && let Err(error) = self.clear_stale(&name, None)
+            {
+                tracing::error!(bucket = %name, "a dead mount stays: {error}");
             }
         }
     }
@@ -290,9 +359,11 @@ impl Node {
         let Some((bucket, mounted)) = self.take_mount(name, |mounted| mounted.is_removed()) else { return Ok(()) };
         tracing::info!(bucket = %name, "unmounted by another program");
 
-        let was_aborted = clear_aborted(&mounted);
+        let (was_aborted, mountpoint) = (clear_aborted(&mounted), mounted.place());
         self.take_away(&bucket, mounted, false)?;
+        let is_of_system = self.mount_notes.get(name).system.is_some();
         WantedMounts::of(self).disappeared(&bucket, was_aborted);
+        self.leave(name, &mountpoint, if was_aborted || is_of_system { Stop::BySystem } else { Stop::ByUser });
         Ok(())
     }
 

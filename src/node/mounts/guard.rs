@@ -1,15 +1,18 @@
-//! Guards the mountpoint of a wanted mount, so that no write lands in it unnoticed while the mount is away.
+//! Guards each mountpoint from its mount on, so that no write lands in it unnoticed while the mount is away. The guard ends when the
+//! user unmounts the bucket, unless that is encrypted, or wanted there.
 //!
 //! The folder loses its permissions. Root ignores those, so its files are moved aside and reported. A lasting immutable flag
 //! would stop root too, but also an administrator who removes the folder.
 
 use super::bare::BareFolder;
-use super::mountpoint::{MountedThere, mounted_at, of_disk, real};
+use super::mountpoint::{MountedThere, is_default, mounted_at, of_disk, real};
 use super::notes::Guarded;
+use super::remove_folder;
+use super::wanted::WantedMounts;
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::{BucketName, pasted};
-use crate::node::Node;
 use crate::node::buckets::identity::Backing;
+use crate::node::{Node, key_file};
 use crate::problem::{Code, Problem};
 use crate::registry::BucketConf;
 use std::io;
@@ -19,7 +22,7 @@ use std::sync::Arc;
 /// Other users cannot even enter, or a Samba session would stay in the empty folder.
 const GUARDED_BITS: u32 = 0o277;
 
-/// The guard of one bucket's mountpoint.
+/// The guards of one bucket's mountpoints.
 pub(in crate::node) struct Guard<'a> {
     node: &'a Node,
     name: &'a BucketName,
@@ -33,21 +36,37 @@ impl<'a> Guard<'a> {
     /// Release a guarded folder that gets another use.
     pub(in crate::node) fn release_at(node: &Node, path: &Path) {
         for name in Guard::buckets_at(node, path) {
-            Guard::of(node, &name).release();
+            Guard::of(node, &name).release_if(|guarded| guarded == path);
+        }
+    }
+
+    /// Release a folder in which this bucket is going to be mounted, unless another one is wanted there.
+    pub(super) fn take_over(&self, path: &Path) {
+        for name in Guard::buckets_at(self.node, path).iter().filter(|name| *name != self.name) {
+            let other = Guard::of(self.node, name);
+            other.release_if(|guarded| guarded == path && !other.is_wanted_at(path));
         }
     }
 
     /// The buckets that guard this folder.
     pub(super) fn buckets_at(node: &Node, path: &Path) -> Vec<BucketName> {
-        node.mount_notes.names(|note| note.guarded.as_ref().is_some_and(|guarded| guarded.path == path))
+        node.mount_notes.names(|note| note.guards.iter().any(|guarded| guarded.path == path))
     }
 
-    fn guarded(&self) -> Option<Guarded> {
-        self.node.mount_notes.get(self.name).guarded
+    fn all(&self) -> Vec<Guarded> {
+        self.node.mount_notes.get(self.name).guards
     }
 
-    pub(super) fn path(&self) -> Option<PathBuf> {
-        self.guarded().map(|guarded| guarded.path)
+    pub(super) fn has_any(&self) -> bool {
+        !self.all().is_empty()
+    }
+
+    pub(super) fn at(&self, path: &Path) -> Option<Guarded> {
+        self.all().into_iter().find(|guarded| guarded.path == path)
+    }
+
+    fn is_wanted_at(&self, path: &Path) -> bool {
+        WantedMounts::of(self.node).place(self.name).as_deref() == Some(path)
     }
 
     /// The place of the bucket's mount, and the folder below it.
@@ -81,7 +100,7 @@ impl<'a> Guard<'a> {
 
     /// Guard an empty mountpoint of a bucket that cannot be mounted yet.
     pub(super) fn set_before_first_mount(&self, path: &Path) {
-        if self.guarded().is_none()
+        if self.at(path).is_none()
             && let Some(bare) = self.folder_at(path)
             && bare.entries().is_ok_and(|entries| entries.is_empty())
         {
@@ -101,7 +120,7 @@ impl<'a> Guard<'a> {
 
         self.set_on(path, &bare);
         self.node.mount_notes.change(self.name, |note| {
-            if let Some(guarded) = &mut note.guarded {
+            if let Some(guarded) = note.guards.iter_mut().find(|guarded| guarded.path == *path) {
                 guarded.below_disk = Some(bare);
             }
         });
@@ -109,14 +128,15 @@ impl<'a> Guard<'a> {
 
     /// The folder of [`Guard::set_without_disk`], if a disk hides it now. It may also have become the backing itself.
     pub(super) fn below_disk(&self) -> Option<Arc<BareFolder>> {
-        let guarded = self.guarded()?;
-        guarded.below_disk.filter(|bare| matches!(bare.is_at(&guarded.path), Ok(false)))
+        let hidden =
+            |guarded: Guarded| guarded.below_disk.filter(|bare| matches!(bare.is_at(&guarded.path), Ok(false)));
+        self.all().into_iter().find_map(hidden)
     }
 
     /// Fail while the disk of the mountpoint is absent, because it would cover the mount when it comes.
     pub(super) fn require_disk(&self, place: &Path) -> Result<()> {
         let name = self.name;
-        let Some(guarded) = self.guarded().filter(|guarded| guarded.path == real(place)) else { return Ok(()) };
+        let Some(guarded) = self.at(&real(place)) else { return Ok(()) };
         if of_disk(&guarded.disk)? == guarded.disk {
             return Ok(());
         }
@@ -127,19 +147,22 @@ impl<'a> Guard<'a> {
     }
 
     fn set_on(&self, path: &Path, bare: &BareFolder) {
-        if self.path().is_some_and(|former| former != path) {
-            self.release();
+        let earlier = self.at(path).filter(|guarded| bare.inode().is_ok_and(|inode| inode == guarded.inode));
+        if !self.is_encrypted() {
+            self.release_if(|former| former != path && !self.is_wanted_at(former));
         }
 
         let set = || -> io::Result<()> {
             let inode = bare.inode()?;
             let mode = bare.mode()?;
-            let earlier = self.guarded().filter(|guarded| guarded.inode == inode);
             let removed_bits = mode & GUARDED_BITS | earlier.map_or(0, |guarded| guarded.removed_bits);
 
             let disk = of_disk(path.parent().unwrap_or(path)).map_err(io::Error::other)?;
             let guarded = Guarded { path: path.to_owned(), inode, removed_bits, disk, below_disk: None };
-            self.node.mount_notes.change(self.name, |note| note.guarded = Some(guarded));
+            self.node.mount_notes.change(self.name, |note| {
+                note.guards.retain(|other| other.path != path);
+                note.guards.push(guarded);
+            });
             bare.set_mode(mode & !GUARDED_BITS)
         };
         if let Err(error) = set() {
@@ -148,15 +171,51 @@ impl<'a> Guard<'a> {
         }
     }
 
-    /// Give the folder its permissions back.
-    pub(in crate::node) fn release(&self) {
-        let Some(guarded) = self.guarded() else { return };
-        if let Some(bare) = self.same_folder(&guarded)
-            && let Err(error) = bare.mode().and_then(|mode| bare.set_mode(mode | guarded.removed_bits))
+    /// A folder above a mountpoint was renamed.
+    pub(super) fn follow(&self, from: &Path, to: &Path) {
+        self.node.mount_notes.change(self.name, |note| {
+            note.guards
+                .iter_mut()
+                .filter(|guarded| guarded.path == from)
+                .for_each(|guarded| guarded.path = to.to_owned());
+        });
+    }
+
+    /// Guard an empty folder of a locked bucket again. `cp -a` gives it its permissions back, even if it then fails.
+    fn renew(&self, path: &Path, bare: &BareFolder) {
+        // A mount may be about to use it.
+        if self.is_encrypted()
+            && let Some(_one_at_a_time) = self.node.lifecycle.try_lock()
+            && self.at(path).is_some()
         {
-            tracing::warn!(folder = %guarded.path.display(), %error, "cannot restore the permissions");
+            self.set_on(path, bare);
         }
-        self.node.mount_notes.change(self.name, |note| note.guarded = None);
+    }
+
+    pub(super) fn is_encrypted(&self) -> bool {
+        key_file(self.node.root.path(), self.name).is_some()
+    }
+
+    /// The user has unmounted a bucket that is not encrypted.
+    pub(super) fn release_unwanted(&self) {
+        self.release_if(|path| !self.is_wanted_at(path));
+    }
+
+    pub(in crate::node) fn release_all(&self) {
+        self.release_if(|_| true);
+    }
+
+    /// Give folders their permissions back.
+    fn release_if(&self, condition: impl Fn(&Path) -> bool) {
+        for guarded in self.all().into_iter().filter(|guarded| condition(&guarded.path)) {
+            if let Some(bare) = self.same_folder(&guarded)
+                && let Err(error) = bare.mode().and_then(|mode| bare.set_mode(mode | guarded.removed_bits))
+            {
+                tracing::warn!(folder = %guarded.path.display(), %error, "cannot restore the permissions");
+            }
+            self.node.mount_notes.change(self.name, |note| note.guards.retain(|other| other.path != guarded.path));
+            remove_folder(&guarded.path, is_default(&self.node.root, &guarded.path));
+        }
     }
 
     /// Move what is below the bucket's mount into a new folder beside it.
@@ -204,9 +263,11 @@ impl<'a> Guard<'a> {
                 "restart the program that writes them. To reach them, run wizefs unmount {name} --not-at-start, and unmount a disk that covers them"
             ));
         }
-        if let Some((path, bare)) = self.uncovered()
-            && let Some(files) = describe(&path, bare.entries())?
-        {
+        for (path, bare) in self.all().into_iter().filter_map(|guarded| self.uncovered(guarded)) {
+            let Some(files) = describe(&path, bare.entries())? else {
+                self.renew(&path, &bare);
+                continue;
+            };
             places.push(format!("{files} (in {})", path.display()));
             remedies.push(format!(
                 "chmod u+w {}, move the files out, and mount the bucket. If it no longer belongs there: wizefs unmount {name} --not-at-start",
@@ -223,9 +284,8 @@ impl<'a> Guard<'a> {
         Ok(Some(Problem { level: (moved + places.len()) as u64, ..problem }))
     }
 
-    /// The guarded mountpoint, while nothing is mounted there.
-    fn uncovered(&self) -> Option<(PathBuf, Arc<BareFolder>)> {
-        let guarded = self.guarded()?;
+    /// A guarded mountpoint, while nothing is mounted there.
+    fn uncovered(&self, guarded: Guarded) -> Option<(PathBuf, Arc<BareFolder>)> {
         if self.below_mount().is_some_and(|(place, _)| place == guarded.path) {
             return None;
         }

@@ -5,8 +5,9 @@
 
 use super::Mounted;
 use super::mountpoint::{MountedThere, Place, mounted_at, real};
+use super::wanted::WantedMounts;
 use crate::error::{Error, Kind, Result};
-use crate::name::{BucketKind, BucketName};
+use crate::name::{BucketKind, BucketName, pasted};
 use crate::node::{Node, errors};
 use crate::registry::{BucketConf, Registry};
 use std::path::{Path, PathBuf};
@@ -26,7 +27,11 @@ pub(super) fn prepare(conf: &BucketConf, wanted: Option<&Path>) -> Result<Place>
     let path = real(&conf.originpath);
     if let Some(wanted) = wanted.filter(|wanted| real(wanted) != path) {
         let text = format!("{} is not the folder of {name}, which is {}", wanted.display(), path.display());
-        return Err(Error::new(Kind::Usage, text).hint(format!("wizefs mount {name} --in-place")));
+        let hint = format!(
+            "wizefs mount {name} --in-place. To use that folder from now on: wizefs mount {name} {} --in-place --new-backing",
+            pasted(wanted)
+        );
+        return Err(Error::new(Kind::Usage, text).hint(hint));
     }
     // Another file system, such as a disk, may be mounted there. The bucket is then mounted over it.
     if mounted_at(&path)? == MountedThere::Wizefs {
@@ -84,6 +89,25 @@ impl Node {
     /// Whether the path of the bucket's folder leads to a mount of this node.
     pub(in crate::node) fn is_in_place(&self, conf: &BucketConf) -> bool {
         self.mount_request(&conf.origin).is_some_and(|request| request.in_place)
+    }
+
+    /// The command that mounts a bucket where it records all work.
+    pub(super) fn mount_hint(&self, name: &BucketName) -> String {
+        let is_in_place = self.conf(name).is_ok_and(|conf| is_possible(&conf)) && !WantedMounts::of(self).has(name);
+        format!("wizefs mount {name}{}", if is_in_place { " --in-place" } else { "" })
+    }
+
+    /// A mount over an encrypted bucket's mount would record its names in the clear, and keep it from being locked.
+    pub(super) fn expect_no_vault_in(&self, folder: &Path) -> Result<()> {
+        for vault in self.open_buckets().iter().filter(|bucket| bucket.keys.is_some()) {
+            let name = &vault.name;
+            if let Some(place) = self.with_mount(name, Mounted::place).filter(|place| place.starts_with(folder)) {
+                let text = format!("the encrypted bucket {name} is mounted at {}, inside this folder", place.display());
+                let hint = format!("wizefs unmount {name}, mount it outside of {}, and try again", pasted(folder));
+                return Err(Error::new(Kind::Mountpoint, text).hint(hint));
+            }
+        }
+        Ok(())
     }
 
     /// At the start, detach dead mounts that a killed node left over folders mounted in place. Otherwise no command could reach

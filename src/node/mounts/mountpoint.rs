@@ -8,7 +8,7 @@ use std::fs::DirBuilder;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
-use wizefs_fs::{MountEntry, mount_holding, mount_table};
+use wizefs_fs::{FsError, MountEntry, mount_holding, mount_table};
 
 /// What is mounted at `path` itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -24,9 +24,22 @@ pub(in crate::node) enum MountedThere {
 /// How to allow ordinary users to mount for other users.
 pub const ALLOW_OTHERS: &str = "if you need it: echo user_allow_other | sudo tee -a /etc/fuse.conf";
 
+const APPARMOR: &str = "AppArmor or SELinux refuses it, and dmesg shows the rule. Choose a mountpoint in your home folder or in /mnt, \
+    or start a container with --security-opt apparmor=unconfined";
+
 pub(super) fn expect_others_allowed(name: &BucketName) -> Result<()> {
     let text = || format!("{name} cannot be mounted for other users: /etc/fuse.conf forbids it");
     if may_allow_other() { Ok(()) } else { Err(Error::new(Kind::Fuse, text()).hint(ALLOW_OTHERS)) }
+}
+
+/// The error of a mount that the kernel or fusermount3 has refused. Only a security module answers `EACCES` if the device is usable.
+pub(super) fn refusal(what: String, cause: &FsError) -> Error {
+    let error = Error::new(Kind::Fuse, format!("{what}: {cause}"));
+    let has_device = || std::fs::File::options().read(true).write(true).open("/dev/fuse").is_ok();
+    if error.message.contains("inside another FUSE mount") {
+        return error.hint("choose a mountpoint outside of other mounts, such as those of adopted folders");
+    }
+    if cause.errno() == rustix::io::Errno::ACCESS && has_device() { error.hint(APPARMOR) } else { error }
 }
 
 /// Whether this user may give other users access to a mount.
@@ -85,7 +98,7 @@ fn table() -> Result<Vec<MountEntry>> {
 pub(super) struct Place {
     /// Absolute and without symbolic links.
     pub(super) path: PathBuf,
-    /// wizefs created the folder, and removes it at unmount.
+    /// wizefs has created the folder.
     pub(super) ours: bool,
 }
 

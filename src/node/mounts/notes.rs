@@ -39,7 +39,12 @@ pub(super) struct Guarded {
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(super) struct Note {
     pub(super) system: Option<SystemMount>,
-    pub(super) guarded: Option<Guarded>,
+    /// The place at which the bucket is wanted, and its last mountpoint. An encrypted one keeps all that it has had.
+    #[serde(default)]
+    pub(super) guards: Vec<Guarded>,
+    /// Earlier releases had one guard.
+    #[serde(default, skip_serializing)]
+    guarded: Option<Guarded>,
     /// The folders into which files were moved from the mountpoint.
     pub(super) strays: Vec<PathBuf>,
 }
@@ -64,6 +69,7 @@ impl MountNotes {
         });
         for note in all.values_mut() {
             note.system.take_if(|system| system.boot != boot || system.is_in_fstab);
+            note.guards.extend(note.guarded.take());
         }
         for (name, request) in fstab::lines_of(root.path()) {
             let line = SystemMount { by: WantedBy::Fstab, is_in_fstab: true, request, boot: boot.clone() };
@@ -109,7 +115,7 @@ impl MountNotes {
         let mut all = self.all.lock();
         let before = serde_json::to_value(&*all).ok();
         change(all.entry(name.clone()).or_default());
-        all.retain(|_, note| note.system.is_some() || note.guarded.is_some() || !note.strays.is_empty());
+        all.retain(|_, note| note.system.is_some() || !note.guards.is_empty() || !note.strays.is_empty());
 
         if serde_json::to_value(&*all).ok() != before
             && let Err(error) = state_file::save(&self.file, &*all)

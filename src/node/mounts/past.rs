@@ -136,7 +136,7 @@ impl Mounted {
 }
 
 fn cannot(what: &str, name: &str, error: &wizefs_fs::FsError) -> Error {
-    Error::new(Kind::Fuse, format!("cannot {what} {name}: {error}"))
+    mountpoint::refusal(format!("cannot {what} {name}"), error)
 }
 
 /// Makes and ends the mounts of the past.
@@ -326,7 +326,7 @@ impl<'n> PastMounts<'n> {
             bypassing: Vec::new(),
         };
         self.state.mounts.lock().push(Arc::new(Mounted { noted, fs, mount: Mutex::new(Some(mount)) }));
-        Ok(api::MountReply { mounted, moment: (!is_history).then_some(moment) })
+        Ok(api::MountReply { mounted, moment: (!is_history).then_some(moment), own_path: None })
     }
 
     /// Unmount `ORIGIN@BLOCK` or `ORIGIN@history`.

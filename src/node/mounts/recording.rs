@@ -3,15 +3,16 @@
 use super::in_place;
 use super::wanted::{WantedMounts, options};
 use crate::api::{self, BucketStatus, MountState, NotRecording, NotRecordingReason};
-use crate::error::{Kind, Result};
+use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
-use crate::node::Role;
 use crate::node::snapshots;
 use crate::node::versions::Versions;
+use crate::node::{Foreign, Role};
 use crate::problem::{Code, Problem};
+use std::time::Duration;
 
 impl WantedMounts<'_> {
-    /// Of these buckets, those that are not mounted although programs can change their files, or although they should be.
+    /// Of these buckets, those whose files programs can change or have changed past a mount, and those that should be mounted.
     pub(crate) fn not_recording(&self, buckets: &[BucketStatus]) -> Vec<NotRecording> {
         let wanted = self.names();
         let matters = |bucket: &&BucketStatus| {
@@ -20,7 +21,45 @@ impl WantedMounts<'_> {
             let is_imported = bucket.importing.as_ref().is_some_and(|import| import.progress.is_some());
             bucket.state != MountState::Mounted && !is_imported && (is_exposed || wanted.contains(&bucket.origin))
         };
-        buckets.iter().filter(matters).map(|bucket| self.why(bucket, wanted.contains(&bucket.origin))).collect()
+        let stopped = buckets.iter().filter(matters).map(|bucket| self.why(bucket, wanted.contains(&bucket.origin)));
+        let mounted = buckets.iter().filter(|bucket| bucket.state == MountState::Mounted);
+        stopped.chain(mounted.filter_map(|bucket| self.node.bypassed(&bucket.origin))).collect()
+    }
+
+    /// As [`WantedMounts::not_recording`] for all buckets, and the wanted names that are none of them.
+    fn all_not_recording(&self, buckets: &[BucketStatus]) -> Vec<NotRecording> {
+        let unknown = self.names().into_iter().filter(|name| buckets.iter().all(|bucket| bucket.origin != *name));
+        let unknown = unknown.map(|name| NotRecording {
+            reason: NotRecordingReason::Failed,
+            message: "it should be mounted at each start, but no bucket has this name".to_owned(),
+            hint: Some(format!("correct the name in node.conf or fstab, or run: wizefs unmount {name} --not-at-start")),
+            bucket: name,
+        });
+        self.not_recording(buckets).into_iter().chain(unknown).collect()
+    }
+
+    /// Fail if programs have worked in the own path of an adopted folder, past its mount: of one bucket, or of any.
+    pub(crate) fn expect_no_bypass(&self, name: Option<&BucketName>) -> Result<()> {
+        for name in name.map_or_else(|| self.node.bucket_names(), |name| vec![name.clone()]) {
+            self.node.look_at_own_path(&name)?;
+            if let Some(bypassed) = self.node.bypassed(&name) {
+                return Err(Error { kind: Kind::NOT_KEPT, message: bypassed.to_string(), hint: bypassed.hint });
+            }
+
+            let was_bypassed = self.node.with_mount(&name, |mounted| !mounted.bypassing.borrow().is_empty());
+            if was_bypassed == Some(true) && Foreign::of(self.node, &name)?.keep_edits()? {
+                let text = format!("programs that were in {name} before its mount have changed it past the mount");
+                return Err(
+                    Error::new(Kind::NOT_KEPT, text).hint(format!("wizefs problems; wizefs accept {name} --all"))
+                );
+            }
+        }
+        Ok(())
+    }
+
+    pub(crate) fn reply(&self, mounted: api::Mounted) -> api::MountReply {
+        let own_path = self.elsewhere(&mounted.bucket).map(|elsewhere| elsewhere.folder);
+        api::MountReply { mounted, moment: None, own_path }
     }
 
     fn why(&self, bucket: &BucketStatus, is_wanted: bool) -> NotRecording {
@@ -52,11 +91,10 @@ impl WantedMounts<'_> {
     /// # Errors
     /// As [`Node::bucket_status`].
     pub(crate) fn not_recording_of(&self, name: Option<&BucketName>) -> Result<Vec<NotRecording>> {
-        let buckets = match name {
-            Some(name) => vec![self.node.bucket_status(name)?],
-            None => self.node.buckets()?,
-        };
-        Ok(self.not_recording(&buckets))
+        Ok(match name {
+            Some(name) => self.not_recording(&[self.node.bucket_status(name)?]),
+            None => self.all_not_recording(&self.node.buckets()?),
+        })
     }
 
     /// A bucket that is wanted and does not record. One that is being mounted or waits for a passphrase does not count,
@@ -70,16 +108,19 @@ impl WantedMounts<'_> {
         faults.next().map(|one| one.to_string())
     }
 
-    /// Report a wanted mount that programs bypass, or that has the wrong place or options.
+    /// Report a mount that programs bypass, or a wanted one that has the wrong place or options.
     pub(in crate::node) fn inspect(&self, name: &BucketName) -> Option<Problem> {
         let (place, used) = self.node.with_mount(name, |mounted| (mounted.place(), mounted.request.clone()))?;
-        let wanted = self.place(name)?;
 
         let before = self.node.with_mount(name, |mounted| mounted.bypassing.borrow().len())?;
         let bypassing = self.node.with_mount(name, in_place::still_bypassing)?;
         if bypassing.len() < before {
             // The attempt finds the mount, and looks for their changes.
-            self.retry(name);
+            self.node.attempts.plan(
+                name,
+                Some(Error::new(Kind::NotMounted, "it is not mounted")),
+                Some(Duration::ZERO),
+            );
         }
         if !bypassing.is_empty() {
             let message = format!(
@@ -93,6 +134,7 @@ impl WantedMounts<'_> {
             return Some(Problem::new(Code::NOT_RECORDING, name, message, remedy));
         }
 
+        let wanted = self.place(name)?;
         // The mount reports a damaged description.
         let at_start = self.completed(name, &api::MountRequest::default()).ok()?;
         let is_restricted = self.node.mount_notes.get(name).system.is_none()
@@ -119,7 +161,7 @@ impl WantedMounts<'_> {
     /// As [`Node::status`].
     pub(crate) fn status(&self) -> Result<api::StatusReply> {
         let api::Status { v, node, ledger, buckets, nodes, requests } = self.node.status()?;
-        let not_recording = self.not_recording(&buckets);
+        let not_recording = self.all_not_recording(&buckets);
         let with_versions = |status: BucketStatus| api::BucketReply {
             versions: Versions::of(self.node).state(&status.origin).ok(),
             // A ledger that cannot be read is a problem of its own.
@@ -151,9 +193,10 @@ impl WantedMounts<'_> {
     pub(crate) fn buckets(&self) -> Result<api::BucketsReply> {
         let list = api::Buckets { v: api::V, buckets: self.node.buckets()? };
         let not_imported = self.node.imports.not_imported();
-        let mounted_elsewhere = list.buckets.iter().filter_map(|bucket| self.elsewhere(bucket)).collect();
+        let mounted = list.buckets.iter().filter(|bucket| bucket.state == MountState::Mounted);
+        let mounted_elsewhere = mounted.filter_map(|bucket| self.elsewhere(&bucket.origin)).collect();
         Ok(api::BucketsReply {
-            not_recording: self.not_recording(&list.buckets),
+            not_recording: self.all_not_recording(&list.buckets),
             not_imported,
             mounted_elsewhere,
             labels: std::collections::BTreeMap::new(),
@@ -161,10 +204,10 @@ impl WantedMounts<'_> {
         })
     }
 
-    fn elsewhere(&self, bucket: &BucketStatus) -> Option<api::MountedElsewhere> {
-        let conf = self.node.conf(&bucket.origin).ok().filter(in_place::is_possible)?;
-        let is_elsewhere = bucket.state == MountState::Mounted && !self.node.is_in_place(&conf);
-        is_elsewhere
-            .then(|| api::MountedElsewhere { bucket: conf.origin, folder: conf.originpath.display().to_string() })
+    /// For a bucket that is mounted.
+    fn elsewhere(&self, name: &BucketName) -> Option<api::MountedElsewhere> {
+        let conf =
+            self.node.conf(name).ok().filter(|conf| in_place::is_possible(conf) && !self.node.is_in_place(conf))?;
+        Some(api::MountedElsewhere { bucket: conf.origin, folder: conf.originpath.display().to_string() })
     }
 }

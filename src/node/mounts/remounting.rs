@@ -126,6 +126,7 @@ impl WantedMounts<'_> {
         if !was_aborted && (is_of_fstab || bucket.keys.is_some()) {
             self.cancel(name);
         } else {
+            self.node.attempts.end(name);
             self.retry(name);
         }
     }

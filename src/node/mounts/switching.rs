@@ -87,16 +87,10 @@ impl Node {
     /// guarded in between.
     pub(in crate::node) fn switch_kind(&self, name: &BucketName, change: &dyn Fn() -> Result<()>) -> Result<()> {
         let _one_at_a_time = self.lifecycle.lock();
-        let guard = Guard::of(self, name);
-        let Some((_, bare)) = guard.below_mount() else { return self.while_closed(name, change) };
-
-        let was_guarded = guard.path().is_some();
-        guard.set();
-        bare.while_immutable(|| self.remount_after(name, change))?;
-        if !was_guarded {
-            guard.release();
+        match Guard::of(self, name).below_mount() {
+            Some((_, bare)) => bare.while_immutable(|| self.remount_after(name, change)),
+            None => self.while_closed(name, change),
         }
-        Ok(())
     }
 
     fn remount_after(&self, name: &BucketName, change: &dyn Fn() -> Result<()>) -> Result<()> {

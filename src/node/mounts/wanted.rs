@@ -75,26 +75,17 @@ impl<'n> WantedMounts<'n> {
         }
     }
 
-    /// Whether a folder has been the lasting mountpoint of a bucket, so that files in it are strays.
+    /// Whether a folder is the lasting or the guarded mountpoint of a bucket, so that files in it are strays.
     pub(super) fn is_own_place(&self, name: &BucketName, path: &Path) -> bool {
         let is_at_start = self.node.mount_notes.get(name).system.is_none() && self.place(name).as_deref() == Some(path);
-        is_at_start || Guard::of(self.node, name).path().as_deref() == Some(path)
-    }
-
-    /// Guard the mountpoint of a bucket that is mounted where it is wanted.
-    pub(super) fn guard_if_wanted(&self, name: &BucketName) {
-        if self.node.with_mount(name, |mounted| mounted.path.clone()) == self.place(name) {
-            Guard::of(self.node, name).set();
-        }
+        is_at_start || Guard::of(self.node, name).at(path).is_some()
     }
 
     /// Follow a change of the list in `node.conf`.
-    pub(in crate::node) fn update_guard(&self, name: &BucketName) {
-        if self.has(name) {
-            self.guard_if_wanted(name);
-        } else {
+    pub(in crate::node) fn follow_list(&self, name: &BucketName) {
+        if !self.has(name) {
             self.node.attempts.end(name);
-            Guard::of(self.node, name).release();
+            self.node.release_if_unmounted(name);
         }
     }
 
@@ -124,7 +115,6 @@ impl<'n> WantedMounts<'n> {
         let error = match has_disk.and_then(|()| self.mount_or_keep(name, &request, asked)) {
             Ok((mounted, _)) => {
                 node.mount_notes.want(name, by, &request);
-                self.guard_if_wanted(name);
                 return Ok(mounted);
             }
             Err(error) => error,
@@ -146,7 +136,6 @@ impl<'n> WantedMounts<'n> {
     pub(crate) fn add(&self, name: &BucketName, request: &MountRequest) -> Result<api::Mounted> {
         let (mounted, used) = self.mount_or_keep(name, &self.completed(name, request)?, request)?;
         let saved = self.save(name, &used).and_then(|()| self.node.chosen.want_mount(&self.node.root, name, true));
-        self.guard_if_wanted(name);
         let unsaved =
             |error: Error| Error { message: format!("{name} is mounted only until the node stops: {error}"), ..error };
         saved.map(|()| mounted).map_err(unsaved)
@@ -157,7 +146,7 @@ impl<'n> WantedMounts<'n> {
     /// # Errors
     /// As [`Node::unmount`]; [`Kind::ConfigSave`].
     pub(crate) fn unmount(&self, name: &BucketName, lazy: bool) -> Result<api::Unmounted> {
-        let is_known = self.has(name) || Guard::of(self.node, name).path().is_some();
+        let is_known = self.has(name) || Guard::of(self.node, name).has_any();
         let unmounted = match self.node.unmount(name, lazy) {
             Err(error) if matches!(error.kind, Kind::NotMounted | Kind::BucketUnknown) && is_known => api::Unmounted {
                 v: api::V,
@@ -168,7 +157,14 @@ impl<'n> WantedMounts<'n> {
             },
             unmounted => unmounted?,
         };
-        self.remove(name).map(|()| unmounted)
+
+        let removed = self.remove(name);
+        if unmounted.mountpoint.as_os_str().is_empty() {
+            // Only this frees the mountpoint of an encrypted bucket.
+            Guard::of(self.node, name).release_all();
+        }
+        self.node.release_if_unmounted(name);
+        removed.map(|()| unmounted)
     }
 
     /// Mount a bucket at the start no more, and forget its place and options.
@@ -177,7 +173,6 @@ impl<'n> WantedMounts<'n> {
     /// [`Kind::ConfigSave`].
     pub(in crate::node) fn remove(&self, name: &BucketName) -> Result<()> {
         self.forget_system(name);
-        Guard::of(self.node, name).release();
         self.node.chosen.want_mount(&self.node.root, name, false)?;
         let path = self.file(name);
         match std::fs::remove_file(&path) {

@@ -51,8 +51,8 @@ pub(crate) enum Whole {
     Database(u64),
     /// The folder of a program, from which another program has removed it. Only its group brings it back.
     Folder,
-    /// Such a folder, whose path another one has now.
-    FormerFolder(TreePath),
+    /// Such a folder, whose path another one has `now`.
+    FormerFolder { now: TreePath, then: TreePath },
 }
 
 impl Deleted {
@@ -142,7 +142,7 @@ impl Search<'_> {
             return Ok(());
         };
         let part_of = program.map(|folder| self.whole_of(folder, (&path, &then), end)).transpose()?;
-        let is_of_former = matches!(part_of, Some(Whole::FormerFolder(_)));
+        let is_of_former = matches!(part_of, Some(Whole::FormerFolder { .. }));
         let is_name_in_use = has_successor || is_of_former || self.tree.entry(self.node, &path)?.is_some();
         let found = self.tree.found_at(self.node, end, then, entry)?;
         let deleted = Deleted { path: path.clone(), found, index, fate, is_name_in_use, part_of };
@@ -249,8 +249,12 @@ impl Search<'_> {
             Ok::<_, crate::error::Error>(entry.and_then(|entry| entry.directory_id()))
         };
 
-        let former_id = former.map(|former| id_at(end, &former)).transpose()?.flatten();
-        Ok(if former_id == id_at(self.tree.end, &folder)? { Whole::Folder } else { Whole::FormerFolder(folder) })
+        Ok(match former {
+            Some(then) if id_at(end, &then)? != id_at(self.tree.end, &folder)? => {
+                Whole::FormerFolder { now: folder, then }
+            }
+            _ => Whole::Folder,
+        })
     }
 
     fn add_trash(&mut self) -> Result<()> {
@@ -355,15 +359,25 @@ impl PastTree {
         let Some(last) = last.filter(|last| last.entry.is_directory() && last.until < self.past.end()) else {
             return Ok(None);
         };
-        let Some(mut first) = node.ledger.transaction_at(last.until).map_err(errors::ledger)? else { return Ok(None) };
+        self.first_removal_before(node, &last.path, last.until)
+    }
 
-        let earlier = self.past.transactions_near(&node.ledger, &last.path).map_err(errors::ledger)?;
-        for index in earlier.range(..last.until).rev() {
+    /// The first of the removals in a folder that have led up to the one with this index.
+    pub(super) fn first_removal_before(
+        &self,
+        node: &Node,
+        folder: &TreePath,
+        until: u64,
+    ) -> Result<Option<(u64, TxId)>> {
+        let Some(mut first) = node.ledger.transaction_at(until).map_err(errors::ledger)? else { return Ok(None) };
+
+        let earlier = self.past.transactions_near(&node.ledger, folder).map_err(errors::ledger)?;
+        for index in earlier.range(..until).rev() {
             let Some(logged) = node.ledger.transaction_at(*index).map_err(errors::ledger)? else { break };
             let op = logged.transaction.as_ref().and_then(|transaction| Some(&transaction.file()?.op));
             let is_removal = match op {
-                Some(FileOp::Remove { path } | FileOp::Rmdir { path }) => *path != last.path,
-                Some(FileOp::Rename { from, to }) => *from != last.path && self.documents(node).is_in_trash(to),
+                Some(FileOp::Remove { path } | FileOp::Rmdir { path }) => path != folder,
+                Some(FileOp::Rename { from, to }) => from != folder && self.documents(node).is_in_trash(to),
                 // A file manager writes its notes into a folder while it empties it.
                 Some(FileOp::Put(put)) => is_temporary(self.opened_path(&put.path).as_bytes()),
                 _ => false,

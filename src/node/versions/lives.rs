@@ -18,7 +18,7 @@ struct Birth {
     is_adopted: bool,
 }
 
-pub(super) struct Lives<'a> {
+pub(in crate::node) struct Lives<'a> {
     ledger: &'a Ledger,
     past: &'a Past,
     zone: TimeZone,
@@ -28,7 +28,7 @@ pub(super) struct Lives<'a> {
 }
 
 impl<'a> Lives<'a> {
-    pub(super) fn of(ledger: &'a Ledger, past: &'a Past) -> Result<Lives<'a>> {
+    pub(in crate::node) fn of(ledger: &'a Ledger, past: &'a Past) -> Result<Lives<'a>> {
         let zone = TimeZone::system();
         let creation = ledger.transaction(&past.bucket()).map_err(errors::ledger)?;
         let first_day_us = Period::Day.start_us(&zone, creation.map_or(0, |creation| creation.time_us));
@@ -36,7 +36,7 @@ impl<'a> Lives<'a> {
     }
 
     /// The life of a content until a time. One whose puts are erased, or not final yet, has none.
-    pub(super) fn until(&mut self, blake3: &[u8; 32], end_us: u64) -> Result<Life> {
+    pub(in crate::node) fn until(&mut self, blake3: &[u8; 32], end_us: u64) -> Result<Life> {
         let birth = match self.births.get(blake3) {
             Some(known) => *known,
             None => self.birth(blake3)?,

@@ -11,7 +11,7 @@ const SHORTEST_LIFE: Duration = HOUR;
 
 /// How a content has lived, from its first put until it was replaced, or until now.
 #[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Life {
+pub(in crate::node) struct Life {
     pub(super) length: Duration,
     pub(super) is_adopted: bool,
     pub(super) saw_first_midnight: bool,
@@ -21,7 +21,12 @@ pub(super) struct Life {
 impl Life {
     /// Such contents are bounded by what the bucket had at its beginning or a month ago, so no program can fill a disk with them.
     pub(super) fn is_established(self) -> bool {
-        self.is_adopted || self.saw_first_midnight || self.length >= SETTLED
+        self.has_lasted(SETTLED) || self.saw_first_midnight
+    }
+
+    /// An adopted content may have any age.
+    pub(in crate::node) fn has_lasted(self, time: Duration) -> bool {
+        self.is_adopted || self.length >= time
     }
 }
 

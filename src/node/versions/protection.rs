@@ -87,7 +87,7 @@ impl Versions<'_> {
     }
 
     /// Whether the file at a stored path will be kept when it is removed or replaced. It has this content, of which the packs
-    /// have no intact copy. Unless it can be linked, it is stored now.
+    /// have no intact copy. Unless the recorder is going to link it, it is stored now.
     pub(crate) fn keep_file(
         &self,
         id: &BucketId,

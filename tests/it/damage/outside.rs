@@ -111,7 +111,8 @@ fn found_bytes_push_out_no_version_and_are_named_if_they_do_not_fit() {
         ADOPTED,
         r#"wizefs bucket versions s --space 4M --days 0; noise 1M old > m/a; first=$(take); echo new > m/a; take
         for n in $(seq 9); do noise 500K $n > $back/found$n; done; never 26 wizefs verify s
-        noise 500K save > m/b; wizefs sync --strict; wizefs get a s old --at $first
+        noise 500K save > m/b; never 14 wizefs sync --strict 2>&1 | says 'itself: found'; wizefs versions s/b | says yes
+        wizefs get a s old --at $first
 
         wizefs offsite add store --recovery key || true; noise 5M > $back/large
         never 14 wizefs sync --offsite 2>&1 | says 'outside wizefs have no version'"#,

@@ -14,7 +14,8 @@ get() { curl -fsS --unix-socket "$here/root/node.sock" "http://localhost$1"; }
 # Print a text field of the JSON on standard input.
 field() { sed "s/.*\"$1\":\"\\([^\"]*\\)\".*/\\1/"; }
 
-pass_days() { truncate -s "+$(($1 * 86400))" "$here/clock"; }
+pass_seconds() { truncate -s "+$1" "$here/clock"; }
+pass_days() { pass_seconds $(($1 * 86400)); }
 
 # Check that the remedy of the last problem has this text.
 advises() { grep -F -- "$1" "$here/remedy"; }

@@ -50,7 +50,7 @@ fn counts(script: &str) {
 #[test]
 fn a_deletion_just_before_locking_counts() {
     counts(
-        "wizefs create work --encrypt --passfile pass --mount; write_files root/mnt/work/letters dear; wizefs sync
+        "wizefs create work --encrypt --passfile pass --mount; write_files root/mnt/work/letters dear; wizefs sync; pass_days 1
         rm -r root/mnt/work/letters; wizefs unmount work",
     );
 }
@@ -64,10 +64,43 @@ fn campaign_git_clean_of_documents_counts() {
 }
 
 #[test]
-fn a_makefile_far_above_does_not_hide_a_folder_named_out() {
-    counts(
-        "wizefs create work --mount; cd root/mnt/work; touch Makefile; write_files invoices/out sum; wizefs sync; rm -r invoices",
-    );
+fn a_project_hides_neither_its_scripts_nor_a_folder_named_out_far_below() {
+    for folder in ["bin", "invoices/out"] {
+        counts(&format!(
+            "wizefs create work --mount; cd root/mnt/work; touch Makefile; write_files {folder} sum; wizefs sync; pass_days 1
+            rm -r {folder}"
+        ));
+    }
+}
+
+/// Only the attack at the end is reported, and its remedy leaves the save before it.
+fn chores_and_attack(create: &str, attack: &str) {
+    let Some(_) = TestRoot::with_fuse() else { return };
+    let office = Office::new();
+    office.shell(&format!(
+        r#"echo 'a long passphrase' > pass; wizefs create work {create} --exclude /cache --mount; cd root/mnt/work
+        for name in unpacked again moved twins cache letters; do write_files $name $name; done; cp -r twins twins2; echo old > plan
+        tar cf $here/tar unpacked again; wizefs sync; pass_days 1
+
+        tar xf $here/tar unpacked; rm -r again; tar xf $here/tar again; cp -r moved target; rm -r moved twins2 cache
+        write_files scratch one; wizefs sync; write_files scratch two; rm -r scratch; wizefs sync; pass_seconds 20
+        echo new > plan; mv letters/1.txt letters/one.txt; wizefs sync; cp -a . $here/before; pass_seconds 5
+
+        cd letters; {attack}; wizefs sync"#
+    ));
+
+    let problem = office.wait_for_problem("mass-change", "work");
+    assert!(!problem["message"].as_str().unwrap().contains("later"), "{problem}");
+    office.shell("sed -i 's/ (/ --delete (/' remedy; follow 'wizefs restore [^(]*'; diff -r before root/mnt/work");
+}
+
+// docs: MONITORING#mass-changes
+#[test]
+fn campaign_chores_that_lose_no_old_content_are_quiet_and_ransomware_is_not() {
+    for create in ["", "--encrypt --passfile pass"] {
+        chores_and_attack(create, "for name in *; do text=$(<$name); echo ${text^^} > $name; done");
+        chores_and_attack(create, "for name in *; do echo locked $name > $name.enc; rm $name; done");
+    }
 }
 
 #[test]
@@ -90,7 +123,7 @@ fn campaign_the_remedy_leaves_the_later_work_of_a_colleague() {
     office.shell(
         r#"wizefs user record on; wizefs stop; wizefs node --listen 127.0.0.1:0 --json | field rest > address
         wizefs user add ann --json | field token > token
-        wizefs put a docs/wal; wizefs mount docs; write_files root/mnt/docs good; wizefs sync
+        wizefs put a docs/wal; wizefs mount docs; write_files root/mnt/docs good; wizefs sync; pass_days 1
         write_files root/mnt/docs bad; echo pay > root/mnt/docs/ransom; mkdir root/mnt/docs/new; wizefs sync
         as_ann() { curl -fsS -H "Authorization: Bearer $(cat token)" "$@"; }
         files=http://$(cat address)/v1/buckets/docs/files
@@ -139,12 +172,28 @@ fn the_remedy_restores_a_repository_that_was_deleted_first() {
 }
 
 #[test]
+fn the_remedy_includes_a_repository_and_new_files_that_were_overwritten_first() {
+    for create in ["", "--encrypt --passfile pass"] {
+        let Some(_) = TestRoot::with_fuse() else { return };
+        let office = Office::new();
+        office.shell(&format!(
+            "echo 'a long passphrase' > pass; wizefs create work {create} --mount; cd root/mnt/work; git init -q; write_files old text
+            wizefs sync; pass_days 1; write_files new draft; wizefs sync; cp -a . $here/before; pass_seconds 300
+            for name in $(find .git new old -type f); do echo scrambled > $name; done; wizefs sync"
+        ));
+
+        office.wait_for_problem("mass-change", "work");
+        office.shell("follow 'wizefs restore [^(]*'; diff -r before root/mnt/work");
+    }
+}
+
+#[test]
 fn a_second_burst_on_newer_files_gets_its_own_restore() {
     let Some(_) = TestRoot::with_fuse() else { return };
     let office = Office::new();
     office.shell(
         "wizefs mount docs; cd root/mnt/docs
-        for name in old new; do write_files $name text; wizefs sync; rm -r $name; wizefs sync; done",
+        for name in old new; do write_files $name $name; wizefs sync; pass_seconds 4000; rm -r $name; wizefs sync; done",
     );
 
     office.wait_for("the second burst", || office.shell("get /v1/problems | tee remedy").stdout.contains("later, "));
@@ -158,14 +207,14 @@ fn git_clean_counts_also_after_a_reset() {
     counts(
         "wizefs create work --mount; cd root/mnt/work; git init -q; wizefs sync
         git -c user.name=a -c user.email=a@example.org commit -q --allow-empty -m one; wizefs sync; pass_days 1
-        write_files data sum; wizefs sync; git reset -q --hard; git clean -qfd",
+        write_files data sum; wizefs sync; pass_days 1; git reset -q --hard; git clean -qfd",
     );
 }
 
 #[test]
 fn the_machine_that_takes_over_reports_what_the_home_had_no_time_for() {
     counts(
-        "join_other; other create work --mount; write_files $other_root/mnt/work/data sum; other sync
+        "join_other; write_files files/data sum; other create work --from files --mount
         rm -r $other_root/mnt/work/data; other unmount work; other hand work office",
     );
 }
@@ -191,7 +240,7 @@ fn campaign_one_command_undoes_two_accounts_and_the_acknowledgement_survives_a_r
         for name in good ann bob; do
             token=$(wizefs user add $name --role write --json | field token)
             curl -fsS -H "Authorization: Bearer $token" -X PUT -d $name "http://$address/v1/buckets/docs/files/[1-210].txt" > /dev/null
-            wizefs sync
+            wizefs sync; pass_seconds 4000
         done"#,
     );
     office.wait_for("both accounts", || office.root.run("problems --json").stdout.contains("ann,bob"));

@@ -325,8 +325,15 @@ rows! {
         code: "mass-change",
         subject: "docs",
         prepare: needs_fuse,
-        cause: "wizefs mount docs; write_files root/mnt/docs good; wizefs sync; write_files root/mnt/docs bad; wizefs sync",
+        cause: "wizefs mount docs; write_files root/mnt/docs good; wizefs sync; pass_days 1
+            write_files root/mnt/docs bad; wizefs sync",
         repair: "follow 'wizefs restore [^(]*'; never 1 grep -r bad root/mnt/docs; acknowledge",
+    }
+    excluded_files {
+        code: "files-excluded",
+        subject: "docs",
+        cause: "wizefs bucket exclude docs a",
+        repair: "acknowledge",
     }
     no_space_for_versions {
         code: "versions-missing",

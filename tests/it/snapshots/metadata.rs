@@ -83,7 +83,7 @@ fn a_replaced_disk_gets_the_permissions_of_the_top_folder() {
         for accept in 'wizefs mount s m --new-backing' true; do
             wizefs stop; mv share old; mkdir share; rm -r old; $accept; wizefs repair s; getfacl share | diff wanted -; grep a share/a
         done
-        wizefs stop; mv share old; mkdir share; cp -p old/a share; wizefs mount s m --new-backing; getfacl share | diff wanted -"#,
+        mv share old; mkdir share; cp -p old/a share; wizefs mount s m --new-backing; getfacl share | diff wanted -"#,
     );
 }
 

@@ -4,6 +4,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Place, Places } from '../api-types.ts';
 import { ask, post } from '../api.ts';
+import { PatternField, patternsIn } from '../form.tsx';
 import { safe } from '../format.ts';
 import { loadBuckets, setLabel } from '../labels.ts';
 import { useData } from '../live.ts';
@@ -43,7 +44,7 @@ const keepName = async (origin: string, name: string): Promise<void> => {
 };
 
 /** What a folder needs to be made: the passphrase in the form of the node, if it is to be encrypted. */
-type Wanted = { encrypts: boolean; passphrase: string | null };
+type Wanted = { encrypts: boolean; passphrase: string | null; exclude: string[] };
 
 const keyOf = ({ encrypts, passphrase }: Wanted): { passphrase?: string } =>
   encrypts && passphrase ? { passphrase: inBase64(passphrase) } : {};
@@ -74,10 +75,16 @@ const useAdding = (): ReturnType<typeof useWork> => {
 export const AddFolder = (): JSX.Element => {
   const [isNew, setIsNew] = useState(false);
   const [encrypts, setEncrypts] = useState(false);
+  const [exclude, setExclude] = useState<string[]>([]);
   const { fields, chosen } = useNewPassphrase();
   useOthers();
-  const wanted = { encrypts, passphrase: chosen };
-  const encryption = (
+  const wanted = { encrypts, passphrase: chosen, exclude };
+  // Each tab has its own, empty field.
+  const choose = (wantsNew: boolean): void => {
+    if (wantsNew !== isNew) setExclude([]);
+    setIsNew(wantsNew);
+  };
+  const options = (
     <>
       <label class="tick">
         <input type="checkbox" checked={encrypts} onChange={(event) => setEncrypts(event.currentTarget.checked)} />
@@ -89,6 +96,10 @@ export const AddFolder = (): JSX.Element => {
           {fields}
         </div>
       )}
+      <details class="narrow">
+        <summary>{t.exclude}</summary>
+        <PatternField set={(text) => setExclude(patternsIn(text))} />
+      </details>
     </>
   );
   return (
@@ -98,18 +109,18 @@ export const AddFolder = (): JSX.Element => {
       <p>{t.keeping.takesSpace}</p>
       <FromOthers addsFolder />
       <div class="tabs" role="group" aria-label={t.whichFolder}>
-        <button type="button" aria-pressed={!isNew} onClick={() => setIsNew(false)}>
+        <button type="button" aria-pressed={!isNew} onClick={() => choose(false)}>
           {t.oneOfMine}
         </button>
-        <button type="button" aria-pressed={isNew} onClick={() => setIsNew(true)}>
+        <button type="button" aria-pressed={isNew} onClick={() => choose(true)}>
           {t.aNewOne}
         </button>
       </div>
       {isNew ? (
-        <NewFolder wanted={wanted}>{encryption}</NewFolder>
+        <NewFolder wanted={wanted}>{options}</NewFolder>
       ) : (
         <>
-          {encryption}
+          {options}
           <Choose wanted={wanted} />
         </>
       )}
@@ -124,7 +135,7 @@ const NewFolder = ({ wanted, children }: { wanted: Wanted; children: ComponentCh
     event.preventDefault();
     run(async () => {
       const origin = nameFor(name, await taken());
-      await post('/v1/buckets', { origin, ...keyOf(wanted) });
+      await post('/v1/buckets', { origin, exclude: wanted.exclude, ...keyOf(wanted) });
       await connect(origin, keyOf(wanted));
       await keepName(origin, name);
       leave(origin, wanted, 'folders');
@@ -158,7 +169,12 @@ const Choose = ({ wanted }: { wanted: Wanted }): JSX.Element => {
     run(async () => {
       const name = place.split('/').at(-1) ?? '';
       const origin = nameFor(name, await taken());
-      await post('/v1/buckets?detached=true&mount=true', { origin, from: place, ...keyOf(wanted) });
+      await post('/v1/buckets?detached=true&mount=true', {
+        origin,
+        from: place,
+        exclude: wanted.exclude,
+        ...keyOf(wanted),
+      });
       await keepName(origin, name);
       leave(origin, wanted, 'begun');
     });

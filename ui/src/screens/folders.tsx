@@ -64,7 +64,7 @@ export const Folders = (): JSX.Element => {
           <Card
             key={bucket.origin}
             bucket={bucket}
-            stopped={data.not_recording?.find((one) => one.bucket === bucket.origin)}
+            stopped={data.not_recording?.find((one) => one.bucket === bucket.origin && one.reason !== 'elsewhere')}
             left={data.not_imported?.find((one) => one.bucket === bucket.origin)}
             bypass={data.mounted_elsewhere?.find((one) => one.bucket === bucket.origin)?.folder}
             kept={status.data?.buckets.find((one) => one.origin === bucket.origin)}

@@ -45,7 +45,7 @@ export const isOfBackup = ({ area, code, subject }: NodeProblem): boolean =>
 const placeOf = ({ code, area, subject }: NodeProblem): string | null => {
   if (code === 'files-differ') return link('findings', subject);
   if (code === 'mass-change') return link('activity', subject);
-  if (area === 'versions') return link('versions', subject);
+  if (area === 'versions' || code === 'files-excluded') return link('versions', subject);
   if (area === 'buckets') return link('folders');
   if (area === 'witness') return WITNESSES;
   if (code === 'token-without-role') return link('settings');

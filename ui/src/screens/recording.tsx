@@ -20,7 +20,7 @@ export const Stopped = ({ why }: { why: NotRecording }): JSX.Element => (
   <>
     <Mark state={why.reason === 'mounting' ? 'busy' : why.reason === 'failed' ? 'bad' : 'warn'}>{t.notRecording}</Mark>
     <br />
-    {t.whyNotRecording[why.reason]}
+    {why.reason === 'elsewhere' ? safe(why.message) : t.whyNotRecording[why.reason]}
     {why.reason === 'failed' && <> {safe(why.message)}</>}
   </>
 );

@@ -10,6 +10,7 @@ import { Mark } from '../parts.tsx';
 import { type Wanted, routeOf } from '../past.ts';
 import { decode, pathOf } from '../path.ts';
 import { t } from '../texts.ts';
+import { words } from '../texts/files.ts';
 
 /** The most names in one list, and the most differences that are read to fill the lists. */
 const MOST_NAMES = 50;
@@ -123,6 +124,7 @@ export const Remarks = ({ of }: { of: Restored }): JSX.Element => (
   <>
     {of.newer > 0 && <p>{t.restore.newer(of.newer)}</p>}
     {!!of.special && <p>{t.restore.special(of.special)}</p>}
+    {!!of.excluded && <p>{words.exclusions.leftAlone(of.excluded)}</p>}
     {of.were_open.length > 0 && <p>{t.restore.wereOpen(of.were_open.length)}</p>}
     {of.moment.is_earlier && <p>{t.restore.earlier}</p>}
     {of.moment.lacks && <Warning text={t.restore.lacks(of.moment.lacks.count)} entries={of.moment.lacks.paths} />}

@@ -128,7 +128,7 @@ const Working = ({ run: { progress, plan } }: { run: Run }): JSX.Element => {
 const Outcome = ({ result, name, what }: { result: Restored; name: string; what: Wanted }): JSX.Element => {
   const isExact =
     !what.deleted &&
-    result.newer + (result.special ?? 0) === 0 &&
+    result.newer + (result.special ?? 0) + (result.excluded ?? 0) === 0 &&
     result.were_open.length === 0 &&
     !result.moment.may_hide_files &&
     !result.inexact &&

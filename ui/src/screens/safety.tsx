@@ -48,12 +48,13 @@ const ForAll = ({ label, names, work, reload }: ForAllProps): JSX.Element => {
 };
 
 const Recording = ({ folders, problems, reload }: Props): JSX.Element => {
-  const stopped = folders.not_recording ?? [];
+  const stopped = (folders.not_recording ?? []).filter(({ reason }) => reason !== 'elsewhere');
   const unmounted = stopped.filter(({ reason }) => reason !== 'passphrase').map(({ bucket }) => bucket);
   const mounted = folders.buckets.filter(({ state, home }) => state === 'mounted' && !home).length;
   const problem = problems.find(
     ({ code, severity }) =>
-      severity === 'error' || ['not-recording', 'stray-files', 'mount-differs', 'mass-change'].includes(code),
+      severity === 'error' ||
+      ['not-recording', 'stray-files', 'mount-differs', 'mass-change', 'files-excluded'].includes(code),
   );
   const isPartial =
     !!folders.mounted_elsewhere?.length ||

@@ -1,4 +1,4 @@
-// The settings of a folder: what this computer keeps of it, and its hold.
+// The settings of a folder: what this computer keeps of it, its exclusions, and its hold.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { VersionsMode, VersionsReply, VersionsRequest } from '../api-types.ts';
@@ -9,6 +9,7 @@ import { useData } from '../live.ts';
 import { Mark, Trouble } from '../parts.tsx';
 import { pastLink } from '../past.ts';
 import { t } from '../texts.ts';
+import { Exclusions } from './exclusions.tsx';
 import { Crumbs } from './files.tsx';
 import { useChange } from './keeping.tsx';
 
@@ -29,6 +30,7 @@ export const Versions = ({ bucket }: { bucket: string }): JSX.Element => {
         <div class="narrow">
           <Summary kept={data} />
           <Limits kept={data} reload={reload} />
+          <Exclusions bucket={bucket} />
           <Hold kept={data} reload={reload} />
         </div>
       )}

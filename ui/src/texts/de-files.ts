@@ -88,3 +88,14 @@ export const activity: typeof en.activity = {
   save: 'Als CSV exportieren',
   file: (name) => `${name} Änderungen.csv`,
 };
+
+export const exclusions: typeof en.exclusions = {
+  title: 'Ausgeschlossene Dateien',
+  text: 'Ausgeschlossene Dateien erhalten keine Versionen, keine Kopien und keine Sicherung. Ihre Änderungen werden weiter aufgezeichnet, und jedes Nachweispaket nennt die Muster.',
+  examples:
+    'Zum Beispiel: node_modules für jeden Ordner dieses Namens, *.iso für eine Dateiart, oder /build nur ganz oben.',
+  recorded:
+    'Passen aufgezeichnete Dateien, bleiben ihre früheren Versionen, und wizefs meldet ein Problem, bis Sie es zur Kenntnis nehmen.',
+  remove: 'Wieder einschließen',
+  leftAlone: (count) => `Ausgeschlossene Einträge bleiben unverändert (${count}).`,
+};

@@ -76,7 +76,8 @@ export const de: PackageTexts = {
     part: 'Das ist ein Teil des Ordners, und nur der Absender sagt, dass er vollständig ist',
     'around-part':
       'Weitere Änderungen und Notizen zu den Pfaden dieses Teils oder zu Ordnern darüber, die das Paket nicht zeigt',
-    exclusions: 'Muster für Pfade, die ausgeschlossen sind oder waren. Ihre Inhalte werden weder aufbewahrt noch geprüft',
+    exclusions:
+      'Muster für Pfade, die ausgeschlossen sind oder waren. Ihre Inhalte werden weder aufbewahrt noch geprüft',
     excluded: 'Dateien, die fehlen, weil sie ausgeschlossen sind',
     trashed: 'Dateien, die fehlen, weil sie im Papierkorb sind',
     damaged: 'Dateien, die fehlen, weil sie beschädigt sind',

@@ -37,6 +37,8 @@ export const health: typeof en.health = {
     'stray-files': 'Diese Dateien werden nicht aufgezeichnet. Verschieben Sie sie in den verbundenen Ordner.',
     'restart-needed': 'Starten Sie wizefs neu.',
     'files-differ': 'Öffnen Sie das Prüfergebnis, und reparieren oder übernehmen Sie die Dateien.',
+    'files-excluded':
+      'War es Absicht, nehmen Sie die Meldung zur Kenntnis. Sonst entfernen Sie das Muster unter Versionierung.',
     'mass-change':
       'Prüfen Sie die Aktivität. War es keine Absicht, stoppen Sie das Programm, und wählen Sie Ab hier rückgängig machen.',
     'versions-missing': 'Erhöhen Sie unter Versionierung die Grenze, oder geben Sie Speicherplatz frei.',
@@ -87,6 +89,7 @@ export const health: typeof en.health = {
     'stray-files': 'Dateien wurden außerhalb des verbundenen Ordners gespeichert',
     'restart-needed': 'Neustart nach einem Upgrade nötig',
     'files-differ': 'Dateien weichen vom Protokoll ab',
+    'files-excluded': 'Aufgezeichnete Dateien wurden ausgeschlossen',
     'mass-change': 'Viele Dateien wurden überschrieben oder gelöscht',
     'versions-missing': 'Nicht alle Inhalte werden aufbewahrt',
     'versions-dropped': 'Alte Versionen wurden verworfen, um Platz zu schaffen',

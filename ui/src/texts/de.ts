@@ -159,6 +159,8 @@ export const checker: ProofTexts = {
 export const de: Texts = {
   checker,
   keeping,
+  exclude: 'Dateien ausschließen',
+  patterns: 'Muster für Dateien ohne Versionen und Sicherung',
   past,
   restore,
   mail,
@@ -469,6 +471,7 @@ export const de: Texts = {
     give: 'übertrug ein Token',
     lend: 'änderte eine Leihe',
     burn: 'vernichtete ein Token',
+    exclude: 'änderte die Ausschlüsse von',
     hold: 'begann eine Löschsperre',
     witness: 'zeichnete eine Bestätigung der Zeit auf',
     'hold-end': 'beendete eine Löschsperre',

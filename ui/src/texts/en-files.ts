@@ -88,3 +88,14 @@ export const activity = {
   save: 'Export CSV',
   file: (name: string) => `${name} changes.csv`,
 };
+
+export const exclusions = {
+  title: 'Excluded files',
+  text: 'Excluded files get no versions, copies or backup. Their changes are still recorded, and every evidence package lists the patterns.',
+  examples:
+    'For example: node_modules for each folder of that name, *.iso for a kind of file, or /build only at the top.',
+  recorded:
+    'If recorded files match, their earlier versions stay, and wizefs reports a problem until you acknowledge it.',
+  remove: 'Include again',
+  leftAlone: (count: number) => `Excluded entries stay as they are (${count}).`,
+};

@@ -35,6 +35,7 @@ export const health = {
     'stray-files': 'Files were saved outside the mounted folder',
     'restart-needed': 'Restart needed after an upgrade',
     'files-differ': 'Files differ from the ledger',
+    'files-excluded': 'Recorded files were excluded',
     'mass-change': 'Many files were overwritten or deleted',
     'versions-missing': 'Some versions are not kept',
     'versions-dropped': 'Old versions were dropped to make room',

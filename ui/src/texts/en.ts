@@ -157,6 +157,8 @@ export type ProofTexts = typeof checker;
 export const en = {
   checker,
   keeping,
+  exclude: 'Exclude files',
+  patterns: 'Patterns of files that get no versions and no backup',
   past,
   restore,
   mail,
@@ -457,6 +459,7 @@ export const en = {
     give: 'gave a token away',
     lend: 'changed a loan',
     burn: 'destroyed a token',
+    exclude: 'changed the exclusions of',
     hold: 'began a legal hold',
     witness: 'recorded a confirmation of the time',
     'hold-end': 'ended a legal hold',

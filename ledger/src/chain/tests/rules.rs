@@ -208,10 +208,10 @@ fn earlier_programs_find_a_row_that_they_cannot_read_once_the_rules_are_raised()
     raise(&cluster);
     cluster.settle();
     let mut rows = cluster.nodes[1].1.rows();
-    assert_eq!(rows.0[&key], [4]);
+    assert_eq!(rows.0[&key], [5]);
     // As if 078c19e had written the block.
     rows.0.insert(key.clone(), vec![2]);
-    assert_eq!(open(rows, 2).1.rows().0[&key], [4]);
+    assert_eq!(open(rows, 2).1.rows().0[&key], [5]);
 }
 
 #[test]

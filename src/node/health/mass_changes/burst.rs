@@ -8,7 +8,11 @@ pub(super) const THRESHOLD: usize = 200;
 pub(super) const WINDOW: Duration = Duration::from_secs(600);
 /// Up to this many losses before a pause are ordinary saves, and not the beginning of the burst after it.
 const FEW: usize = 10;
-const PAUSE: Duration = Duration::from_secs(120);
+/// A pause is twice as long as the gaps within the burst, but no shorter and no longer than these.
+const SHORTEST_PAUSE_US: u64 = 1_000_000;
+const LONGEST_PAUSE_US: u64 = 120_000_000;
+/// A pause before a put is longer by the time in which a slow disk writes that file.
+const BYTES_PER_US: u64 = 10;
 
 /// A content that was overwritten or deleted.
 #[derive(Clone, Copy)]
@@ -18,21 +22,43 @@ pub(super) struct Loss {
     pub(super) time_us: u64,
     /// The index of the transaction that had written it.
     pub(super) written: u64,
-    /// The index at which it had been renamed shortly before, as `sed -i.bak` does; or else `index`.
-    pub(super) displaced: u64,
+    /// The time of that transaction, or of a rename shortly before, as `sed -i.bak` makes one.
+    pub(super) displaced_us: u64,
 }
 
-pub(super) struct Found {
-    pub(super) first: u64,
-    pub(super) first_displaced: u64,
-    /// The index at which the newest of its contents had been written.
-    pub(super) last_written: u64,
-    pub(super) files: usize,
-    pub(super) last_us: u64,
+/// Any change of an account.
+#[derive(Clone, Copy)]
+pub(super) struct Step {
+    pub(super) time_us: u64,
+    /// The size of the file that it puts.
+    pub(super) bytes: u64,
 }
 
-/// The earliest burst in losses that are in the order of the log.
-pub(super) fn find(losses: &[Loss]) -> Option<Found> {
+/// The end of the account's last pause before a burst. Its `steps` include changes that do not count, because an attack may reach
+/// `.git`, new files or excluded ones first.
+pub(super) fn beginning_us(lost: &[Loss], steps: &[Step]) -> u64 {
+    let mut times: Vec<u64> = lost.iter().map(|loss| loss.displaced_us).collect();
+    times.sort_unstable();
+    // Before the longest kind of pause, the smaller part of the losses is earlier work.
+    let earlier = (1..=times.len() / 2).rfind(|at| times[*at] - times[at - 1] > LONGEST_PAUSE_US).unwrap_or(0);
+    let certain = &times[earlier + FEW..earlier + THRESHOLD / 2];
+    let longest_gap_us = certain.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or(0);
+    let pause_us = (2 * longest_gap_us).clamp(SHORTEST_PAUSE_US, LONGEST_PAUSE_US);
+
+    // The put of a large file may be recorded after those of later ones.
+    let mut steps: Vec<&Step> = steps.iter().filter(|step| step.time_us <= certain[0] + LONGEST_PAUSE_US).collect();
+    steps.sort_by_key(|step| std::cmp::Reverse(step.time_us));
+    let mut beginning_us = certain[0].saturating_sub(pause_us);
+    for step in steps {
+        if step.time_us >= beginning_us {
+            beginning_us = beginning_us.min(step.time_us.saturating_sub(pause_us + step.bytes / BYTES_PER_US));
+        }
+    }
+    beginning_us
+}
+
+/// The earliest burst in losses that are in the order of the log. It has at least [`THRESHOLD`] of them.
+pub(super) fn find(losses: &[Loss]) -> Option<Vec<Loss>> {
     // Each loss counts for the bursts that begin in a range of positions, which ends with its own.
     let mut entering = vec![0_usize; losses.len()];
     for (position, loss) in losses.iter().enumerate() {
@@ -46,20 +72,7 @@ pub(super) fn find(losses: &[Loss]) -> Option<Found> {
     for (position, start) in losses.iter().enumerate() {
         count += entering[position];
         if count >= THRESHOLD {
-            let lost: Vec<&Loss> = losses[position..].iter().filter(|loss| loss.written < start.index).collect();
-            let follows_pause =
-                |at: &usize| Duration::from_micros(lost[*at].time_us.saturating_sub(lost[at - 1].time_us)) > PAUSE;
-            let saves = (1..=FEW).rfind(follows_pause).unwrap_or(0);
-
-            let lost = &lost[saves..];
-            let first_displaced = lost.iter().map(|loss| loss.displaced).min()?;
-            return Some(Found {
-                first: lost.first()?.index,
-                first_displaced,
-                last_written: lost.iter().map(|loss| loss.written).max()?,
-                files: lost.len(),
-                last_us: lost.last()?.time_us,
-            });
+            return Some(losses[position..].iter().filter(|loss| loss.written < start.index).copied().collect());
         }
         count -= 1;
     }
@@ -76,13 +89,13 @@ mod tests {
             index: 1000 + 2 * n,
             time_us: n * seconds_apart * 1_000_000,
             written: written(n),
-            displaced: 1000 + 2 * n,
+            displaced_us: n * seconds_apart * 1_000_000,
         };
         (0..count).map(loss).collect()
     }
 
     fn found(losses: &[Loss]) -> Option<(u64, usize)> {
-        find(losses).map(|burst| (burst.first, burst.files))
+        find(losses).map(|lost| (lost[0].index, lost.len()))
     }
 
     #[test]
@@ -93,12 +106,22 @@ mod tests {
     }
 
     #[test]
-    fn a_save_some_minutes_earlier_is_not_part_of_the_burst() {
-        let mut losses = losses(301, 0, |n| n);
-        for loss in &mut losses[1..] {
-            loss.time_us += 300_000_000;
+    fn a_burst_begins_after_the_last_pause() {
+        /// Some saves at 100 s, and a burst from `start` on. Times are in seconds.
+        fn beginning(saves: usize, (start, apart): (u64, u64), others: &[(u64, u64)]) -> u64 {
+            let seconds = std::iter::repeat_n(100, saves).chain((0..200).map(|n| start + n * apart));
+            let loss = |second: u64| Loss { displaced_us: second * 1_000_000, ..losses(1, 0, |_| 0)[0] };
+            let steps = seconds.clone().map(|second| (second, 0)).chain(others.iter().copied());
+            let steps: Vec<Step> = steps.map(|(second, bytes)| Step { time_us: second * 1_000_000, bytes }).collect();
+            beginning_us(&seconds.map(loss).collect::<Vec<_>>(), &steps) / 1_000_000
         }
-        assert_eq!(found(&losses), Some((1002, 300)));
+
+        assert_eq!(beginning(1, (105, 0), &[]), 104);
+        assert_eq!(beginning(1, (105, 0), &[(101, 0), (103, 0), (104, 0)]), 102, "files that do not count came first");
+        assert_eq!(beginning(1, (105, 3), &[]), 94, "it is slow");
+        assert_eq!(beginning(1, (105, 0), &[(106, 60_000_000)]), 99, "a large file came between");
+        assert_eq!(beginning(50, (105, 0), &[]), 90, "many losses before a short pause are part of it");
+        assert_eq!(beginning(50, (400, 0), &[]), 399);
     }
 
     #[test]

@@ -8,15 +8,16 @@ use crate::error::{Error, Kind, Result};
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::{Node, errors};
 use std::collections::HashMap;
+use std::sync::Arc;
 use std::time::Duration;
 use wizefs_fs::cipher::BucketKeys;
-use wizefs_ledger::{Entry, Past, Replaced, TreePath};
+use wizefs_ledger::{Entry, Logged, Past, Replaced, TreePath};
 
 /// Only tools write into these folders, and into those whose names end with `.git`.
 const TOOL_FOLDERS: &str =
     ".hg .svn .jj .cache .gradle .next .tox .venv .mypy_cache __pycache__ node_modules CMakeFiles";
 /// These are generated if they are at the top of a project, or anywhere in a repository.
-const OUTPUT_FOLDERS: &str = "build _build _site bin coverage dist htmlcov obj out target venv";
+const OUTPUT_FOLDERS: &str = "build _build _site coverage dist htmlcov obj out target venv";
 /// A folder with one of these is a project.
 const PROJECT_FILES: &str =
     ".git Makefile CMakeLists.txt Cargo.toml package.json pom.xml build.gradle pyproject.toml meson.build";
@@ -27,6 +28,8 @@ const COMPILERS: &str =
 const OTHER_VERSION_CONTROL: &str = "hg svn jj";
 /// A checkout, pull, reset or stash writes one of these. `git status`, `git commit` and `git clean` do not.
 const HEADS: [&str; 2] = [".git/HEAD", ".git/ORIG_HEAD"];
+/// git never changes this one. A program that does overwrites all files, and so the heads too.
+const WRITTEN_ONCE: &str = ".git/description";
 /// A commit, a stash or the copying of a repository writes one of these.
 const COMMITS: [&str; 3] = [".git/COMMIT_EDITMSG", ".git/refs/stash", ".git/config"];
 /// The longest time between such a write and the change of a file.
@@ -72,22 +75,22 @@ fn steps_above(path: &TreePath) -> Vec<(TreePath, Vec<u8>)> {
 pub(super) struct Routine<'a> {
     node: &'a Node,
     past: &'a Past,
-    pub(super) keys: Option<&'a BucketKeys>,
+    pub(super) keys: Option<Arc<BucketKeys>>,
     /// Whether programs can still work in the bucket.
-    is_open: bool,
+    pub(super) is_open: bool,
     /// Whether a folder is a project.
     projects: HashMap<TreePath, bool>,
 }
 
 impl<'a> Routine<'a> {
-    pub(super) fn new(node: &'a Node, past: &'a Past, keys: Option<&'a BucketKeys>, is_open: bool) -> Routine<'a> {
+    pub(super) fn new(node: &'a Node, past: &'a Past, keys: Option<Arc<BucketKeys>>, is_open: bool) -> Routine<'a> {
         Routine { node, past, keys, is_open, projects: HashMap::new() }
     }
 
     fn entry(&self, folder: &TreePath, below: &str, end: u64) -> Result<Option<Entry>> {
         let separator = if folder.is_root() { "" } else { "/" };
         let path = crate::name::bucket_path(&[folder.as_bytes(), separator.as_bytes(), below.as_bytes()].concat())?;
-        let stored = match self.keys {
+        let stored = match &self.keys {
             Some(keys) => keys.stored_path(&path).map_err(|e| Error::new(Kind::BadPath, e.to_string()))?,
             None => path,
         };
@@ -118,8 +121,9 @@ impl<'a> Routine<'a> {
         }
 
         let mut is_in_output = false;
-        for (above, name) in folders {
-            let is_output = is_listed(OUTPUT_FOLDERS, name);
+        for (depth, (above, name)) in folders.iter().enumerate() {
+            // People keep their scripts in `bin` itself, and .NET builds below it.
+            let is_output = is_listed(OUTPUT_FOLDERS, name) || (name == b"bin" && depth > 0);
             if name.ends_with(b".git") || is_listed(TOOL_FOLDERS, name) || is_output && self.is_project(above, end)? {
                 return Ok(true);
             }
@@ -161,10 +165,19 @@ impl<'a> Routine<'a> {
         let latest_us = row.time_us.saturating_add(CHECKOUT.as_secs() * 1_000_000);
         let end = self.past.end_at_time(&self.node.ledger, latest_us).map_err(errors::ledger)?;
 
+        let near_write = |name: &str| -> Result<Option<Logged>> {
+            let Some(entry) = self.entry(repository, name, end.unwrap_or(row.index))? else { return Ok(None) };
+            let is_near = |put: &Logged| Duration::from_micros(row.time_us.abs_diff(put.time_us)) <= CHECKOUT;
+            Ok(self.node.logged(&entry.txid)?.filter(is_near))
+        };
+
+        let is_overwrite =
+            |put: Logged| put.transaction.is_some_and(|it| it.file().is_some_and(|body| body.prior.is_some()));
+        if near_write(WRITTEN_ONCE)?.is_some_and(is_overwrite) {
+            return Ok(false);
+        }
         for head in HEADS {
-            let Some(head) = self.entry(repository, head, end.unwrap_or(row.index))? else { continue };
-            let written_us = self.node.logged(&head.txid)?.map_or(0, |logged| logged.time_us);
-            if Duration::from_micros(row.time_us.abs_diff(written_us)) <= CHECKOUT {
+            if near_write(head)?.is_some() {
                 return Ok(true);
             }
         }

@@ -1,21 +1,27 @@
 //! Reads which contents have left a bucket since the last scan, and saves the bursts among them.
 
-use super::burst::{self, Found, Loss, THRESHOLD, WINDOW};
+use super::burst::{self, Loss, Step, THRESHOLD, WINDOW};
 use super::routine::{Routine, Verdict};
+use super::survivors::Survivors;
 use super::{Burst, Watch, account_at, account_of, actors_of, change, flow, logged_at};
-use crate::clock::{DAY, MINUTE, age};
+use crate::clock::{DAY, HOUR, age};
 use crate::error::Result;
 use crate::name::BucketName;
+use crate::node::exclusions::Exclusions;
 use crate::node::files::ledger_paths::opened;
+use crate::node::versions::Lives;
 use crate::node::{Node, errors};
 use crate::runner::postponed;
 use crate::who::Records;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
+use std::ops::Range;
 use std::time::{Duration, UNIX_EPOCH};
-use wizefs_ledger::{Cause, FileOp, Logged, Past, Replaced};
+use wizefs_ledger::{Cause, FileOp, History, Logged, Order, Past, Replaced};
 
-/// Changes with shorter pauses between them belong to one command.
-const PAUSE: Duration = Duration::from_secs(10);
+/// A younger content does not count, unless it was adopted.
+const A_WHILE: Duration = HOUR;
+/// The time for a content to come back, as after `rm -r` and `tar x`.
+const SETTLING: Duration = Duration::from_secs(10);
 /// A job that rewrites its files again and again gets no more bursts than this in a day.
 const MAX_PER_DAY: usize = 3;
 
@@ -25,13 +31,27 @@ pub(super) struct Scan<'a> {
     watch: Watch,
     routine: Routine<'a>,
     records: Records,
+    exclusions: Exclusions,
+    lives: Lives<'a>,
     /// By account, in the order of the log.
     losses: BTreeMap<String, Vec<Loss>>,
+    /// Their rows, by index.
+    rows: HashMap<u64, Replaced>,
 }
 
 impl<'a> Scan<'a> {
-    pub(super) fn new(node: &'a Node, past: &'a Past, watch: Watch, routine: Routine<'a>) -> Scan<'a> {
-        Scan { node, past, watch, routine, records: Records::default(), losses: BTreeMap::new() }
+    pub(super) fn new(node: &'a Node, past: &'a Past, watch: Watch, routine: Routine<'a>) -> Result<Scan<'a>> {
+        Ok(Scan {
+            node,
+            past,
+            watch,
+            exclusions: Exclusions::read(node, &past.bucket(), || Ok(routine.keys.clone()))?,
+            routine,
+            records: Records::default(),
+            lives: Lives::of(&node.ledger, past)?,
+            losses: BTreeMap::new(),
+            rows: HashMap::new(),
+        })
     }
 
     pub(super) fn run(mut self, name: &BucketName, must_stop: &dyn Fn() -> bool) -> Result<()> {
@@ -55,8 +75,16 @@ impl<'a> Scan<'a> {
 
         let mut bursts = self.watch.bursts.clone();
         let mut from = end;
-        for (account, losses) in &self.losses {
-            let losses = self.collect_bursts(account, losses.clone(), &mut bursts)?;
+        for (account, mut losses) in std::mem::take(&mut self.losses) {
+            let recent = self.absorb(&account, &mut losses, &mut bursts)?;
+            if losses.len() >= THRESHOLD {
+                let survivors = Survivors { node, name, keys: self.routine.keys.clone(), exclusions: &self.exclusions };
+                let rows: Vec<&Replaced> = losses.iter().map(|loss| &self.rows[&loss.index]).collect();
+                let surviving = survivors.among(self.past, &rows, must_stop)?;
+                losses.retain(|loss| !surviving.contains(&loss.index));
+            }
+
+            let losses = self.collect_bursts(&account, losses, recent, &mut bursts)?;
             let newest_us = losses.last().map_or(now_us, |last| last.time_us);
             if let Some(recent) = losses.iter().find(|loss| age(newest_us, loss.time_us) <= WINDOW)
                 && (result.is_err() || age(now_us, newest_us) <= WINDOW)
@@ -80,18 +108,27 @@ impl<'a> Scan<'a> {
         result
     }
 
-    /// Add the losses of an account to the bursts whose restore brings them back, and to new ones. Returns the other losses.
-    fn collect_bursts(&self, account: &str, mut losses: Vec<Loss>, bursts: &mut Vec<Burst>) -> Result<Vec<Loss>> {
-        // The first indexes of its bursts of the last day.
+    /// Add losses of an account to the bursts whose restore brings them back. Returns the first indexes of its bursts of the last day.
+    fn absorb(&self, account: &str, losses: &mut Vec<Loss>, bursts: &mut [Burst]) -> Result<Vec<u64>> {
         let mut recent = Vec::new();
-        for known in bursts.iter_mut() {
+        for known in bursts {
             if account_at(self.node, known.first)? == account {
-                known.absorb(&mut losses, self.watch.examined.unwrap_or(0));
+                known.absorb(losses, self.watch.examined.unwrap_or(0));
                 recent.extend((age(self.node.runner.now_us(), known.last_us) < DAY).then_some(known.first));
             }
         }
+        Ok(recent)
+    }
 
-        while let Some(found) = burst::find(&losses) {
+    /// Make new bursts of the losses of an account. Returns the other losses.
+    fn collect_bursts(
+        &mut self,
+        account: &str,
+        mut losses: Vec<Loss>,
+        mut recent: Vec<u64>,
+        bursts: &mut Vec<Burst>,
+    ) -> Result<Vec<Loss>> {
+        while let Some(lost) = burst::find(&losses) {
             // Older files are another matter, and always get their burst.
             let is_repeat = recent
                 .first()
@@ -100,17 +137,20 @@ impl<'a> Scan<'a> {
                 return Ok(Vec::new());
             }
 
-            let before = self.restore_point(account, &found)?;
-            losses.retain(|loss| loss.index >= found.first && loss.written >= found.first);
-            bursts.push(Burst { first: found.first, before, files: found.files, last_us: found.last_us });
-            recent.push(found.first);
+            let burst = self.burst_of(account, lost)?;
+            losses.retain(|loss| loss.index >= burst.first && loss.written >= burst.first);
+            recent.push(burst.first);
+            bursts.push(burst);
         }
         Ok(losses)
     }
 
     /// Count a content that has left the tree, unless that is harmless.
     fn add(&mut self, row: &Replaced) -> Result<()> {
-        let path = match self.routine.keys {
+        if row.size == 0 || !self.is_old(row)? || self.exclusions.covered_replaced(self.node, row)? {
+            return Ok(());
+        }
+        let path = match &self.routine.keys {
             Some(keys) => opened(keys, &row.path),
             None => row.path.clone(),
         };
@@ -138,14 +178,20 @@ impl<'a> Scan<'a> {
         match self.routine.judge(&path, row, &actors, &authors)? {
             Verdict::Routine => Ok(()),
             Verdict::TooEarly => Err(postponed()),
+            Verdict::Loss if self.routine.is_open && age(self.node.runner.now_us(), row.time_us) < SETTLING => {
+                Err(postponed())
+            }
             Verdict::Loss => {
-                let written = put.index.unwrap_or_default();
-                let displaced = self.recent_rename(row, &put)?.unwrap_or(row.index);
-                let loss = Loss { index: row.index, time_us: row.time_us, written, displaced };
+                let loss = self.loss_of(row)?;
                 self.losses.entry(account_of(&actors)).or_default().push(loss);
+                self.rows.insert(row.index, row.clone());
                 Ok(())
             }
         }
+    }
+
+    fn is_old(&mut self, row: &Replaced) -> Result<bool> {
+        Ok(self.lives.until(&row.blake3, row.time_us)?.has_lasted(A_WHILE))
     }
 
     fn may_be_restore(&self, time_us: u64) -> bool {
@@ -154,82 +200,67 @@ impl<'a> Scan<'a> {
         is_unwatched || self.watch.restores.iter().any(|times| times.contains(&time_us))
     }
 
-    /// The index at which a content was renamed shortly before its loss.
-    fn recent_rename(&self, row: &Replaced, put: &Logged) -> Result<Option<u64>> {
+    fn loss_of(&self, row: &Replaced) -> Result<Loss> {
+        let written = self.node.logged(&row.put)?.and_then(|put| put.index).unwrap_or_default();
         let entry = self.past.entry(&self.node.ledger, row.index, &row.path).map_err(errors::ledger)?;
-        let Some(entry) = entry.filter(|entry| entry.txid != row.put) else { return Ok(None) };
-        let Some(renamed) = self.node.logged(&entry.txid)? else { return Ok(None) };
+        let renamed = entry.filter(|entry| entry.txid != row.put).map(|entry| self.node.logged(&entry.txid));
 
-        // A rename just after the write is how editors save.
-        let is_save = age(renamed.time_us, put.time_us) < MINUTE;
-        Ok(renamed.index.filter(|_| !is_save && age(row.time_us, renamed.time_us) <= WINDOW))
+        let is_displacement = |time_us: &u64| age(row.time_us, *time_us) <= WINDOW;
+        let renamed_us = renamed.transpose()?.flatten().map(|renamed| renamed.time_us).filter(is_displacement);
+        let displaced_us = renamed_us.unwrap_or(logged_at(self.node, row.index)?.time_us);
+        Ok(Loss { index: row.index, time_us: row.time_us, written, displaced_us })
     }
 
-    /// Whether the account has made a change, alone or while a colleague had the file open.
-    fn has_part(&self, account: &str, index: u64) -> Result<bool> {
-        let actors = actors_of(self.node, &mut Records::default(), &logged_at(self.node, index)?)?;
-        Ok(account_of(&actors) == account || actors.chunks(1).any(|one| account_of(one) == account))
-    }
-
-    /// The first change of the command that caused a burst. `rm -r` may reach files that do not count, such as `.git`, before others.
-    fn first_loss(&self, account: &str, found: &Found) -> Result<u64> {
-        let ledger = &self.node.ledger;
-        let mut first = found.first_displaced;
-        let mut time_us = logged_at(self.node, first)?.time_us;
-        let earliest_us = time_us.saturating_sub(WINDOW.as_secs() * 1_000_000);
-        let from = self.past.end_at_time(ledger, earliest_us).map_err(errors::ledger)?;
-
-        let mut earlier = Vec::new();
-        let visited = self.past.replaced(ledger, from.unwrap_or(0), &mut |row| {
-            earlier.extend((row.index < first).then_some((row.index, row.put)));
-            flow(row.index < first)
+    /// The changes from a position on that the account has made, alone or while a colleague had the file open.
+    fn steps_of(&mut self, account: &str, positions: Range<u64>) -> Result<Vec<Step>> {
+        let (node, history) = (self.node, History::Bucket(self.past.bucket()));
+        let mut changes: Vec<(Logged, u64)> = Vec::new();
+        let visited = node.ledger.visit_history(&history, Order::OldestFirst, Some(positions.start), &mut |logged| {
+            let Some(logged) = logged else { return flow(true) };
+            let bytes = logged.transaction.as_ref().and_then(|it| it.file()).map(|body| match &body.op {
+                FileOp::Put(put) => put.content.file().map_or(0, |(size, _)| size),
+                _ => 0,
+            });
+            let is_within = logged.index.is_some_and(|index| index < positions.end);
+            changes.extend(bytes.filter(|_| is_within).map(|bytes| (logged, bytes)));
+            flow(is_within)
         });
         visited.map_err(errors::ledger)?;
 
-        // The restore must not go back to a time at which a lost content did not exist yet.
-        let mut last_written = found.last_written;
-        for (index, put) in earlier.into_iter().rev() {
-            let lost_us = logged_at(self.node, index)?.time_us;
-            if index <= last_written || Duration::from_micros(time_us.saturating_sub(lost_us)) > PAUSE {
-                break;
-            }
-            if self.has_part(account, index)? {
-                first = index;
-                time_us = lost_us;
-                last_written = last_written.max(self.node.logged(&put)?.and_then(|put| put.index).unwrap_or(0));
-            }
+        let mut steps: Vec<Step> = Vec::new();
+        for (logged, bytes) in changes {
+            let actors = actors_of(node, &mut self.records, &logged)?;
+            let has_part = account_of(&actors) == account || actors.chunks(1).any(|one| account_of(one) == account);
+            steps.extend(has_part.then_some(Step { time_us: logged.time_us, bytes }));
         }
-        Ok(first)
+        Ok(steps)
     }
 
-    /// The transaction before a burst. Ransomware renames its victims, and a rename is recorded sooner than a new content.
-    fn restore_point(&self, account: &str, found: &Found) -> Result<u64> {
-        let ledger = &self.node.ledger;
-        let mut first = self.first_loss(account, found)?;
-        let begun_us = logged_at(self.node, first)?.time_us;
-        let mut position = first;
+    /// Find where the losses of [`burst::find`] have begun.
+    fn burst_of(&mut self, account: &str, mut lost: Vec<Loss>) -> Result<Burst> {
+        let (ledger, past) = (&self.node.ledger, self.past);
+        let position_at = |time_us: u64| past.end_at_time(ledger, time_us).map_err(errors::ledger);
+        let before = |position: u64| past.last_before(ledger, position).map_err(errors::ledger);
 
-        while let Some(index) = self.past.last_before(ledger, position).map_err(errors::ledger)? {
-            position = index;
-            let logged = logged_at(self.node, index)?;
-            if index <= found.last_written || age(begun_us, logged.time_us) > MINUTE {
-                break;
-            }
-            if !self.has_part(account, index)? {
-                continue;
-            }
+        let (first, last) = (lost[0], lost[lost.len() - 1]);
+        let window_us = WINDOW.as_secs() * 1_000_000;
+        let earliest = position_at(first.displaced_us.saturating_sub(window_us))?.unwrap_or(0);
+        // The put of a large file is logged when it has been hashed, which may be after the last loss.
+        let latest = position_at(last.time_us + window_us)?.unwrap_or(0).max(last.index + 1);
+        let steps = self.steps_of(account, earliest..latest)?;
+        let beginning = position_at(burst::beginning_us(&lost, &steps))?.unwrap_or(0).min(last.index);
+        let earlier = lost.extract_if(.., |loss| loss.index < beginning).count();
 
-            let Some(body) = logged.transaction.as_ref().and_then(|transaction| transaction.file()) else { break };
-            match body.op {
-                // A rename that replaces a file is how editors save.
-                FileOp::Rename { .. } if body.prior.is_none() => first = index,
-                FileOp::Remove { .. } | FileOp::Rmdir { .. } if age(begun_us, logged.time_us) <= PAUSE => first = index,
-                // Such as a ransom note.
-                FileOp::Put(_) | FileOp::Mkdir { .. } if body.prior.is_none() => {}
-                _ => break,
-            }
-        }
-        Ok(self.past.last_before(ledger, first).map_err(errors::ledger)?.unwrap_or(first))
+        // The restore must not go back to a time at which a lost content did not exist yet.
+        let after_writes = lost.iter().map(|loss| loss.written + 1).max().unwrap_or(0);
+        let position = beginning.max(after_writes).min(lost[0].index);
+        Ok(Burst {
+            first: lost[0].index,
+            before: before(position)?.unwrap_or(position),
+            files: lost.len(),
+            last_us: last.time_us,
+            spared: before(first.index)?.filter(|_| earlier > 0).map(|before| (earlier, before)),
+        })
     }
 }
 

@@ -10,6 +10,7 @@ use crate::node::{Node, errors};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use std::collections::HashMap;
+use std::ops::ControlFlow;
 use wizefs_fs::{AnyBucket, BucketPath};
 use wizefs_ledger::TreePath;
 
@@ -38,6 +39,10 @@ fn name_beside(name: &[u8], date: &str, attempt: u32) -> Vec<u8> {
     let room = MAX_NAME - note.len() - extension.len();
     let length = str::from_utf8(stem).map_or(room.min(stem.len()), |text| text.floor_char_boundary(room));
     [&stem[..length], note.as_bytes(), extension].concat()
+}
+
+fn rebased(path: &TreePath, from: &TreePath, to: &TreePath) -> Result<TreePath> {
+    path.rebased(from, to).ok_or_else(|| Error::new(Kind::BadPath, format!("a path below {from} is too long")))
 }
 
 struct Chooser<'a> {
@@ -115,19 +120,39 @@ impl Chooser<'_> {
     /// Returns the path that it gets.
     fn add(&mut self, file: &Deleted) -> Result<TreePath> {
         let stored = match &file.part_of {
-            Some(Whole::FormerFolder(folder)) => {
-                if !self.folders_beside.contains_key(folder) {
-                    let beside = self.place_beside(folder, file.index)?;
-                    self.folders_beside.insert(folder.clone(), beside);
+            Some(Whole::FormerFolder { now, then }) => {
+                if !self.folders_beside.contains_key(now) {
+                    let beside = self.place_beside(now, file.index)?;
+                    self.add_tree(then, file.index, &beside)?;
+                    self.folders_beside.insert(now.clone(), beside);
                 }
-                let path = file.path.rebased(folder, &self.folders_beside[folder]);
-                path.ok_or_else(|| Error::new(Kind::BadPath, format!("a path below {folder} is too long")))?
+                rebased(&file.path, now, &self.folders_beside[now])?
             }
             _ if file.is_name_in_use && !self.is_free(&file.path)? => self.place_beside(&file.path, file.index)?,
             _ => file.path.clone(),
         };
         self.found.wanted.insert(stored.as_bytes().to_vec(), Some(file.found.clone()));
         Ok(stored)
+    }
+
+    /// Add all that a folder had before the removals around `index`. The list lacks the files that its successor has too.
+    fn add_tree(&mut self, folder: &TreePath, index: u64, beside: &TreePath) -> Result<()> {
+        let Chooser { node, now, .. } = *self;
+        let end = now.first_removal_before(node, folder, index)?.map_or(index, |(first, _)| first);
+        let top = now.past.entry(&node.ledger, end, folder).map_err(errors::ledger)?;
+
+        let mut entries = Vec::from_iter(top.map(|entry| (folder.clone(), entry)));
+        let walked = now.past.walk(&node.ledger, end, folder, &mut |path, entry| {
+            entries.push((path.clone(), entry.clone()));
+            ControlFlow::Continue(())
+        });
+        walked.map_err(errors::ledger)?;
+
+        for (path, entry) in entries {
+            let place = rebased(&path, folder, beside)?;
+            self.found.wanted.insert(place.as_bytes().to_vec(), Some(now.found_at(node, end, path, entry)?));
+        }
+        Ok(())
     }
 
     /// A journal has the last commits of its database, whoever has deleted it. So it follows that to the path `stored`.
