@@ -110,6 +110,8 @@ impl LoopbackBucket {
     /// The ledger cannot accept the changes.
     pub fn sync(&self) -> FsResult<SyncReport> {
         let unhashed = self.settle_now(self.recorder.dirty_inodes())?;
+        // A database that has just committed is not being written.
+        self.recorder.freeze_saves_after_pause(&Vec::from_iter(unhashed.iter().map(|(inode, _)| Arc::clone(inode))));
         let mut report = SyncReport::default();
         let has_open_files = !unhashed.is_empty();
         for (inode, progress) in unhashed {
