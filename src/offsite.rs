@@ -2,6 +2,7 @@
 //!
 //! Nothing here knows a node. `features/offsite` sends, checks and rescues, and `node/versions/remote.rs` fetches packs.
 
+pub(crate) mod accounts;
 mod cipher;
 pub(crate) mod credentials;
 mod disk_thread;
@@ -17,4 +18,4 @@ pub(crate) mod spool;
 mod store;
 pub(crate) mod waiting;
 
-pub(crate) use store::{Listing, PackRead, Stop, Store, Written, damaged};
+pub(crate) use store::{Deleted, Listing, PackRead, Stop, Store, Written, damaged};

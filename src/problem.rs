@@ -134,6 +134,9 @@ pub(crate) struct Problem {
     /// The state is normal until it has lasted this long.
     #[serde(skip)]
     pub(crate) tolerance: Duration,
+    /// It is listed at once, but no alert hears of it until it has lasted this long.
+    #[serde(skip)]
+    pub(crate) patience: Duration,
     /// When this number rises, the problem has become worse, and is announced again.
     #[serde(skip)]
     pub(crate) level: u64,
@@ -156,6 +159,7 @@ impl Problem {
             remedy: remedy.into(),
             can_acknowledge: code.can_acknowledge,
             tolerance: Duration::ZERO,
+            patience: Duration::ZERO,
             level: 0,
         }
     }

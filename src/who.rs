@@ -178,6 +178,17 @@ impl Attribution {
         nodes.of(self.ledger.own().public()).map(|own| own.name.to_string())
     }
 
+    /// The names under which these accounts are recorded. Commas separate them.
+    pub(crate) fn recorded_names(&self, accounts: &str) -> Vec<String> {
+        let mut names: Vec<String> = Vec::new();
+        for name in accounts.split(',').map(str::trim) {
+            names.push(name.to_owned());
+            // In a cluster, each account is recorded with its machine.
+            names.extend(self.own_name().map(|machine| format!("{name}@{machine}")));
+        }
+        names
+    }
+
     /// The id of the record of these actors. If `key` has not stated one, it is added to `batch`.
     fn id_of(&self, by: Vec<api::Actor>, key: &PublicKey, time_us: u64, batch: &mut Batch) -> Result<[u8; 8]> {
         let names = serde_json::to_vec(&by).unwrap_or_default();

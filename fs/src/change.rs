@@ -349,6 +349,11 @@ pub trait ChangeSink: Send + Sync {
         self.content_writer()
     }
 
+    /// As [`ChangeSink::version_writer`], for a part of a manifest. Only the disk limits its room.
+    fn manifest_writer(&self) -> Option<Arc<dyn ContentWriter>> {
+        self.version_writer()
+    }
+
     /// Whether the bucket gets snapshots, and a version of each save.
     fn takes_snapshots(&self) -> bool {
         false

@@ -64,6 +64,14 @@ pub(crate) enum Page {
     Leaf(Vec<(Key, Entry)>),
 }
 
+/// What a part is.
+#[derive(Clone, Copy)]
+enum Role {
+    Head,
+    Page,
+    Xattrs,
+}
+
 /// The content of [`Entry::xattrs`]. With the inode, no two files share it.
 pub(crate) type Xattrs = (u64, BTreeMap<Vec<u8>, Vec<u8>>);
 
@@ -195,6 +203,41 @@ impl Manifest {
             }
         }
         Ok(found)
+    }
+
+    /// Read all parts of a manifest, and visit its entries. Of the parts that are known at a time, that with the highest `rank` is
+    /// read first. A part for which `load` has `None` is skipped, with all below it.
+    ///
+    /// # Errors
+    /// The error of `rank`, or as [`Manifest::open`].
+    pub fn read_all(
+        head: Part,
+        rank: &dyn Fn(Part) -> FsResult<u64>,
+        load: &dyn Fn(Part) -> FsResult<Option<Vec<u8>>>,
+        visit: &mut dyn FnMut(&Entry),
+    ) -> FsResult<()> {
+        let mut left: BTreeMap<u64, Vec<(Part, Role)>> = BTreeMap::from([(rank(head)?, vec![(head, Role::Head)])]);
+        while let Some((_, parts)) = left.pop_last() {
+            for (part, role) in parts {
+                let Some(bytes) = load(part)? else { continue };
+                let loaded = |_| Ok(bytes.clone());
+                let below: Vec<(Part, Role)> = match role {
+                    Role::Head => vec![(Manifest::open(part, &loaded)?.head.top, Role::Page)],
+                    Role::Xattrs => Vec::new(),
+                    Role::Page => match read(part, &loaded)? {
+                        Page::Branch(children) => children.iter().flatten().map(|it| (*it, Role::Page)).collect(),
+                        Page::Leaf(entries) => {
+                            entries.iter().for_each(|(_, entry)| visit(entry));
+                            entries.iter().filter_map(|(_, entry)| Some((entry.xattrs?, Role::Xattrs))).collect()
+                        }
+                    },
+                };
+                for (part, role) in below {
+                    left.entry(rank(part)?).or_default().push((part, role));
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Visit the parts of a manifest from its head down. `visit` also gets the inode whose extended attributes a part has, and

@@ -35,6 +35,28 @@ pub struct Attributes {
     pub mtime_ns: i64,
 }
 
+/// A user or a group.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct Account {
+    /// Otherwise it is a user.
+    pub is_group: bool,
+    /// Its uid or gid.
+    pub number: u32,
+}
+
+impl Account {
+    /// The user with this uid.
+    pub fn user(number: u32) -> Account {
+        Account { is_group: false, number }
+    }
+
+    /// The group with this gid.
+    pub fn group(number: u32) -> Account {
+        Account { is_group: true, number }
+    }
+}
+
 /// The metadata of a file, folder or symbolic link.
 #[derive(Debug, Clone, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[non_exhaustive]
@@ -73,6 +95,22 @@ impl Metadata {
     /// The POSIX access ACL, as the kernel encodes it.
     pub fn access_acl(&self) -> Option<&[u8]> {
         self.xattrs.get(ACCESS_LIST.as_bytes()).map(Vec::as_slice)
+    }
+
+    /// The accounts that own it, or that its ACLs name.
+    pub fn accounts(&self) -> Vec<Account> {
+        /// The tags of an ACL's entries for a named user and a named group.
+        const USER: u16 = 2;
+        const GROUP: u16 = 8;
+
+        let lists = self.xattrs.iter().filter(|(name, _)| is_acl(name));
+        let entries = lists.flat_map(|(_, list)| list.get(4..).unwrap_or_default().as_chunks::<8>().0);
+        let named = entries.filter_map(|[low, high, _, _, id @ ..]| match u16::from_le_bytes([*low, *high]) {
+            USER => Some(Account::user(u32::from_le_bytes(*id))),
+            GROUP => Some(Account::group(u32::from_le_bytes(*id))),
+            _ => None,
+        });
+        named.chain([Account::user(self.uid), Account::group(self.gid)]).collect()
     }
 
     pub(crate) fn acls(&self) -> impl Iterator<Item = (&Vec<u8>, &Vec<u8>)> {

@@ -15,6 +15,7 @@ mod record;
 mod remote;
 mod repack;
 mod retry;
+mod spool;
 mod sweep;
 #[cfg(test)]
 mod tests;
@@ -24,6 +25,7 @@ pub use allowance::{Allowance, SMALL_BYTES};
 pub use check::Checked;
 pub use index::PackRows;
 pub use remote::{Fetch, Import, Outgoing, STORE_AWAY, STORE_DAMAGED, STORE_REFUSES, Salvage, Spread};
+pub use spool::{Spool, Wanted};
 pub use sweep::{Purpose, Scale, Sweep};
 
 pub(crate) use allowance::Need;
@@ -96,6 +98,8 @@ pub struct Packs {
     state: Mutex<State>,
     /// Signalled when a pack has come back from the store.
     fetched: Condvar,
+    /// Those of the restores that run.
+    spools: RwLock<Vec<Arc<spool::Shared>>>,
 }
 
 #[derive(Default)]
@@ -210,6 +214,7 @@ impl Packs {
             marking: RwLock::default(),
             state: Mutex::default(),
             fetched: Condvar::new(),
+            spools: RwLock::default(),
         };
         packs.state.lock().has_losses = packs.index.has_losses()?;
         packs.add_stored(stored)?;

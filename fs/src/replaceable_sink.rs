@@ -101,6 +101,10 @@ impl ChangeSink for ReplaceableSink {
         self.current().version_writer()
     }
 
+    fn manifest_writer(&self) -> Option<Arc<dyn ContentWriter>> {
+        self.current().manifest_writer()
+    }
+
     fn takes_snapshots(&self) -> bool {
         self.current().takes_snapshots()
     }

@@ -54,7 +54,7 @@ pub(crate) struct OffsiteStatus {
     pub(crate) problem: Option<ErrorFields>,
     /// Whether a node runs, which sends the changes by itself.
     pub(crate) sending: bool,
-    /// Whether the store is a folder on the disk of the root.
+    /// Whether the store is a folder on a disk of the root or of an adopted folder, in memory, or inside a container.
     pub(crate) same_disk: bool,
     /// The last snapshot of each bucket that the store has. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

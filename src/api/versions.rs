@@ -537,6 +537,8 @@ pub(crate) enum WhyKept {
     Repair,
     /// It is a present file in the trash, or the backup of an editor.
     Present,
+    /// With `since`: the content that it has replaced is not kept.
+    NoPredecessor,
 }
 
 /// `wizefs verify --versions`, for one bucket.

@@ -42,6 +42,9 @@ pub struct Args {
 #[serde(rename_all = "lowercase")]
 enum Outcome {
     Ok,
+    /// It gets no tick, but may be intended, so it fails nothing.
+    #[serde(rename = "ok")]
+    Advice,
     Fixed,
     Warning,
     Error,
@@ -138,13 +141,13 @@ fn root(context: &Context, config: &Config, fix: bool) -> Vec<Finding> {
 fn show(out: &Terminal, found: &[Finding]) -> Result<()> {
     let width = found.iter().map(|finding| finding.check.len()).max().unwrap_or(0);
     for Finding { check, status, message, hint, .. } in found {
-        if out.quiet && matches!(status, Outcome::Ok | Outcome::Fixed) {
+        if out.quiet && matches!(status, Outcome::Ok | Outcome::Advice | Outcome::Fixed) {
             continue;
         }
         let (mark, word) = match status {
             Outcome::Ok => (out.mark(true), ""),
             Outcome::Fixed => (out.mark(true), "fixed: "),
-            Outcome::Warning => ("!", ""),
+            Outcome::Advice | Outcome::Warning => ("!", ""),
             Outcome::Error => (out.mark(false), ""),
         };
         out.line(&format!("{mark} {check:width$}  {word}{}", crate::name::escape(message)))?;

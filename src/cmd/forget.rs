@@ -1,7 +1,7 @@
 //! `wizefs forget`.
 
 use super::offsite::{alerted, erased_where};
-use super::{Context, complete, confirm_erasure};
+use super::{Context, complete, confirm_erasure, moment};
 use crate::api::{ContentsErased, ErasedFile, ForgetReply, Warned, WhyKept};
 use crate::client::Client;
 use crate::client::{route, segment};
@@ -28,7 +28,8 @@ Examples:
   wizefs forget TXID --dry-run            check whether it can be erased
   wizefs forget TXID --yes                without a terminal, --yes is required
   wizefs forget --content docs/a.txt      all earlier contents of a file
-  wizefs forget --content docs --before 2025-12   all that were replaced until the end of 2025")]
+  wizefs forget --content docs --before 2025-12   all that were replaced until the end of 2025
+  wizefs forget --content docs --since 3h --by bob   what ransomware has written, after you have restored the files")]
 pub struct Args {
     /// The id of the transaction, from wizefs versions or wizefs log --json
     #[arg(value_name = "TXID", required_unless_present = "content")]
@@ -39,6 +40,12 @@ pub struct Args {
     /// With --content: only those that were replaced until WHEN
     #[arg(long, value_name = "WHEN", requires = "content", conflicts_with = "txid")]
     before: Option<String>,
+    /// With --content: only those that were first written after WHEN, and whose predecessors are kept
+    #[arg(long, value_name = "WHEN", requires = "content", conflicts_with = "txid")]
+    since: Option<String>,
+    /// With --since: only those that this account has written; commas separate several
+    #[arg(long, value_name = "ACCOUNT", requires = "since")]
+    by: Option<String>,
     /// Do not ask
     #[arg(long, short)]
     yes: bool,
@@ -115,6 +122,7 @@ fn show_files(out: &Terminal, reply: &ContentsErased) -> Result<()> {
             Some(WhyKept::EarlierFolder) => format!("stays  {what}, of a deleted folder that had the same name"),
             Some(WhyKept::SameContent) => format!("stays  {what}, with the same content as {other}"),
             Some(WhyKept::Present) => format!("stays  {what}, because this file still exists"),
+            Some(WhyKept::NoPredecessor) => format!("stays  {what}, because the content before it is not kept"),
             Some(WhyKept::Repair) => format!("stays  {what}, needed to repair {other}"),
         })?;
     }
@@ -124,20 +132,43 @@ fn show_files(out: &Terminal, reply: &ContentsErased) -> Result<()> {
     Ok(())
 }
 
+/// The options that limit an erasure, with the moments that they have meant.
+#[derive(Default)]
+struct Limits {
+    query: String,
+    options: String,
+    words: String,
+}
+
+impl Limits {
+    fn of(context: &Context, args: &Args, Target { bucket, path, .. }: &Target) -> Result<Limits> {
+        let mut limits = Limits::default();
+        let moments = [("before", &args.before, " that were gone"), ("since", &args.since, " that did not exist yet")];
+        for (option, when, words) in moments {
+            let Some(when) = when else { continue };
+            let question = moment::Question::about(bucket, path);
+            let moment = context.with_node(|client| moment::choose(&context.out, client, question, when))?;
+            limits.query += &format!("&{option}={}", moment::query(&moment));
+            limits.options += &format!(" --{option} {}", pasted(&moment.at));
+            limits.words += &format!("{words} {}", moment::describe(&moment));
+        }
+        if let Some(by) = &args.by {
+            limits.query += &format!("&by={}", segment(by.as_bytes()));
+            limits.options += &format!(" --by {}", pasted(by));
+            limits.words += &format!(", and that {by} has written");
+        }
+        Ok(limits)
+    }
+}
+
 fn forget_contents(context: &Context, args: &Args, typed: &OsStr) -> Result<()> {
     let out = &context.out;
-    let Target { bucket, path, .. } = super::real_path::target(context, typed)?;
+    let target = super::real_path::target(context, typed)?;
     let shown = typed.to_string_lossy();
-    let before = args.before.as_deref().map(|when| {
-        context.with_node(|client| {
-            super::moment::choose(out, client, super::moment::Question::about(&bucket, &path), when)
-        })
-    });
-    let before = before.transpose()?;
-    let until = before.as_ref().map_or_else(String::new, |moment| format!("&before={}", super::moment::query(moment)));
+    let Limits { query, options, words } = Limits::of(context, args, &target)?;
     let force = if args.force { "&force=true" } else { "" };
     let ask = |client: &Client, dry_run: bool| {
-        let uri = format!("{}?dry_run={dry_run}{until}{force}", route(&bucket, "packs/forget", &path));
+        let uri = format!("{}?dry_run={dry_run}{query}{force}", route(&target.bucket, "packs/forget", &target.path));
         let progress = Progress::start(out, format!("erasing contents of {shown}"), Measure::Bytes, None);
         let reply = client.work::<Warned<ContentsErased>>(Method::POST, &uri, None::<&()>, &progress);
         drop(progress);
@@ -149,13 +180,10 @@ fn forget_contents(context: &Context, args: &Args, typed: &OsStr) -> Result<()> 
         show_files(out, &context.with_node(|client| ask(client, true))?)?;
     }
     if !args.yes && !args.dry_run {
-        let until = before.as_ref().map_or_else(String::new, |moment| format!(" --before {}", pasted(&moment.at)));
-        let limit = |moment| format!(" that were gone {}", super::moment::describe(moment));
-        let limit = before.as_ref().map(limit).unwrap_or_default();
-        let again = format!("wizefs forget --yes --content {}{until}", pasted(typed));
+        let again = format!("wizefs forget --yes --content {}{options}", pasted(typed));
         confirm_erasure(
             context,
-            &format!("the replaced contents of {shown} {}{limit}", erased_where(context)),
+            &format!("the replaced contents of {shown} {}{words}", erased_where(context)),
             &again,
         )?;
     }

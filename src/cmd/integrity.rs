@@ -71,6 +71,12 @@ fn ask(client: &Client, heard: &mut impl FnMut(Replayed)) -> Result<Integrity> {
     report.ok_or_else(|| Error::new(Kind::Unreachable, "the check ended early"))
 }
 
+/// Check the ledger for another command.
+pub(super) fn is_damaged(context: &Context, client: &Client) -> Result<bool> {
+    context.out.note("checking the ledger of this root");
+    ask(client, &mut |_| ()).map(|report| !report.ok)
+}
+
 fn print_result(context: &Context, report: &Integrity) -> Result<u8> {
     if context.out.json {
         context.out.document(report)?;
@@ -97,8 +103,8 @@ fn show(context: &Context, report: &Integrity) -> Result<()> {
             out.line(&format!("the chain is damaged: {what}, {}", count(report.problems.len() as u64, "problem")))?;
             out.hint(match report.problems.iter().all(|problem| problem.derived) {
                 true => "the chain itself is intact, so this repairs the rest: wizefs stop; wizefs integrity --rebuild",
-                false => "stop the node and restore the folder `ledger` from a copy, or the whole root from its offsite store: wizefs offsite rescue --help. \
-                    Keep the old root, because its buckets/*/data may have newer files",
+                false => "get the ledger from the offsite store, which keeps your files: wizefs offsite rescue RECOVERY-FILE. \
+                    Without a store, stop the node and restore the folder `ledger` from a copy",
             });
             Ok(())
         }

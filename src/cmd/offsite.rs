@@ -172,8 +172,10 @@ fn described(waiting: &OffsiteWaiting) -> String {
     }
 }
 
-const SAME_DISK: &str =
-    "the store is on the disk of the root folder or of an adopted folder, so both can be lost together";
+pub(super) const SAME_DISK: &str =
+    "the store is on the same disk as your files, in memory, or inside a container, so it is no independent backup";
+pub(super) const NO_BACKUP: &str = "there is no backup, so the files and their versions are lost with this disk";
+pub(super) const HOW_TO_BACK_UP: &str = "wizefs offsite add --help";
 
 fn has(out: &Terminal, status: &OffsiteStatus) -> String {
     let rest = if status.lacks.is_empty() { "" } else { " else" };
@@ -184,8 +186,18 @@ fn has(out: &Terminal, status: &OffsiteStatus) -> String {
 }
 
 /// The lines of `wizefs status`.
-pub(super) fn show_status(out: &Terminal, status: &OffsiteStatus) -> Result<()> {
-    out.line(&format!("offsite {}   has {}", status.store.as_deref().unwrap_or_default(), has(out, status)))
+pub(super) fn show_status(out: &Terminal, status: &StatusReply) -> Result<()> {
+    let Some(store) = &status.offsite else {
+        if !status.buckets.is_empty() {
+            out.warn(&format!("{NO_BACKUP}: {HOW_TO_BACK_UP}"));
+        }
+        return Ok(());
+    };
+    out.line(&format!("offsite {}   has {}", store.store.as_deref().unwrap_or_default(), has(out, store)))?;
+    if store.same_disk {
+        out.warn(SAME_DISK);
+    }
+    Ok(())
 }
 
 /// Send all that is final. Fails if the store has lost an object, or lacks a content of this bucket, or of any.

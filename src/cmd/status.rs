@@ -90,7 +90,7 @@ fn show(out: &Terminal, status: &StatusReply, is_staked: bool) -> Result<()> {
     }
     show_witnesses(out, &status.witnesses)?;
     status.shard.iter().try_for_each(|shard| shards::show_status(out, shard))?;
-    status.offsite.iter().try_for_each(|store| offsite::show_status(out, store))?;
+    offsite::show_status(out, status)?;
     if status.buckets.is_empty() {
         out.hint("there are no buckets yet: wizefs create NAME");
         return Ok(());

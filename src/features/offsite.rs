@@ -6,6 +6,7 @@
 mod check;
 mod deletion;
 mod erasing;
+mod independence;
 mod journal;
 mod problems;
 mod reattach;
@@ -21,7 +22,7 @@ mod workers;
 
 pub(super) use check::CHECKER;
 pub(crate) use erasing::ErasedIn;
-pub(crate) use rescue::{Rescue, open_for_restore, rescue};
+pub(crate) use rescue::{Occupant, Rescue, open_for_restore, rescue};
 pub(crate) use routes::routes;
 
 use crate::api::lines::Watch;
@@ -40,7 +41,6 @@ use crate::runner::{ONLY, Pace, Worker, only_if};
 use journal::{Health, Journal, Position};
 use parking_lot::{Mutex, MutexGuard};
 use std::collections::BTreeMap;
-use std::os::unix::fs::MetadataExt;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
@@ -377,13 +377,6 @@ impl<'a> Offsite<'a> {
                 is_left.fetch_or(flow.is_break(), Ordering::Relaxed);
             },
         )
-    }
-
-    fn is_on_same_disk(&self) -> bool {
-        let device = |path: &std::path::Path| std::fs::metadata(path).map(|found| found.dev()).ok();
-        let address = Settings::expect(self.node.root()).and_then(|settings| settings.address());
-        let Ok(Address::Folder(store)) = address else { return false };
-        self.node.places_of_files().iter().any(|place| device(place) == device(&store))
     }
 
     /// What the store has. It is not asked.

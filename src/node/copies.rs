@@ -19,6 +19,7 @@ mod lacking;
 mod list;
 mod mirror;
 mod moving;
+mod needs;
 mod own_work;
 mod readers;
 mod readers_since;
@@ -36,6 +37,7 @@ mod waiting;
 
 pub(super) use fetching::FETCHER;
 pub(super) use health::SURVEY;
+pub(crate) use needs::Needs;
 pub(crate) use readers::Readers;
 
 use super::buckets::conf::bucket_id;

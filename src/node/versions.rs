@@ -36,6 +36,8 @@ mod retention;
 mod room;
 mod rows;
 mod settings;
+mod since;
+mod spooling;
 mod sweep;
 mod tally;
 mod thinning;
@@ -43,11 +45,13 @@ mod tombstones;
 mod undone;
 
 pub(crate) use archives::Archives;
+pub(crate) use forget::Selection;
 pub(crate) use hold::Holds;
 pub(super) use keeper::KEEPER;
 pub(in crate::node) use lives::Lives;
 pub(crate) use protection::Protection;
 pub(crate) use remote::{COPY_IS_BEHIND, Remote};
+pub(crate) use spooling::fetching_ahead;
 pub(in crate::node) use thinning::Period;
 
 use super::buckets::conf::bucket_id;

@@ -4,7 +4,7 @@
 
 use super::disk_thread;
 use super::format::{SPARE, STEPS};
-use super::store::{Backend, Listed, Listing, MAX_OBJECT, Stop};
+use super::store::{Backend, Deleted, Listed, Listing, MAX_OBJECT, Stop};
 use crate::atomic_file::Replacement;
 use crate::error::{Error, Kind, Result};
 use bytes::Bytes;
@@ -171,7 +171,7 @@ impl Backend for Folder {
         })
     }
 
-    fn delete(&self, name: &str) -> Result<()> {
+    fn delete(&self, name: &str) -> Result<Deleted> {
         let is_part = name.contains(super::format::BASES);
         self.with("delete", name, move |_, path| {
             let folder = path.parent().unwrap_or(path);
@@ -183,7 +183,7 @@ impl Backend for Folder {
             if is_part {
                 drop(fs::remove_dir(folder));
             }
-            Ok(())
+            Ok(Deleted::Gone)
         })
     }
 }

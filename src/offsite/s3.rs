@@ -6,7 +6,7 @@ pub(crate) mod transfer;
 
 use super::credentials::Credentials;
 use super::settings::Settings;
-use super::store::{Backend, Listing, Stop, damaged};
+use super::store::{Backend, Deleted, Listing, Stop, damaged};
 use crate::error::{Error, Kind, Result};
 use crate::web::WebClient;
 use base64::Engine;
@@ -215,8 +215,10 @@ impl Backend for S3 {
         })
     }
 
-    fn delete(&self, name: &str) -> Result<()> {
-        self.about(&Method::DELETE, name).map(drop)
+    fn delete(&self, name: &str) -> Result<Deleted> {
+        let reply = self.about(&Method::DELETE, name)?;
+        let is_hidden = reply.is_some_and(|reply| reply.header("x-amz-delete-marker") == Some("true"));
+        Ok(if is_hidden { Deleted::Hidden } else { Deleted::Gone })
     }
 }
 

@@ -31,7 +31,15 @@ pub(super) trait Backend: Send + Sync {
     /// All objects below a folder.
     fn list(&self, folder: &str) -> Result<Listing>;
     /// An object that is not there is no error.
-    fn delete(&self, name: &str) -> Result<()>;
+    fn delete(&self, name: &str) -> Result<Deleted>;
+}
+
+/// What a store has done with an object that it should delete.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Deleted {
+    Gone,
+    /// It keeps the object as an old version.
+    Hidden,
 }
 
 /// What a listing says about an object.
@@ -58,8 +66,7 @@ pub(crate) enum PackRead {
 pub(crate) struct Probed {
     /// Whether a second write of a name is refused.
     pub(crate) is_conditional: bool,
-    /// Why it could not be deleted.
-    pub(crate) undeleted: Option<Error>,
+    pub(crate) deleted: Result<Deleted>,
 }
 
 /// The result of writing an object.
@@ -137,9 +144,9 @@ impl Store {
         self.writable()?.put_new(&name, &bytes)?;
 
         let tested = self.test_object(&name, &bytes);
-        let undeleted = self.delete(&name).err();
+        let deleted = self.delete(&name);
         self.is_conditional = tested?;
-        Ok(Probed { is_conditional: self.is_conditional, undeleted })
+        Ok(Probed { is_conditional: self.is_conditional, deleted })
     }
 
     /// Returns whether a second write of an object is refused.
@@ -274,7 +281,7 @@ impl Store {
         Ok(listing)
     }
 
-    pub(crate) fn delete(&self, name: &str) -> Result<()> {
+    pub(crate) fn delete(&self, name: &str) -> Result<Deleted> {
         self.writable()?.delete(name)
     }
 }

@@ -1,7 +1,7 @@
 //! `/v1` routes about what this machine keeps of a bucket: its settings, its hold, its exclusions, and its packs.
 
 use crate::api::{self, Working, lines};
-use crate::error::Result;
+use crate::error::{Error, Kind, Result};
 use crate::features::offsite::{ErasedIn, Offsite};
 use crate::http::access::Need;
 use crate::http::body::{QueryParams, Sent};
@@ -11,7 +11,7 @@ use crate::name::bucket_path;
 use crate::node::Node;
 use crate::node::copies::Copies;
 use crate::node::exclusions::Excluder;
-use crate::node::versions::{Holds, Versions};
+use crate::node::versions::{Holds, Selection, Versions};
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
@@ -143,6 +143,10 @@ async fn reindex(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 struct ForgetContentsQuery {
     /// WHEN. Only contents that were replaced until then are erased.
     before: Option<String>,
+    /// WHEN. Only contents that were first written after it are erased.
+    since: Option<String>,
+    /// With `since`: only those of these accounts, separated by commas.
+    by: Option<String>,
     /// Only count them.
     dry_run: bool,
     /// Go on without a majority of the machines.
@@ -156,9 +160,14 @@ async fn forget(
 ) -> Response {
     let work = move |watch: lines::Watch<'_>| -> Result<api::Warned<api::ContentsErased>> {
         let (name, path) = (bucket_at(&uri, 2)?, bucket_path(&rest_of(&uri, 5))?);
+        let selection =
+            Selection { before: query.before.as_deref(), since: query.since.as_deref(), by: query.by.as_deref() };
+        if selection.by.is_some() && selection.since.is_none() {
+            return Err(Error::new(Kind::Usage, "by needs since"));
+        }
         let warning = if query.dry_run { None } else { Versions::of(&node).check_erasure(&name, query.force)? };
         let api::Warned { reply, warning: behind } =
-            Versions::of(&node).forget_contents((&name, &path), (query.before.as_deref(), query.dry_run), watch)?;
+            Versions::of(&node).forget_contents((&name, &path), (selection, query.dry_run), watch)?;
         Ok(Offsite::of(&node)
             .after_erasure(reply, query.dry_run, Some(ErasedIn { name: &name, is_deleted: false }))
             .and(warning)

@@ -5,6 +5,7 @@ mod deleting;
 mod evidence;
 mod machines;
 mod moving;
+mod rescuing;
 mod returning;
 mod s3;
 mod space;
@@ -134,6 +135,18 @@ fn a_store_that_would_be_useless_or_is_in_use_is_refused() {
     root.run_long("offsite rescue rescue").expect(8);
     other.run_long(&format!("--root new offsite rescue {}/rescue --from papers", root.outside().display())).expect(60);
     assert!(!other.outside().join("new").exists());
+}
+
+// docs: OFFSITE#adding-a-store
+#[test]
+fn status_and_doctor_say_that_there_is_no_independent_backup() {
+    TestRoot::new().shell(
+        "wizefs create docs; wizefs status 2>&1 > /dev/null | grep 'there is no backup'; wizefs problems
+        wizefs doctor | grep '^! offsite .*there is no backup'; wizefs doctor --json | grep '\"offsite\",\"status\":\"ok\"'
+
+        wizefs offsite add store --recovery rescue; wizefs sync --offsite; wizefs problems
+        wizefs status 2>&1 | grep 'no independent backup'; wizefs doctor | grep '^! offsite .*no independent backup'",
+    );
 }
 
 // docs: OFFSITE#when-it-is-sent

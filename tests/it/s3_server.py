@@ -11,6 +11,7 @@ The proxy notes each request in FOLDER/requests, and does what FOLDER/behaviour 
   reading        refuses to write and to delete
   locked         refuses to overwrite and to delete, as a bucket lock of Cloudflare R2 does
   full           refuses to write until something is deleted, as the quota of MinIO does
+  versions       says that a deletion has only hidden the object
   cold           lists all objects as DEEP_ARCHIVE, in the namespace of Google
   tls            speaks HTTPS with the key and the certificate in FOLDER/tls.pem
 
@@ -129,6 +130,8 @@ class Proxy(BaseHTTPRequestHandler):
     def answer(self, status: int, body: bytes, length: str | None = None) -> None:
         self.send_response(status)
         self.send_header("Content-Length", length or str(len(body)))
+        if self.command == "DELETE" and (self.folder / "behaviour").read_text(encoding="ascii") == "versions":
+            self.send_header("x-amz-delete-marker", "true")
         self.end_headers()
         if self.command != "HEAD":
             self.wfile.write(body)

@@ -183,3 +183,30 @@ fn under_a_hold_nothing_is_erased_or_dropped() {
     let log = root.run("log -n 10").expect(0).stdout;
     assert!(log.contains("hold-end") && log.contains("docs") && log.contains("Case 17"), "{log}");
 }
+
+// docs: VERSIONS#erasing
+#[test]
+fn since_erases_only_what_an_attack_has_written_and_spares_what_has_no_kept_original() {
+    TestRoot::new().shell(
+        r#"wizefs create docs; wizefs node --listen 127.0.0.1:0
+        address=$(wizefs status --json | grep -o '"rest":"[^"]*' | cut -d'"' -f4); token=$(wizefs user add bob --role write --json | grep -o '"token":"[^"]*' | cut -d'"' -f4)
+        save() { echo $2 > $1; wizefs put $1 docs; }
+        attack() { echo $2 | curl -fsS -H "Authorization: Bearer $token" -T - http://$address/v1/buckets/docs/files/$1; }
+        is_kept() { grep -rqa $1 root/versions; }
+
+        save lost original-lost; save a draft-a; save a final-a; save b final-b; wizefs sync
+        good=$(wizefs status --json | grep -o '"height":[0-9]*' | head -n 1 | cut -d: -f2)
+
+        wizefs stop; rm root/buckets/docs/data/lost; for pack in root/versions/*/0*; do sed -i s/original-lost/original-LOST/ $pack; done
+        wizefs node --listen $address; wizefs verify --versions || true
+        attack a locked-a; attack b draft-a; attack lost locked-lost; attack note ransom-note; save c colleague
+        for name in a b c lost note; do save $name restored; done
+
+        never 2 wizefs forget --yes --content docs --by bob
+        wizefs forget --content docs --since $good --by bob --yes > said
+        grep 'stays  docs/lost.*the content before it is not kept' said
+        never 1 is_kept locked-a; never 1 is_kept ransom-note
+        for content in draft-a final-a final-b locked-lost colleague; do is_kept $content; done
+        wizefs forget --content docs --since $good --yes; never 1 is_kept colleague; is_kept locked-lost"#,
+    );
+}

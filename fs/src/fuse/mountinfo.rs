@@ -13,10 +13,15 @@ pub struct MountEntry {
     pub mountpoint: PathBuf,
     /// The bucket, if it is a mount of wizefs, alive or dead.
     pub bucket: Option<String>,
+    /// Its type, such as `ext4`.
+    pub file_system: String,
+    /// What is mounted, such as `/dev/sda1`.
+    pub source: PathBuf,
     /// Mounts of one file system, as `mount --bind` makes them, differ in this number.
     pub(super) id: u64,
     parent: u64,
-    pub(super) device: u64,
+    /// The number of its device. Some file systems make one up.
+    pub device: u64,
     is_fuse: bool,
 }
 
@@ -81,9 +86,10 @@ fn parse(line: &[u8]) -> Option<MountEntry> {
     let mut last = fields.skip_while(|field| *field != b"-").skip(1);
     let kind = last.next()?;
     let is_ours = kind == b"fuse.wizefs";
-    let source = String::from_utf8_lossy(last.next()?);
-    let bucket = is_ours.then(|| source.trim_start_matches("wizefs:").to_owned());
-    Some(MountEntry { mountpoint, bucket, id, parent, device, is_fuse: kind.starts_with(b"fuse") })
+    let source = last.next()?;
+    let bucket = is_ours.then(|| String::from_utf8_lossy(source).trim_start_matches("wizefs:").to_owned());
+    let (file_system, source) = (String::from_utf8_lossy(kind).into_owned(), unescape(source));
+    Some(MountEntry { mountpoint, bucket, file_system, source, id, parent, device, is_fuse: kind.starts_with(b"fuse") })
 }
 
 /// mountinfo writes space, tab, newline and backslash as three octal digits.
@@ -112,6 +118,8 @@ mod tests {
         let table = mounts.map(|(id, parent, at)| MountEntry {
             mountpoint: at.into(),
             bucket: None,
+            file_system: String::new(),
+            source: PathBuf::new(),
             is_fuse: false,
             id,
             parent,
@@ -138,6 +146,8 @@ mod tests {
             MountEntry {
                 mountpoint: "/mnt two".into(),
                 bucket: None,
+                file_system: "ext3".into(),
+                source: "/dev/root".into(),
                 is_fuse: false,
                 id: 36,
                 parent: 35,

@@ -45,6 +45,8 @@ pub(crate) enum Need {
     Version,
     /// As `Version`, and it must stay even if the disk fills up.
     Established,
+    /// It is a part of a manifest. Without that, a rescue gives all files other permissions, so no limit applies.
+    Manifest,
 }
 
 /// How far the packs may grow for one content.
@@ -78,6 +80,7 @@ impl State {
                 let reserve = if self.remote.has_store() { 0 } else { self.reserve };
                 Room::above_margin(limit.saturating_sub(reserve).min(copies))
             }
+            Need::Manifest => Room { limit: u64::MAX, uses_margin: allowance.may_fill_disk },
             Need::Established if allowance.may_fill_disk => Room { limit: u64::MAX, uses_margin: true },
             Need::Version | Need::Established => {
                 Room { limit: version, uses_margin: is_small && allowance.may_fill_disk }

@@ -2,6 +2,7 @@
 
 use super::index::{Location, PackKey};
 use super::record::{Entry, HEADER_BYTES, Kind, decompress, entries};
+use super::spool::Pass;
 use super::sweep::Purpose;
 use super::writer::{Pin, Pinned};
 use super::{Packs, STORE_DAMAGED};
@@ -145,7 +146,7 @@ impl Packs {
     fn open_once(self: &Arc<Self>, cursor: Cursor) -> FsResult<Verified> {
         let top = cursor.top;
         let pin = self.pin(top)?;
-        let mut first_pass = Cursor { loose: cursor.loose.clone(), ..Cursor::new(top) };
+        let mut first_pass = Cursor { loose: cursor.loose.clone(), pass: Pass::Early, ..Cursor::new(top) };
         let cursor = Mutex::new(cursor);
         let read_at = Box::new(move |bytes: &mut [u8], at| cursor.lock().read_at(pin.packs(), bytes, at));
         Verified::part(read_at, top.size, top.id, || first_pass.inner_hashes(self))
@@ -204,6 +205,7 @@ impl Read for Unchecked {
 /// Reads the bytes of a content without checking them, and remembers what the next read will probably need.
 struct Cursor {
     top: Entry,
+    pass: Pass,
     /// The whole content, if it is not read from the packs.
     loose: Option<Arc<File>>,
     /// The lowest list that was used, and the position of its first byte.
@@ -215,7 +217,7 @@ struct Cursor {
 
 impl Cursor {
     fn new(top: Entry) -> Self {
-        Self { top, loose: None, list: None, pack: None, piece: None }
+        Self { top, pass: Pass::Last, loose: None, list: None, pack: None, piece: None }
     }
 
     fn read_all(&mut self, packs: &Packs, visit: &mut dyn FnMut(&[u8]) -> FsResult<()>) -> FsResult<()> {
@@ -248,17 +250,25 @@ impl Cursor {
         let (start, piece) = match self.piece.take().filter(has_it) {
             Some(known) => known,
             None => {
-                let (start, location) = self.piece_at(packs, at)?;
-                let (_, file) = self.pack.as_ref().ok_or_else(not_kept)?;
-                let body = u64::from(location.offset) + HEADER_BYTES as u64;
-                if location.kind == Kind::Bytes {
-                    let count = bytes.len().min((start + location.size - at) as usize);
-                    return fill(file, &mut bytes[..count], body + at - start, ReadWriteFlags::empty()).map(|()| count);
-                }
-                let mut frame = vec![0; location.end().saturating_sub(body) as usize];
-                fill(file, &mut frame, body, ReadWriteFlags::empty())?;
-                let piece = decompress(&frame, location.size as usize).map(|piece| (start, piece));
-                piece.filter(has_it).ok_or_else(damaged)?
+                let (start, location, spooled) = self.piece_at(packs, at)?;
+                let body_at = u64::from(location.offset) + HEADER_BYTES as u64;
+                let file = || self.pack.as_ref().map(|(_, file)| file).ok_or_else(not_kept);
+                let body = match spooled {
+                    Some(mut record) => record.split_off(HEADER_BYTES.min(record.len())),
+                    None if location.kind == Kind::Bytes => {
+                        let count = bytes.len().min((start + location.size - at) as usize);
+                        fill(file()?, &mut bytes[..count], body_at + at - start, ReadWriteFlags::empty())?;
+                        return Ok(count);
+                    }
+                    None => {
+                        let mut frame = vec![0; location.end().saturating_sub(body_at) as usize];
+                        fill(file()?, &mut frame, body_at, ReadWriteFlags::empty())?;
+                        frame
+                    }
+                };
+                let piece =
+                    if location.kind == Kind::Bytes { Some(body) } else { decompress(&body, location.size as usize) };
+                piece.map(|piece| (start, piece)).filter(has_it).ok_or_else(damaged)?
             }
         };
         let rest = &piece[(at - start) as usize..];
@@ -268,8 +278,9 @@ impl Cursor {
         Ok(count)
     }
 
-    /// The piece that has this position, and the position of its first byte.
-    fn piece_at(&mut self, packs: &Packs, at: u64) -> FsResult<(u64, Location)> {
+    /// The piece that has this position: the position of its first byte, its location, and its record if a spool has that.
+    /// Otherwise its pack is open.
+    fn piece_at(&mut self, packs: &Packs, at: u64) -> FsResult<(u64, Location, Option<Vec<u8>>)> {
         let entry_in = |(start, list): &(u64, Vec<Entry>)| {
             let mut end = *start;
             let entry = list.iter().find(|entry| {
@@ -281,10 +292,13 @@ impl Cursor {
         let mut list = self.list.take().filter(|list| entry_in(list).is_some()).unwrap_or_else(|| (0, vec![self.top]));
         for _ in 0..MAX_DEPTH {
             let (start, entry) = entry_in(&list).ok_or_else(damaged)?;
-            let location = packs.locate(&entry, &mut self.pack)?;
+            let (location, spooled) = match packs.spooled(&entry, self.pass)? {
+                Some((location, record)) => (location, Some(record)),
+                None => (packs.locate(&entry, &mut self.pack)?, None),
+            };
             if location.kind != Kind::List {
                 self.list = Some(list);
-                return Ok((start, location));
+                return Ok((start, location, spooled));
             }
             list = (start, entries(&location.list).collect());
         }

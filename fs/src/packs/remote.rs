@@ -349,6 +349,14 @@ impl Packs {
         file
     }
 
+    /// The bytes of a pack in the store, which do not stay here. `None` after any failure.
+    pub(super) fn download(&self, key: PackKey) -> Option<Vec<u8>> {
+        let state = self.state.lock();
+        let (name, fetch) = (state.packs.get(&key)?.name.clone(), state.remote.fetch.clone()?);
+        drop(state);
+        fetch(&name).ok()
+    }
+
     fn write_back(&self, key: PackKey, name: &str, bytes: &[u8]) -> FsResult<Option<File>> {
         let part = self.folder.join(format!("{name}{PART}"));
         self.evict(bytes.len() as u64)?;

@@ -48,13 +48,13 @@ impl PackRows for Rows {
     }
 }
 
-struct Disk {
+pub(super) struct Disk {
     folder: TempDir,
     rows: Rows,
 }
 
 impl Disk {
-    fn new() -> Disk {
+    pub(super) fn new() -> Disk {
         Disk { folder: TempDir::new().unwrap(), rows: Rows::default() }
     }
 
@@ -68,7 +68,7 @@ impl Disk {
         disk
     }
 
-    fn open(&self) -> Arc<Packs> {
+    pub(super) fn open(&self) -> Arc<Packs> {
         let packs = Packs::open(self.folder.path().to_owned(), Box::new(self.rows.clone())).unwrap();
         packs.set_limit(Some(u64::MAX));
         packs
@@ -91,17 +91,17 @@ impl Disk {
     }
 }
 
-fn random(seed: u64, size: usize) -> Vec<u8> {
+pub(super) fn random(seed: u64, size: usize) -> Vec<u8> {
     let mut bytes = vec![0; size];
     blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof().fill(&mut bytes);
     bytes
 }
 
-fn id(content: &[u8]) -> Id {
+pub(super) fn id(content: &[u8]) -> Id {
     blake3::hash(content).into()
 }
 
-fn store(packs: &Arc<Packs>, content: &[u8]) {
+pub(super) fn store(packs: &Arc<Packs>, content: &[u8]) {
     packs.store(&mut &*content, u64::MAX).unwrap();
 }
 
@@ -109,7 +109,7 @@ fn is_kept(packs: &Packs, content: &[u8]) -> bool {
     packs.is_kept(content.len() as u64, &id(content)).unwrap()
 }
 
-fn read(packs: &Arc<Packs>, content: &[u8]) -> FsResult<bool> {
+pub(super) fn read(packs: &Arc<Packs>, content: &[u8]) -> FsResult<bool> {
     let mut bytes = Vec::new();
     packs.open_content(content.len() as u64, &id(content))?.reader().read_to_end(&mut bytes)?;
     Ok(bytes == content)

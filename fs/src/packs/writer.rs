@@ -109,6 +109,11 @@ impl Packs {
         self.content_writer_for(Need::Version)
     }
 
+    /// As [`Packs::content_writer`], for a part of a manifest.
+    pub fn manifest_writer(self: &Arc<Self>) -> Option<Arc<dyn ContentWriter>> {
+        self.content_writer_for(Need::Manifest)
+    }
+
     fn content_writer_for(self: &Arc<Self>, need: Need) -> Option<Arc<dyn ContentWriter>> {
         Some(Arc::new(Pass(Mutex::new(Stage::Writing(self.writer(need)?)))))
     }

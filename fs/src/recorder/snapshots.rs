@@ -165,11 +165,20 @@ impl Recorder {
 
         state.manifest.update(self, entries)?;
         let has_manifest = self.behind.get().is_none();
-        if state.change == Some(snapshot.change) && !(has_manifest && state.manifest.has_changes()) {
+        let has_same_tree = state.change == Some(snapshot.change);
+        if has_same_tree && !(has_manifest && state.manifest.has_changes()) {
             return Ok(());
         }
         if has_manifest {
             snapshot.manifest = state.manifest.write(self)?;
+            let has_lacked = std::mem::replace(&mut state.lacks_manifest, snapshot.manifest.is_none());
+            if state.lacks_manifest {
+                // It is tried again. Only its success is worth another record.
+                self.snapshots.note_change(false);
+                if has_lacked && has_same_tree {
+                    return Ok(());
+                }
+            }
         }
 
         // The delivery thread begins with the first of them.

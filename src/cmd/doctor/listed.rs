@@ -3,6 +3,7 @@
 use super::{Finding, Outcome};
 use crate::api::{Alerts, ProblemList, Settings, StatusReply, VersionsMode};
 use crate::client::Client;
+use crate::cmd::offsite::{HOW_TO_BACK_UP, NO_BACKUP, SAME_DISK};
 use crate::cmd::problems;
 use crate::error::Result;
 use crate::problem::{Problem, Severity};
@@ -115,15 +116,21 @@ fn node_facts(status: &StatusReply) -> Vec<Finding> {
     if let Some(shard) = &status.shard {
         facts.push(Finding::ok("shard", format!("{} has {} to anchor", shard.main, count(shard.unanchored, "change"))));
     }
-    if let Some(block) = status.offsite.as_ref().and_then(|store| store.block) {
-        if status.offsite.as_ref().is_some_and(|store| store.same_disk) {
-            let text = "the store is on the same disk as your files, so both can be lost together";
-            facts.push(Finding::warning("offsite", text, "check that the backup disk is mounted"));
-        } else {
-            facts.push(Finding::ok("offsite", format!("the store has everything up to block {block}")));
-        }
-    }
+    facts.extend(backup(status));
     facts
+}
+
+/// A store that has no ledger yet is in the list of problems.
+fn backup(status: &StatusReply) -> Option<Finding> {
+    let Some(store) = &status.offsite else {
+        let finding = Finding { status: Outcome::Advice, ..Finding::warning("offsite", NO_BACKUP, HOW_TO_BACK_UP) };
+        return (!status.buckets.is_empty()).then_some(finding);
+    };
+    let block = store.block?;
+    Some(match store.same_disk {
+        true => Finding::warning("offsite", SAME_DISK, "check that the backup disk is mounted"),
+        false => Finding::ok("offsite", format!("the store has everything up to block {block}")),
+    })
 }
 
 fn hooks(alerts: &Alerts) -> Finding {

@@ -1,20 +1,23 @@
 //! `wizefs offsite rescue`.
 
 use super::Access;
-use crate::api::Rescued;
-use crate::cmd::Context;
+use crate::api::{Rescued, StatusReply, Stopping};
+use crate::client::Client;
+use crate::cmd::{Context, integrity};
 use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result};
-use crate::features::offsite::{Rescue, rescue};
+use crate::features::offsite::{Occupant, Rescue, rescue};
 use crate::offsite::recovery::Recovery;
 use crate::offsite::settings::{Address, Settings};
+use crate::root::Root;
 use crate::terminal::{Measure, Progress, Terminal, count};
+use axum::http::Method;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-This needs an empty root folder. It gets the files back, and then takes the store over, so the old machine can send no more. If it is \
+This needs a root folder without buckets, or the root of this store if its ledger is damaged. It gets the files back, and then takes the store over, so the old machine can send no more. If it is \
 interrupted, run the same command again. With --trial or --to, it only reads the store, and the old machine is not affected.
 
 Examples:
@@ -32,6 +35,9 @@ pub(super) struct Args {
     /// Rehearse: change nothing in the store, and make a root that cannot act as the original
     #[arg(long)]
     trial: bool,
+    /// Give the files their old user and group numbers, even if those have other names on this machine
+    #[arg(long, conflicts_with_all = ["trial", "to"])]
+    keep_ids: bool,
     #[command(flatten)]
     part: super::restore::Args,
     #[command(flatten)]
@@ -47,6 +53,42 @@ fn expect_outside_buckets(root: &Path) -> Result<()> {
         return Err(error.hint("choose a place outside all buckets with --root DIR"));
     }
     Ok(())
+}
+
+/// Whether the history of a root is of no use: it has neither buckets nor other machines, or it is the damaged original of the store.
+fn is_dispensable(context: &Context, occupant: Occupant) -> Result<bool> {
+    let ask = |client: &Client| -> Result<bool> {
+        let status: StatusReply = client.get("/v1/status")?;
+        let is_empty = status.buckets.is_empty() && status.nodes.iter().all(|node| node.own);
+        Ok(is_empty || occupant == Occupant::Own && integrity::is_damaged(context, client)?)
+    };
+    let answer = Client::open(&context.config()?).and_then(|client| {
+        let answer = ask(&client);
+        // A damaged ledger may not close.
+        drop(client.close());
+        answer
+    });
+    // After any other error, the rescue refuses the root.
+    Ok(answer.unwrap_or_else(|error| occupant == Occupant::Own && error.kind == Kind::LedgerDamaged))
+}
+
+/// Stop the node of a root whose history is of no use, and set that aside.
+fn make_way(context: &Context, from: &Rescue) -> Result<()> {
+    let config = context.config()?;
+    let root = Root::new(&config.root);
+    match from.occupant_of(&root) {
+        Occupant::None => return Ok(()),
+        Occupant::Leaving => {}
+        occupant if is_dispensable(context, occupant)? => {}
+        Occupant::Own | Occupant::Other => return Ok(()),
+    }
+
+    from.expect_store()?;
+    if let Some(client) = Client::running(&config)? {
+        let _stopping: Stopping = client.call(Method::POST, "/v1/stop", None::<&()>)?;
+        client.wait_for_end()?;
+    }
+    from.set_aside(&root)
 }
 
 pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
@@ -66,7 +108,8 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
         key: args.access.key(&address)?,
         recovery,
         settings,
-        skips_unreadable: args.part.force,
+        is_forced: args.part.force,
+        keeps_ids: args.keep_ids,
         is_trial: args.trial || args.part.to.is_some(),
     };
     if let Some(folder) = &args.part.to {
@@ -74,6 +117,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     }
 
     expect_outside_buckets(&context.config()?.root)?;
+    make_way(context, &from)?;
     let progress = Progress::start(out, "rescuing", Measure::Bytes, None);
     let rescued = rescue(&context.config()?, &from, &|so_far| {
         progress.set(so_far.bytes, so_far.files);
@@ -148,7 +192,7 @@ fn show(out: &Terminal, rescued: &Rescued) -> Result<()> {
             out.done(&format!("this root now backs up to {}, and the old machine cannot write there", rescued.store))
         }
     }
-    out.hint("alerts are not in the backup, so set them again: wizefs notify, wizefs heartbeat");
+    out.hint("alerts are not in the backup, so check them: wizefs notify, wizefs heartbeat");
     if rescued.others {
         out.warn("this machine changes nothing until it has compared its history with the other machines");
         out.hint("if they are gone for good: wizefs recover");

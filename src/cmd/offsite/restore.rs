@@ -34,7 +34,7 @@ pub(super) struct Args {
     /// With --to: a time, a span such as 2h, a block or a version [default: the last snapshot]
     #[arg(long, value_name = "WHEN", requires = "to")]
     at: Option<String>,
-    /// Skip files that cannot be read from the store
+    /// Skip files that cannot be read from the store, and begin even if the disk seems too small
     #[arg(long)]
     pub(super) force: bool,
     /// With --to: open an encrypted bucket with the recovery key in FILE instead of its passphrase; with -, type it

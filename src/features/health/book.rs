@@ -29,6 +29,9 @@ struct Entry {
     since_us: u64,
     /// When it had outlasted its tolerance.
     listed_us: Option<u64>,
+    /// Whether its patience has not run out yet.
+    #[serde(default)]
+    is_quiet: bool,
     ended_us: Option<u64>,
     /// The message that the owner has accepted. While it has another one, the problem counts.
     acknowledged: Option<String>,
@@ -77,6 +80,7 @@ impl Entry {
             level: 0,
             since_us: now_us,
             listed_us: None,
+            is_quiet: false,
             ended_us: None,
             acknowledged: None,
             announced: None,
@@ -89,6 +93,7 @@ impl Entry {
         if age(now_us, self.since_us) >= problem.tolerance {
             self.listed_us.get_or_insert(now_us);
         }
+        self.is_quiet = age(now_us, self.since_us) < problem.patience;
         self.ended_us = None;
         self.is_logged &= problem.level <= self.level;
         self.level = problem.level;
@@ -98,7 +103,8 @@ impl Entry {
         }
 
         // Only the fields that are saved may make the book differ from its file.
-        let saved = Problem { since: timestamp(self.since_us), tolerance: Duration::ZERO, level: 0, ..problem.clone() };
+        let (tolerance, patience) = (Duration::ZERO, Duration::ZERO);
+        let saved = Problem { since: timestamp(self.since_us), tolerance, patience, level: 0, ..problem.clone() };
         self.problem = with_acknowledgement(saved);
     }
 
@@ -112,6 +118,10 @@ impl Entry {
 
     fn is_open(&self) -> bool {
         self.is_present() && !self.is_acknowledged()
+    }
+
+    fn is_alarming(&self) -> bool {
+        self.is_open() && !self.is_quiet
     }
 
     /// One that has ended stays for a while, so that it keeps its start and its acknowledgement over a restart.
@@ -130,7 +140,7 @@ impl Entry {
         }
 
         match self.announced {
-            None if self.was_attempted || self.is_open() && has_settled(self.listed_us) => Some(Event::Began),
+            None if self.was_attempted || self.is_alarming() && has_settled(self.listed_us) => Some(Event::Began),
             None => None,
             Some(_) if self.is_acknowledged() => Some(Event::Acknowledged),
             Some(_) if has_settled(self.ended_us) && uptime >= WARM_UP => Some(Event::Ended),
@@ -172,6 +182,11 @@ impl Book {
         }
         list.problems.sort_by_key(|problem| Reverse(problem.severity));
         list
+    }
+
+    /// Whether the heartbeat may be sent. One that has failed must not prevent the next one.
+    pub(super) fn is_well(&self) -> bool {
+        self.entries.iter().all(|entry| !entry.is_alarming() || entry.problem.is(Code::HEARTBEAT_FAILED))
     }
 
     /// Log what has begun or ended.

@@ -25,11 +25,6 @@ pub(in crate::features) static HEARTBEAT: Worker<Node> = Worker {
     finish: None,
 };
 
-/// A failed heartbeat must not prevent the next one.
-fn is_well(problems: &[Problem]) -> bool {
-    problems.iter().all(|problem| problem.is(Code::HEARTBEAT_FAILED))
-}
-
 impl Health<'_> {
     fn is_heartbeat_due(&self, now_us: u64) -> Result<bool> {
         let settings = self.settings()?;
@@ -39,11 +34,12 @@ impl Health<'_> {
 
     fn beat_if_well(&self) -> Result<()> {
         // The book is cheap to read. But only a new inspection shows that the node itself does not hang.
-        let known = self.state.kept.lock().book.list();
-        if !is_well(&known.problems) || !is_well(&self.list().problems) {
+        let is_well = || self.state.kept.lock().book.is_well();
+        if !is_well() {
             return Err(postponed());
         }
-        self.beat()
+        self.list();
+        if is_well() { self.beat() } else { Err(postponed()) }
     }
 
     pub(super) fn test_heartbeat(&self) -> Result<()> {

@@ -9,7 +9,7 @@ use crate::error::{Error, Kind, Result};
 use crate::node::errors;
 use crate::offsite::format::{PackName, StoredPack};
 use crate::offsite::waiting::{Reason, Waiting};
-use crate::offsite::{Listing, PackRead, notes};
+use crate::offsite::{Deleted, Listing, PackRead, notes};
 use std::collections::{BTreeMap, BTreeSet};
 use wizefs_ledger::{Ledger, Row};
 
@@ -149,13 +149,15 @@ impl Journal<'_> {
         let mut refusal: Option<Error> = None;
         for names in due.chunks(DELETED_AT_ONCE) {
             self.expect_running().and_then(|()| self.expect_writer())?;
-            let refusals = workers::each(names, |name| match self.store.delete(name) {
-                Err(error) if error.kind == Kind::Unauthorised => Ok(Some(error)),
-                deleted => deleted.map(|()| None),
+            let outcomes = workers::each(names, |name| match self.store.delete(name) {
+                Err(error) if error.kind == Kind::Unauthorised => Ok(Err(error)),
+                deleted => deleted.map(Ok),
             })?;
+            let are_hidden = outcomes.contains(&Ok(Deleted::Hidden));
+            Health::change(self.offsite.node, |health| health.hides_deleted = are_hidden)?;
 
             let mut rows: Vec<Row> = Vec::new();
-            for (name, refused) in names.iter().zip(refusals) {
+            for (name, refused) in names.iter().zip(outcomes.into_iter().map(Result::err)) {
                 rows.push((garbage_row(name, true).0, refused.is_some().then(|| now_us.to_be_bytes().to_vec())));
                 rows.extend(refused.is_none().then(|| Waiting::row(name, None)));
                 refusal = refusal.or(refused);

@@ -16,6 +16,9 @@ use crate::offsite::waiting::{DAYS, Reason, Waiting};
 use std::collections::BTreeMap;
 use wizefs_ledger::{BucketId, Row};
 
+pub(super) const HIDES_DELETED: &str =
+    "the S3 bucket has versioning, so the provider keeps erased data until a lifecycle rule removes old versions";
+
 /// Where a person has erased something. Several buckets may have had one name.
 #[derive(Clone, Copy)]
 pub(crate) struct ErasedIn<'a> {
@@ -69,7 +72,8 @@ impl Offsite<'_> {
     pub(super) fn explain_full(error: Error) -> Error {
         let Some(hint) = error.hint.clone().filter(|_| error.kind == Kind::NoSpace) else { return error };
         error.hint(format!(
-            "{hint}; or erase what you do not need with wizefs forget or wizefs delete, and then wizefs offsite prune ORIGIN"
+            "{hint}; or erase what you do not need with wizefs forget or wizefs delete, and then wizefs offsite prune ORIGIN. \
+            After ransomware, restore first, and erase only its output: wizefs forget --content ORIGIN --since TIME --by ACCOUNT"
         ))
     }
 
@@ -121,7 +125,9 @@ impl Offsite<'_> {
             Ok(leftovers) => leftovers,
             Err(error) => Some(format!("{STILL_THERE}: {error}; wizefs sync --offsite tries again")),
         };
-        Warned { reply, warning }
+        // The upload has reported a row that cannot be read.
+        let is_hidden = Health::load(self.node.ledger()).is_ok_and(|health| health.hides_deleted);
+        Warned { reply, warning }.and(is_hidden.then(|| HIDES_DELETED.to_owned()))
     }
 
     /// Waiting packs cannot be rewritten, so an erasure takes all of them.

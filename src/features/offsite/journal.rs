@@ -124,6 +124,9 @@ pub(super) struct Health {
     /// Why the store has not deleted some objects.
     #[serde(default)]
     pub(super) undeleted: Option<ErrorFields>,
+    /// Whether it has only hidden the objects that were deleted last.
+    #[serde(default)]
+    pub(super) hides_deleted: bool,
     /// When the store was added or rescued.
     pub(super) since_us: u64,
     /// Whether it was on the disk of the root in the last round. A disk that hangs must not keep `status` from answering.

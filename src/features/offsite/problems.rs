@@ -4,18 +4,22 @@ use super::journal::Health;
 use super::{Offsite, check};
 use crate::api::{ErrorBody, StatusReply};
 use crate::clock::{DAY, HOUR, MINUTE, age, timestamp};
-use crate::error::{Error, Result, listed};
+use crate::error::{Error, Kind, Result, listed};
 use crate::name::pasted;
 use crate::node::versions::COPY_IS_BEHIND;
 use crate::offsite::recovery::Recovery;
 use crate::problem::{Code, Problem, retry};
 use crate::terminal::count;
+use std::time::Duration;
 
 const SYNC: &str = "wizefs sync --offsite";
+/// A disk may be late at a boot, and a line may be down for a moment.
+const AWAY: Duration = Duration::from_secs(600);
 
 pub(super) fn failed(error: &Error) -> Problem {
     let remedy = retry(error.hint.as_deref(), SYNC);
-    Problem::new(Code::BACKUP_FAILED, "", format!("offsite: {error}"), remedy)
+    let patience = if error.kind == Kind::Unreachable { AWAY } else { Duration::ZERO };
+    Problem { patience, ..Problem::new(Code::BACKUP_FAILED, "", format!("offsite: {error}"), remedy) }
 }
 
 impl Offsite<'_> {

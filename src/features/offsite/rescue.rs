@@ -2,9 +2,13 @@
 //!
 //! A file in the root says how far that has come. While it exists, no node opens the root.
 
+mod checks;
 mod files;
+mod former_root;
 mod ledger;
 mod surroundings;
+
+pub(crate) use former_root::Occupant;
 
 use super::journal::{Health, Position};
 use super::{Offsite, workers};
@@ -37,8 +41,16 @@ pub(crate) struct Rescue {
     pub(crate) settings: Settings,
     pub(crate) key: Option<Credentials>,
     pub(crate) is_trial: bool,
-    /// Whether files are left out whose packs the store refuses to give.
-    pub(crate) skips_unreadable: bool,
+    /// Whether files are left out whose packs the store refuses to give, and whether the room is not checked first.
+    pub(crate) is_forced: bool,
+    /// Whether files get the numbers of their accounts even if those have other names here.
+    pub(crate) keeps_ids: bool,
+}
+
+impl Rescue {
+    fn store(&self) -> Result<Store> {
+        Store::new(&self.settings, self.key.as_ref(), &self.recovery, Arc::new(|| false))
+    }
 }
 
 /// How far a rescue has come.
@@ -68,10 +80,9 @@ impl Plan {
             return borsh::from_slice(&saved)
                 .map_err(|e| Error::io(Kind::ConfigParse, "cannot continue the rescue", &e));
         }
-        let has_entries = |folder| std::fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_some());
-        if [root.wallets(), root.ledger(), root.buckets()].iter().any(has_entries) {
+        if former_root::has_history(root) {
             let error = Error::new(Kind::Root, format!("{} has a history already", root.path().display()));
-            let hint = "a rescue needs an empty root: move that folder away, or choose another one with --root DIR. \
+            let hint = "a rescue needs a root without buckets: move that folder away, or choose another one with --root DIR. \
                 Afterwards, copy the newer files from its buckets/*/data into the mounts";
             return Err(error.hint(hint));
         }
@@ -126,10 +137,10 @@ fn open(
 ) -> Result<(Arc<Node>, Plan)> {
     let root = Root::new(&config.root);
     Plan::of(&root, from)?;
-    let store = Store::new(&from.settings, from.key.as_ref(), &from.recovery, Arc::new(|| false))?;
+    let store = from.store()?;
     let source = Source { root: &root, store: &store, from, restored, bytes };
     // A wrong address or key leaves nothing here.
-    let steps = source.steps()?;
+    let steps = ledger::steps_in(&store, &from.settings.store)?;
 
     crate::root::make_folder(root.path(), 0o755)?;
     let lock = RootLock::wait(&root, || true)?;
@@ -169,6 +180,10 @@ fn result(node: &Node, from: &Rescue, plan: Plan, filled: Filled) -> Result<Resc
         warnings.push(format!(
             "the recovery file names another store, so update it: wizefs offsite add {store} --recovery FILE"
         ));
+    }
+
+    if let Some(folder) = former_root::last_folder(node.root()) {
+        warnings.push(format!("the former ledger and keys of this root are in {}", folder.display()));
     }
 
     // A list that cannot be read admits nobody, and is in the list of problems.

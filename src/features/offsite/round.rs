@@ -10,6 +10,7 @@ use crate::error::{Error, Kind, Result};
 use crate::node::chain::marks::Marks;
 use crate::node::errors;
 use crate::node::versions::Remote;
+use crate::offsite::accounts::{self, Accounts};
 use crate::offsite::damaged;
 use crate::offsite::format::{self, Base, Changes, PackName, SmallFile, StoredPack, both_names};
 use crate::offsite::notes;
@@ -134,6 +135,7 @@ impl Round<'_, '_> {
         files.extend(peers.map(|bytes| (PEERS.to_owned(), SmallFile { mode: 0o600, bytes })));
         let bytes = root.path().as_os_str().as_encoded_bytes().to_vec();
         files.insert(ROOT_PATH.to_owned(), SmallFile { mode: 0o600, bytes });
+        files.insert(accounts::FILE.to_owned(), Accounts::of_machine().to_file());
         let adopted = |conf: &BucketConf| conf.adopted.then(|| (conf.origin.clone(), conf.originpath.clone()));
         let adopted =
             self.journal.offsite.node.with_confs(|confs| confs.values().filter_map(adopted).collect::<Vec<_>>());

@@ -1,5 +1,6 @@
 //! Gives a root its store, changes how it is reached, and takes it away.
 
+use super::erasing::HIDES_DELETED;
 use super::journal::{self, Batch, Health, Position};
 use super::{Offsite, Times, reattach, workers};
 use crate::api::lines::Watch;
@@ -11,7 +12,7 @@ use crate::node::versions::Holds;
 use crate::offsite::credentials::Credentials;
 use crate::offsite::recovery::Recovery;
 use crate::offsite::settings::{self, Address, Settings};
-use crate::offsite::{Stop, Store};
+use crate::offsite::{Deleted, Stop, Store};
 use crate::terminal::size;
 use crate::web::Certificates;
 use std::fs::File;
@@ -96,11 +97,11 @@ impl Offsite<'_> {
         match store.probe() {
             Ok(probed) => {
                 settings.is_conditional = probed.is_conditional;
-                warnings.extend(
-                    probed
-                        .undeleted
-                        .map(|error| format!("the store refuses to delete, so erased data stays there: {error}")),
-                );
+                warnings.extend(match probed.deleted {
+                    Ok(Deleted::Gone) => None,
+                    Ok(Deleted::Hidden) => Some(HIDES_DELETED.to_owned()),
+                    Err(error) => Some(format!("the store refuses to delete, so erased data stays there: {error}")),
+                });
             }
             // A full store must be attached before it can be emptied.
             Err(error) if error.kind == Kind::NoSpace && is_known => {

@@ -152,20 +152,6 @@ impl Node {
         }
     }
 
-    /// Paths on the disks that have the root and the adopted buckets. A folder that is mounted in place shows its disk only in its parent.
-    pub(crate) fn places_of_files(&self) -> Vec<std::path::PathBuf> {
-        let mut places = vec![self.root.path().to_owned()];
-        for name in self.bucket_names() {
-            // Settings that cannot be read are a problem of their own.
-            let Some(mut conf) = self.conf(&name).ok().filter(|conf| conf.adopted) else { continue };
-            if self.mount_request(&name).is_some_and(|request| request.in_place) {
-                conf.originpath.pop();
-            }
-            places.push(conf.originpath);
-        }
-        places
-    }
-
     /// Refuse to let another machine read or change the messages of this one.
     pub(crate) fn refuse_private(&self, name: &BucketName) -> Result<()> {
         if self.bucket_for(BucketRole::Messages).as_ref() != Some(name) {

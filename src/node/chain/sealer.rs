@@ -383,6 +383,10 @@ impl ChangeSink for WakingSink {
         self.packs.as_ref()?.version_writer()
     }
 
+    fn manifest_writer(&self) -> Option<Arc<dyn ContentWriter>> {
+        self.packs.as_ref()?.manifest_writer()
+    }
+
     fn content_writer(&self) -> Option<Arc<dyn ContentWriter>> {
         self.packs.as_ref()?.content_writer()
     }

@@ -16,7 +16,7 @@ use std::sync::atomic::Ordering;
 use wizefs_ledger::TreePath;
 
 /// Files of this size come last, so that their packs arrive while the others are made.
-const LARGE_BYTES: u64 = 64 << 20;
+pub(super) const LARGE_BYTES: u64 = 64 << 20;
 
 impl Copies<'_> {
     /// Give a bucket an empty folder, which is a copy until [`Copies::end_refill`]. An adopted one gets its path if that is free.

@@ -1,8 +1,8 @@
-//! An adopted folder that has outlasted its root. A rescue changes no file in it, because it may be newer than the backup.
+//! A folder that has outlasted its root or its ledger. A rescue changes no file in it, because it may be newer than the backup.
 
 use super::Copies;
 use crate::api::ForeignChange;
-use crate::error::{Result, listed};
+use crate::error::{Error, Kind, Result, listed};
 use crate::name::{BucketKind, BucketName};
 use crate::node::buckets::conf::bucket_id;
 use crate::node::buckets::identity::Backing;
@@ -12,6 +12,7 @@ use crate::node::versions::Versions;
 use crate::node::{Foreign, errors, our_mounts};
 use crate::notary::bucket_key;
 use crate::registry::BucketConf;
+use crate::text_file;
 use std::ffi::OsStr;
 use std::fs::File;
 use std::ops::ControlFlow;
@@ -45,12 +46,7 @@ impl Copies<'_> {
     pub(crate) fn has_survived(&self, saved: &BucketConf, identity: &[u8]) -> Result<bool> {
         let (name, bucket) = self.bucket_by_id(&bucket_id(saved)?)?;
         if self.node.registry.lock().contains(&name) {
-            return Ok(self
-                .node
-                .ledger
-                .local(&bucket_key(&bucket.id, SURVIVED, &[]))
-                .map_err(errors::ledger)?
-                .is_some());
+            return self.is_taken_back(&bucket.id);
         }
 
         let folder = &saved.originpath;
@@ -74,6 +70,35 @@ impl Copies<'_> {
         }
         let Likeness { recorded, present, equal, older } = self.likeness(saved)?;
         Ok(present == recorded && older == 0 && equal > 0 && 2 * equal >= recorded)
+    }
+
+    fn is_taken_back(&self, id: &BucketId) -> Result<bool> {
+        Ok(self.node.ledger.local(&bucket_key(id, SURVIVED, &[])).map_err(errors::ledger)?.is_some())
+    }
+
+    /// Move the files of a bucket with an own folder back from `former`, where that folder was set aside. Returns its settings
+    /// if they were there.
+    pub(crate) fn move_survivor_back(&self, saved: &BucketConf, former: &Path) -> Result<Option<BucketConf>> {
+        let (name, bucket) = self.bucket_by_id(&bucket_id(saved)?)?;
+        if self.node.registry.lock().contains(&name) {
+            return self.is_taken_back(&bucket.id)?.then(|| self.node.conf(&name)).transpose();
+        }
+        // Without its settings, the folder stays where it is, and the bucket comes from the store.
+        let conf = std::fs::read(former.join("wizefs.conf")).ok();
+        let conf = conf.and_then(|bytes| text_file::json::<BucketConf>(&bytes).ok());
+        let is_same = conf.is_some_and(|conf| conf.id == saved.id && !conf.adopted);
+        if !is_same || saved.kind()? != BucketKind::Loopback || bucket.record.owner != *self.node.wallet.public() {
+            return Ok(None);
+        }
+
+        let own = self.node.registry.lock().own_backing(&name, BucketKind::Loopback);
+        let files = former.join(own.file_name().unwrap_or_default());
+        if files.exists() {
+            self.node.registry.lock().make_state_dir(&name)?;
+            std::fs::rename(&files, &own)
+                .map_err(|e| Error::io(Kind::Root, format!("cannot move {} back", files.display()), &e))?;
+        }
+        Ok(own.is_dir().then(|| BucketConf { originpath: own, ..saved.clone() }))
     }
 
     fn likeness(&self, saved: &BucketConf) -> Result<Likeness> {
@@ -166,7 +191,11 @@ impl Copies<'_> {
         Ok(paths)
     }
 
-    fn each_entry(&self, id: &BucketId, visit: &mut dyn FnMut(&TreePath, &Entry) -> Result<()>) -> Result<()> {
+    pub(super) fn each_entry(
+        &self,
+        id: &BucketId,
+        visit: &mut dyn FnMut(&TreePath, &Entry) -> Result<()>,
+    ) -> Result<()> {
         let mut result = Ok(());
         let visited = self.node.ledger.entries(id, &mut |path, entry| {
             result = visit(path, entry);

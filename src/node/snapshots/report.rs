@@ -176,7 +176,7 @@ pub(crate) fn inspect(node: &Node, bucket: &BucketReply) -> Result<Option<Proble
             flaw = format!("the last snapshot of {name} could not capture encrypted files ({})", snapshot.unsure.len());
         }
         if snapshot.unsure.is_empty() {
-            (flaw, format!("free some space, or raise the limit: wizefs bucket versions {name} --space SIZE"))
+            (flaw, "free some space on the disk of the root folder".to_owned())
         } else {
             (
                 flaw,

@@ -21,6 +21,17 @@ use wizefs_ledger::{BucketId, FileBody, FileOp, Past, Replaced, Transaction, Tre
 /// The versions of each stored path, by why they stay and because of which other path. Those that go have no reason.
 type Plan = BTreeMap<(Option<(WhyKept, TreePath)>, TreePath), (u64, u64)>;
 
+/// Which replaced contents are erased. The default is all.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Selection<'a> {
+    /// Those that were replaced until this moment.
+    pub(crate) before: Option<&'a str>,
+    /// Those that were first written after this moment,
+    pub(crate) since: Option<&'a str>,
+    /// by these accounts.
+    pub(crate) by: Option<&'a str>,
+}
+
 impl Job<'_> {
     /// Whether the user has erased the content of this version. It may still be kept for another one.
     pub(super) fn is_forgotten(&self, replaced: &Replaced) -> Result<bool> {
@@ -74,7 +85,7 @@ impl Job<'_> {
     }
 
     /// Whether a content can be restored: it is kept, or a present file without a repair copy has it.
-    fn can_return(&self, past: &Past, content @ (size, blake3): (u64, [u8; 32])) -> Result<bool> {
+    pub(super) fn can_return(&self, past: &Past, content @ (size, blake3): (u64, [u8; 32])) -> Result<bool> {
         if size == 0 || self.is_kept(size, &blake3)? {
             return Ok(size > 0);
         }
@@ -113,10 +124,12 @@ impl Job<'_> {
             *bytes += row.size;
         }
 
-        for row in &choice.of_namesakes {
+        let of_namesakes = choice.of_namesakes.iter().map(|row| (row, WhyKept::EarlierFolder));
+        for (row, why) in of_namesakes.chain(choice.without_predecessor.iter().map(|row| (row, WhyKept::NoPredecessor)))
+        {
             if row.size > 0 && self.is_kept(row.size, &row.blake3)? {
                 let path = self.name_of_version(past, row)?;
-                let (versions, bytes) = plan.entry((Some((WhyKept::EarlierFolder, path.clone())), path)).or_default();
+                let (versions, bytes) = plan.entry((Some((why, path.clone())), path)).or_default();
                 *versions += 1;
                 *bytes += row.size;
             }
@@ -158,7 +171,7 @@ impl Job<'_> {
             let stays = reason.map(|(why, _)| why);
             match stays {
                 None => reply.erased += versions,
-                Some(WhyKept::OtherFile | WhyKept::EarlierFolder | WhyKept::Present) => {}
+                Some(WhyKept::OtherFile | WhyKept::EarlierFolder | WhyKept::Present | WhyKept::NoPredecessor) => {}
                 Some(WhyKept::SameContent | WhyKept::Repair) => {
                     reply.staying += versions;
                     reply.content_stays = reply.content_stays.or_else(|| because.clone());
@@ -252,23 +265,24 @@ impl Versions<'_> {
         Ok((!warnings.is_empty()).then(|| warnings.join("; ")))
     }
 
-    /// Erase the contents that were replaced until the moment `before`, of the documents at or below `path`.
+    /// Erase replaced contents of the documents at or below `path`.
     ///
     /// # Errors
     /// [`crate::error::Kind::Refused`] under a hold; [`crate::error::Kind::Passphrase`] for a path in a locked bucket.
     pub(crate) fn forget_contents(
         &self,
         (name, path): (&BucketName, &BucketPath),
-        (before, dry_run): (Option<&str>, bool),
+        (selection, dry_run): (Selection<'_>, bool),
         watch: Watch<'_>,
     ) -> Result<api::Warned<api::ContentsErased>> {
         if !dry_run {
             self.node.ledger.prepare_erasure().map_err(errors::ledger)?;
         }
         let Behind(warning) = self.node.wait_before_erasure(name, path);
-        let before = before
-            .map(|when| PastTree::stored_at(self.node, (name, Scope::of(path)), when, &mut |progress| watch(progress)))
-            .transpose()?;
+        let position =
+            |when: &str| PastTree::stored_at(self.node, (name, Scope::of(path)), when, &mut |progress| watch(progress));
+        let before = selection.before.map(position).transpose()?;
+        let since = selection.since.map(position).transpose()?;
         let id = self.named(name)?;
         let top = choice::stored_path(self.node, (name, &id), path)?;
         let repository = self.repository(&id)?;
@@ -280,6 +294,9 @@ impl Versions<'_> {
         let end = before.map_or(u64::MAX, |tree| tree.end).min(past.end());
         let mut choice = job.choose(&past, &top, end)?;
         job.add_companions(&past, &top, end, &mut choice)?;
+        if let Some(since) = since {
+            job.narrow(&past, &mut choice, since.end, selection.by)?;
+        }
         let mut reply = job.describe(job.plan(&past, &choice)?, dry_run)?;
         reply.present = job.count_present(&past, &top)?;
         let bytes = repository.packs.bytes();

@@ -28,12 +28,16 @@ pub(in crate::node) fn row_of(bucket: &BucketId, written: &Written) -> Option<wi
     rows::set(rows::key(bucket, rows::MANIFEST, &written.head.blake3), &added).ok()
 }
 
-/// `None` for a part that is not kept, or is damaged.
+/// Whether a part is not kept, or is damaged.
+pub(super) fn is_not_kept(error: &FsError) -> bool {
+    matches!(error, FsError::Damaged(_)) || matches!(error.errno(), Errno::NODATA | STORE_DAMAGED)
+}
+
+/// `None` for such a part.
 pub(in crate::node) fn if_kept<T>(read: FsResult<T>) -> Result<Option<T>> {
     match read {
         Ok(value) => Ok(Some(value)),
-        Err(FsError::Damaged(_)) => Ok(None),
-        Err(error) if matches!(error.errno(), Errno::NODATA | STORE_DAMAGED) => Ok(None),
+        Err(error) if is_not_kept(&error) => Ok(None),
         Err(error) => Err(errors::fs(error)),
     }
 }

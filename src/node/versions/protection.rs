@@ -113,6 +113,13 @@ impl Versions<'_> {
         keep().inspect_err(|error| tracing::debug!(%error, "a file cannot be kept")).is_ok()
     }
 
+    /// Whether a content is kept, and only the store has a piece of it. Its index is trusted then, because the store is checked.
+    pub(crate) fn is_in_store(&self, id: &BucketId, (size, blake3): (u64, [u8; 32])) -> bool {
+        // Packs that cannot be read keep nothing.
+        self.packs(id).is_some_and(|packs| packs.needs_store(size, &blake3).unwrap_or(false))
+            && self.is_kept(id, size, &blake3).unwrap_or(false)
+    }
+
     /// Whether the packs have a present content. If it is damaged there, they do not have it afterwards.
     pub(crate) fn has_intact(&self, id: &BucketId, (size, blake3): (u64, [u8; 32])) -> bool {
         /// A larger content is left to the regular check, and so is one that may have to be downloaded.
@@ -122,7 +129,7 @@ impl Versions<'_> {
         if !self.is_kept(id, size, &blake3).unwrap_or(false) {
             return false;
         }
-        if size > MAX_READ_BYTES || self.packs(id).is_some_and(|packs| packs.spread().remote > 0) {
+        if size > MAX_READ_BYTES || self.is_in_store(id, (size, blake3)) {
             return true;
         }
         self.open(id, size, &blake3).is_ok_and(|content| content.check().is_ok())

@@ -386,13 +386,6 @@ impl Remote<'_> {
         Ok(found)
     }
 
-    /// The names and sizes of the packs that the present contents of a bucket need, and only the store has.
-    pub(crate) fn needed(&self, id: &BucketId) -> Result<Vec<(String, u64)>> {
-        let repository = self.0.repository(id)?;
-        let job = Job::begin(self.0, &repository, &unwatched)?;
-        Ok(job.mark_present()?.remote_packs())
-    }
-
     /// Whether the bytes of a former pack may have a part of a file that was present at this position of the log.
     pub(crate) fn has_present(&self, id: &BucketId, end: u64, pack: &[u8]) -> Result<bool> {
         if self.0.node.ledger.bucket(id).map_err(errors::ledger)?.is_none() || self.0.mode(id) != VersionsMode::On {

@@ -221,3 +221,50 @@ fn the_example_of_the_guide_works() {
         .replace("https://s3.example/archive", &server.proxy);
     root.shell(&format!("{example}wizefs offsite rescue office.rescue docs --keyfile s3.key --to back; cmp a back/a"));
 }
+
+// docs: OFFSITE#a-history-that-outgrows-the-disk
+#[test]
+fn campaign_each_kind_of_restore_reads_a_pack_once_through_a_small_space() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    let Some(server) = Server::start(&root) else { return };
+    // Each round of saves has its own pack, and touches each folder.
+    root.shell(&format!(
+        "{}; wizefs bucket versions docs --space 4M; wizefs mount docs
+        for round in $(seq 8); do
+            for folder in $(seq 20); do mkdir -p new/work/$folder; noise 100K $round $folder > new/work/$folder/$round; done
+            cp -a new/work root/mnt/docs; cp -a new/work .; rm -r new; wizefs sync --offsite
+        done
+        date +%FT%T.%N > before; rm -r root/mnt/docs/work; wizefs sync --offsite",
+        server.add("office")
+    ));
+    let most_reads = |script: &str| {
+        server.requests();
+        root.shell(script);
+        let requests = server.requests();
+        let reads =
+            Vec::from_iter(requests.lines().filter(|line| line.starts_with("GET") && line.contains("/packs/0")));
+        assert!(reads.len() > 4, "{requests}");
+        reads.iter().map(|pack| reads.iter().filter(|other| *other == pack).count()).max()
+    };
+
+    // Before its plan, a restore reads the permissions of that moment.
+    assert!(most_reads("wizefs restore docs/work --at $(cat before) --to copy; diff -r work copy") <= Some(2));
+    assert!(most_reads("wizefs restore docs --deleted; diff -r work root/buckets/docs/data/work") <= Some(2));
+    root.shell("wizefs sync --offsite");
+    let rescue = "wizefs --root new offsite rescue office.rescue --keyfile s3.key --trial; diff -r work new/buckets/docs/data/work";
+    assert_eq!(most_reads(rescue), Some(1));
+}
+
+// docs: OFFSITE#against-ransomware
+#[test]
+fn campaign_a_provider_that_only_hides_deleted_objects_is_named() {
+    let root = TestRoot::new();
+    let Some(server) = Server::start(&root) else { return };
+    let erase = "noise 1K $RANDOM > b; wizefs put b docs; wizefs sync --offsite; wizefs remove b docs; wizefs forget --yes --content docs/b";
+    for (behaviour, is_named) in [("versions", true), ("", false)] {
+        server.behave(behaviour);
+        for script in [&server.add("office"), erase] {
+            assert_eq!(root.shell(script).stderr.contains("has versioning"), is_named, "{script}");
+        }
+    }
+}

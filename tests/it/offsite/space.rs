@@ -133,3 +133,16 @@ fn a_rescued_root_keeps_each_version_of_a_busy_file() {
         for n in 1 2 3 4 5; do noise 100K $n > db; wizefs put db docs; wizefs sync --strict; done",
     );
 }
+
+// docs: OFFSITE#what-the-store-has
+#[test]
+fn a_snapshot_keeps_its_permissions_when_the_space_is_full() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    root.shell(
+        "wizefs create docs --mount; wizefs bucket versions docs --space 1M
+        wizefs offsite add store --recovery rescue; wizefs sync --offsite; mv store away
+        noise 3M | split --bytes 4000 --suffix-length 3 - root/mnt/docs/
+        never 60 wizefs sync --offsite; wizefs status --json > status
+        grep '\"snapshot\":' status; never 1 grep '\"lacks_metadata\":true' status",
+    );
+}

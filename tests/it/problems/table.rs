@@ -398,12 +398,13 @@ rows! {
     }
     unplugged_store {
         code: "backup-failed",
-        cause: "add_store; mv store away; wizefs put a docs/b",
+        cause: "add_store; mv store away; wizefs put a docs/b
+            never 60 wizefs sync --offsite; never 1 wizefs problems; pass_seconds 600",
         repair: "advises 'its disk is mounted'; mv away store; follow 'wizefs sync --offsite'",
     }
     wiped_store {
         code: "backup-failed",
-        cause: "add_store; rm -r store; pass_days 8",
+        cause: "add_store; rm -r store; pass_days 8; eventually never 1 wizefs problems; pass_seconds 600",
         repair: "follow 'wizefs offsite remove'; rm rescue; add_store",
     }
     slow_store {

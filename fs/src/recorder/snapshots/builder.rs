@@ -224,7 +224,7 @@ impl Pages<'_> {
         let bytes = borsh::to_vec(value)?;
         let part = Part::new(blake3::hash(&bytes).into(), bytes.len() as u64);
 
-        let writer = self.sink.version_writer().ok_or(Errno::NOSPC)?;
+        let writer = self.sink.manifest_writer().ok_or(Errno::NOSPC)?;
         writer.write(&bytes);
         writer.finish(&part.blake3);
         if !self.sink.keeps(part.size, &part.blake3) {

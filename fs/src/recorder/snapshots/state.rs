@@ -17,6 +17,9 @@ pub(super) struct State {
     /// The last change before the last snapshot, if everything since then was tracked.
     pub(super) change: Option<u64>,
     pub(super) manifest: Builder,
+    /// Whether the disk had no room for the manifest of the last snapshot.
+    #[borsh(skip)]
+    pub(super) lacks_manifest: bool,
 }
 
 #[derive(BorshSerialize, BorshDeserialize)]

@@ -56,6 +56,22 @@ fn a_tolerated_state_counts_only_when_it_lasts() {
 }
 
 #[test]
+fn a_problem_with_patience_is_listed_at_once_and_alerts_only_when_it_lasts_or_turns_urgent() {
+    let away = [Problem { patience: 10 * MINUTE, ..lacking("away") }];
+    for (second, later) in [(600, &away), (400, &[lacking("full")])] {
+        let mut book = Book::default();
+        for (second, found) in [(0, &away[..]), (300, &away)] {
+            assert_eq!(step(&mut book, second, found), []);
+            assert!(book.list().problems.len() == 1 && book.is_well());
+        }
+        assert_eq!(step(&mut book.clone(), 599, &[]), [], "its end is no news either");
+
+        assert_eq!(step(&mut book, second, later), [Event::Began]);
+        assert!(!book.is_well());
+    }
+}
+
+#[test]
 fn a_problem_does_not_end_while_its_state_is_unreadable() {
     let error = Error::new(Kind::Failed, "no");
     for (area, subject, stays) in [("versions", "docs", true), ("node", "", true), ("versions", "other", false)] {

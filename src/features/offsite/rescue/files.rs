@@ -1,25 +1,27 @@
 //! The second half of a rescue: each bucket gets its place and its present files.
 
 use super::super::round::{LACKS, ROOT_PATH};
-use super::super::workers;
-use super::{Plan, Rescue, surroundings};
+use super::{Plan, Rescue, former_root, surroundings};
 use crate::api::ChangeKind;
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::{BucketKind, BucketName, pasted};
 use crate::node::buckets::conf::bucket_id;
-use crate::node::copies::Copies;
-use crate::node::versions::{Archives, Versions};
+use crate::node::copies::{Copies, Needs};
+use crate::node::versions::{Archives, Versions, fetching_ahead};
 use crate::node::{Node, errors};
 use crate::offsite::format::SmallFile;
 use crate::offsite::small_files::{self, SmallFiles, TOP};
 use crate::registry::BucketConf;
 use crate::terminal::{count, size};
 use crate::text_file;
+use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering};
 use wizefs_ledger::Bucket;
+
+const HOW_TO_CONTINUE: &str =
+    "when that is put right, the same command continues; --force leaves out the files that cannot be read";
 
 #[derive(Default)]
 pub(super) struct Filled {
@@ -38,21 +40,35 @@ struct Filler<'a> {
     files: SmallFiles,
     from: &'a Rescue,
     filled: Filled,
+    /// Those that own files, and do not exist here.
+    missing_accounts: BTreeSet<String>,
 }
 
-/// Make the files of all buckets that the old machine had.
+/// Make the files of all buckets that the old machine had. A bucket that fails does not stop the others.
 pub(super) fn fill_all(node: &Node, plan: &mut Plan, from: &Rescue) -> Result<Filled> {
     let files = plan.files.clone().unwrap_or_default();
-    let mut filler = Filler { node, plan, files, from, filled: Filled::default() };
+    let mut filler = Filler { node, plan, files, from, filled: Filled::default(), missing_accounts: BTreeSet::new() };
 
+    let mut failures: Vec<Error> = Vec::new();
     for bucket in node.ledger().buckets().map_err(errors::ledger)?.iter().filter(|bucket| !bucket.record.closed) {
         let Some(saved) = filler.saved_conf(bucket)? else { continue };
-        filler.bring_back(&saved).map_err(|error| {
+        if let Err(error) = filler.bring_back(&saved) {
             let message = format!("{} with its {} has not come back: {error}", saved.origin, size(bucket.counts.bytes));
-            Error { message, ..error }
-        })?;
+            failures.push(Error { message, ..error });
+        }
+    }
+    if let Some(first) = failures.first() {
+        let messages: Vec<&str> = failures.iter().map(|error| error.message.as_str()).collect();
+        return Err(Error { message: messages.join("; "), ..first.clone() });
     }
 
+    if !filler.missing_accounts.is_empty() {
+        let accounts = Vec::from_iter(std::mem::take(&mut filler.missing_accounts)).join(", ");
+        filler
+            .filled
+            .warnings
+            .push(format!("create these accounts with their old numbers, because they own files: {accounts}"));
+    }
     let lacks = filler.files.get(LACKS).map(|file| String::from_utf8_lossy(&file.bytes)).unwrap_or_default();
     filler.filled.is_incomplete = !lacks.is_empty();
     filler.filled.warnings.extend(lacks.lines().map(|line| format!("the last upload was incomplete: {line}")));
@@ -102,8 +118,13 @@ impl Filler<'_> {
         if may_adopt {
             surroundings::make_parents(&self.files, saved);
         }
+        let former = former_root::last_folder(self.node.root()).filter(|_| !saved.adopted);
+        let former = former.map(|folder| copies.move_survivor_back(saved, &folder.join("buckets").join(name.as_str())));
+        let own_survivor = former.transpose()?.flatten();
         let conf = if let Some(conf) = self.archive(saved, may_adopt)? {
             conf
+        } else if let Some(conf) = own_survivor.clone() {
+            copies.take_back(&conf).map(|()| conf)?
         } else if may_adopt && !self.is_in_old_root(name) && copies.has_survived(saved, &identity)? {
             copies.take_back(saved)?;
             self.filled.warnings.push(format!("{name} uses its surviving folder {} again", saved.originpath.display()));
@@ -135,11 +156,12 @@ impl Filler<'_> {
         self.filled.warnings.extend(warning);
 
         let is_adopted_folder = conf.adopted && conf.kind()? == BucketKind::Loopback;
-        match (copies.needs_refill(&conf)?, is_adopted_folder) {
-            (true, true) => self.fill_adopted(&conf, &identity),
-            (true, false) => fill(self.node, &conf, self.plan, self.from.skips_unreadable),
-            (false, true) if !self.node.is_encrypted(&bucket_id(&conf)?)? => self.compare(&conf),
-            (false, _) => Ok(()),
+        let may_differ = is_adopted_folder || own_survivor.is_some();
+        match copies.needs_refill(&conf)? {
+            true if is_adopted_folder => self.fill_adopted(&conf, &identity),
+            true => self.fill(&conf),
+            false if may_differ && !self.node.is_encrypted(&bucket_id(&conf)?)? => self.compare(&conf),
+            false => Ok(()),
         }
     }
 
@@ -147,7 +169,7 @@ impl Filler<'_> {
         small_files::set_top(&conf.originpath, self.file(&conf.origin, TOP));
         // Nobody else may read the first files meanwhile. Filling can set the recorded mode again.
         let warning = surroundings::protect_as_parents_did(&self.files, conf)?;
-        fill(self.node, conf, self.plan, self.from.skips_unreadable)?;
+        self.fill(conf)?;
 
         self.filled.warnings.extend(surroundings::protect_as_parents_did(&self.files, conf)?.or(warning));
         self.filled.warnings.extend(surroundings::absent_disk(&conf.origin, identity)?);
@@ -184,7 +206,7 @@ impl Filler<'_> {
         Ok(Some(conf))
     }
 
-    /// Say how an adopted folder differs that this run has not filled.
+    /// Say how a folder differs that this run has not filled.
     fn compare(&mut self, conf: &BucketConf) -> Result<()> {
         let name = &conf.origin;
         let changes = match Copies::of(self.node).later_changes(name) {
@@ -210,9 +232,10 @@ impl Filler<'_> {
                     continue;
                 }
             };
+            let folder = if conf.adopted { "adopted" } else { "surviving" };
             self.plan
                 .lacks
-                .insert(format!("{path}: {why} in the adopted folder; wizefs repair {} restores it", pasted(&path)));
+                .insert(format!("{path}: {why} in the {folder} folder; wizefs repair {} restores it", pasted(&path)));
         }
         if newer == 0 {
             return Ok(());
@@ -232,46 +255,42 @@ impl Filler<'_> {
         self.filled.newer += newer;
         Ok(())
     }
+
+    /// Make the files of a bucket, if they fit, and go to the right accounts.
+    fn fill(&mut self, conf: &BucketConf) -> Result<()> {
+        let (node, id) = (self.node, bucket_id(conf)?);
+        Copies::of(node).prepare_refill(conf)?;
+        let Needs { wanted, bytes, mut accounts } = Copies::of(node).needs_of_refill(conf)?;
+        self.from.expect_room(&conf.originpath, bytes)?;
+
+        let spool = wanted.spool(bytes).map_err(errors::fs)?;
+        match Versions::of(node).spool_manifest(&id, &spool, &mut |entry| accounts.extend(entry.metadata.accounts())) {
+            Err(error) if !self.from.is_forced => return Err(error.hint(HOW_TO_CONTINUE)),
+            // The files report what the store refuses.
+            Ok(()) | Err(_) => {}
+        }
+        self.missing_accounts.extend(self.from.expect_same_accounts(&self.files, &accounts)?);
+
+        let problems = fetching_ahead(Some(&spool), || Copies::of(node).refill(conf))?;
+        note_problems(node, &problems, self.plan, self.from.is_forced)?;
+        Copies::of(node).end_refill(conf, problems.is_empty())
+    }
 }
 
-fn fill(node: &Node, conf: &BucketConf, plan: &mut Plan, skips_unreadable: bool) -> Result<()> {
-    let (remote, id, is_done) = (Versions::of(node).remote(), bucket_id(conf)?, AtomicBool::new(false));
-    Copies::of(node).prepare_refill(conf)?;
-    let (packs, needed) = (remote.packs(&id)?, remote.needed(&id)?);
-    // The files are made in the order of their paths, so each pack stays while the disk has room for it.
-    packs.set_eviction(false);
-    let has_room =
-        |size: u64| packs.capacity(u64::MAX).is_ok_and(|most| packs.bytes() - packs.spread().remote + size < most / 2);
-    let ahead = |(name, size): &(String, u64)| match !is_done.load(Ordering::Relaxed) && has_room(*size) {
-        // The files of a damaged pack report that, and the others are still wanted.
-        true => {
-            packs.fetch(name).map_err(errors::fs).or_else(|e| if e.kind == Kind::Damaged { Ok(()) } else { Err(e) })
-        }
-        false => Ok(()),
-    };
-    let problems = std::thread::scope(|scope| {
-        scope.spawn(|| workers::each(&needed, ahead).is_ok());
-        let problems = Copies::of(node).refill(conf);
-        is_done.store(true, Ordering::Relaxed);
-        problems
-    })?;
+/// Add the files that have failed to the plan. Fails if they may come back at the next try.
+fn note_problems(node: &Node, problems: &[(String, Error)], plan: &mut Plan, skips_unreadable: bool) -> Result<()> {
     let may_pass = |error: &&Error| matches!(error.kind, Kind::NoSpace | Kind::Unauthorised | Kind::Overloaded);
-    let passing = remote.failure().filter(|_| !problems.is_empty());
+    let passing = Versions::of(node).remote().failure().filter(|_| !problems.is_empty());
     let mut errors = passing.iter().chain(problems.iter().map(|(_, error)| error).filter(may_pass));
     if let Some(error) = errors.find(|error| !skips_unreadable || error.kind == Kind::NoSpace) {
-        return Err(error.clone().hint(
-            "when that is put right, the same command continues; --force leaves out the files that cannot be read",
-        ));
+        return Err(error.clone().hint(HOW_TO_CONTINUE));
     }
-    for (path, error) in &problems {
+    for (path, error) in problems {
         // Only other machines were left to ask.
         let is_unkept = error.kind == Kind::NOT_KEPT || error.kind == Kind::Unreachable && passing.is_none();
         plan.lacks
             .insert(format!("{path}: {}", if is_unkept { "its content is not in the store" } else { &error.message }));
         plan.is_damaged |= error.kind == Kind::Damaged;
     }
-    plan.save(node.root())?;
-    Copies::of(node).end_refill(conf, problems.is_empty())?;
-    packs.set_eviction(true);
-    packs.evict(0).map_err(errors::fs)
+    plan.save(node.root())
 }

@@ -15,7 +15,7 @@ use crate::offsite::notes::KEY_FILES;
 use crate::offsite::rebuild::Contents;
 use crate::offsite::small_files::{self, SmallFiles};
 use crate::offsite::waiting::Waiting;
-use crate::offsite::{Listing, PackRead, Store};
+use crate::offsite::{Listing, PackRead, Store, accounts};
 use crate::root::Root;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -35,35 +35,31 @@ pub(super) struct Source<'a> {
     pub(super) bytes: &'a AtomicU64,
 }
 
-impl Source<'_> {
-    /// The numbers of all steps, if the store has a ledger that the recovery file opens.
-    pub(super) fn steps(&self) -> Result<BTreeSet<u64>> {
-        let address = &self.from.settings.store;
-        let steps = self.store.steps().map_err(|error| match error.kind {
-            Kind::Unreachable if address.starts_with('/') => {
-                error.hint("mount its disk, or give its place with --from")
-            }
-            Kind::Unauthorised => error.hint("a rescue needs the permissions to list and to read"),
-            _ => error,
-        })?;
+/// The numbers of all steps, if the store has a ledger that the recovery file opens.
+pub(super) fn steps_in(store: &Store, address: &str) -> Result<BTreeSet<u64>> {
+    let steps = store.steps().map_err(|error| match error.kind {
+        Kind::Unreachable if address.starts_with('/') => error.hint("mount its disk, or give its place with --from"),
+        Kind::Unauthorised => error.hint("a rescue needs the permissions to list and to read"),
+        _ => error,
+    })?;
 
-        match self.store.last_readable(steps.iter().copied())? {
-            Some(step) if step.first > 0 => Ok(steps),
-            Some(_) => {
-                let text = format!("{address} has no ledger, because its first upload was never finished");
-                Err(Error::new(Kind::NOT_KEPT, text).hint("if the old machine still runs: wizefs sync --offsite"))
-            }
-            None if steps.is_empty() => {
-                Err(Error::new(Kind::Unreachable, format!("{address} is empty"))
-                    .hint("give the right address with --from"))
-            }
-            None => Err(Error::new(
-                Kind::Passphrase,
-                format!("this recovery file does not open {address}, or all its steps are damaged"),
-            )),
+    match store.last_readable(steps.iter().copied())? {
+        Some(step) if step.first > 0 => Ok(steps),
+        Some(_) => {
+            let text = format!("{address} has no ledger, because its first upload was never finished");
+            Err(Error::new(Kind::NOT_KEPT, text).hint("if the old machine still runs: wizefs sync --offsite"))
         }
+        None if steps.is_empty() => {
+            Err(Error::new(Kind::Unreachable, format!("{address} is empty")).hint("give the right address with --from"))
+        }
+        None => Err(Error::new(
+            Kind::Passphrase,
+            format!("this recovery file does not open {address}, or all its steps are damaged"),
+        )),
     }
+}
 
+impl Source<'_> {
     fn rebuild(&self, steps: &mut BTreeSet<u64>) -> Result<(Arc<Ledger>, Contents)> {
         let advance = |more: u64| {
             self.bytes.fetch_add(more, Ordering::Relaxed);
@@ -72,7 +68,7 @@ impl Source<'_> {
         let mut read = Contents::newest(self.store, steps, self.root, &advance);
         for _ in 1..TRIES {
             let is_damaged = read.as_ref().map_or_else(|error| error.kind == Kind::Damaged, |it| it.gap.is_some());
-            if !is_damaged || std::mem::replace(steps, self.steps()?) == *steps {
+            if !is_damaged || std::mem::replace(steps, steps_in(self.store, &self.from.settings.store)?) == *steps {
                 break;
             }
             read = Contents::newest(self.store, steps, self.root, &advance);
@@ -132,8 +128,9 @@ impl Source<'_> {
             drop(std::fs::remove_file(root.users()));
         }
 
-        let (later, now): (SmallFiles, SmallFiles) =
-            files.into_iter().partition(|(path, _)| path.starts_with("buckets/") || path == ROOT_PATH || path == LACKS);
+        let is_for_later =
+            |path: &str| path.starts_with("buckets/") || [ROOT_PATH, LACKS, accounts::FILE].contains(&path);
+        let (later, now): (SmallFiles, SmallFiles) = files.into_iter().partition(|(path, _)| is_for_later(path));
         now.iter().try_for_each(|(path, file)| small_files::write(root, path, file))?;
         if self.from.is_trial {
             crate::config::file::reset_without_ports(root.path())?;

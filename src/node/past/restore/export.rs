@@ -1,5 +1,6 @@
 //! Sends a tree of the past to a client, which writes it into a folder with its own rights.
 
+use super::plan::Stored;
 use super::workers::stopped;
 use super::{Restore, content_of, empty_result, is_key_file, is_long_name_folder};
 use super::{access, journals, parents, refuse, unavailable};
@@ -11,7 +12,7 @@ use crate::node::exclusions::Exclusions;
 use crate::node::past::content::KEPT_WITH_DAMAGE;
 use crate::node::past::{PastFound, PastTree, join, record};
 use crate::node::snapshots::{self, Rights, RightsAt, Snapshots};
-use crate::node::versions::Versions;
+use crate::node::versions::{Versions, fetching_ahead};
 use crate::node::{Node, errors};
 use std::collections::HashMap;
 use std::io::Write;
@@ -73,7 +74,7 @@ impl<'a> Export<'a> {
         let present = if is_newest && !top.entry.is_directory() { present_metadata(node, &then, &top)? } else { None };
         let exclusions = request.exclusions(&then)?;
         let export = Export { request, then, top, present, rights, now, rights_now, exclusions, has_links };
-        let bytes = export.check(lines)?;
+        let (bytes, contents) = export.check(lines)?;
         send(
             lines,
             &TreeLine::Start {
@@ -83,30 +84,38 @@ impl<'a> Export<'a> {
                 decrypted: is_encrypted,
             },
         )?;
-        let mut result = empty_result(&export.then, request.query);
+        let mut result = api::Restored { decrypted: is_encrypted, ..empty_result(&export.then, request.query) };
         request.describe_top(&export.then, None, &mut result)?;
 
+        let spool = Versions::of(node).spool(&export.then.id, contents, bytes)?;
+        result.excluded = fetching_ahead(spool.as_ref(), || export.send_entries(lines, &mut result))?;
+        send(lines, &TreeLine::Done(Box::new(result)))
+    }
+
+    /// Returns the number of excluded entries.
+    fn send_entries(&self, lines: &mut Lines, result: &mut api::Restored) -> Result<u64> {
+        let Export { request, has_links, .. } = *self;
         let mut first_names: HashMap<_, api::WirePath> = HashMap::new();
-        let excluded = export.walk(&mut |path, found| {
-            if is_long_name_folder(&export.then, &bucket_path(found.stored_path.as_bytes())?) {
-                return export.send_specials(found, lines);
+        self.walk(&mut |path, found| {
+            if is_long_name_folder(&self.then, &bucket_path(found.stored_path.as_bytes())?) {
+                return self.send_specials(found, lines);
             }
 
-            let rights = export.rights_of(found)?;
+            let rights = self.rights_of(found)?;
             result.inexact.extend(rights.doubt.map(|doubt| api::Inexact { path: path.into(), problem: doubt.into() }));
-            result.other_access.extend(export.is_stricter_now(found, &rights.metadata)?.then(|| path.into()));
+            result.other_access.extend(self.is_stricter_now(found, &rights.metadata)?.then(|| path.into()));
             let file = (has_links && rights.has_links()).then(|| (rights.metadata.inode, found.entry.hashed()));
-            let mut entry = export.describe(path, found, rights);
+            let mut entry = self.describe(path, found, rights);
             if let Some(first) = file.and_then(|file| first_names.get(&file)) {
                 entry.kind = api::TreeKind::Link;
                 entry.target = Some(first.clone());
             }
 
             let name = entry.path.clone();
-            match export.send_entry(entry, found, lines)? {
+            match self.send_entry(entry, found, lines)? {
                 Ok(()) if found.entry.is_directory() => {
                     result.folders += u64::from(path != request.path);
-                    export.send_specials(found, lines)?;
+                    self.send_specials(found, lines)?;
                 }
                 Ok(()) => {
                     first_names.extend(file.map(|file| (file, name)));
@@ -114,16 +123,13 @@ impl<'a> Export<'a> {
                     result.foreign.extend(found.is_foreign().then(|| path.into()));
                     result.were_open.extend(found.was_open.then(|| path.into()));
                     if found.was_open && result.is_folder {
-                        result.journals.extend(journals::of_uncaptured(node, &export.then, path)?);
+                        result.journals.extend(journals::of_uncaptured(request.node, &self.then, path)?);
                     }
                 }
                 Err(problem) => result.skipped.push(api::Skipped::new(path, &problem)),
             }
             Ok(())
-        })?;
-        result.decrypted = is_encrypted;
-        result.excluded = excluded;
-        send(lines, &TreeLine::Done(Box::new(result)))
+        })
     }
 
     fn rights_of(&self, found: &PastFound) -> Result<Rights> {
@@ -185,18 +191,20 @@ impl<'a> Export<'a> {
         walked.map_err(errors::ledger).and(visited).map(|()| excluded)
     }
 
-    /// Refuse the tree if a content is not kept. Returns the number of its bytes.
-    fn check(&self, lines: &Lines) -> Result<u64> {
+    /// Refuse the tree if a content is not kept. Returns the number of its bytes, and the contents that are going to be read.
+    fn check(&self, lines: &Lines) -> Result<(u64, Vec<Stored>)> {
         let (mut problems, mut bytes) = (Vec::new(), 0_u64);
+        let mut contents: Vec<Stored> = Vec::new();
         self.walk(&mut |path, found| {
             if !self.request.query.force {
                 let problem = unavailable(self.request.node, &self.then, found)?;
                 problems.extend(problem.map(|problem| (format!("{}/{path}", self.then.name), problem)));
             }
             bytes = bytes.saturating_add(self.then.size_of(&found.entry));
+            contents.extend(found.entry.hashed().filter(|_| !self.request.query.dry_run));
             if lines.are_read().is_break() { Err(stopped()) } else { Ok(()) }
         })?;
-        refuse(problems).map(|()| bytes)
+        refuse(problems).map(|()| (bytes, contents))
     }
 
     /// The inner error says why this entry is left out.

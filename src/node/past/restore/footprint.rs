@@ -48,13 +48,7 @@ fn moved(path: &[u8], from: &TreePath, to: &TreePath) -> Vec<u8> {
 impl Footprint {
     /// The changes of an account between two moments. Commas separate several accounts.
     pub(super) fn of(node: &Node, account: &str, then: &PastTree, now: &PastTree) -> Result<Footprint> {
-        let mut names: Vec<String> = Vec::new();
-        for name in account.split(',').map(str::trim) {
-            names.push(name.to_owned());
-            // In a cluster, each account is recorded with its machine.
-            names.extend(node.attribution.own_name().map(|machine| format!("{name}@{machine}")));
-        }
-
+        let names = node.attribution.recorded_names(account);
         let mut replay = Replay::new(node, names, now, Footprint::default());
         let mut result = Ok(());
 

@@ -22,7 +22,7 @@ use wizefs_fs::{BucketPath, FoundKind, Observed};
 use wizefs_ledger::Entry;
 
 /// The size and the BLAKE3 of a stored content.
-type Stored = (u64, [u8; 32]);
+pub(super) type Stored = (u64, [u8; 32]);
 /// What a file keeps when it is moved: its content, its mode, its time, and whether it is foreign.
 type Identity = (Stored, u32, i64, bool);
 
@@ -414,7 +414,7 @@ impl Planner<'_> {
         let (versions, id) = (Versions::of(self.job.node), &self.job.now.id);
         let is_lacking = |content: Stored| {
             let read = || versions.open(id, content.0, &content.1)?.check().map_err(errors::fs);
-            let read = meter.check().and_then(|()| read());
+            let read = meter.check().and_then(|()| if versions.is_in_store(id, content) { Ok(()) } else { read() });
             meter.add(0, content.0);
             read.is_err().then_some(content)
         };

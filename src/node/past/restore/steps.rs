@@ -9,7 +9,7 @@ use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::past::PastFound;
 use crate::node::snapshots::Rights;
-use crate::node::versions::Versions;
+use crate::node::versions::{Versions, fetching_ahead};
 use crate::parallel::in_parallel;
 use std::collections::{HashMap, HashSet};
 use std::io::{self, Read};
@@ -184,8 +184,14 @@ impl Job<'_> {
             }
             taken
         };
+        let contents = steps.put.iter().filter_map(|step| step.leaf()?.entry.hashed());
+        let is_new = |step: &&Step| matches!(step, Step::Write(write) if write.present.is_none());
+        let new_files: u64 = steps.put.iter().filter(is_new).map(Step::bytes).sum();
+        let spool = Versions::of(self.node).spool(&self.then.id, contents, new_files)?;
+
         let mut outcomes: Vec<Result<Applied>> = steps.of_names().map(take).collect();
-        outcomes.extend(in_parallel(steps.put.iter().collect(), take));
+        outcomes.extend(fetching_ahead(spool.as_ref(), || in_parallel(steps.put.iter().collect(), take)));
+        drop(spool);
         outcomes.extend(steps.link.iter().map(take));
 
         for (step, outcome) in steps.all().zip(outcomes) {

@@ -1,0 +1,56 @@
+//! What a refill is going to write, so that a rescue can check that first, and fetch each pack once.
+
+use super::Copies;
+use crate::error::Result;
+use crate::node::buckets::conf::bucket_id;
+use crate::node::errors;
+use crate::node::versions::Versions;
+use crate::registry::BucketConf;
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt;
+use wizefs_fs::Account;
+use wizefs_fs::packs::Wanted;
+
+pub(crate) struct Needs {
+    /// The contents, about in the order in which they are written.
+    pub(crate) wanted: Wanted,
+    /// The least room that the files take. Holes and further names of a file do not count.
+    pub(crate) bytes: u64,
+    /// The owners of the files.
+    pub(crate) accounts: BTreeSet<Account>,
+}
+
+impl Copies<'_> {
+    /// A file that is there with its size counts as done.
+    pub(crate) fn needs_of_refill(&self, conf: &BucketConf) -> Result<Needs> {
+        let id = bucket_id(conf)?;
+        let mut accounts: BTreeSet<Account> = BTreeSet::new();
+        let mut missing: Vec<((u64, [u8; 32]), i64)> = Vec::new();
+        self.each_entry(&id, &mut |path, entry| {
+            let Some(leaf) = entry.leaf() else { return Ok(()) };
+            accounts.extend([Account::user(leaf.uid), Account::group(leaf.gid)]);
+            let present = conf.originpath.join(OsStr::from_bytes(path.as_bytes())).symlink_metadata();
+            let is_missing = |(size, _): &(u64, [u8; 32])| !present.as_ref().is_ok_and(|file| file.len() == *size);
+            missing.extend(entry.hashed().filter(is_missing).map(|content| (content, leaf.mtime_ns)));
+            Ok(())
+        })?;
+        missing.sort_by_key(|((size, _), _)| *size >= super::refill::LARGE_BYTES);
+
+        let mut wanted = Versions::of(self.node).remote().packs(&id)?.wanted();
+        let mut room_of: HashMap<[u8; 32], u64> = HashMap::new();
+        // The names of one file have the same content and time.
+        let mut files: HashSet<([u8; 32], i64)> = HashSet::new();
+        let mut bytes = 0;
+        for ((size, blake3), mtime_ns) in missing {
+            // A second file with a content is copied from the first.
+            let room = match room_of.get(&blake3) {
+                Some(room) => *room,
+                None => wanted.add(size, &blake3).map_err(errors::fs)?,
+            };
+            room_of.insert(blake3, room);
+            bytes += if files.insert((blake3, mtime_ns)) { room } else { 0 };
+        }
+        Ok(Needs { wanted, bytes, accounts })
+    }
+}

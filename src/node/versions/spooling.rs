@@ -1,0 +1,68 @@
+//! Lets restores and rescues read each pack of the store once.
+
+use super::Versions;
+use super::manifests::is_not_kept;
+use crate::error::Result;
+use crate::node::errors;
+use crate::node::snapshots::Snapshots;
+use std::sync::atomic::{AtomicBool, Ordering};
+use wizefs_fs::manifest::{self, Manifest, Part};
+use wizefs_fs::packs::Spool;
+use wizefs_ledger::BucketId;
+
+/// The packs that are fetched at once.
+const AT_ONCE: usize = 3;
+
+/// Do `work`, and fetch the packs that it is going to read meanwhile.
+pub(crate) fn fetching_ahead<T>(spool: Option<&Spool>, work: impl FnOnce() -> T) -> T {
+    let Some(spool) = spool else { return work() };
+    let is_done = AtomicBool::new(false);
+    std::thread::scope(|scope| {
+        for _ in 0..AT_ONCE {
+            let fetch = || while !is_done.load(Ordering::Relaxed) && spool.fetch_ahead() {};
+            // Without the thread, the readers fetch the packs.
+            drop(std::thread::Builder::new().name("fetching".to_owned()).spawn_scoped(scope, fetch));
+        }
+        let result = work();
+        is_done.store(true, Ordering::Relaxed);
+        result
+    })
+}
+
+impl Versions<'_> {
+    /// A spool for contents that are read in this order, unless this machine has all packs. `new_files` has the bytes of those that
+    /// replace no file.
+    pub(in crate::node) fn spool(
+        &self,
+        id: &BucketId,
+        contents: impl IntoIterator<Item = (u64, [u8; 32])>,
+        new_files: u64,
+    ) -> Result<Option<Spool>> {
+        let Some(packs) = self.packs(id).filter(|packs| packs.spread().remote > 0) else { return Ok(None) };
+        let mut wanted = packs.wanted();
+        for (size, blake3) in contents {
+            wanted.add(size, &blake3).map_err(errors::fs)?;
+        }
+        wanted.spool(new_files).map(Some).map_err(errors::fs)
+    }
+
+    /// Put the manifest of the last snapshot into a spool, and visit its entries. Lost parts are skipped.
+    ///
+    /// Its pages are spread over the packs of the whole history. A page is written after those below it, so the newest pack comes
+    /// first, and none is needed twice.
+    pub(crate) fn spool_manifest(
+        &self,
+        id: &BucketId,
+        spool: &Spool,
+        visit: &mut dyn FnMut(&manifest::Entry),
+    ) -> Result<()> {
+        let latest = Snapshots::of(self.node, id).latest()?;
+        let Some(head) = latest.and_then(|snapshot| snapshot.record.head()) else { return Ok(()) };
+        let load = |part: Part| match self.read_part(id, part) {
+            Err(error) if is_not_kept(&error) => Ok(None),
+            read => read.map(Some),
+        };
+        let read = Manifest::read_all(head, &|part| spool.hold(part.size, &part.blake3), &load, visit);
+        super::manifests::if_kept(read).map(drop)
+    }
+}
