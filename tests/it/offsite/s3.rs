@@ -260,7 +260,7 @@ fn campaign_each_kind_of_restore_reads_a_pack_once_through_a_small_space() {
 fn campaign_a_provider_that_only_hides_deleted_objects_is_named() {
     let root = TestRoot::new();
     let Some(server) = Server::start(&root) else { return };
-    let erase = "noise 1K $RANDOM > b; wizefs put b docs; wizefs sync --offsite; wizefs remove b docs; wizefs forget --yes --content docs/b";
+    let erase = "noise 1K $(date +%N) > b; wizefs put b docs; wizefs sync --offsite; wizefs remove b docs; wizefs forget --yes --content docs/b";
     for (behaviour, is_named) in [("versions", true), ("", false)] {
         server.behave(behaviour);
         for script in [&server.add("office"), erase] {

@@ -5,29 +5,18 @@ use crate::error::{Error, Kind, Result};
 use crate::offsite::recovery::Recovery;
 use crate::offsite::settings::{self, RESCUE_FILE};
 use crate::root::{Root, RootLock, make_folder, trial};
+use crate::who::Users;
+use crate::{config, last_valid};
 use std::fs::File;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Begins the name of the folder that gets it. A number follows.
 const PREFIX: &str = "before-rescue-";
 /// That folder until it is complete.
 const UNFINISHED: &str = "before-rescue.part";
-/// What belongs to a history. The root may be the top of a disk, so other names may be anybody's. The alerts stay in force.
-const NAMES: [&str; 13] = [
-    "buckets",
-    "wizedb.conf",
-    "ledger",
-    "wallets",
-    "stake.keys",
-    "witnessed",
-    "tls",
-    "users",
-    "user-tokens",
-    "user-tokens.last-valid",
-    "node.conf",
-    "node.conf.last-valid",
-    "offsite",
-];
+/// What belongs to a history, beside the settings and the tokens. The root may be the top of a disk, so other names may be anybody's. The alerts stay in force.
+const NAMES: [&str; 9] =
+    ["buckets", "wizedb.conf", "ledger", "wallets", "stake.keys", "witnessed", "tls", "users", "offsite"];
 
 /// What a rescue finds in its root.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -96,6 +85,9 @@ impl Rescue {
 
         let mut names: Vec<String> = names_in(root).filter(|name| name.starts_with("health.")).collect();
         names.extend((!self.is_of(root)).then(|| "versions".to_owned()));
+        for file in [Users::FILE, config::file::NAME] {
+            names.extend([file.to_owned(), last_valid::copy_of(Path::new(file)).display().to_string()]);
+        }
         names.extend(NAMES.map(str::to_owned));
         let failed =
             |name: &str, e| Error::io(Kind::Root, format!("cannot set {} aside", root.path().join(name).display()), &e);
