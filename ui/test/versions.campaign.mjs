@@ -111,7 +111,7 @@ for (const [kind, options] of Object.entries(KINDS))
     await says(dialog, 'ä #1.txt was restored');
     assert.equal(read(node, 'ä #1.txt'), 'first');
     await press(page, 'Undo');
-    await says(dialog, 'state before the restore');
+    await says(dialog, 'Later changes stay');
     await press(page, 'Undo');
     await says(dialog, 'Restore undone');
     assert.equal(read(node, 'ä #1.txt'), 'the second');
@@ -160,7 +160,7 @@ test('a folder is seen as it was, and all of it comes back', async (t) => {
   assert.deepEqual([read(node, 'a.txt'), read(node, 'letters/b.txt')], ['good', 'dear']);
   assert.ok(!existsSync(place(node, 'PAY.txt')));
   await press(page, 'Undo');
-  await says(dialog, 'state before the restore');
+  await says(dialog, 'Later changes stay');
   await press(page, 'Undo');
   await says(dialog, 'Restore undone');
   await press(page, 'Done');
