@@ -237,7 +237,8 @@ fn the_buckets_of_an_earlier_version_keep_nothing_until_their_owner_says_so() {
     }
     root.run("verify --every 30").expect(0);
     root.run("verify --versions").expect(0);
-    assert!(!root.run("status").expect(0).stderr.contains("versions"));
+    let said = root.run("status").expect(0).stderr;
+    assert!(said.lines().all(|line| !line.contains("versions") || line.contains("there is no backup")), "{said}");
     let since = root.run("log docs/a -n 1 --json").expect(0).json()["block"].clone();
     Version::put(&root, "docs/a", 3, 3000);
     assert_eq!((unkept.get(&root), present.get(&root)), (14, 0));

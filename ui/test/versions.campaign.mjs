@@ -344,7 +344,7 @@ test('an older folder is invited to keep versions, and its settings and hold are
   await dialog.getByLabel('Patterns').fill('node_modules\n\n*.iso');
   assert.deepEqual(await look(page, 'exclude-files'), []);
   await press(page, 'Exclude files');
-  await press(page, 'Include again: node_modules');
+  await button(page, 'Include again: node_modules').click();
   await button(page, 'Include again: node_modules').waitFor({ state: 'detached' });
   assert.equal(node.run('bucket', 'exclude', 'case').trim(), '*.iso');
   await press(page, 'Start legal hold');
@@ -473,11 +473,13 @@ test('chosen files come back from all subfolders and from the trash', async (t) 
 
 test('one click restores what one program has deleted, and its undo leaves later saves', async (t) => {
   const node = withCase(t);
-  write(node, { 'cache.bin': 'litter', 'scan.pdf': 'contract', 'new.pdf': 'ticket', 'offer.txt': 'old' });
+  write(node, { 'cache.bin': 'litter', 'scan.pdf': 'contract', 'offer.txt': 'old' });
   execFileSync('rm', [place(node, 'cache.bin')]);
-  mkdirSync(place(node, 'in'));
-  renameSync(place(node, 'new.pdf'), place(node, 'in/scan.pdf'));
-  renameSync(place(node, 'in/scan.pdf'), place(node, 'scan.pdf'));
+  rmSync(place(node, 'scan.pdf'));
+  // A file that takes the name at once counts as a save of the removed one.
+  const removed = Date.now();
+  await until('the removal is older than a save takes', () => Date.now() > removed + 3000);
+  write(node, { 'scan.pdf': 'ticket' });
 
   const page = await visit(node, 'deleted/case');
   await page.locator('tr', { hasText: 'scan.pdf' }).getByText('name in use again').waitFor();
@@ -488,13 +490,13 @@ test('one click restores what one program has deleted, and its undo leaves later
   await press(page, 'Restore now');
   await says(page.getByRole('dialog'), 'Files restored');
   const names = () => readdirSync(place(node, '')).toSorted();
-  assert.deepEqual([names().length, read(node, names()[2]), read(node, 'scan.pdf')], [4, 'contract', 'ticket']);
+  assert.deepEqual([names().length, read(node, names()[1]), read(node, 'scan.pdf')], [3, 'contract', 'ticket']);
 
   write(node, { 'offer.txt': 'new' });
   await press(page, 'Undo');
   await says(page.getByRole('dialog'), '1 file will be deleted');
   await press(page, 'Undo');
-  await until('the restored file is gone', () => names().length === 3);
+  await until('the restored file is gone', () => names().length === 2);
   assert.equal(read(node, 'offer.txt'), 'new');
 });
 
