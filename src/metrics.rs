@@ -125,7 +125,7 @@ fn offsite(registry: &mut Registry, store: Option<&OffsiteStatus>, listed: &[Pro
     registry.register("wizefs_offsite_lag_seconds", help, of(|store| store.lag));
     let help = "1 while the offsite store has a problem, or lacks contents";
     let has_problem = match store {
-        Some(store) => Some(store.problem.is_some() || !store.lacks.is_empty()),
+        Some(store) => Some(store.stores.iter().any(|it| it.problem.is_some()) || !store.lacks.is_empty()),
         None => listed.iter().any(|problem| problem.area == "offsite").then_some(true),
     };
     registry.register("wizefs_offsite_problem", help, Values::gauge(has_problem.map(|has| (vec![], has.into()))));

@@ -8,6 +8,8 @@ mod allowance;
 mod census;
 mod check;
 mod claim;
+mod copying;
+mod doubt;
 mod index;
 mod loose;
 mod reader;
@@ -23,6 +25,7 @@ mod writer;
 
 pub use allowance::{Allowance, SMALL_BYTES};
 pub use check::Checked;
+pub use copying::Pace;
 pub use index::PackRows;
 pub use remote::{Fetch, Import, Outgoing, STORE_AWAY, STORE_DAMAGED, STORE_REFUSES, Salvage, Spread};
 pub use spool::{Spool, Wanted};
@@ -147,13 +150,15 @@ struct Pack {
     /// Whether its name is on the disk.
     is_listed: bool,
     place: Place,
+    /// Whether its store may not give it.
+    is_doubted: bool,
     /// When it was last read, by the clock of [`Remote`].
     used: u64,
 }
 
 impl Pack {
     fn new(name: String, Indexed { length, records }: Indexed) -> Pack {
-        Pack { name, length, records, file: None, is_listed: true, place: Place::Local, used: 0 }
+        Pack { name, length, records, file: None, is_listed: true, place: Place::Local, is_doubted: false, used: 0 }
     }
 
     fn is_full(&self) -> bool {

@@ -17,7 +17,12 @@ pub(crate) const BEHIND_FIELD: &str = "wizefs-behind";
 /// The header with one percent-encoded warning about a reply that is plain text.
 pub(crate) const WARNING_FIELD: &str = "wizefs-warning";
 
-/// `wizefs offsite`.
+/// Whether a line of what a store lacks is about this bucket.
+pub(crate) fn is_about(line: &str, bucket: &BucketName) -> bool {
+    line.split([':', '/']).next() == Some(bucket.as_str())
+}
+
+/// `wizefs offsite`. With several stores, the fields describe the most current one.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct OffsiteStatus {
     /// [`super::V`].
@@ -30,7 +35,7 @@ pub(crate) struct OffsiteStatus {
     pub(crate) time: Option<String>,
     /// The bytes of its packs and its ledger.
     pub(crate) bytes: u64,
-    /// The bytes of the packs that are not on this machine.
+    /// About the bytes by which they exceed what this machine keeps.
     pub(crate) only_there: u64,
     /// One sentence for each bucket or file whose content the store does not have.
     pub(crate) lacks: Vec<String>,
@@ -54,11 +59,35 @@ pub(crate) struct OffsiteStatus {
     pub(crate) problem: Option<ErrorFields>,
     /// Whether a node runs, which sends the changes by itself.
     pub(crate) sending: bool,
-    /// Whether the store is a folder on a disk of the root or of an adopted folder, in memory, or inside a container.
+    /// Whether each store is a folder on a disk of the root or of an adopted folder, in memory, or inside a container.
     pub(crate) same_disk: bool,
     /// The last snapshot of each bucket that the store has. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) snapshots: Vec<super::Snapshot>,
+    /// All stores of this root.
+    #[serde(default)]
+    pub(crate) stores: Vec<OffsiteStore>,
+}
+
+/// One store. The fields that [`OffsiteStatus`] has too mean the same.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct OffsiteStore {
+    pub(crate) name: String,
+    pub(crate) store: String,
+    /// Whether it has answered when it was last tried.
+    pub(crate) connected: bool,
+    /// For how many seconds it may be away. Null if its absence is a problem at once.
+    pub(crate) away: Option<u64>,
+    /// For how many days it keeps a replaced content. Null is for ever.
+    pub(crate) keep: Option<u32>,
+    pub(crate) block: Option<u64>,
+    pub(crate) time: Option<String>,
+    pub(crate) bytes: u64,
+    pub(crate) lacks: Vec<String>,
+    pub(crate) tested: Option<String>,
+    pub(crate) waiting: Vec<OffsiteWaiting>,
+    pub(crate) problem: Option<ErrorFields>,
+    pub(crate) same_disk: bool,
 }
 
 /// The objects of one bucket that wait for their deletion.
@@ -89,6 +118,9 @@ pub(crate) struct OffsitePruned {
     pub(crate) deleted: Vec<OffsiteWaiting>,
     /// The bytes that stay in objects which no step names.
     pub(crate) unknown: u64,
+    /// The stores that are away, and were not pruned.
+    #[serde(default)]
+    pub(crate) absent: Vec<String>,
 }
 
 /// `wizefs offsite add`. For the present store, at any address, it changes the settings.
@@ -118,6 +150,18 @@ pub(crate) struct AddOffsite {
     /// The text of the recovery file of a store that this root has used before.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) recovery: Option<String>,
+    /// Which store this is. A new name adds a further one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) name: Option<String>,
+    /// The seconds for which it may be away without a problem.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) away: Option<u64>,
+    /// The days for which it keeps a replaced content, but at least those of its bucket.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) keep: Option<u32>,
+    /// Let it keep them for ever again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) keep_all: bool,
 }
 
 /// The answer to [`AddOffsite`].
@@ -126,7 +170,12 @@ pub(crate) struct OffsiteAdded {
     /// [`super::V`].
     pub(crate) v: u32,
     pub(crate) store: String,
-    /// Whether the root had no store before.
+    #[serde(default)]
+    pub(crate) name: String,
+    /// As in [`OffsiteStore`].
+    #[serde(default)]
+    pub(crate) keep: Option<u32>,
+    /// Whether the root did not have this store before.
     pub(crate) new: bool,
     /// The number of buckets.
     pub(crate) buckets: u64,
@@ -151,6 +200,9 @@ pub(crate) struct OffsiteAdded {
 pub(crate) struct OffsiteChecked {
     /// [`super::V`].
     pub(crate) v: u32,
+    /// The stores that were checked. With several, each line below begins with the name of one.
+    #[serde(default)]
+    pub(crate) stores: Vec<String>,
     /// The number of objects that the store should have.
     pub(crate) objects: u64,
     /// The number of further packs that were merged and wait for their deletion. They are not checked.

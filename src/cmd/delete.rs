@@ -122,7 +122,7 @@ fn foretell_backup(context: &Context, name: &BucketName) -> Result<()> {
         return Ok(());
     }
     let status: OffsiteStatus = context.with_node(|client| client.get("/v1/offsite"))?;
-    for line in status.lacks.iter().filter(|line| offsite::is_about(line, name)) {
+    for line in status.lacks.iter().filter(|line| crate::api::is_about(line, name)) {
         context.out.alert(&format!("the offsite store lacks {line}"));
     }
     context

@@ -6,7 +6,9 @@ mod rescue;
 mod restore;
 
 use super::Context;
-use crate::api::{OffsiteChecked, OffsiteRemoved, OffsiteStatus, OffsiteWaiting, StatusReply, Warned};
+use crate::api::{
+    OffsiteChecked, OffsiteRemoved, OffsiteStatus, OffsiteStore, OffsiteWaiting, StatusReply, Warned, is_about,
+};
 use crate::client::Client;
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::BucketName;
@@ -17,6 +19,7 @@ use crate::root::{Root, trial};
 use crate::terminal::{Measure, Progress, Terminal, count, size};
 use crate::web::Certificates;
 use axum::http::Method;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// Back up everything to a disk or S3, and restore from there.
@@ -24,12 +27,13 @@ use std::path::{Path, PathBuf};
 #[command(
     args_conflicts_with_subcommands = true,
     after_help = "\
-The store is an S3 bucket or a folder. It gets the ledger, the keys and all kept contents, encrypted, a minute after each change. \
-Old versions then need no room on this machine. Without a command, this shows what the store has.
+A store is an S3 bucket or a folder. It gets the ledger, the keys, all files and their versions, encrypted, a minute after each change. \
+Each store is a complete backup. Without a command, this shows what the stores have.
 
 Examples:
   wizefs offsite add https://s3.example/archive/office --keyfile s3.key --recovery office.rescue
   wizefs offsite add /mnt/usb/office --recovery office.rescue
+  wizefs offsite add /mnt/usb/office --as disk-b --away 14d   a second disk, which takes turns with the first
   wizefs sync --offsite                   wait until the store has everything
   wizefs offsite check --read             read all of it, as a rescue would
   wizefs --root /tmp/trial offsite rescue office.rescue --trial    rehearse a rescue
@@ -42,7 +46,7 @@ pub struct Args {
 
 #[derive(Debug, clap::Subcommand)]
 enum What {
-    /// Send everything to a store from now on, or change the address or the key of the present one
+    /// Send everything to a store from now on, or change the address, the key or the rules of one
     Add(add::Args),
     /// Rebuild the ledger from the store, read a share of the packs, and repair damage
     #[command(after_help = "Ends with 26 if it finds damage, also if it has repaired all of it.")]
@@ -53,10 +57,13 @@ enum What {
     },
     /// Get the buckets, versions, ledger and keys of a lost machine back
     Rescue(rescue::Args),
-    /// Delete the backup of deleted data now, instead of after 30 days
+    /// Delete the backup of deleted or erased data now, instead of after its waiting time
     Prune(prune::Args),
     /// Fetch what only the store has, and send no more. Nothing is deleted there
     Remove {
+        /// Which store, if there are several
+        #[arg(value_name = "NAME")]
+        name: Option<String>,
         /// Fetch nothing, and give up the versions that only the store has
         #[arg(long)]
         force: bool,
@@ -132,7 +139,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
         Some(What::Check { read }) => check(context, *read),
         Some(What::Rescue(args)) => rescue::run(context, args),
         Some(What::Prune(args)) => prune::run(context, args),
-        Some(What::Remove { force }) => remove(context, *force),
+        Some(What::Remove { name, force }) => remove(context, name.as_deref(), *force),
     }
 }
 
@@ -145,24 +152,78 @@ fn show(out: &Terminal, status: &OffsiteStatus) -> Result<()> {
         out.hint("wizefs offsite add keeps everything in a second place");
         return Ok(());
     };
+    if status.stores.len() > 1 {
+        return show_several(out, status);
+    }
     out.line(&format!("store    {store}"))?;
     let only =
         if status.only_there > 0 { format!("; {} are only there", size(status.only_there)) } else { String::new() };
-    out.line(&format!("has      {}, {}{only}", has(out, status), size(status.bytes)))?;
+    out.line(&format!("has      {}, {}{only}", has(out, status.into()), size(status.bytes)))?;
     status.lacks.iter().try_for_each(|line| out.line(&format!("lacks    {line}")))?;
     super::status::show_snapshots(out, status.snapshots.iter())?;
-    for waiting in &status.waiting {
-        out.line(&format!("keeps    {}, until {}", described(waiting), waiting.until.get(..10).unwrap_or_default()))?;
-    }
-    let time = |time: &Option<String>| time.as_deref().map_or_else(|| "never".to_owned(), |time| out.time(time));
+    status.stores.iter().try_for_each(|store| show_rules(out, store))?;
     if status.checked != status.tested {
-        out.line(&format!("checked  {}", time(&status.checked)))?;
+        out.line(&format!("checked  {}", or_never(out, &status.checked)))?;
     }
-    out.line(&format!("tested   {}; all packs were read: {}", time(&status.tested), time(&status.all_read)))?;
+    let (tested, all_read) = (or_never(out, &status.tested), or_never(out, &status.all_read));
+    out.line(&format!("tested   {tested}; all packs were read: {all_read}"))?;
     if status.same_disk {
         out.warn(SAME_DISK);
     }
     Ok(())
+}
+
+fn show_several(out: &Terminal, status: &OffsiteStatus) -> Result<()> {
+    for store in &status.stores {
+        out.line(&format!("store    {}   {}{}", store.name, store.store, presence(store)))?;
+        out.line(&format!("has      {}, {}", has(out, store.into()), size(store.bytes)))?;
+        store.lacks.iter().try_for_each(|line| out.line(&format!("lacks    {line}")))?;
+        show_rules(out, store)?;
+        out.line(&format!("tested   {}", or_never(out, &store.tested)))?;
+        out.line("")?;
+    }
+    super::status::show_snapshots(out, status.snapshots.iter())?;
+    for store in status.stores.iter().filter(|store| store.same_disk) {
+        out.warn(&format!("{}: {SAME_DISK}", store.name));
+    }
+    Ok(())
+}
+
+/// What a store keeps, and for how long it may be away.
+fn show_rules(out: &Terminal, store: &OffsiteStore) -> Result<()> {
+    if let Some(days) = store.keep {
+        out.line(&format!("keeps    {}", kept(days)))?;
+    }
+    for waiting in &store.waiting {
+        out.line(&format!("keeps    {}, until {}", described(waiting), waiting.until.get(..10).unwrap_or_default()))?;
+    }
+    store.away.map_or(Ok(()), |seconds| out.line(&format!("away     for up to {}", lasting(seconds))))
+}
+
+fn kept(days: u32) -> String {
+    format!("versions for {}, or for the days of their bucket if those are more", count(days.into(), "day"))
+}
+
+/// In the largest unit that fits.
+fn lasting(seconds: u64) -> String {
+    let units = [(86_400, "day"), (3600, "hour"), (60, "minute")];
+    let (length, unit) = units.into_iter().find(|(length, _)| seconds.is_multiple_of(*length)).unwrap_or((1, "second"));
+    count(seconds / length, unit)
+}
+
+fn presence(store: &OffsiteStore) -> &'static str {
+    if store.connected { "" } else { " (away)" }
+}
+
+fn or_never(out: &Terminal, time: &Option<String>) -> String {
+    time.as_deref().map_or_else(|| "never".to_owned(), |time| out.time(time))
+}
+
+/// After work on the stores that are there.
+pub(super) fn name_absent(out: &Terminal, status: &OffsiteStatus) {
+    for store in status.stores.iter().filter(|store| !store.connected) {
+        out.warn(&format!("{} is away, and has {}", store.name, has(out, store.into())));
+    }
 }
 
 fn described(waiting: &OffsiteWaiting) -> String {
@@ -177,9 +238,28 @@ pub(super) const SAME_DISK: &str =
 pub(super) const NO_BACKUP: &str = "there is no backup, so the files and their versions are lost with this disk";
 pub(super) const HOW_TO_BACK_UP: &str = "wizefs offsite add --help";
 
-fn has(out: &Terminal, status: &OffsiteStatus) -> String {
-    let rest = if status.lacks.is_empty() { "" } else { " else" };
-    match status.block.zip(status.time.as_deref()) {
+/// How far a store has come.
+struct Reach<'a> {
+    block: Option<u64>,
+    time: Option<&'a str>,
+    lacks: &'a [String],
+}
+
+impl<'a> From<&'a OffsiteStatus> for Reach<'a> {
+    fn from(status: &'a OffsiteStatus) -> Self {
+        Reach { block: status.block, time: status.time.as_deref(), lacks: &status.lacks }
+    }
+}
+
+impl<'a> From<&'a OffsiteStore> for Reach<'a> {
+    fn from(store: &'a OffsiteStore) -> Self {
+        Reach { block: store.block, time: store.time.as_deref(), lacks: &store.lacks }
+    }
+}
+
+fn has(out: &Terminal, reach: Reach<'_>) -> String {
+    let rest = if reach.lacks.is_empty() { "" } else { " else" };
+    match reach.block.zip(reach.time) {
         Some((block, time)) => format!("everything{rest} up to block {block} ({})", out.time(time)),
         None => "no ledger yet".to_owned(),
     }
@@ -193,26 +273,29 @@ pub(super) fn show_status(out: &Terminal, status: &StatusReply) -> Result<()> {
         }
         return Ok(());
     };
-    out.line(&format!("offsite {}   has {}", store.store.as_deref().unwrap_or_default(), has(out, store)))?;
+    if store.stores.len() > 1 {
+        for one in &store.stores {
+            out.line(&format!("offsite {}{}   has {}", one.name, presence(one), has(out, one.into())))?;
+        }
+    } else {
+        out.line(&format!("offsite {}   has {}", store.store.as_deref().unwrap_or_default(), has(out, store.into())))?;
+    }
     if store.same_disk {
         out.warn(SAME_DISK);
     }
     Ok(())
 }
 
-/// Send all that is final. Fails if the store has lost an object, or lacks a content of this bucket, or of any.
+/// Send all that is final. Fails if a store has lost an object, or lacks a content of this bucket, or of any.
 pub(super) fn sync(out: &Terminal, client: &Client, bucket: Option<&BucketName>) -> Result<OffsiteStatus> {
     let progress = Progress::start(out, "sending to the store", Measure::Bytes, None);
     let status: OffsiteStatus = client.work(Method::POST, "/v1/offsite/sync?list=true", None::<&()>, &progress)?;
+    let of_all = status.stores.iter().filter(|store| store.connected).flat_map(|store| &store.lacks);
+    let lacks: BTreeSet<&String> = status.lacks.iter().chain(of_all).collect();
     let lacks: Vec<String> =
-        status.lacks.iter().filter(|line| bucket.is_none_or(|name| is_about(line, name))).cloned().collect();
+        lacks.into_iter().filter(|line| bucket.is_none_or(|name| is_about(line, name))).cloned().collect();
     let error = Error::new(Kind::NOT_KEPT, format!("the rest is in the store, but it lacks {}", listed(&lacks)));
     if lacks.is_empty() { Ok(status) } else { Err(error.without_hint()) }
-}
-
-/// Whether a line of what the store lacks is about this bucket.
-pub(super) fn is_about(line: &str, bucket: &BucketName) -> bool {
-    line.split([':', '/']).next() == Some(bucket.as_str())
 }
 
 /// Whether the root writes to a store. A command reports a root that cannot be used by itself.
@@ -245,19 +328,22 @@ pub(super) fn warn_if_unsent(context: &Context) {
 fn check(context: &Context, read: bool) -> Result<()> {
     let (out, uri) = (&context.out, format!("/v1/offsite/check?read={read}"));
     let progress = Progress::start(out, "checking the store", Measure::Bytes, None);
-    let checked: OffsiteChecked =
-        context.with_node(|client| client.work(Method::POST, &uri, None::<&()>, &progress))?;
+    let (checked, status): (OffsiteChecked, OffsiteStatus) = context.with_node(|client| {
+        Ok((client.work(Method::POST, &uri, None::<&()>, &progress)?, client.get("/v1/offsite")?))
+    })?;
     drop(progress);
+    name_absent(out, &status);
     checked.returned.iter().for_each(|name| out.note(&format!("{name} is back in the store")));
     if !checked.unknown.is_empty() {
         out.alert(&format!("deleted in {DAYS} days, because no step names it: {}", listed(&checked.unknown)));
     }
     let objects = count(checked.objects, "object");
+    let store = if checked.stores.len() > 1 { listed(&checked.stores) } else { "the store".to_owned() };
     match () {
         () if out.json => out.document(&checked)?,
         () if !checked.damaged.is_empty() => checked.damaged.iter().try_for_each(|line| out.line(line))?,
-        () if read => out.done(&format!("the ledger in the store is valid, and nothing is damaged in its {objects}")),
-        () => out.done(&format!("the ledger in the store is valid, it lists its {objects}, and the {} that were read are intact; --read reads all", size(checked.bytes))),
+        () if read => out.done(&format!("the ledger in {store} is valid, and nothing is damaged in its {objects}")),
+        () => out.done(&format!("the ledger in {store} is valid, it lists its {objects}, and the {} that were read are intact; --read reads all", size(checked.bytes))),
     }
     if checked.damaged.is_empty() {
         return Ok(());
@@ -274,8 +360,9 @@ fn check(context: &Context, read: bool) -> Result<()> {
     Err(error.hint("find out what has changed the store"))
 }
 
-fn remove(context: &Context, force: bool) -> Result<()> {
-    let (out, uri) = (&context.out, format!("/v1/offsite?force={force}"));
+fn remove(context: &Context, name: Option<&str>, force: bool) -> Result<()> {
+    let name = name.map(|name| format!("&name={}", crate::client::segment(name.as_bytes()))).unwrap_or_default();
+    let (out, uri) = (&context.out, format!("/v1/offsite?force={force}{name}"));
     let progress = Progress::start(out, "fetching what only the store has", Measure::Bytes, None);
     let removed: OffsiteRemoved =
         context.with_node(|client| client.work(Method::DELETE, &uri, None::<&()>, &progress))?;

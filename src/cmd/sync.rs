@@ -62,7 +62,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let copies = args.copies.map_or_else(String::new, |copies| format!("&copies={copies}"));
     let uri = format!("/v1{scope}/sync?strict={}{copies}", args.strict);
     let (reply, offsite, shard): (SyncReply, _, Option<ShardStatus>) = context.with_node(|client| {
-        // The store comes first, because it makes room for contents that are not kept yet.
+        // The stores come first, because a content that they have counts as kept.
         let send = || super::offsite::sync(&context.out, client, bucket.as_ref());
         let mut offsite = args.offsite.then(send);
         let reply: SyncReply = client.call(Method::POST, &uri, None::<&()>)?;
@@ -88,6 +88,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         context.out.alert(&format!("{path} is still being hashed, because most of it is holes; its size is recorded"));
     }
     let offsite = offsite.transpose()?;
+    offsite.iter().for_each(|status| super::offsite::name_absent(&context.out, status));
     if context.out.json {
         return context.out.document(&Printed { reply: &reply, shard, offsite });
     }

@@ -1,6 +1,7 @@
 //! Targets for the binary formats that come from a disk, a store or another machine.
 
 use super::{Target, read};
+use crate::offsite::Slot;
 use crate::offsite::format::{self, Changes, Step};
 use crate::offsite::recovery::Recovery;
 use crate::offsite::waiting::Waiting;
@@ -17,7 +18,7 @@ use wizefs_fs::recover::Session;
 pub(super) fn store(samples: &Path) -> Target {
     let recovery = Recovery::read(&samples.join("ann.rescue")).unwrap();
     let step = age::decrypt(&recovery.identity, &read(samples, &format!("../store/{}", format::step_name(2)))).unwrap();
-    let private = vec![Waiting::row("packs/1-a", Some(&Waiting::unknown(5, 7)))];
+    let private = vec![Waiting::row(Slot::FIRST, "packs/1-a", Some(&Waiting::unknown(5, 7)))];
     let part = format::encode(&Changes { private, ..Changes::default() }).unwrap();
     let seeds = [step, part].map(|object| zstd::decode_all(&object[..]).unwrap());
 

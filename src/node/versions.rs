@@ -3,6 +3,8 @@
 //! A content goes into the packs of its bucket in the pass that hashes it, or else when it is destroyed. Everything else is a [`job::Job`]: it counts what is not
 //! kept, stores that later, and drops or erases contents. The keeper runs jobs in the background, and commands run them when they
 //! need the result.
+//!
+//! The local packs do not depend on any offsite store. Each of those has a [`replica::Replica`] of the bucket.
 
 mod archives;
 mod budget;
@@ -10,10 +12,12 @@ mod check;
 mod choice;
 mod copy;
 mod days;
+mod doubts;
 mod erase;
 mod erasing_sweep;
 mod excluded;
 mod fetcher;
+mod file_reader;
 mod fill;
 mod forget;
 mod former_rows;
@@ -26,18 +30,25 @@ mod lives;
 pub(super) mod manifests;
 mod moving;
 mod order;
+mod outflow;
 mod protection;
 mod remote;
 mod repair_copies;
 mod replaced_bytes;
+mod replica;
 mod report;
 mod repository;
 mod retention;
+mod retrieval;
 mod room;
 mod rows;
+mod sender;
 mod settings;
+mod shortfall;
 mod since;
 mod spooling;
+mod store_sweep;
+mod store_upgrade;
 mod sweep;
 mod tally;
 mod thinning;
@@ -49,9 +60,13 @@ pub(crate) use forget::Selection;
 pub(crate) use hold::Holds;
 pub(super) use keeper::KEEPER;
 pub(in crate::node) use lives::Lives;
+pub(crate) use outflow::{Outflow, Uploader};
 pub(crate) use protection::Protection;
-pub(crate) use remote::{COPY_IS_BEHIND, Remote};
+pub(crate) use remote::Remote;
+pub(crate) use replica::Leaving;
+pub(crate) use shortfall::COPY_IS_BEHIND;
 pub(crate) use spooling::fetching_ahead;
+pub(crate) use store_sweep::{Consent, NOTICE_DAYS};
 pub(in crate::node) use thinning::Period;
 
 use super::buckets::conf::bucket_id;
@@ -66,6 +81,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::sync::Arc;
+use wizefs_fs::error::FsResult;
 use wizefs_fs::packs::Packs;
 use wizefs_fs::{FsError, Verified};
 use wizefs_ledger::BucketId;
@@ -79,7 +95,7 @@ pub(super) struct State {
     repositories: Mutex<BTreeMap<BucketId, Slot>>,
     keeper: keeper::Keeper,
     tombstones: tombstones::Cache,
-    fetcher: Arc<fetcher::Fetcher>,
+    stores: Arc<replica::Stores>,
 }
 
 /// The kept contents of all buckets.
@@ -109,8 +125,10 @@ impl<'n> Versions<'n> {
         if let Some(repository) = &*slot {
             return Ok(Arc::clone(repository));
         }
-        let opened = Repository::open(&self.node.ledger, *id, self.folder().join(id.to_string()))?;
-        self.attach_store(*id, &opened.packs);
+        let folder = self.folder().join(id.to_string());
+        self.upgrade_store(id, &folder)?;
+        let opened = Repository::open(&self.node.ledger, *id, folder)?;
+        opened.set_has_store(self.has_store());
         opened.apply_limits();
         Ok(Arc::clone(slot.insert(Arc::new(opened))))
     }
@@ -154,9 +172,12 @@ impl<'n> Versions<'n> {
 
     /// Let a bucket that has just been opened keep what it loses.
     pub(super) fn keep_losses_of(&self, id: &BucketId, fs: &wizefs_fs::AnyBucket) {
-        let (ledger, id) = (Arc::clone(&self.node.ledger), *id);
+        let (ledger, stores, id) = (Arc::clone(&self.node.ledger), Arc::clone(&self.node.versions.stores), *id);
         if let Some(packs) = self.packs(&id) {
-            fs.keep_in(packs, move |blake3| lives::is_established(&ledger, &id, blake3));
+            // Without them, a content that a store has is treated like any other.
+            drop(self.replicas(&id));
+            // What a store has need not fill the disk, or make a save fail.
+            fs.keep_in(packs, move |blake3| lives::is_established(&ledger, &id, blake3) && !stores.have(&id, blake3));
         }
     }
 
@@ -177,13 +198,44 @@ impl<'n> Versions<'n> {
         self.repository(id).map_or(VersionsMode::Off, |repository| repository.settings().mode)
     }
 
-    /// Whether the packs have all pieces of a stored content. Nothing of it is read.
+    /// Whether the local packs or a store have all pieces of a stored content. Nothing of it is read.
     ///
     /// # Errors
     /// The packs or their index cannot be read.
     pub(crate) fn is_kept(&self, id: &BucketId, size: u64, blake3: &[u8; 32]) -> Result<bool> {
         let packs = &self.repository(id)?.packs;
-        packs.has_losses().and_then(|_| packs.is_kept(size, blake3)).map_err(errors::fs)
+        let is_here = packs.has_losses().and_then(|_| packs.is_kept(size, blake3)).map_err(errors::fs)?;
+        Ok(is_here || self.is_backed_up(id, (size, *blake3))?)
+    }
+
+    /// The nearest packs that have a content.
+    pub(crate) fn packs_with(&self, id: &BucketId, size: u64, blake3: &[u8; 32]) -> Result<Option<Arc<Packs>>> {
+        let local = Arc::clone(&self.repository(id)?.packs);
+        if local.is_kept(size, blake3).map_err(errors::fs)? {
+            return Ok(Some(local));
+        }
+        Ok(self.stores_with(id, (size, *blake3))?.first().map(|replica| Arc::clone(&replica.packs)))
+    }
+
+    /// Open a content in the local packs, or else in the nearest store that gives it. The inner error is that of the first store.
+    fn open_anywhere(&self, id: &BucketId, size: u64, blake3: &[u8; 32]) -> Result<FsResult<Verified>> {
+        let repository = self.repository(id)?;
+        let local_error = match repository.open_content(&repository.packs, size, blake3) {
+            Ok(content) => return Ok(Ok(content)),
+            Err(error) => error,
+        };
+        if matches!(local_error, FsError::Damaged(_)) {
+            self.changed(id);
+        }
+
+        let mut store_error: Option<FsError> = None;
+        for replica in self.stores_with(id, (size, *blake3))? {
+            match repository.open_content(&replica.packs, size, blake3) {
+                Ok(content) => return Ok(Ok(content)),
+                Err(error) => store_error = store_error.or(Some(error)),
+            }
+        }
+        Ok(Err(store_error.unwrap_or(local_error)))
     }
 
     /// Open a stored content. Each byte is compared with its hash.
@@ -191,9 +243,8 @@ impl<'n> Versions<'n> {
     /// # Errors
     /// [`Kind::NOT_KEPT`]; [`Kind::Damaged`].
     pub(crate) fn open(&self, id: &BucketId, size: u64, blake3: &[u8; 32]) -> Result<Verified> {
-        self.repository(id)?.open_content(size, blake3).map_err(|error| match error {
+        self.open_anywhere(id, size, blake3)?.map_err(|error| match error {
             FsError::Damaged(why) => {
-                self.changed(id);
                 Error::new(Kind::Damaged, why).hint("wizefs verify --versions checks all kept contents")
             }
             error if error.errno() == Errno::NODATA => Error::new(Kind::NOT_KEPT, "its content is not kept"),

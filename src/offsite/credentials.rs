@@ -1,6 +1,6 @@
 //! The key of an S3 bucket, from the files in which people have it, or from the usual variables.
 
-use super::settings;
+use super::{Slot, settings};
 use crate::error::{Error, Kind, Result};
 use crate::root::Root;
 use crate::text_file;
@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use zeroize::Zeroizing;
 
-const FILE: &str = "key";
+pub(super) const FILE: &str = "key";
 const FORMS: &str = "it may have the id and the secret in two lines, or be an AWS credentials file, an .s3cfg, or the CSV or JSON file that the provider offers";
 
 /// It has no `Debug`, so that no trace shows it.
@@ -139,13 +139,17 @@ impl Credentials {
         Zeroizing::new(format!("aws_access_key_id={id}\naws_secret_access_key={secret}\naws_session_token={token}\n"))
     }
 
-    pub(crate) fn load(root: &Root) -> Result<Credentials> {
-        let path = settings::folder(root).join(FILE);
+    pub(crate) fn load(root: &Root, slot: Slot) -> Result<Credentials> {
+        let path = slot.folder(root).join(FILE);
+        if !path.exists() {
+            let error = Error::new(Kind::Unauthorised, "this machine does not have the key of the store");
+            return Err(error.hint("wizefs offsite add ADDRESS --keyfile FILE"));
+        }
         Credentials::parse(&settings::read_secret(&path)?, None).map_err(|why| crate::config::unreadable(&path, &why))
     }
 
-    pub(crate) fn save(&self, root: &Root) -> Result<()> {
-        settings::save_secret(root, FILE, self.to_text().as_bytes())
+    pub(crate) fn save(&self, root: &Root, slot: Slot) -> Result<()> {
+        settings::save_secret(root, slot, FILE, self.to_text().as_bytes())
     }
 }
 

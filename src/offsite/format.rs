@@ -13,6 +13,9 @@ pub(crate) const BASES: &str = "bases/";
 pub(crate) const SPARE: &str = "spare/";
 const VERSION: u8 = 2;
 
+/// Chosen at random by a root for each of its stores, so it also tells these apart.
+pub(crate) type Writer = [u8; 16];
+
 /// What was written under a name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct StoredObject {
@@ -31,6 +34,16 @@ pub(crate) struct PackName {
 impl PackName {
     pub(crate) fn object(&self) -> String {
         format!("{PACKS}{}", self.name)
+    }
+
+    /// The end of the key of a row about it.
+    pub(crate) fn to_key(&self) -> Vec<u8> {
+        [&self.bucket.0, self.name.as_bytes()].concat()
+    }
+
+    pub(crate) fn from_key(key: &[u8]) -> Option<PackName> {
+        let (bucket, name) = key.split_first_chunk()?;
+        Some(PackName { bucket: wizefs_ledger::Hash(*bucket), name: str::from_utf8(name).ok()?.to_owned() })
     }
 }
 
@@ -97,7 +110,7 @@ pub(crate) struct Step {
     pub(crate) number: u64,
     /// The BLAKE3 of the step before.
     pub(crate) previous: [u8; 32],
-    pub(crate) writer: [u8; 16],
+    pub(crate) writer: Writer,
     /// The number of the last step with a base; 0 while there is none.
     pub(crate) first: u64,
     pub(crate) base: Option<Base>,

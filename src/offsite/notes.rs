@@ -1,8 +1,13 @@
 //! Notes that other parts leave for the next upload. Each has its own row, so an upload cannot clear one that it has not seen.
+//!
+//! A note is for all stores. Before an upload, each store gets its own copy of it.
 
-use super::settings;
+use super::{Slot, Table, settings};
 use crate::api::now_us;
 use crate::root::Root;
+use borsh::{BorshDeserialize, BorshSerialize};
+use parking_lot::Mutex;
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use wizefs_ledger::{BucketId, Ledger, LedgerError, Row};
 
@@ -14,18 +19,30 @@ pub(crate) const CHANGED: &[u8] = b"offsite/changed/";
 pub(crate) const MAIN_CHAIN: &str = "main/";
 /// Begins the row with the key file of a deleted bucket, while its backup waits. Its id follows.
 pub(crate) const KEY_FILES: &[u8] = b"offsite/key/";
+/// The row of the clock that the waits use.
+pub(crate) const CLOCK: &[u8] = b"offsite/clock";
 /// Begins the row that describes the backup of a protected archive. The id of its bucket follows.
 pub(crate) const ARCHIVES: &[u8] = b"archive/";
 /// The row that is there once somebody else has seen another history of this log.
 pub(crate) const SECOND_HISTORY: &[u8] = b"second-history";
+/// The rows that go with the last store.
+pub(crate) const SHARED: [&[u8]; 4] = [ERASED, CHANGED, KEY_FILES, CLOCK];
+
+/// One distribution at a time, or a store could get a note again that it has just cleared.
+static DISTRIBUTING: Mutex<()> = Mutex::new(());
 
 /// Keys and values.
 pub(crate) type Rows = Vec<(Vec<u8>, Vec<u8>)>;
 
-/// A person has erased something in this bucket, so its former packs must leave the store at once.
+/// A person has erased something in a bucket, so it must leave the stores too.
+#[derive(Debug, Clone, Default, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Erased {
-    pub(crate) key: Vec<u8>,
-    pub(crate) bucket: BucketId,
+    /// All versions that were replaced before this position are erased.
+    pub(crate) before: u64,
+    /// The files whose earlier extended attributes are erased.
+    pub(crate) inodes: Vec<u64>,
+    /// Whether the store was away meanwhile.
+    pub(crate) was_away: bool,
 }
 
 pub(crate) fn scan(ledger: &Ledger, prefix: &[u8]) -> Result<Rows, LedgerError> {
@@ -37,25 +54,66 @@ pub(crate) fn scan(ledger: &Ledger, prefix: &[u8]) -> Result<Rows, LedgerError> 
     Ok(rows)
 }
 
+pub(crate) fn has_any(ledger: &Ledger, prefix: &[u8]) -> Result<bool, LedgerError> {
+    let mut has_one = false;
+    ledger.local_scan(prefix, &mut |_, _| {
+        has_one = true;
+        ControlFlow::Break(())
+    })?;
+    Ok(has_one)
+}
+
+/// Give each store its copy of the new notes.
+pub(crate) fn distribute(root: &Root, ledger: &Ledger) -> Result<(), LedgerError> {
+    let _distributing = DISTRIBUTING.lock();
+    let slots = Slot::used(root);
+    let mut rows: Vec<Row> = Vec::new();
+    for (prefix, table) in [(ERASED, Table::Erased), (CHANGED, Table::Changed)] {
+        for (key, value) in scan(ledger, prefix)? {
+            rows.extend(slots.iter().map(|slot| (slot.key(table, &key[prefix.len()..]), Some(value.clone()))));
+            rows.push((key, None));
+        }
+    }
+    if rows.is_empty() { Ok(()) } else { ledger.write_local(&rows) }
+}
+
 impl Erased {
-    /// `None` without a store.
-    pub(crate) fn row(root: &Root, bucket: &BucketId) -> Option<Row> {
-        let key = [ERASED, &bucket.0, &now_us().to_be_bytes()].concat();
-        settings::is_set(root).then(|| (key, Some(Vec::new())))
+    /// The note for all stores. `None` without one.
+    pub(crate) fn row(&self, root: &Root, bucket: &BucketId) -> Option<Row> {
+        let key = [ERASED, &bucket.0, &stamped(&[])].concat();
+        settings::is_set(root).then(|| (key, borsh::to_vec(self).ok()))
     }
 
-    pub(crate) fn all(ledger: &Ledger) -> Result<Vec<Erased>, LedgerError> {
-        let decode = |(key, _): (Vec<u8>, Vec<u8>)| {
-            let bucket = wizefs_ledger::Hash(*key[ERASED.len()..].first_chunk()?);
-            Some(Erased { key, bucket })
-        };
-        Ok(scan(ledger, ERASED)?.into_iter().filter_map(decode).collect())
+    /// The note for one store.
+    pub(crate) fn row_for(&self, slot: Slot, bucket: &BucketId) -> Row {
+        (slot.key(Table::Erased, &[&bucket.0, &stamped(&[])[..]].concat()), borsh::to_vec(self).ok())
     }
+
+    /// The buckets of which a store has notes.
+    pub(crate) fn buckets(ledger: &Ledger, slot: Slot) -> Result<BTreeSet<BucketId>, LedgerError> {
+        let notes = slot.scan(ledger, Table::Erased, &[])?;
+        Ok(notes.iter().filter_map(|(key, _)| key.first_chunk().copied().map(wizefs_ledger::Hash)).collect())
+    }
+
+    /// The notes of one store, about one bucket or all, each with its key. Those of version 0.2.0 are empty.
+    pub(crate) fn all(
+        ledger: &Ledger,
+        slot: Slot,
+        bucket: Option<&BucketId>,
+    ) -> Result<Vec<(Vec<u8>, Erased)>, LedgerError> {
+        let notes = scan(ledger, &slot.key(Table::Erased, bucket.map_or(&[], |id| &id.0)))?;
+        Ok(notes.into_iter().map(|(key, value)| (key, borsh::from_slice(&value).unwrap_or_default())).collect())
+    }
+}
+
+/// The present time, and then these bytes.
+pub(super) fn stamped(rest: &[u8]) -> Vec<u8> {
+    [&now_us().to_be_bytes(), rest].concat()
 }
 
 /// A private row that each base has, and the note which lets the next step take it.
 pub(crate) fn backed_up(row: Row) -> [Row; 2] {
-    let note = ([CHANGED, &now_us().to_be_bytes(), &row.0].concat(), Some(row.0.clone()));
+    let note = ([CHANGED, &stamped(&row.0)].concat(), Some(row.0.clone()));
     [row, note]
 }
 

@@ -1,5 +1,6 @@
-//! The recovery file: an identity of age, with the address of the store and the key of the log in comments.
+//! The recovery file: an identity of age, with the addresses of the stores and the key of the log in comments.
 
+use super::Slot;
 use super::settings::{self, Settings};
 use crate::error::{Error, Kind, Result};
 use crate::name::pasted;
@@ -25,6 +26,40 @@ pub(crate) struct Recovery {
     /// The verifier key of the log.
     pub(crate) log: Option<String>,
     pub(crate) ca: Certificates,
+    /// The other stores that it opens.
+    pub(crate) also: Vec<Place>,
+}
+
+/// How a store is reached, without its key.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Place {
+    pub(crate) store: String,
+    pub(crate) region: Option<String>,
+    pub(crate) ca: Certificates,
+}
+
+impl Place {
+    fn of(settings: &Settings) -> Place {
+        Place { store: settings.store.clone(), region: Some(settings.region.clone()), ca: settings.ca.clone() }
+    }
+}
+
+fn certificates(value: &str) -> Certificates {
+    Certificates(value.split_whitespace().map(str::to_owned).collect())
+}
+
+/// Each line `also` begins a place.
+fn further_places<'t>(comments: impl Iterator<Item = (&'t str, &'t str)>) -> Vec<Place> {
+    let mut places: Vec<Place> = Vec::new();
+    for (name, value) in comments {
+        match (name.to_ascii_lowercase().as_str(), places.last_mut()) {
+            ("also", _) => places.push(Place { store: value.to_owned(), ..Place::default() }),
+            ("also-region", Some(place)) => place.region = Some(value.to_owned()),
+            ("also-ca", Some(place)) => place.ca = certificates(value),
+            _ => {}
+        }
+    }
+    places
 }
 
 impl Recovery {
@@ -36,14 +71,23 @@ impl Recovery {
         Ok(Recovery { log: Some(log), ..Recovery::parse(text.as_bytes(), "a new key")? })
     }
 
-    /// The same key, for the store with these settings.
-    pub(crate) fn at(self, settings: &Settings) -> Recovery {
-        Recovery {
-            store: Some(settings.store.clone()),
-            region: Some(settings.region.clone()),
-            ca: settings.ca.clone(),
-            ..self
+    /// The same key, for the stores with these settings. Disks that take turns have one place.
+    pub(crate) fn at(self, stores: &[Settings]) -> Recovery {
+        let mut places: Vec<Place> = Vec::new();
+        for settings in stores {
+            if places.iter().all(|place| place.store != settings.store) {
+                places.push(Place::of(settings));
+            }
         }
+        let Some((first, also)) = places.split_first() else { return self };
+        let Place { store, region, ca } = first.clone();
+        Recovery { store: Some(store), region, ca, also: also.to_vec(), ..self }
+    }
+
+    /// The stores that it names.
+    pub(crate) fn places(&self) -> Vec<Place> {
+        let first = self.store.clone().map(|store| Place { store, region: self.region.clone(), ca: self.ca.clone() });
+        first.into_iter().chain(self.also.iter().cloned()).collect()
     }
 
     pub(crate) fn has_key_of(&self, other: &Recovery) -> bool {
@@ -62,6 +106,11 @@ impl Recovery {
         if !self.ca.is_empty() {
             text.push_str(&format!("# ca: {}\n", self.ca.0.join(" ")));
         }
+        for Place { store, region, ca } in &self.also {
+            text.push_str(&format!("# also: {store}\n"));
+            text.extend(region.as_ref().map(|region| format!("# also-region: {region}\n")));
+            text.extend((!ca.is_empty()).then(|| format!("# also-ca: {}\n", ca.0.join(" "))));
+        }
         text.extend([self.identity.to_string().expose_secret(), "\n"]);
         text
     }
@@ -69,10 +118,10 @@ impl Recovery {
     /// `from` says where the text came from.
     pub(crate) fn parse(bytes: &[u8], from: &str) -> Result<Recovery> {
         let text = Zeroizing::new(text_file::trimmed(bytes));
+        let comments = text.lines().filter_map(|line| line.strip_prefix('#')?.split_once(':'));
+        let comments = comments.map(|(name, value)| (name.trim(), value.trim()));
         let comment = |wanted: &str| {
-            let fields = text.lines().filter_map(|line| line.strip_prefix('#')?.split_once(':'));
-            let mut values = fields.filter(|(name, _)| name.trim().eq_ignore_ascii_case(wanted));
-            values.next().map(|(_, value)| value.trim().to_owned())
+            comments.clone().find(|(name, _)| name.eq_ignore_ascii_case(wanted)).map(|(_, value)| value.to_owned())
         };
         // A mail program may have broken the line.
         let rest = text.lines().filter(|line| !line.starts_with('#')).flat_map(str::split_whitespace);
@@ -86,8 +135,8 @@ impl Recovery {
             Error::new(Kind::Passphrase, format!("the key in {from} has a typing error"))
                 .hint("compare it with the original")
         })?;
-        let ca = Certificates(comment("ca").unwrap_or_default().split_whitespace().map(str::to_owned).collect());
-        Ok(Recovery { identity, ca, store: comment("store"), region: comment("region"), log: comment("log") })
+        let (ca, also) = (certificates(&comment("ca").unwrap_or_default()), further_places(comments.clone()));
+        Ok(Recovery { identity, ca, also, store: comment("store"), region: comment("region"), log: comment("log") })
     }
 
     pub(crate) fn read(path: &Path) -> Result<Recovery> {
@@ -109,7 +158,7 @@ impl Recovery {
     }
 
     pub(crate) fn save(&self, root: &Root) -> Result<()> {
-        settings::save_secret(root, FILE, self.to_text().as_bytes())
+        settings::save_secret(root, Slot::FIRST, FILE, self.to_text().as_bytes())
     }
 }
 
@@ -121,7 +170,9 @@ mod tests {
     #[test]
     fn a_recovery_file_is_read_however_it_was_saved() {
         let settings = Settings::new(&Address::parse("https://s3.example/a/b/").unwrap(), None, None).unwrap();
-        let recovery = Recovery::generate("log+1+A".into()).unwrap().at(&settings);
+        let disk = Settings::new(&Address::parse("/mnt/usb disk/office").unwrap(), None, None).unwrap();
+        let recovery = Recovery::generate("log+1+A".into()).unwrap().at(&[settings, disk.clone(), disk]);
+        assert_eq!(recovery.places().len(), 2);
         let text = recovery.to_text().to_string();
         let (start, end) = text.split_at(text.len() - 20);
         for form in [

@@ -1,5 +1,6 @@
-//! Which store a root has: `ROOT/offsite/settings`. The folder also has the key of the store and the recovery file.
+//! Which stores a root has. The folder of each [`Slot`] has its settings and its key, and `ROOT/offsite` the recovery file.
 
+use super::Slot;
 use crate::config::{self, unreadable};
 use crate::error::{Error, Kind, Result};
 use crate::root::{Root, make_folder};
@@ -10,15 +11,26 @@ use std::fmt;
 use std::fs::File;
 use std::io::{ErrorKind, Read};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 use url::Url;
 use zeroize::Zeroizing;
 
-const FILE: &str = "settings";
+pub(super) const FILE: &str = "settings";
 /// Exists from the beginning of a rescue to its end.
 pub(crate) const RESCUE_FILE: &str = "rescue";
+/// Has the step whose answer is not known.
+pub(crate) const PENDING_FILE: &str = "step";
+/// The folder with the packs on their way to a store, or from it.
+pub(crate) const OUTBOX: &str = "outbox";
 /// Says why the last node has stopped before all was uploaded.
 pub(crate) const UNSENT_FILE: &str = "unsent";
-const FORMAT: u32 = 1;
+/// Each store has its own index. A program that knows only version 1 would take that of the local packs for it.
+const FORMAT: u32 = 2;
+/// The name of a store that was added without one.
+pub(crate) const DEFAULT_NAME: &str = "main";
+const MAX_NAME_BYTES: usize = 32;
+/// A disk may be late at a boot, and a line may be down for a moment.
+pub(crate) const DEFAULT_AWAY: Duration = Duration::from_secs(600);
 const DEFAULT_REGION: &str = "us-east-1";
 const DEFAULT_EVERY: u32 = 60;
 /// The most bytes that are read of a file with a key.
@@ -71,6 +83,10 @@ impl fmt::Display for Address {
 #[serde(deny_unknown_fields)]
 pub(crate) struct Settings {
     version: u32,
+    #[serde(skip)]
+    pub(crate) slot: Slot,
+    #[serde(default = "default_name")]
+    pub(crate) name: String,
     pub(crate) store: String,
     pub(crate) region: String,
     /// The seconds between two rounds.
@@ -80,6 +96,27 @@ pub(crate) struct Settings {
     pub(crate) is_conditional: bool,
     #[serde(default, skip_serializing_if = "Certificates::is_empty")]
     pub(crate) ca: Certificates,
+    /// The seconds for which it may be unreachable.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) away: Option<u64>,
+    /// The days for which it keeps a replaced content. `None` is for ever.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) keep: Option<u32>,
+}
+
+fn default_name() -> String {
+    DEFAULT_NAME.to_owned()
+}
+
+/// The name of a store as a person has typed it.
+pub(crate) fn checked_name(text: &str) -> Result<String> {
+    let name = text.trim().to_lowercase();
+    let is_plain = name.chars().all(|it| it.is_alphanumeric() || "-_.".contains(it));
+    if is_plain && name.starts_with(char::is_alphanumeric) && name.len() <= MAX_NAME_BYTES {
+        return Ok(name);
+    }
+    let error = Error::new(Kind::Usage, format!("{text:?} is no name for a store"));
+    Err(error.hint(format!("use up to {MAX_NAME_BYTES} letters, digits and hyphens, such as disk-b")))
 }
 
 pub(crate) fn folder(root: &Root) -> PathBuf {
@@ -88,7 +125,7 @@ pub(crate) fn folder(root: &Root) -> PathBuf {
 
 /// Whether a root has a store, even if its settings cannot be used.
 pub(crate) fn is_set(root: &Root) -> bool {
-    !matches!(folder(root).join(FILE).try_exists(), Ok(false))
+    Slot::all().any(|slot| slot.is_used(root))
 }
 
 /// Refuse a root whose files are not all back.
@@ -104,20 +141,18 @@ pub(crate) fn read_secret(path: &Path) -> Result<Zeroizing<Vec<u8>>> {
     read.map(|_| bytes).map_err(|e| Error::io(Kind::Failed, format!("cannot read {}", path.display()), &e))
 }
 
-/// Save a file in the folder, which only its owner can enter.
-pub(crate) fn save_secret(root: &Root, name: &str, bytes: &[u8]) -> Result<()> {
-    if !folder(root).is_dir() {
-        make_folder(&folder(root), 0o700)?;
-        let synced = File::open(root.path()).and_then(|folder| folder.sync_all());
-        synced.map_err(|e| Error::io(Kind::ConfigSave, format!("cannot make {}", folder(root).display()), &e))?;
+/// Save a file in the folder of a slot, which only its owner can enter.
+pub(crate) fn save_secret(root: &Root, slot: Slot, name: &str, bytes: &[u8]) -> Result<()> {
+    for folder in [folder(root), slot.folder(root)].iter().filter(|folder| !folder.is_dir()) {
+        make_folder(folder, 0o700)?;
+        let synced = File::open(folder.parent().unwrap_or(folder)).and_then(|above| above.sync_all());
+        synced.map_err(|e| Error::io(Kind::ConfigSave, format!("cannot make {}", folder.display()), &e))?;
     }
-    config::save(&folder(root).join(name), bytes, 0o600)
+    config::save(&slot.folder(root).join(name), bytes, 0o600)
 }
 
-/// Remove a file in the folder, if it is there.
-pub(crate) fn remove_file(root: &Root, name: &str) -> Result<()> {
-    let path = folder(root).join(name);
-    match std::fs::remove_file(&path) {
+fn expect_removed(path: &Path, removed: std::io::Result<()>) -> Result<()> {
+    match removed {
         Err(e) if e.kind() != ErrorKind::NotFound => {
             Err(Error::io(Kind::ConfigSave, format!("cannot remove {}", path.display()), &e))
         }
@@ -125,15 +160,25 @@ pub(crate) fn remove_file(root: &Root, name: &str) -> Result<()> {
     }
 }
 
-/// Remove the folder. The settings go first.
-pub(crate) fn remove(root: &Root) -> Result<()> {
-    let is_done = |removed: std::io::Result<()>| match removed {
-        Err(e) if e.kind() != ErrorKind::NotFound => {
-            Err(Error::io(Kind::ConfigSave, format!("cannot remove {}", folder(root).display()), &e))
-        }
-        _ => Ok(()),
+/// Remove a file in the folder of a slot, if it is there.
+pub(crate) fn remove_file(root: &Root, slot: Slot, name: &str) -> Result<()> {
+    let path = slot.folder(root).join(name);
+    expect_removed(&path, std::fs::remove_file(&path))
+}
+
+/// Remove the files of a store, the settings first. The recovery file goes with the last one.
+pub(crate) fn remove(root: &Root, slot: Slot) -> Result<()> {
+    [FILE, super::credentials::FILE, PENDING_FILE].iter().try_for_each(|name| remove_file(root, slot, name))?;
+    let rest = match slot {
+        _ if !is_set(root) => folder(root),
+        Slot::FIRST => slot.folder(root).join(OUTBOX),
+        _ => slot.folder(root),
     };
-    is_done(std::fs::remove_file(folder(root).join(FILE))).and_then(|()| is_done(std::fs::remove_dir_all(folder(root))))
+    expect_removed(&rest, std::fs::remove_dir_all(&rest))
+}
+
+pub(crate) fn no_store() -> Error {
+    Error::new(Kind::Refused, "this root has no offsite store").hint("wizefs offsite add --help")
 }
 
 impl Settings {
@@ -145,19 +190,23 @@ impl Settings {
         let (region, every) = (region.to_owned(), every.unwrap_or(DEFAULT_EVERY).max(1));
         Ok(Settings {
             version: FORMAT,
+            slot: Slot::FIRST,
+            name: default_name(),
             store: address.to_string(),
             region,
             every,
             is_conditional: true,
             ca: Certificates::default(),
+            away: None,
+            keep: None,
         })
     }
 
-    /// `None` if the root has no store.
-    pub(crate) fn load(root: &Root) -> Result<Option<Settings>> {
-        let path = folder(root).join(FILE);
+    /// `None` if the slot has no store.
+    pub(crate) fn load(root: &Root, slot: Slot) -> Result<Option<Settings>> {
+        let path = slot.folder(root).join(FILE);
         match std::fs::read(&path).map(|bytes| text_file::json::<Settings>(&bytes)) {
-            Ok(Ok(settings)) if settings.version == FORMAT => Ok(Some(settings)),
+            Ok(Ok(settings)) if (1..=FORMAT).contains(&settings.version) => Ok(Some(Settings { slot, ..settings })),
             Ok(Ok(settings)) => {
                 Err(unreadable(&path, &format!("this program does not know version {}", settings.version)))
             }
@@ -168,14 +217,33 @@ impl Settings {
     }
 
     /// As [`Settings::load`], for work that needs a store.
-    pub(crate) fn expect(root: &Root) -> Result<Settings> {
-        let none = || Error::new(Kind::Refused, "this root has no offsite store").hint("wizefs offsite add --help");
-        Settings::load(root)?.ok_or_else(none)
+    pub(crate) fn expect(root: &Root, slot: Slot) -> Result<Settings> {
+        Settings::load(root, slot)?.ok_or_else(no_store)
+    }
+
+    /// Those that can be read. The others are in the list of problems.
+    pub(crate) fn readable(root: &Root) -> Vec<Settings> {
+        Slot::all().filter_map(|slot| Settings::load(root, slot).ok().flatten()).collect()
     }
 
     pub(crate) fn save(&self, root: &Root) -> Result<()> {
-        let text = serde_json::to_string_pretty(self).map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
-        save_secret(root, FILE, format!("{text}\n").as_bytes())
+        let text = serde_json::to_string_pretty(&Settings { version: FORMAT, ..self.clone() });
+        let text = text.map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
+        save_secret(root, self.slot, FILE, format!("{text}\n").as_bytes())
+    }
+
+    /// Keep older programs from using the store.
+    pub(crate) fn upgrade(root: &Root) -> Result<()> {
+        Settings::readable(root).iter().filter(|old| old.version < FORMAT).try_for_each(|old| old.save(root))
+    }
+
+    /// These settings for reaching a store, with what another says about its use.
+    pub(crate) fn with_rules_of(self, other: &Settings) -> Settings {
+        Settings { slot: other.slot, name: other.name.clone(), away: other.away, keep: other.keep, ..self }
+    }
+
+    pub(crate) fn is_folder(&self) -> bool {
+        matches!(self.address(), Ok(Address::Folder(_)))
     }
 
     pub(crate) fn address(&self) -> Result<Address> {

@@ -1,10 +1,11 @@
 //! Encrypts objects, and writes each of them once into a folder or an S3 bucket.
 
+use super::Slot;
 use super::cipher::{decrypt, encrypt, salvage};
 use super::credentials::Credentials;
 use super::folder::Folder;
 use super::format::{
-    BASES, PACKS, PackName, SPARE, STEPS, Step, StoredObject, StoredPack, spare_name, step_name, step_number,
+    BASES, PACKS, PackName, SPARE, STEPS, Step, StoredObject, StoredPack, Writer, spare_name, step_name, step_number,
 };
 use super::recovery::Recovery;
 use super::s3::S3;
@@ -103,9 +104,9 @@ fn either<T>(name: &str, read: impl Fn(&str) -> Result<T>) -> Result<T> {
 
 impl Store {
     /// Prepare requests to the store of a root. None is made yet.
-    pub(crate) fn of(root: &Root, stop: Stop) -> Result<Store> {
-        let settings = Settings::expect(root)?;
-        let key = matches!(settings.address()?, Address::S3(_)).then(|| Credentials::load(root)).transpose()?;
+    pub(crate) fn of(root: &Root, slot: Slot, stop: Stop) -> Result<Store> {
+        let settings = Settings::expect(root, slot)?;
+        let key = matches!(settings.address()?, Address::S3(_)).then(|| Credentials::load(root, slot)).transpose()?;
         let store = Store::new(&settings, key.as_ref(), &Recovery::load(root)?, stop)?;
         Ok(Store { is_read_only: trial::is_trial(root.path()), ..store })
     }
@@ -265,6 +266,11 @@ impl Store {
             }
         }
         Ok(None)
+    }
+
+    /// Who has written the last step that can be read.
+    pub(crate) fn last_writer(&self) -> Result<Option<Writer>> {
+        Ok(self.last_readable(self.steps()?.into_iter())?.map(|step| step.writer))
     }
 
     pub(crate) fn has(&self, name: &str) -> Result<bool> {

@@ -1,21 +1,19 @@
 //! Objects that no step needs, and that wait for their deletion. The store has these rows too, so a rescue knows them.
 
 use super::format::{PackName, StoredPack};
-use super::notes;
+use super::{Slot, Table};
 use crate::clock::DAY;
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use wizefs_ledger::{BucketId, Ledger, LedgerError, Row};
 
-/// Begins their rows. The name of the object follows.
-pub(crate) const ROWS: &[u8] = b"offsite/waiting/";
 /// How long an object stays that this machine cannot upload again.
 pub(crate) const DAYS: u32 = 30;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) enum Reason {
-    /// Its bucket was deleted, or keeps no replaced contents.
+    /// Its bucket was deleted.
     Removed,
     /// Some of its records could not be read, and may be readable later.
     Damaged,
@@ -56,7 +54,7 @@ pub(crate) struct Waiting {
     pub(crate) since_us: u64,
     /// It is 0 if a full store has deleted the pack, and no step says so yet.
     pub(crate) size: u64,
-    /// Whether a person has erased something in its bucket while it was lost.
+    /// Whether a person has erased something in its bucket while it was lost. Only version 0.2.0 has set this.
     pub(crate) has_missed_erasure: bool,
     /// What it was, if that is known.
     pub(crate) pack: Option<(PackName, StoredPack)>,
@@ -96,17 +94,22 @@ impl Waiting {
     }
 
     /// The row that begins or ends the wait of an object.
-    pub(crate) fn row(name: &str, waiting: Option<&Waiting>) -> Row {
-        ([ROWS, name.as_bytes()].concat(), waiting.and_then(|waiting| borsh::to_vec(waiting).ok()))
+    pub(crate) fn row(slot: Slot, name: &str, waiting: Option<&Waiting>) -> Row {
+        (slot.key(Table::Waiting, name.as_bytes()), waiting.and_then(|waiting| borsh::to_vec(waiting).ok()))
     }
 
-    /// The name of the object and its state, if this is such a row. Otherwise the next check finds the object unknown.
+    /// The name of the object and its state, if this is such a row of a step. Otherwise the next check finds the object unknown.
     pub(crate) fn decode(key: &[u8], value: &[u8]) -> Option<(String, Waiting)> {
-        Some((str::from_utf8(key.strip_prefix(ROWS)?).ok()?.to_owned(), borsh::from_slice(value).ok()?))
+        Waiting::named(key.strip_prefix(&Slot::FIRST.key(Table::Waiting, &[])[..])?, value)
+    }
+
+    fn named(name: &[u8], value: &[u8]) -> Option<(String, Waiting)> {
+        Some((str::from_utf8(name).ok()?.to_owned(), borsh::from_slice(value).ok()?))
     }
 
     /// By the names of their objects.
-    pub(crate) fn all(ledger: &Ledger) -> Result<BTreeMap<String, Waiting>, LedgerError> {
-        Ok(notes::scan(ledger, ROWS)?.iter().filter_map(|(key, value)| Waiting::decode(key, value)).collect())
+    pub(crate) fn all(ledger: &Ledger, slot: Slot) -> Result<BTreeMap<String, Waiting>, LedgerError> {
+        let rows = slot.scan(ledger, Table::Waiting, &[])?;
+        Ok(rows.iter().filter_map(|(name, value)| Waiting::named(name, value)).collect())
     }
 }

@@ -3,10 +3,12 @@
 mod damage;
 mod deleting;
 mod evidence;
+mod keeping;
 mod machines;
 mod moving;
 mod rescuing;
 mod returning;
+mod rotating;
 mod s3;
 mod space;
 mod trial;

@@ -20,7 +20,7 @@ fn simulate(options: &str) {
 
 #[test]
 fn campaign_a_week_in_an_office_as_root() {
-    simulate("--days 7 --mishaps power_cut erasure mass_overwrite fire");
+    simulate("--days 7 --mishaps power_cut erasure mass_overwrite fire_with_disk");
 }
 
 #[test]

@@ -1122,7 +1122,7 @@ var Cells = ({ entry, name = nameOf2(pathOf(entry)), href, time }) => {
   ] });
 };
 
-// node_modules/diff/libesm/util/yield.js
+// ../../../../work/main/ui/node_modules/diff/libesm/util/yield.js
 var enqueueTaskCalls = 0;
 var lastSetTimeoutTime = 0;
 function enqueueTask(callback) {
@@ -1139,7 +1139,7 @@ function enqueueTask(callback) {
   port2.postMessage(void 0);
 }
 
-// node_modules/diff/libesm/diff/base.js
+// ../../../../work/main/ui/node_modules/diff/libesm/diff/base.js
 var Diff = class _Diff {
   diff(oldStr, newStr, options = {}) {
     let callback;
@@ -1487,7 +1487,7 @@ var Diff = class _Diff {
   }
 };
 
-// node_modules/diff/libesm/diff/array.js
+// ../../../../work/main/ui/node_modules/diff/libesm/diff/array.js
 var ArrayDiff = class extends Diff {
   tokenize(value) {
     return value.slice();
@@ -3313,7 +3313,8 @@ var store2 = {
   isWritten: "Einige Dateien sind noch zum Schreiben geöffnet. Gesichert ist ihr letzter Snapshot",
   isFirst: "Die erste Übertragung ist nicht fertig",
   lacks: "Einige Dateien sind nicht gesichert",
-  sameDisk: "Die Sicherung liegt auf derselben Festplatte wie Ihre Ordner, also kann beides zusammen verloren gehen",
+  sameDisk: "Die Sicherung liegt auf derselben Festplatte wie Ihre Ordner, im Arbeitsspeicher oder in einem Container, also kann beides zusammen verloren gehen",
+  isAway: "nicht angeschlossen",
   last: "Letzte Übertragung:",
   has: (size2) => `Größe der Sicherung: ${size2}`,
   onlyThere: (size2) => `Davon liegen ${size2} alter Versionen nicht auf diesem Computer.`,
@@ -3342,6 +3343,7 @@ var add = {
   id: "Zugriffsschlüssel-ID",
   secret: "Geheimer Zugriffsschlüssel",
   region: "Region, falls der Bucket eine hat",
+  days: "Tage, die alte Versionen in der Sicherung bleiben (leer: für immer)",
   keep: "Wiederherstellungsdatei speichern",
   keepText: "Ohne diese Datei ist keine Wiederherstellung möglich, und sie öffnet Ihre Dateien und Schlüssel. Bewahren Sie sie geheim und fern von diesem Computer auf. Ein verschlüsselter Ordner braucht auch seine Passphrase.",
   keepKey: "Legen Sie Ihre S3-Zugangsdaten dazu.",
@@ -3369,7 +3371,8 @@ var store3 = {
   isWritten: "Some files are still open for writing. They are backed up as of their last snapshot",
   isFirst: "The first upload is not finished",
   lacks: "Some files are not backed up",
-  sameDisk: "The backup is on the same disk as your folders, so both can be lost together",
+  sameDisk: "The backup is on the same disk as your folders, in memory, or inside a container, so both can be lost together",
+  isAway: "not connected",
   last: "Last upload:",
   has: (size2) => `Backup size: ${size2}`,
   onlyThere: (size2) => `Of that, ${size2} of old versions are not on this computer.`,
@@ -3398,6 +3401,7 @@ var add2 = {
   id: "Access key ID",
   secret: "Secret access key",
   region: "Region (optional)",
+  days: "Days for which old versions stay in the backup (empty: for ever)",
   keep: "Save the recovery file",
   keepText: "You cannot restore without this file, and it decrypts your files and keys. Keep it secret, and away from this computer. An encrypted folder also needs its passphrase.",
   keepKey: "It does not include your S3 credentials, so keep a copy of both.",
@@ -3417,7 +3421,7 @@ var words3 = language === "de" ? de_offsite_exports : en_offsite_exports;
 var FILE = "wizefs.rescue";
 var problemOf = ({ kind }) => !goneSince.value && words3.problems[kind] || words3.problems.failed;
 var isS3 = (address) => /^\s*https?:/i.test(address);
-var AddStore = ({ present: present2, done, close }) => {
+var AddStore = ({ present: present2, name, done, close }) => {
   const { busy, failure, run } = useWork();
   const [address, setAddress] = s(present2 ?? "");
   const [added, setAdded] = s(null);
@@ -3425,9 +3429,11 @@ var AddStore = ({ present: present2, done, close }) => {
   const send2 = (event) => {
     event.preventDefault();
     const form = new FormData(event.currentTarget);
-    const [id, secret, region2] = ["id", "secret", "region"].map((name) => form.get(name)?.trim());
-    const json = { store: address.trim(), key: id || secret ? `${id}
-${secret}` : null, region: region2 || null };
+    const field = (key6) => form.get(key6)?.trim();
+    const [id, secret, region2, days] = ["id", "secret", "region", "days"].map(field);
+    const key5 = id || secret ? `${id}
+${secret}` : null;
+    const json = { store: address.trim(), name, key: key5, region: region2 || null, keep: days ? Number(days) : null };
     run(() => ask("/v1/offsite", { method: "PUT", json }).then(setAdded).finally(done));
   };
   const title = present2 ? isS3(present2) ? words3.add.change : words3.add.keep : words3.add.title;
@@ -3460,6 +3466,10 @@ ${secret}` : null, region: region2 || null };
         words3.add.region,
         /* @__PURE__ */ a("input", { name: "region", spellcheck: false })
       ] })
+    ] }),
+    !present2 && /* @__PURE__ */ a("label", { children: [
+      words3.add.days,
+      /* @__PURE__ */ a("input", { name: "days", type: "number", min: "1", max: "36500", defaultValue: "365" })
     ] }),
     /* @__PURE__ */ a(Trouble, { failure, text: isOfStore ? problemOf(failure) : void 0, isOpen: true }),
     /* @__PURE__ */ a("div", { class: "row", children: [
@@ -3509,16 +3519,18 @@ var Backup = () => {
 };
 var Offsite = ({ status, isStale, reload }) => {
   const [adds, setAdds] = s(false);
+  const [changed, setChanged] = s(null);
   const { offsite } = status;
   useProgress(!!offsite, reload);
   return /* @__PURE__ */ a("section", { "aria-label": t.screens.backup, children: [
-    offsite ? !isStale && /* @__PURE__ */ a(Store, { store: offsite, status, reload, change: () => setAdds(true) }) : /* @__PURE__ */ a($, { children: [
+    offsite ? !isStale && /* @__PURE__ */ a(Store, { store: offsite, status, reload, change: setChanged }) : /* @__PURE__ */ a($, { children: [
       /* @__PURE__ */ a("p", { class: "big", children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.safety.noBackup }) }),
       /* @__PURE__ */ a("p", { class: "narrow", children: words3.store.why }),
       /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => setAdds(true), children: words3.add.title })
     ] }),
     offsite?.store && /* @__PURE__ */ a(RescueCommand, { store: offsite.store }),
-    adds && /* @__PURE__ */ a(AddStore, { present: offsite?.store ?? null, done: reload, close: () => setAdds(false) })
+    adds && /* @__PURE__ */ a(AddStore, { present: null, done: reload, close: () => setAdds(false) }),
+    changed && /* @__PURE__ */ a(AddStore, { present: changed.store, name: changed.name, done: reload, close: () => setChanged(null) })
   ] });
 };
 var Standing2 = ({ store: store4, status }) => {
@@ -3540,8 +3552,10 @@ var Said2 = ({ problem: problem2 }) => /* @__PURE__ */ a(NodeText, { children: [
 var Facts = ({ store: store4 }) => /* @__PURE__ */ a($, { children: [
   store4.problem && /* @__PURE__ */ a(Said2, { problem: store4.problem }),
   store4.lacks.length > 0 && /* @__PURE__ */ a(NodeText, { children: /* @__PURE__ */ a("ul", { children: store4.lacks.map((line2) => /* @__PURE__ */ a("li", { children: safe(line2) }, line2)) }) }),
-  store4.same_disk && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words3.store.sameDisk }) }),
-  /* @__PURE__ */ a("p", { class: "copy", children: /* @__PURE__ */ a("code", { children: safe(store4.store ?? "") }) }),
+  store4.same_disk && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words3.store.sameDisk }) })
+] });
+var Reach = ({ store: store4, onlyThere }) => /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a("p", { class: "copy", children: /* @__PURE__ */ a("code", { children: safe(store4.store) }) }),
   store4.time && /* @__PURE__ */ a("p", { children: [
     words3.store.last,
     " ",
@@ -3550,7 +3564,7 @@ var Facts = ({ store: store4 }) => /* @__PURE__ */ a($, { children: [
   /* @__PURE__ */ a("p", { children: [
     words3.store.has(size(store4.bytes)),
     ". ",
-    store4.only_there > 0 && words3.store.onlyThere(size(store4.only_there))
+    onlyThere > 0 && words3.store.onlyThere(size(onlyThere))
   ] }),
   /* @__PURE__ */ a("p", { children: [
     words3.store.tested,
@@ -3566,6 +3580,17 @@ var Findings = ({ checked: { damaged, lost, problem: problem2 } }) => {
     lost.length === 0 && !problem2 && words3.store.isRepaired
   ] });
 };
+var Removal = ({ store: store4, isOnly, reload, close }) => /* @__PURE__ */ a(
+  Ask,
+  {
+    title: isOnly ? words3.remove.title : `${words3.remove.title}: ${safe(store4.name)}`,
+    action: words3.remove.title,
+    isFinal: true,
+    send: () => all(`/v1/offsite?name=${encodeURIComponent(store4.name)}`, { method: "DELETE" }).then(reload),
+    close,
+    children: /* @__PURE__ */ a("p", { children: words3.remove.text })
+  }
+);
 var Store = ({
   store: store4,
   status,
@@ -3575,7 +3600,13 @@ var Store = ({
   const { busy, failure, run } = useWork();
   const [moved, setMoved] = s(0);
   const [checked, setChecked] = s(null);
-  const [removes, setRemoves] = s(false);
+  const [removed, setRemoved] = s(null);
+  const stores = store4.stores ?? [];
+  const only = stores.length === 1 ? stores[0] : void 0;
+  const buttons = (one) => /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("button", { type: "button", onClick: () => change(one), children: one.store.startsWith("/") ? words3.add.keep : words3.add.change }),
+    /* @__PURE__ */ a("button", { type: "button", onClick: () => setRemoved(one), children: words3.remove.title })
+  ] });
   const work2 = (path) => run(async () => {
     setMoved(0);
     setChecked(null);
@@ -3590,26 +3621,22 @@ var Store = ({
   return /* @__PURE__ */ a("div", { class: "card", children: [
     /* @__PURE__ */ a("p", { class: "big", role: "status", children: (store4.problem || !failure) && /* @__PURE__ */ a(Standing2, { store: store4, status }) }),
     /* @__PURE__ */ a(Facts, { store: store4 }),
+    only && /* @__PURE__ */ a(Reach, { store: only, onlyThere: store4.only_there }),
     /* @__PURE__ */ a("p", { role: "status", children: checked && !store4.problem && /* @__PURE__ */ a(Findings, { checked }) }),
     !store4.problem && /* @__PURE__ */ a(Trouble, { failure, text: failure ? problemOf(failure) : void 0, isOpen: true }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => work2("/v1/offsite/sync?list=true"), children: words3.store.send }),
       /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => work2("/v1/offsite/check?read=true"), children: words3.store.check }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: change, children: store4.store?.startsWith("/") ? words3.add.keep : words3.add.change }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: () => setRemoves(true), children: words3.remove.title }),
+      only && buttons(only),
       busy && /* @__PURE__ */ a(Mark, { state: "busy", children: words3.store.isWorking(size(moved)) })
     ] }),
-    removes && /* @__PURE__ */ a(
-      Ask,
-      {
-        title: words3.remove.title,
-        action: words3.remove.title,
-        isFinal: true,
-        send: () => all("/v1/offsite", { method: "DELETE" }).then(reload),
-        close: () => setRemoves(false),
-        children: /* @__PURE__ */ a("p", { children: words3.remove.text })
-      }
-    )
+    !only && stores.map((one) => /* @__PURE__ */ a("section", { "aria-label": safe(one.name), children: [
+      /* @__PURE__ */ a("h2", { children: one.connected ? safe(one.name) : `${safe(one.name)} (${words3.store.isAway})` }),
+      one.problem && one.problem.message !== store4.problem?.message && /* @__PURE__ */ a(Said2, { problem: one.problem }),
+      /* @__PURE__ */ a(Reach, { store: one, onlyThere: 0 }),
+      /* @__PURE__ */ a("div", { class: "row", children: buttons(one) })
+    ] }, one.name)),
+    removed && /* @__PURE__ */ a(Removal, { store: removed, isOnly: only !== void 0, reload, close: () => setRemoved(null) })
   ] });
 };
 

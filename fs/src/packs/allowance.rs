@@ -47,6 +47,8 @@ pub(crate) enum Need {
     Established,
     /// It is a part of a manifest. Without that, a rescue gives all files other permissions, so no limit applies.
     Manifest,
+    /// It comes from other packs, and the caller watches the room.
+    Copy,
 }
 
 /// How far the packs may grow for one content.
@@ -80,6 +82,7 @@ impl State {
                 let reserve = if self.remote.has_store() { 0 } else { self.reserve };
                 Room::above_margin(limit.saturating_sub(reserve).min(copies))
             }
+            Need::Copy => Room::above_margin(u64::MAX),
             Need::Manifest => Room { limit: u64::MAX, uses_margin: allowance.may_fill_disk },
             Need::Established if allowance.may_fill_disk => Room { limit: u64::MAX, uses_margin: true },
             Need::Version | Need::Established => {

@@ -75,7 +75,7 @@ pub(super) fn record_in(pack: &[u8], id: &Id, location: &Location) -> Read {
     judge_record(pack.get(location.offset as usize..location.end() as usize).unwrap_or_default(), id, location)
 }
 
-fn judge_record(stored: &[u8], id: &Id, location: &Location) -> Read {
+pub(super) fn judge_record(stored: &[u8], id: &Id, location: &Location) -> Read {
     let body =
         if location.kind == Kind::List { &location.list } else { stored.get(HEADER_BYTES..).unwrap_or_default() };
     let record = Record { kind: location.kind, id: *id, body: body.to_vec().into() };

@@ -1,5 +1,6 @@
 //! Reads a kept content. No byte leaves before it is compared with the BLAKE3 hash from the ledger.
 
+use super::doubt::Whereabouts;
 use super::index::{Location, PackKey};
 use super::record::{Entry, HEADER_BYTES, Kind, decompress, entries};
 use super::spool::Pass;
@@ -18,7 +19,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 /// No content has more levels of lists. A damaged list could name itself.
-const MAX_DEPTH: usize = 32;
+pub(super) const MAX_DEPTH: usize = 32;
 
 /// The inner hashes of a smaller content stay in memory.
 const SMALL_BYTES: u64 = 256 << 20;
@@ -26,11 +27,11 @@ const SMALL_BYTES: u64 = 256 << 20;
 /// Whether a walk continues with the entries of a list, or ends.
 type Descend = ControlFlow<(), bool>;
 
-fn not_kept() -> FsError {
+pub(super) fn not_kept() -> FsError {
     FsError::os("the content is not kept", Errno::NODATA)
 }
 
-fn damaged() -> FsError {
+pub(super) fn damaged() -> FsError {
     FsError::Damaged("the kept content is damaged".into())
 }
 
@@ -74,8 +75,17 @@ impl Packs {
         Ok(self.is_in_packs(content)? || self.find_loose(content)?.is_some())
     }
 
+    /// As [`Packs::is_kept`], without the size and the loose files.
+    ///
+    /// # Errors
+    /// The index cannot be read.
+    pub fn has_hash(&self, blake3: &[u8; 32]) -> FsResult<bool> {
+        let top = self.find(&self.state.lock(), blake3)?;
+        top.map_or(Ok(false), |top| self.is_in_packs(Entry { id: *blake3, size: top.size }))
+    }
+
     pub(super) fn is_in_packs(&self, content: Entry) -> FsResult<bool> {
-        self.walk(content, &mut |_, location| Ok(ControlFlow::Continue(location.kind == Kind::List)))
+        Ok(self.whereabouts(content)? == Whereabouts::Here)
     }
 
     /// Open a content. A large one is read once for that. Records that turn out to be damaged are not kept from then on.

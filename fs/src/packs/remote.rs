@@ -286,6 +286,36 @@ impl Packs {
         self.evict_for(&mut state, more, Room::above_margin(limit)).map(drop)
     }
 
+    /// Let all packs leave the disk that the store has.
+    ///
+    /// # Errors
+    /// A pack cannot be removed.
+    pub fn evict_all(&self) -> FsResult<()> {
+        let mut state = self.state.lock();
+        if state.remote.cached_bytes == 0 {
+            return Ok(());
+        }
+        let cached = state.packs.iter().filter(|(_, pack)| pack.place == Place::Both);
+        for key in Vec::from_iter(cached.map(|(key, _)| *key)) {
+            self.remove_file(&state.packs[&key].name)?;
+            state.set_place(key, Place::Remote);
+        }
+        Ok(())
+    }
+
+    /// Remove the rows of the records whose packs are not here, because another index has them now.
+    ///
+    /// # Errors
+    /// The index cannot be read or written.
+    pub fn forget_absent(&self) -> FsResult<()> {
+        self.index.records(|rows| {
+            let state = self.state.lock();
+            let absent = rows.into_iter().filter(|(_, at)| !at.as_ref().is_some_and(|at| state.holds(at)));
+            let absent: Vec<Id> = absent.map(|(id, _)| id).collect();
+            if absent.is_empty() { Ok(()) } else { self.index.remove(&absent) }
+        })
+    }
+
     /// Returns whether `more` bytes fit then. The packs that were used longest ago go first.
     pub(super) fn evict_for(&self, state: &mut State, more: u64, room: Room) -> FsResult<bool> {
         let limit = if state.remote.evicts || state.remote.fetch.is_none() { room.limit } else { u64::MAX };

@@ -4,7 +4,7 @@ use super::check::{MAX_PACK_BYTES, read_lossy, record_in};
 use super::index::PackKey;
 use super::record::Kind;
 use super::remote::{Place, key_of, rows_of};
-use super::{PACK_BYTES, Packs};
+use super::{PACK_BYTES, Packs, STORE_DAMAGED};
 use crate::error::FsResult;
 use std::collections::HashSet;
 use std::ops::Range;
@@ -32,14 +32,14 @@ impl Packs {
         Ok((!bytes.is_empty()).then(|| blake3::hash(&bytes) == *blake3))
     }
 
-    /// The oldest packs of a tier that has enough of them, both here and in the store.
+    /// The oldest packs of a tier that has enough of them in the store.
     fn due_for_merging(&self, room: u64) -> Vec<(String, PackKey)> {
         let state = self.state.lock();
         let tiers = if state.has_short_packs { &TIERS[..1] } else { &TIERS[..] };
 
         for tier in tiers {
             let mut packs: Vec<_> = state.packs.iter().collect();
-            packs.retain(|(_, pack)| pack.place == Place::Both && tier.contains(&pack.length));
+            packs.retain(|(_, pack)| pack.place != Place::Local && !pack.is_doubted && tier.contains(&pack.length));
             if packs.len() < MERGED_AT_ONCE {
                 continue;
             }
@@ -67,7 +67,11 @@ impl Packs {
         let mut merged: Vec<(String, PackKey)> = Vec::new();
 
         for (name, key) in self.due_for_merging(self.capacity(u64::MAX)? / 4) {
-            if self.move_if_intact(key)? {
+            let is_here = match self.bring_back(key, false) {
+                Err(error) if error.errno() == STORE_DAMAGED => false,
+                file => file?.is_some(),
+            };
+            if is_here && self.move_if_intact(key)? {
                 merged.push((name, key));
             }
         }

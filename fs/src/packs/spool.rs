@@ -358,18 +358,6 @@ impl Packs {
         Wanted { packs: Arc::clone(self), pieces: Pieces::default(), largest: 0 }
     }
 
-    /// Whether only a store has a piece of this content.
-    ///
-    /// # Errors
-    /// The index cannot be read.
-    pub fn needs_store(&self, size: u64, blake3: &[u8; 32]) -> FsResult<bool> {
-        let mut needs_store = false;
-        if self.spread().remote > 0 {
-            self.each_remote_piece(Entry { id: *blake3, size }, &mut |_| needs_store = true)?;
-        }
-        Ok(needs_store)
-    }
-
     /// Returns what [`Wanted::add`] does.
     fn each_remote_piece(&self, content: Entry, visit: &mut dyn FnMut(&Location)) -> FsResult<u64> {
         let mut bytes = 0;

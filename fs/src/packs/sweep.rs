@@ -2,6 +2,7 @@
 //!
 //! Passes do not wait for it. Each record that they write or find is marked, under the lock under which rows are removed.
 
+use super::copying::{Pace, paced};
 use super::index::{Location, PackKey};
 use super::record::{Entry, Id, Kind};
 use super::remote::Place;
@@ -196,6 +197,20 @@ impl Sweep<'_> {
         self.packs.state.lock().marks.as_ref().map_or(0, |marks| marks.bytes)
     }
 
+    /// Whether a record without a mark can still be read.
+    ///
+    /// # Errors
+    /// The index cannot be read.
+    pub fn has_unmarked(&self) -> FsResult<bool> {
+        let mut has_one = false;
+        self.packs.index.records(|rows| {
+            let state = self.packs.state.lock();
+            has_one |= rows.iter().filter_map(|(_, at)| at.as_ref()).any(|at| state.holds(at) && !state.is_marked(at));
+            Ok(())
+        })?;
+        Ok(has_one)
+    }
+
     /// Whether the bytes of a former pack have a record that is marked.
     ///
     /// # Errors
@@ -221,13 +236,21 @@ impl Sweep<'_> {
     /// # Errors
     /// The packs or the index cannot be read or written. Nothing that is marked is lost then.
     pub fn finish(self, target: u64) -> FsResult<()> {
+        self.finish_paced(target, &mut |_| ControlFlow::Continue(()))
+    }
+
+    /// As [`Sweep::finish`]. `pace` is called before a pack is rewritten.
+    ///
+    /// # Errors
+    /// The same errors, and [`FsError::Interrupted`] if `pace` breaks.
+    pub fn finish_paced(self, target: u64, pace: Pace<'_>) -> FsResult<()> {
         if self.packs.state.lock().marks.as_ref().is_some_and(|marks| marks.purpose == Purpose::Room) {
             self.reset_census(false);
         }
-        self.remove_unmarked(target).inspect_err(|_| self.reset_census(false))
+        self.remove_unmarked(target, pace).inspect_err(|_| self.reset_census(false))
     }
 
-    fn remove_unmarked(&self, target: u64) -> FsResult<()> {
+    fn remove_unmarked(&self, target: u64, pace: Pace<'_>) -> FsResult<()> {
         let packs = self.packs;
         // This comes first, because it frees room without needing any.
         packs.remove_unmarked_loose()?;
@@ -258,7 +281,10 @@ impl Sweep<'_> {
         packs.sync()?;
         // An interrupted quick erasure may have removed their rows unnoticed.
         packs.state.lock().has_losses |= !victims.is_empty();
-        packs.rewrite(&victims)?;
+        packs.each_pack(&victims, &mut |key, records| {
+            paced(pace, records.iter().map(|(_, location)| location.length as usize).sum())?;
+            packs.rewrite_pack(key, &records)
+        })?;
         packs.end_rewriting(!victims.is_empty())
     }
 
@@ -277,7 +303,8 @@ impl Sweep<'_> {
             // To join them would cost a request for each.
             let is_small = is_small && pack.place == Place::Local;
             let is_urgent = marks.purpose == Purpose::Erasure || bytes > target || unused * 2 >= pack.length;
-            let is_victim = is_small || unused > 0 && is_urgent;
+            let cannot_be_read = pack.is_doubted && marked(key) > 0;
+            let is_victim = is_small || unused > 0 && is_urgent && !cannot_be_read;
             bytes -= if is_victim { unused } else { 0 };
             is_victim
         });

@@ -270,7 +270,7 @@ impl Writer {
 
     /// Use the record that the packs have for an entry. Returns false if they have none, or another `list`.
     fn claim(&self, state: &mut State, entry: Entry, list: Option<&[u8]>) -> FsResult<bool> {
-        let found = self.pin.packs.find(state, &entry.id)?.filter(|found| found.size == entry.size);
+        let found = self.pin.packs.find_trusted(state, entry)?;
         let Some(found) = found.filter(|found| found.list == list.unwrap_or_default()) else { return Ok(false) };
         state.mark(&found);
         self.pin.entries(state).push(entry);

@@ -7,21 +7,24 @@ use crate::cmd::{Context, absolute};
 use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result};
 use crate::offsite::recovery::Recovery;
-use crate::offsite::settings::Settings;
+use crate::offsite::settings::{self, Settings};
 use crate::root::Root;
 use crate::terminal::{count, size};
 use axum::http::Method;
+use jiff::SpanRelativeTo;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 This writes, reads and deletes a test object, and starts the node, which sends everything. Buckets that keep no versions keep their \
-present contents from now on. For the present store, at its address or at a new one, it only changes the settings.
+present contents from now on. For a store that this root has, at its address or at a new one, it only changes the settings. \
+--as with a new name adds a further store, which the same recovery file opens.
 
 Examples:
   wizefs offsite add https://s3.example/archive/office --keyfile s3.key --recovery office.rescue
   wizefs offsite add https://archive.s3.eu-west-1.amazonaws.com/office --region eu-west-1 --recovery office.rescue
-  wizefs offsite add /mnt/usb/office --recovery office.rescue")]
+  wizefs offsite add /mnt/usb/office --recovery office.rescue
+  wizefs offsite add /mnt/usb/office --as disk-b --away 14d --keep 365")]
 pub(super) struct Args {
     /// An S3 bucket with a new prefix, as https://HOST/BUCKET/PREFIX or https://BUCKET.HOST/PREFIX; or a folder
     #[arg(value_name = "URL|DIR")]
@@ -29,6 +32,15 @@ pub(super) struct Args {
     /// Write the recovery file here. Nothing comes back without it
     #[arg(long, value_name = "FILE")]
     recovery: Option<PathBuf>,
+    /// The name of the store. A new name adds a further one [default: main]
+    #[arg(long = "as", value_name = "NAME")]
+    name: Option<String>,
+    /// How long it may be away without an alarm, such as 14d for disks that take turns [default: 10m]
+    #[arg(long, value_name = "TIME", value_parser = absence)]
+    away: Option<u64>,
+    /// Let it drop versions after this many days, but never within the days of their bucket [default: all]
+    #[arg(long, value_name = "DAYS|all", value_parser = keep)]
+    keep: Option<Keep>,
     /// The time between two uploads, such as 10s, 5m or 1h [default: 60s]
     #[arg(long, value_name = "TIME", value_parser = crate::cmd::seconds)]
     every: Option<u32>,
@@ -40,6 +52,26 @@ pub(super) struct Args {
     force: bool,
     #[command(flatten)]
     access: Access,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Keep {
+    Days(u32),
+    All,
+}
+
+fn keep(text: &str) -> Result<Keep, String> {
+    let text = text.trim().to_ascii_lowercase();
+    let days = text.trim_end_matches("days").trim_end_matches('d').trim_end().parse().map(Keep::Days);
+    days.or_else(|_| if text == "all" { Ok(Keep::All) } else { Err("expected a number of days, or all".to_owned()) })
+}
+
+/// In seconds.
+fn absence(text: &str) -> Result<u64, String> {
+    let duration =
+        text.trim().parse().and_then(|span: jiff::Span| span.to_duration(SpanRelativeTo::days_are_24_hours()));
+    let seconds = duration.ok().and_then(|duration| u64::try_from(duration.as_secs()).ok());
+    seconds.filter(|seconds| *seconds > 0).ok_or_else(|| "expected a time such as 10m, 12h, 14d or 4w".to_owned())
 }
 
 fn write(path: &Path, text: &str) -> Result<Replacement> {
@@ -71,8 +103,13 @@ fn expect_free(root: &Root, path: &Path) -> Result<()> {
 pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     let root = Root::new(&context.config()?.root);
     let address = super::address(&args.store)?;
-    let saved_region = Settings::load(&root)?.map(|settings| settings.region);
-    let is_new = saved_region.is_none();
+    let is_new = !settings::is_set(&root);
+    let stores = Settings::readable(&root);
+    let is_meant = |old: &&Settings| match &args.name {
+        Some(name) => old.name.eq_ignore_ascii_case(name.trim()),
+        None => stores.len() == 1 || old.store == address.to_string(),
+    };
+    let saved_region = stores.iter().find(is_meant).map(|settings| settings.region.clone());
     let recovery = args.recovery.as_deref().map(absolute).transpose()?;
     // Any other existing file is refused below.
     let earlier =
@@ -91,7 +128,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     let key = args
         .access
         .key(&address)
-        .or_else(|error| if is_new || args.access.keyfile.is_some() { Err(error) } else { Ok(None) })?;
+        .or_else(|error| if saved_region.is_none() || args.access.keyfile.is_some() { Err(error) } else { Ok(None) })?;
     let request = AddOffsite {
         store: address.to_string(),
         key: key.map(|key| key.to_text().to_string()),
@@ -101,6 +138,10 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
         ca: args.access.ca()?.or_else(|| Some(earlier.as_ref()?.ca.clone())).map(|ca| ca.0),
         take_over: args.take_over,
         force: args.force,
+        name: args.name.clone(),
+        away: args.away,
+        keep: if let Some(Keep::Days(days)) = args.keep { Some(days) } else { None },
+        keep_all: args.keep == Some(Keep::All),
         recovery: earlier.map(|earlier| earlier.to_text().to_string()),
     };
     let mut added: OffsiteAdded = context
@@ -110,6 +151,12 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
         let failed = |e| Error::io(Kind::Failed, format!("cannot write {}", path.display()), &e);
         let saved = write(path, &text).and_then(|file| file.commit(path).map_err(failed));
         saved.map_err(|error| error.hint("the store is added; run this again with another --recovery FILE"))?;
+    }
+    let has_new_place = !is_new && stores.iter().all(|old| old.store != added.store);
+    if added.new && has_new_place && recovery.is_none() {
+        context
+            .out
+            .alert("your recovery file opens this store too, but does not name it; --recovery FILE writes it again");
     }
     show(context, args, &added)
 }
@@ -133,6 +180,9 @@ fn show(context: &Context, args: &Args, added: &OffsiteAdded) -> Result<()> {
             out.done(&format!("the store works; sending {} ({})", count(added.buckets, "bucket"), size(added.bytes)))
         }
         false => out.done("the store works, and its settings are saved"),
+    }
+    if let Some(days) = added.keep {
+        out.note(&format!("it keeps {}", super::kept(days)));
     }
     added.present.iter().for_each(|name| out.note(&format!("{name} keeps its present contents from now on")));
     if let Some(path) = &args.recovery {

@@ -10,15 +10,15 @@ use axum::http::Method;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The store keeps a deleted bucket, and the replaced contents of the mode present, for 30 days. This deletes them now, also from a \
-full store. Files and versions that this machine keeps stay.
+A store keeps a deleted bucket, and the replaced contents of the mode present, for 30 days. One that was away keeps erased contents \
+for a week. This deletes them now, from each store that is there, also a full one. Files and versions that this machine keeps stay.
 
 Examples:
   wizefs offsite prune video --dry-run
   wizefs offsite prune video --yes
-  wizefs offsite prune --yes              the objects that no step names")]
+  wizefs offsite prune --yes              erased contents, and the objects that no step names")]
 pub(super) struct Args {
-    /// The bucket, which may be deleted [default: only the objects that no step names]
+    /// The bucket, which may be deleted [default: the erased contents of all buckets, and the objects that no step names]
     #[arg(value_name = "ORIGIN")]
     origin: Option<String>,
     /// Say what would be deleted, and delete nothing
@@ -36,24 +36,31 @@ fn request(context: &Context, bucket: Option<&BucketName>, dry_run: bool) -> Res
     context.with_node(|client| client.work(Method::POST, &uri, None::<&()>, &progress))
 }
 
+fn all_described(pruned: &OffsitePruned) -> Option<String> {
+    (!pruned.deleted.is_empty()).then(|| Vec::from_iter(pruned.deleted.iter().map(described)).join(", and "))
+}
+
 pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     let out = &context.out;
     let bucket = args.origin.as_deref().map(BucketName::new).transpose()?;
     let mut pruned = request(context, bucket.as_ref(), !args.yes)?;
 
-    if let Some(waiting) = pruned.deleted.first().filter(|_| !args.yes && !args.dry_run) {
+    if let Some(deleted) = all_described(&pruned).filter(|_| !args.yes && !args.dry_run) {
         let again = format!("wizefs offsite prune --yes {}", args.origin.as_deref().unwrap_or_default());
-        confirm_erasure(context, &format!("{} in the offsite store", described(waiting)), again.trim_end())?;
+        confirm_erasure(context, &format!("{deleted} in the offsite store"), again.trim_end())?;
         pruned = request(context, bucket.as_ref(), false)?;
     }
 
+    for name in &pruned.absent {
+        out.alert(&format!("{name} is away, so run this again when it is back"));
+    }
     if pruned.unknown > 0 {
         out.alert("objects that no step names stay, and may have contents of this bucket: wizefs offsite prune");
     }
-    match (pruned.deleted.first(), &bucket) {
+    match (all_described(&pruned), &bucket) {
         _ if out.json => return out.document(&pruned),
-        (Some(waiting), _) if pruned.dry_run => return out.line(&format!("would delete {}", described(waiting))),
-        (Some(waiting), _) => out.done(&format!("deleted {}", described(waiting))),
+        (Some(deleted), _) if pruned.dry_run => return out.line(&format!("would delete {deleted}")),
+        (Some(deleted), _) => out.done(&format!("deleted {deleted}")),
         (None, Some(name)) => out.note(&format!("nothing of {name} waits for its deletion")),
         (None, None) => out.note("no unknown object waits; for a bucket: wizefs offsite prune ORIGIN"),
     }

@@ -7,7 +7,7 @@ use crate::cmd::{Context, integrity};
 use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result};
 use crate::features::offsite::{Occupant, Rescue, rescue};
-use crate::offsite::recovery::Recovery;
+use crate::offsite::recovery::{Place, Recovery};
 use crate::offsite::settings::{Address, Settings};
 use crate::root::Root;
 use crate::terminal::{Measure, Progress, Terminal, count};
@@ -29,7 +29,7 @@ pub(super) struct Args {
     /// The recovery file, which wizefs offsite add has written
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// Where the store is now [default: where the recovery file says]
+    /// Where the store is now [default: the newest one that the recovery file names]
     #[arg(long, value_name = "URL|DIR")]
     from: Option<String>,
     /// Rehearse: change nothing in the store, and make a root that cannot act as the original
@@ -91,27 +91,66 @@ fn make_way(context: &Context, from: &Rescue) -> Result<()> {
     from.set_aside(&root)
 }
 
-pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
-    let (out, recovery) = (&context.out, Recovery::read(&args.file)?);
-    let unnamed =
-        || Error::new(Kind::Usage, "the recovery file does not say where its store is").hint("add --from URL|DIR");
-    let address = match &args.from {
-        Some(text) => super::address(text)?,
-        None => Address::parse(recovery.store.as_deref().ok_or_else(unnamed)?)?,
-    };
+fn source_at(args: &Args, recovery: &Recovery, place: &Place) -> Result<Rescue> {
+    let address = Address::parse(&place.store)?;
     if !args.access.insecure {
         address.expect_secure()?;
     }
-    let mut settings = Settings::new(&address, args.access.region(recovery.region.clone()).as_deref(), None)?;
-    settings.ca = args.access.ca()?.unwrap_or_else(|| recovery.ca.clone());
-    let from = Rescue {
+    let mut settings = Settings::new(&address, args.access.region(place.region.clone()).as_deref(), None)?;
+    settings.ca = args.access.ca()?.unwrap_or_else(|| place.ca.clone());
+    Ok(Rescue {
         key: args.access.key(&address)?,
-        recovery,
+        recovery: recovery.clone(),
         settings,
         is_forced: args.part.force,
         keeps_ids: args.keep_ids,
         is_trial: args.trial || args.part.to.is_some(),
+    })
+}
+
+/// The store with the newest ledger among those that answer, and a folder rather than S3. The others are named.
+fn newest(out: &Terminal, args: &Args, recovery: &Recovery, places: &[Place]) -> Result<Rescue> {
+    let asked = crate::parallel::map(places.len(), places, |place| {
+        source_at(args, recovery, place).and_then(|source| Ok((source.height()?, source)))
+    });
+    let rank = |(height, source): &(u64, Rescue)| (*height, source.settings.is_folder());
+    let best = asked.iter().enumerate().filter_map(|(at, asked)| Some((rank(asked.as_ref().ok()?), at))).max();
+
+    let mut chosen: Option<Result<Rescue>> = None;
+    for (at, (place, asked)) in places.iter().zip(asked).enumerate() {
+        match asked {
+            asked if at == best.map_or(0, |(_, best)| best) => chosen = Some(asked.map(|(_, source)| source)),
+            Ok((height, _)) => out.warn(&format!("{} is not used; it has block {height}", place.store)),
+            Err(error) => out.alert(&format!("{} cannot be used, and may be newer: {error}", place.store)),
+        }
+    }
+    chosen.expect("invariant: one of the places is chosen")
+}
+
+fn source(context: &Context, args: &Args) -> Result<Rescue> {
+    let recovery = Recovery::read(&args.file)?;
+    let places = recovery.places();
+    let typed = args.from.as_deref().map(super::address).transpose()?.map(|address| address.to_string());
+    let begun = match args.part.to {
+        None if places.len() > 1 => Rescue::begun_at(&Root::new(&context.config()?.root)),
+        _ => None,
     };
+
+    match (typed.or(begun), &places[..]) {
+        (Some(store), _) => {
+            let known = places.iter().find(|place| place.store == store).or(places.first());
+            source_at(args, &recovery, &Place { store, ..known.cloned().unwrap_or_default() })
+        }
+        (None, []) => {
+            Err(Error::new(Kind::Usage, "the recovery file does not say where its store is").hint("add --from URL|DIR"))
+        }
+        (None, [only]) => source_at(args, &recovery, only),
+        (None, _) => newest(&context.out, args, &recovery, &places),
+    }
+}
+
+pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
+    let (out, from) = (&context.out, source(context, args)?);
     if let Some(folder) = &args.part.to {
         return super::restore::run(context, &from, &args.part, folder);
     }

@@ -1,23 +1,22 @@
 //! Tests the store: rebuilds the ledger from it as a rescue would, and reads a share of its packs.
 
-use super::journal::{self, HAS_SPARES, Health, Journal, Position};
+use super::journal::{self, Journal, Position};
 use super::shares::{Shares, share_of};
-use super::{Offsite, workers};
+use super::{Backup, Offsite, backup, workers};
 use crate::api::lines::Watch;
 use crate::api::{self, ErrorBody, OffsiteChecked};
 use crate::clock::{DAY, HOUR, WEEK, age};
 use crate::error::{Error, Kind, Result};
 use crate::node::health::incidents;
-use crate::node::versions::Remote;
+use crate::node::versions::{Remote, Versions};
 use crate::node::{Node, errors};
 use crate::offsite::format::{Base, Changes, PackName, SPARE, StoredPack, step_name};
 use crate::offsite::rebuild::Contents;
-use crate::offsite::settings::{self, Settings};
 use crate::offsite::waiting::Reason;
-use crate::offsite::{Listing, Stop, Store, damaged};
+use crate::offsite::{Listing, Slot, Stop, Store, Table, damaged};
 use crate::problem::{Code, Problem};
 use crate::root::{Root, trial};
-use crate::runner::{ONLY, Pace, Worker, only_if};
+use crate::runner::{Pace, Worker};
 use crate::terminal::{count, size};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -32,9 +31,9 @@ pub(in crate::features) static CHECKER: Worker<Node> = Worker {
     name: "offsite-check",
     pace: Pace::every(Duration::from_secs(5)),
     backoff: |_| Duration::from_secs(5)..=HOUR,
-    due: |node, now_us| Offsite::of(node).is_check_due(now_us).map(only_if),
-    run: |node, _| Offsite::of(node).check_in_background(),
-    problem: |_, error| super::problems::failed(&as_failed_check(error)),
+    due: |node, now_us| Ok(backup::subjects(node, |backup| backup.is_check_due(now_us))),
+    run: |node, subject| Backup::of_subject(node, subject).map_or(Ok(()), |backup| backup.check_in_background()),
+    problem: |subject, error| super::problems::failed(subject, &as_failed_check(error)),
     finish: None,
 };
 
@@ -61,8 +60,8 @@ pub(super) enum Depth {
 pub(super) struct Scratch(pub(super) Root);
 
 impl Scratch {
-    pub(super) fn of(root: &Root) -> Scratch {
-        Scratch(Root::new(&settings::folder(root).join("check")))
+    pub(super) fn of(root: &Root, slot: Slot) -> Scratch {
+        Scratch(Root::new(&slot.folder(root).join("check")))
     }
 }
 
@@ -111,66 +110,95 @@ fn finding<T>(result: Result<T>) -> Result<Option<String>> {
     }
 }
 
-fn described(checked: &OffsiteChecked) -> String {
+fn described(checked: &OffsiteChecked, title: &str) -> String {
     let objects = count(checked.damaged.len() as u64, "damaged or missing object");
     let loss = if checked.lost.is_empty() { "" } else { ", and versions are lost" };
-    format!("{objects} in the offsite store{loss}")
+    format!("{objects} in {title}{loss}")
 }
 
 impl Journal<'_> {
     /// The names of the steps and parts that the store must have.
     fn ledger_objects(&self) -> Result<Vec<String>> {
-        let has_spares = self.ledger().local(HAS_SPARES).map_err(errors::ledger)?.is_some();
+        let has_spares = self.backup.has_row(Table::HasSpares)?;
         Ok(self.position.objects().into_iter().filter(|name| has_spares || !name.starts_with(SPARE)).collect())
     }
 }
 
 impl Offsite<'_> {
+    /// Check each store that is there. One that fails does not keep the others from it.
+    pub(super) fn check(&self, depth: Depth, watch: Watch<'_>) -> Result<OffsiteChecked> {
+        self.expect_any()?;
+        trial::expect_original(self.node.root().path())?;
+        self.watched(watch, |stop| {
+            let connected = self.connected(stop)?;
+            let results: Vec<Result<OffsiteChecked>> = connected.iter().map(|it| it.check(depth, stop)).collect();
+
+            let mut all = OffsiteChecked { v: api::V, ..OffsiteChecked::default() };
+            for (backup, checked) in connected.iter().zip(results) {
+                let checked = checked?;
+                let prefix = if backup.has_others() { format!("{}: ", backup.name()) } else { String::new() };
+                let named = |lines: Vec<String>| lines.into_iter().map(|line| format!("{prefix}{line}"));
+                all.stores.push(backup.name());
+                all.objects += checked.objects;
+                all.merged += checked.merged;
+                all.bytes += checked.bytes;
+                all.damaged.extend(named(checked.damaged));
+                all.lost.extend(named(checked.lost));
+                all.returned.extend(named(checked.returned));
+                all.unknown.extend(named(checked.unknown));
+                all.problem = all.problem.or(checked.problem);
+            }
+            Ok(all)
+        })
+    }
+}
+
+impl Backup<'_> {
     fn is_check_due(&self, now_us: u64) -> Result<bool> {
-        if !settings::is_set(self.node.root()) {
-            return Ok(false);
-        }
-        let health = Health::load(self.node.ledger())?;
+        let health = self.health()?;
         let is_due = match health.checked_us {
             Some(checked_us) if health.shares != Shares::default() => age(now_us, checked_us) >= INTERVAL,
             _ => age(now_us, health.since_us) >= DAY,
         };
-        Ok(is_due && health.stopped.is_none())
+        Ok(is_due && health.stopped.is_none() && !self.is_away())
     }
 
     fn check_in_background(&self) -> Result<()> {
-        self.check_until(&self.until_stopping(), Depth::Scheduled).map(drop)
+        let stop = self.until_stopping();
+        let checked = self.check_until(&stop, Depth::Scheduled).map(drop);
+        // It is due again when the store is back.
+        checked.or_else(|error| if self.absence(&stop).is_some() { Ok(()) } else { Err(error) })
     }
 
     /// Why the check that is due has not succeeded.
     pub(super) fn failed_check(&self) -> Option<api::ErrorFields> {
-        let error = self.node.runner().failures(&CHECKER, self.node).remove(ONLY)?;
+        let error = self.node.runner().failures(&CHECKER, self.node).remove(&self.subject())?;
         Some(ErrorBody::from(&as_failed_check(&error)).error)
     }
 
-    pub(super) fn check(&self, depth: Depth, watch: Watch<'_>) -> Result<OffsiteChecked> {
-        Settings::expect(self.node.root())?;
-        trial::expect_original(self.node.root().path())?;
-        self.watched(watch, |stop| {
-            let checked = self.check_until(stop, depth);
-            match &checked {
-                Ok(_) => self.node.runner().forget(&CHECKER, ONLY),
-                Err(_) if stop() => {}
-                // The next round asks the store again, and so ends this if the store is back.
-                Err(error) => Health::change(self.node, |health| health.failure = Some(ErrorBody::from(error).error))?,
-            }
-            checked
-        })
+    fn check(&self, depth: Depth, stop: &Stop) -> Result<OffsiteChecked> {
+        if self.is_away() {
+            // It has just come back. The check reports what keeps it from catching up.
+            drop(self.round(stop, true));
+        }
+        let checked = self.check_until(stop, depth);
+        match &checked {
+            Ok(_) => self.node.runner().forget(&CHECKER, &self.subject()),
+            Err(_) if stop() => {}
+            // The next round asks the store again, and so ends this if the store is back.
+            Err(error) => self.change_health(|health| health.failure = Some(ErrorBody::from(error).error))?,
+        }
+        self.named(checked)
     }
 
     fn check_until(&self, stop: &Stop, depth: Depth) -> Result<OffsiteChecked> {
-        let _checking = super::lock(&self.state.checking, stop)?;
+        let _checking = backup::lock(&self.state.checking, stop)?;
         let mut checked = OffsiteChecked { v: api::V, ..OffsiteChecked::default() };
         let moved_before = self.state.moved.load(Ordering::Relaxed);
 
         let (expected, mut rebuilt) = self.test_ledger(stop, depth, &mut checked)?;
         let PacksRead { shares, suspects, refusal } = match self.read_packs(stop, depth, &expected) {
-            Err(error) if !stop() => return self.note_unreadable(error),
+            Err(error) if !stop() && self.absence(stop).is_none() => return self.note_unreadable(error),
             read => read?,
         };
         checked.objects += expected.wanted.len() as u64;
@@ -221,14 +249,14 @@ impl Offsite<'_> {
 
         let error = damaged(format!("the store has lost {}", count(missing as u64, "object")));
         let error = error.hint("test the backup, which uploads them again: wizefs offsite check");
-        Health::change(self.node, |health| health.damage = Some(ErrorBody::from(&error).error))?;
+        self.change_health(|health| health.damage = Some(ErrorBody::from(&error).error))?;
         Err(error)
     }
 
     /// A full store may have deleted packs that its ledger still needs.
     fn expect_replacements(&self) -> Result<()> {
         for waiting in self.waiting()?.values().filter(|waiting| waiting.is_deleted()) {
-            if waiting.bucket().is_some_and(|id| self.remote().has_versions(&id)) {
+            if waiting.bucket().is_some_and(|id| Versions::of(self.node).has_versions(&id)) {
                 let error = Error::new(
                     Kind::NoSpace,
                     "erased packs were deleted, and the store has no room for their other files",
@@ -241,13 +269,13 @@ impl Offsite<'_> {
 
     /// Uploads may work although objects cannot be read, so this problem lasts until a check succeeds.
     fn note_unreadable<T>(&self, error: Error) -> Result<T> {
-        Health::change(self.node, |health| health.damage = Some(ErrorBody::from(&as_failed_check(&error)).error))?;
+        self.change_health(|health| health.damage = Some(ErrorBody::from(&as_failed_check(&error)).error))?;
         Err(error)
     }
 
     /// Check the steps and the base, and rebuild the ledger. The inner error says why a rescue would fail, or was not tried.
     fn test_ledger(&self, stop: &Stop, depth: Depth, checked: &mut OffsiteChecked) -> Result<(Expected, Result<()>)> {
-        let scratch = Scratch::of(self.node.root());
+        let scratch = Scratch::of(self.node.root(), self.slot);
         let writing = self.lock(stop)?;
         let mut journal = self.journal(stop)?;
         let expected = self.check_steps(&mut journal, depth, checked)?;
@@ -308,7 +336,7 @@ impl Offsite<'_> {
             return Err(damaged("the ledger in the store differs from the one here".to_owned()));
         }
 
-        Remote::import(rebuilt, contents, Changes::default())?;
+        Remote::import(rebuilt, Slot::FIRST, contents, Changes::default())?;
         match self.remote().count_unindexed(rebuilt, &scratch.0.path().join("packs"))? {
             0 => Ok(()),
             files => Err(damaged(format!("the index in the store lacks {}", count(files, "file")))),
@@ -359,20 +387,21 @@ impl Offsite<'_> {
     /// Read the packs that are due, beside the uploads.
     fn read_packs(&self, stop: &Stop, depth: Depth, expected: &Expected) -> Result<PacksRead> {
         let packs: Vec<(&PackName, &StoredPack)> = expected.wanted.iter().collect();
-        let health = Health::load(self.node.ledger())?;
+        let health = self.health()?;
         let bytes_of = |share| packs.iter().filter(|(pack, _)| share_of(pack) == share).map(|(_, it)| it.size).sum();
         let shares = match depth {
             Depth::All => Shares::all(),
             _ => health.shares.due(api::now_us(), health.since_us, bytes_of),
         };
 
-        let store = Store::of(self.node.root(), Arc::clone(stop))?;
+        let store = Store::of(self.node.root(), self.slot, Arc::clone(stop))?;
+        let reported = self.remote().suspects()?;
         let results = workers::each(&packs, |(pack, stored)| {
             if stop() {
                 return Err(Error::new(Kind::Failed, "the check was stopped"));
             }
             let listed_size = expected.listing.get(&pack.object()).map(|listed| listed.size);
-            let mut is_suspect = listed_size != Some(stored.object.size) || self.remote().is_suspect(pack)?;
+            let mut is_suspect = listed_size != Some(stored.object.size) || reported.contains(pack);
             if !is_suspect && shares.contains(&share_of(pack)) {
                 is_suspect = match finding(store.get_exact(&pack.object(), &stored.object.hash)) {
                     // The key has read the ledger, so this is about one object, and must not prevent other repairs.
@@ -399,7 +428,7 @@ impl Offsite<'_> {
     pub(super) fn note_damage(&self, checked: &OffsiteChecked) -> Result<()> {
         let remedy = "find out why the store loses data, and check all of it: wizefs offsite check --read";
         let subject = if checked.lost.is_empty() { "" } else { "offsite" };
-        let problem = Problem::new(Code::REPLICA_DAMAGED, subject, described(checked), remedy);
+        let problem = Problem::new(Code::REPLICA_DAMAGED, subject, described(checked, &self.title()), remedy);
         incidents::note(self.node, &problem, self.node.runner().now_us())
     }
 
@@ -415,7 +444,7 @@ impl Offsite<'_> {
             self.note_damage(checked)?;
         }
 
-        let summary = format!("the last check has found {}", described(checked));
+        let summary = format!("the last check has found {}", described(checked, &self.title()));
         let damage = match (&checked.problem, untested) {
             (Some(problem), _) => Some(damaged(format!("{summary}, and cannot repair that: {}", problem.message))),
             (None, Some(error)) => {
@@ -427,7 +456,7 @@ impl Offsite<'_> {
             (None, None) => Some(damaged(summary).hint("wizefs bucket versions ORIGIN says which buckets lack some")),
         };
         let now_us = api::now_us();
-        Health::change(self.node, |health| {
+        self.change_health(|health| {
             health.checked_us = Some(now_us);
             health.shares.note_read(shares, now_us);
             if damage.is_none() {
@@ -446,7 +475,7 @@ impl Journal<'_> {
             return Ok(());
         };
         if claim < position.first {
-            journal::write(self.ledger(), &[super::deletion::garbage_row(name, true)])?;
+            journal::write(self.ledger(), &[super::deletion::garbage_row(self.backup.slot, name, true)])?;
         }
         self.note(position)
     }

@@ -1,8 +1,8 @@
 //! Whether a folder store can be lost together with the files that it backs up. Only the mount table and sysfs are read, so a
 //! disk that hangs does not matter.
 
-use super::Offsite;
-use crate::offsite::settings::{Address, Settings};
+use super::Backup;
+use crate::offsite::settings::Address;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use wizefs_fs::{MountEntry, mount_holding, mount_table};
@@ -47,10 +47,10 @@ fn is_independent(store: &Path, places: &[PathBuf], mut table: Vec<MountEntry>, 
     !VOLATILE.contains(&mount.file_system.as_str()) && others.all(|other| media_of(other, sysfs).is_disjoint(&media))
 }
 
-impl Offsite<'_> {
+impl Backup<'_> {
     /// Whether the store is a folder on a disk of the root or of an adopted folder, or on no disk at all.
     pub(super) fn is_on_same_disk(&self) -> bool {
-        let address = Settings::expect(self.node.root()).and_then(|settings| settings.address());
+        let address = self.settings().and_then(|settings| settings.address());
         let Ok(Address::Folder(store)) = address else { return false };
         let real = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
 

@@ -3,18 +3,18 @@
 //! Each object is noted as garbage before it is sent, and a step is saved before it is sent. So after a crash, the step is sent again,
 //! and nothing stays in the store that no step names. Only the writer of the last step deletes.
 
-use super::Offsite;
+use super::Backup;
 use super::deletion::garbage_row;
 use crate::api::{self, ErrorBody, ErrorFields};
 use crate::error::{Error, Kind, Result};
+use crate::node::errors;
 use crate::node::versions::Remote;
-use crate::node::{Node, errors};
 use crate::offsite::format::{
-    self, Base, Changes, PackName, Step, StoredObject, StoredPack, both_names, spare_name, step_name,
+    self, Base, Changes, PackName, Step, StoredObject, StoredPack, Writer, both_names, spare_name, step_name,
 };
-use crate::offsite::settings;
+use crate::offsite::settings::{self, PENDING_FILE};
 use crate::offsite::waiting::Waiting;
-use crate::offsite::{Stop, Store, Written};
+use crate::offsite::{Slot, Stop, Store, Table, Written, identity};
 use borsh::{BorshDeserialize, BorshSerialize};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -23,16 +23,6 @@ use std::io::ErrorKind;
 use std::sync::atomic::Ordering;
 use wizefs_ledger::{Ledger, Row};
 
-/// Begins all private rows about the store.
-pub(super) const ROWS: &[u8] = b"offsite/";
-const POSITION: &[u8] = b"offsite/position";
-const HEALTH: &[u8] = b"offsite/health";
-/// Exists if the last base and all later steps were written twice.
-pub(super) const HAS_SPARES: &[u8] = b"offsite/spares";
-/// Exists until a rescued or reattached root has taken the store over.
-pub(super) const UNCLAIMED: &[u8] = b"offsite/unclaimed";
-/// The file with the step whose answer is not known.
-const PENDING: &str = "step";
 /// A step counts as at least this many bytes, because a rescue needs one request for it.
 const LEAST_STEP_BYTES: u64 = 32 << 10;
 
@@ -47,7 +37,7 @@ static NOTING: Mutex<()> = Mutex::new(());
 /// What the store has after the last step of this root.
 #[derive(Debug, Clone, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(super) struct Position {
-    pub(super) writer: [u8; 16],
+    pub(super) writer: Writer,
     /// The number of the next step, and the hash of the one before it.
     pub(super) next: u64,
     pub(super) previous: [u8; 32],
@@ -77,16 +67,16 @@ impl Position {
         Ok(Position { writer, time_us: api::now_us(), ..Position::default() })
     }
 
-    pub(super) fn load(ledger: &Ledger) -> Result<Position> {
-        let row = ledger.local(POSITION).map_err(errors::ledger)?;
+    pub(super) fn load(ledger: &Ledger, slot: Slot) -> Result<Position> {
+        let row = ledger.local(&slot.key(Table::Position, &[])).map_err(errors::ledger)?;
         row.and_then(|row| borsh::from_slice(&row).ok()).ok_or_else(|| {
             let error = Error::new(Kind::Refused, "this ledger does not know what its offsite store has");
             error.hint("wizefs offsite add --take-over, with the address of the store")
         })
     }
 
-    pub(super) fn row(&self) -> Row {
-        (POSITION.to_vec(), borsh::to_vec(self).ok())
+    pub(super) fn row(&self, slot: Slot) -> Row {
+        (slot.key(Table::Position, &[]), borsh::to_vec(self).ok())
     }
 
     pub(super) fn has_all_blocks(&self, ledger: &Ledger) -> bool {
@@ -124,6 +114,12 @@ pub(super) struct Health {
     /// Why the store has not deleted some objects.
     #[serde(default)]
     pub(super) undeleted: Option<ErrorFields>,
+    /// Why a bucket could not be swept.
+    #[serde(default)]
+    pub(super) unswept: Option<ErrorFields>,
+    /// When it was first found unreachable, until it answers again.
+    #[serde(default)]
+    pub(super) away_since_us: Option<u64>,
     /// Whether it has only hidden the objects that were deleted last.
     #[serde(default)]
     pub(super) hides_deleted: bool,
@@ -134,21 +130,40 @@ pub(super) struct Health {
 }
 
 impl Health {
-    pub(super) fn load(ledger: &Ledger) -> Result<Health> {
-        let row = ledger.local(HEALTH).map_err(errors::ledger)?;
+    pub(super) fn row(&self, slot: Slot) -> Row {
+        (slot.key(Table::Health, &[]), serde_json::to_vec(self).ok())
+    }
+}
+
+impl Backup<'_> {
+    pub(super) fn health(&self) -> Result<Health> {
+        let row = self.node.ledger().local(&self.key(Table::Health)).map_err(errors::ledger)?;
         Ok(row.and_then(|row| serde_json::from_slice(&row).ok()).unwrap_or_default())
     }
 
-    pub(super) fn row(&self) -> Row {
-        (HEALTH.to_vec(), serde_json::to_vec(self).ok())
-    }
-
-    pub(super) fn change(node: &Node, change: impl FnOnce(&mut Health)) -> Result<()> {
+    pub(super) fn change_health(&self, change: impl FnOnce(&mut Health)) -> Result<()> {
         let _noting = NOTING.lock();
-        let before = Health::load(node.ledger())?;
+        let before = self.health()?;
         let mut health = before.clone();
         change(&mut health);
-        if health == before { Ok(()) } else { node.ledger().write_local(&[health.row()]).map_err(errors::ledger) }
+        if health == before {
+            return Ok(());
+        }
+        self.node.ledger().write_local(&[health.row(self.slot)]).map_err(errors::ledger)
+    }
+
+    /// The key of a table that has one row.
+    pub(super) fn key(&self, table: Table) -> Vec<u8> {
+        self.slot.key(table, &[])
+    }
+
+    pub(super) fn has_row(&self, table: Table) -> Result<bool> {
+        Ok(self.node.ledger().local(&self.key(table)).map_err(errors::ledger)?.is_some())
+    }
+
+    /// Whether the answer to a step is not known.
+    pub(super) fn has_pending(&self) -> bool {
+        self.slot.folder(self.node.root()).join(PENDING_FILE).exists()
     }
 }
 
@@ -157,11 +172,6 @@ pub(super) fn write(ledger: &Ledger, rows: &[Row]) -> Result<()> {
         return Ok(());
     }
     ledger.write_local(rows).and_then(|()| ledger.sync()).map_err(errors::ledger)
-}
-
-/// Whether the answer to a step is not known.
-pub(super) fn has_pending(node: &Node) -> bool {
-    settings::folder(node.root()).join(PENDING).exists()
 }
 
 pub(super) fn other_writer() -> Error {
@@ -193,31 +203,32 @@ pub(super) struct Batch {
 
 /// The store, for the one who holds the lock.
 pub(super) struct Journal<'a> {
-    pub(super) offsite: Offsite<'a>,
+    pub(super) backup: Backup<'a>,
     pub(super) store: Store,
     pub(super) stop: Stop,
     pub(super) position: Position,
+    /// Whether the disk of another store of this root may take its place at any moment.
+    may_be_swapped: bool,
     /// Whether the store is known to be the one of this root, and to have no other writer.
     pub(super) is_confirmed: bool,
     has_asked: bool,
 }
 
 impl<'a> Journal<'a> {
-    pub(super) fn open(offsite: Offsite<'a>, stop: &Stop) -> Result<Journal<'a>> {
-        if let Some(error) = Health::load(offsite.node.ledger())?.stopped {
-            return Err(ErrorBody { error }.into());
-        }
-        Journal::even_if_stopped(offsite, stop)
-    }
-
-    pub(super) fn even_if_stopped(offsite: Offsite<'a>, stop: &Stop) -> Result<Journal<'a>> {
-        let store = Store::of(offsite.node.root(), Stop::clone(stop))?;
-        let position = Position::load(offsite.node.ledger())?;
-        Ok(Journal { offsite, store, stop: Stop::clone(stop), position, is_confirmed: false, has_asked: false })
+    pub(super) fn even_if_stopped(backup: Backup<'a>, stop: &Stop) -> Result<Journal<'a>> {
+        Ok(Journal {
+            backup,
+            store: Store::of(backup.node.root(), backup.slot, Stop::clone(stop))?,
+            stop: Stop::clone(stop),
+            position: Position::load(backup.node.ledger(), backup.slot)?,
+            may_be_swapped: backup.has_others() && backup.settings()?.is_folder(),
+            is_confirmed: false,
+            has_asked: false,
+        })
     }
 
     pub(super) fn ledger(&self) -> &'a Ledger {
-        self.offsite.node.ledger()
+        self.backup.node.ledger()
     }
 
     pub(super) fn has_asked(&self) -> bool {
@@ -233,13 +244,35 @@ impl<'a> Journal<'a> {
     /// Write no more, because somebody else does.
     pub(super) fn give_way(&self) -> Error {
         let stopped = Some(ErrorBody::from(&other_writer()).error);
-        Health::change(self.offsite.node, |health| health.stopped = stopped).err().unwrap_or_else(other_writer)
+        self.backup.change_health(|health| health.stopped = stopped).err().unwrap_or_else(other_writer)
+    }
+
+    /// Refuse the disk of another store of this root, whose steps have the same names.
+    fn expect_own_disk(&self) -> Result<()> {
+        let Some(last) = self.position.next.checked_sub(1).filter(|_| self.may_be_swapped) else { return Ok(()) };
+        match self.store.get_either(&step_name(last), &self.position.previous) {
+            Err(error) if error.kind == Kind::Damaged => {
+                identity::expect_no_other(self.backup.node.root(), self.ledger(), self.backup.slot, &self.store)
+            }
+            read => read.map(drop),
+        }
+    }
+
+    /// As [`Journal::expect_writer`], also while the answer to a step is not known.
+    pub(super) fn expect_there(&mut self) -> Result<()> {
+        match self.finish_pending() {
+            Err(error) if error.kind != Kind::NoSpace => Err(error),
+            // The store has that step, and no room for its spare copy.
+            Err(_) if self.backup.has_pending() => Ok(()),
+            _ => self.expect_writer(),
+        }
     }
 
     /// Refuse a store that lacks the last step, or has a later one.
     pub(super) fn expect_writer(&mut self) -> Result<()> {
         self.has_asked = true;
-        let (Position { next, previous, .. }, is_listed) = (&self.position, &self.offsite.state.is_listed);
+        self.expect_own_disk()?;
+        let (Position { next, previous, .. }, is_listed) = (&self.position, &self.backup.state.is_listed);
         let Some(last) = next.checked_sub(1).filter(|_| !self.is_confirmed) else { return Ok(()) };
         let is_last = || Ok::<_, Error>(self.store.has(&step_name(last))? && !self.store.has(&step_name(*next))?);
         // A root from a backup may find its next number free, because a later base has replaced that step.
@@ -255,10 +288,35 @@ impl<'a> Journal<'a> {
         Ok(())
     }
 
+    /// A disk that was added after the one from which this root was rescued has the same key, and may have fewer steps.
+    fn expect_known_writer(&self, steps: &BTreeSet<u64>) -> Result<()> {
+        let Position { first, next, previous, .. } = &self.position;
+        if first == next
+            || !self.backup.settings()?.is_folder()
+            || self.store.get_either(&step_name(next - 1), previous).is_ok()
+        {
+            return Ok(());
+        }
+        let writers = identity::writers(self.ledger(), self.backup.slot)?;
+        match self.store.last_readable(steps.iter().copied())? {
+            Some(last) if !writers.contains(&last.writer) => {
+                let error = Error::new(
+                    Kind::Busy,
+                    "this disk has a backup of this root that it does not know, which may be newer",
+                );
+                Err(error.hint(format!("mount the right disk; or, {RESCUE_NEWER}")))
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Returns the numbers of all steps.
     pub(super) fn expect_no_later_step(&self) -> Result<BTreeSet<u64>> {
         let steps = self.store.steps()?;
-        let Some(later) = steps.last().filter(|later| **later >= self.position.next) else { return Ok(steps) };
+        self.expect_own_disk()?;
+        let Some(later) = steps.last().filter(|later| **later >= self.position.next) else {
+            return self.expect_known_writer(&steps).map(|()| steps);
+        };
         // The store of another root may be mounted at this place for a moment.
         match self.store.step(*later) {
             Err(error) if error.kind == Kind::Damaged => Err(foreign()),
@@ -269,33 +327,33 @@ impl<'a> Journal<'a> {
     /// Note objects that are about to be sent. They are deleted unless a step names them.
     pub(super) fn announce(&mut self, names: impl Iterator<Item = String>) -> Result<()> {
         self.expect_running().and_then(|()| self.expect_writer())?;
-        write(self.ledger(), &names.map(|name| garbage_row(&name, true)).collect::<Vec<_>>())
+        write(self.ledger(), &names.map(|name| garbage_row(self.backup.slot, &name, true)).collect::<Vec<_>>())
     }
 
     /// Send an announced object. `None` if its name has other bytes.
     pub(super) fn send(&self, name: &str, bytes: Vec<u8>) -> Result<Option<StoredObject>> {
         self.expect_running()?;
         let Written::Stored(object) = self.store.put(name, bytes)? else { return Ok(None) };
-        self.offsite.state.moved.fetch_add(object.size, Ordering::Relaxed);
+        self.backup.state.moved.fetch_add(object.size, Ordering::Relaxed);
         Ok(Some(object))
     }
 
     /// Take the store over, if that is still to do: a step without changes stops any other writer.
     pub(super) fn claim(&mut self) -> Result<()> {
-        if self.ledger().local(UNCLAIMED).map_err(errors::ledger)?.is_none() {
+        if !self.backup.has_row(Table::Unclaimed)? {
             return Ok(());
         }
         self.expect_writer()?;
 
-        let root = self.offsite.node.root();
+        let root = self.backup.node.root();
         let is_conditional = self.store.probe()?.is_conditional;
-        let mut settings = settings::Settings::expect(root)?;
+        let mut settings = self.backup.settings()?;
         settings.is_conditional = is_conditional;
         settings.save(root)?;
 
         let mut position = self.position.clone();
         position.claims.push(self.position.next);
-        self.commit(Batch { rows: vec![(UNCLAIMED.to_vec(), None)], ..Batch::default() }, position)
+        self.commit(Batch { rows: vec![(self.backup.key(Table::Unclaimed), None)], ..Batch::default() }, position)
     }
 
     /// Let the next round send a new base.
@@ -307,18 +365,24 @@ impl<'a> Journal<'a> {
     pub(super) fn commit(&mut self, batch: Batch, mut position: Position) -> Result<()> {
         self.expect_writer()?;
         let Batch { base, changes, added, mut rows } = batch;
-        let old = &self.position;
+        let (old, slot) = (&self.position, self.backup.slot);
         for (pack, stored) in &added {
             let name = pack.object();
-            rows.extend([Remote::row(pack, Some(stored)), garbage_row(&name, false), Waiting::row(&name, None)]);
+            rows.extend([
+                Remote::row(slot, pack, Some(stored)),
+                garbage_row(slot, &name, false),
+                Waiting::row(slot, &name, None),
+            ]);
         }
         if let Some(base) = &base {
             let parts = old.base.iter().flat_map(Base::objects).map(|(name, _)| name);
             let replaced = (old.first..old.next).map(step_name).chain(parts).flat_map(both_names);
             let claims: Vec<String> = position.claims.iter().copied().map(step_name).collect();
-            rows.extend(replaced.filter(|name| !claims.contains(name)).map(|name| garbage_row(&name, true)));
-            rows.extend(base.objects().flat_map(|(name, _)| both_names(name)).map(|name| garbage_row(&name, false)));
-            rows.push((HAS_SPARES.to_vec(), Some(Vec::new())));
+            rows.extend(replaced.filter(|name| !claims.contains(name)).map(|name| garbage_row(slot, &name, true)));
+            rows.extend(
+                base.objects().flat_map(|(name, _)| both_names(name)).map(|name| garbage_row(slot, &name, false)),
+            );
+            rows.push((self.backup.key(Table::HasSpares), Some(Vec::new())));
             (position.base, position.first, position.step_bytes) = (Some(base.clone()), old.next, 0);
         }
         let (number, previous, writer, first) = (old.next, old.previous, old.writer, position.first);
@@ -327,13 +391,13 @@ impl<'a> Journal<'a> {
         position.step_bytes += LEAST_STEP_BYTES.max(step.len() as u64);
         let commit = Commit { number, step, rows, position, packs: added.into_iter().map(|(pack, _)| pack).collect() };
         let saved = borsh::to_vec(&commit).map_err(|e| Error::io(Kind::Internal, "cannot encode a step", &e))?;
-        settings::save_secret(self.offsite.node.root(), PENDING, &saved)?;
+        settings::save_secret(self.backup.node.root(), slot, PENDING_FILE, &saved)?;
         self.finish(commit)
     }
 
     /// Send the step whose answer is not known, if there is one.
     pub(super) fn finish_pending(&mut self) -> Result<()> {
-        let path = settings::folder(self.offsite.node.root()).join(PENDING);
+        let path = self.backup.slot.folder(self.backup.node.root()).join(PENDING_FILE);
         let saved = match std::fs::read(&path) {
             Err(e) if e.kind() == ErrorKind::NotFound => return Ok(()),
             saved => saved.map_err(|e| Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e))?,
@@ -343,6 +407,7 @@ impl<'a> Journal<'a> {
             return self.remove_pending();
         }
         self.has_asked = true;
+        self.expect_own_disk()?;
         if !self.store.has(&step_name(commit.number))? {
             self.expect_writer()?;
         }
@@ -370,29 +435,30 @@ impl<'a> Journal<'a> {
             // The step counts, and the next base replaces it.
             Ok(Written::Unreadable) | Err(_) => {
                 position.epoch = [0; 32];
-                rows.push((HAS_SPARES.to_vec(), None));
+                rows.push((self.backup.key(Table::HasSpares), None));
             }
         }
 
-        rows.push(position.row());
+        rows.push(position.row(self.backup.slot));
         write(self.ledger(), &rows)?;
         self.position = position;
-        let remote = self.offsite.remote();
+        let remote = self.backup.remote();
         for pack in packs {
-            remote.packs(&pack.bucket)?.mark_stored(&pack.name);
-            remote.wake(&pack.bucket);
+            let packs = remote.packs(&pack.bucket)?;
+            packs.mark_stored(&pack.name);
+            packs.evict_all().map_err(errors::fs)?;
         }
         self.remove_pending()
     }
 
     pub(super) fn remove_pending(&self) -> Result<()> {
-        settings::remove_file(self.offsite.node.root(), PENDING)
+        settings::remove_file(self.backup.node.root(), self.backup.slot, PENDING_FILE)
     }
 
     /// Change the position without a step.
     pub(super) fn note(&mut self, position: Position) -> Result<()> {
         if position != self.position {
-            write(self.ledger(), &[position.row()])?;
+            write(self.ledger(), &[position.row(self.backup.slot)])?;
             self.position = position;
         }
         Ok(())

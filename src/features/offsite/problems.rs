@@ -1,85 +1,130 @@
-//! The problems of the offsite store.
+//! The problems of the offsite stores.
 
-use super::journal::Health;
-use super::{Offsite, check};
-use crate::api::{ErrorBody, StatusReply};
+use super::{Backup, Offsite, check};
+use crate::api::{ErrorBody, OffsiteStatus, StatusReply};
 use crate::clock::{DAY, HOUR, MINUTE, age, timestamp};
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::pasted;
 use crate::node::versions::COPY_IS_BEHIND;
 use crate::offsite::recovery::Recovery;
+use crate::offsite::settings::DEFAULT_AWAY;
 use crate::problem::{Code, Problem, retry};
-use crate::terminal::count;
+use crate::terminal::{count, size};
 use std::time::Duration;
 
 const SYNC: &str = "wizefs sync --offsite";
-/// A disk may be late at a boot, and a line may be down for a moment.
-const AWAY: Duration = Duration::from_secs(600);
 
-pub(super) fn failed(error: &Error) -> Problem {
+/// A store with a name has had its leave already.
+pub(super) fn failed(subject: &str, error: &Error) -> Problem {
     let remedy = retry(error.hint.as_deref(), SYNC);
-    let patience = if error.kind == Kind::Unreachable { AWAY } else { Duration::ZERO };
-    Problem { patience, ..Problem::new(Code::BACKUP_FAILED, "", format!("offsite: {error}"), remedy) }
+    let patience = if error.kind == Kind::Unreachable && subject.is_empty() { DEFAULT_AWAY } else { Duration::ZERO };
+    let message = format!("{}: {error}", format!("offsite {subject}").trim_end());
+    Problem { patience, ..Problem::new(Code::BACKUP_FAILED, subject, message, remedy) }
 }
 
 impl Offsite<'_> {
-    /// `offsite remove` also removes the recovery file.
-    fn lost_settings(&self) -> Vec<Problem> {
+    /// `offsite remove` also removes the recovery file, and the index of the packs.
+    fn lost_settings(&self) -> Option<Problem> {
         let recovery = Recovery::path(self.node.root());
-        if !recovery.exists() {
-            return Vec::new();
-        }
-
+        let is_lost = self.orphan().is_some() || self.all().is_empty() && recovery.exists();
         let message = "the settings of the offsite store are gone, so nothing is backed up";
         let remedy = format!("wizefs offsite add ADDRESS --recovery {}", pasted(recovery.display().to_string()));
-        vec![Problem::new(Code::BACKUP_FAILED, "", message, remedy).after(MINUTE)]
+        is_lost.then(|| Problem::new(Code::BACKUP_FAILED, "", message, remedy).after(MINUTE))
     }
 
-    /// Add the store to a status, and return its problems.
+    /// Add the stores to a status, and return their problems.
     pub(in crate::features) fn inspect(&self, status: &mut StatusReply) -> Result<Vec<Problem>> {
-        let store = self.status()?;
-        let Some(settings) = super::Settings::load(self.node.root())? else { return Ok(self.lost_settings()) };
-        let mut found = Vec::new();
-        if store.trial {
-            status.offsite = Some(store);
-            let remedy = "stop its node and remove its folder when the rehearsal is over";
-            return Ok(vec![Problem::new(Code::BACKUP_BEHIND, "", crate::root::trial::NOTICE, remedy)]);
+        let mut found = Vec::from_iter(self.lost_settings());
+        let mut all: Vec<OffsiteStatus> = Vec::new();
+        let mut every = Duration::MAX;
+        for backup in self.all() {
+            let own = backup.named(backup.status())?;
+            found.extend(backup.problems(&own)?);
+            every = every.min(Duration::from_secs(backup.settings()?.every.into()));
+            all.push(own);
+        }
+        if all.is_empty() {
+            return Ok(found);
         }
 
+        let best = status.offsite.insert(self.most_current(all));
         let behind = |message: &str, remedy: &str| Problem::new(Code::BACKUP_BEHIND, "", message, remedy);
-        if let Some(error) = store.problem.clone() {
-            found.push(failed(&ErrorBody { error }.into()));
-        } else if store.lag >= HOUR.as_secs() + u64::from(settings.every) {
-            let hours = count(store.lag / HOUR.as_secs(), "hour");
-            found.push(behind(&format!("changes have waited {hours} for the offsite store"), SYNC));
-        } else if !store.sending {
+        if best.trial {
+            let remedy = "stop its node and remove its folder when the rehearsal is over";
+            return Ok(vec![behind(crate::root::trial::NOTICE, remedy)]);
+        }
+        if best.problem.is_some() {
+            return Ok(found);
+        }
+
+        let unfinished =
+            best.stores.iter().find(|store| store.block.is_none() && store.connected && store.problem.is_none());
+        if best.lag >= (HOUR + every).as_secs() {
+            let hours = count(best.lag / HOUR.as_secs(), "hour");
+            let is_any_there = best.stores.iter().any(|store| store.connected);
+            let remedy = if is_any_there { SYNC.to_owned() } else { format!("connect a store, and run: {SYNC}") };
+            found.push(behind(&format!("changes have waited {hours} for the offsite store"), &remedy));
+        } else if !best.sending {
             found.push(behind("no node runs, so changes are not sent to the offsite store", "wizefs node"));
-        } else if store.block.is_none() {
+        } else if unfinished.is_some() {
             found.push(behind("the first upload to the offsite store is not finished", SYNC));
         }
+        Ok(found)
+    }
+}
 
-        if !store.lacks.is_empty() {
-            let message = format!("the offsite store lacks {}", listed(&store.lacks));
-            let remedy = format!("remove the cause, and run: {SYNC}");
-            let problem = Problem::new(Code::BACKUP_INCOMPLETE, "", message, remedy);
+impl Backup<'_> {
+    /// What messages call it.
+    pub(super) fn title(&self) -> String {
+        format!("the offsite store {}", self.subject()).trim_end().to_owned()
+    }
 
-            let is_copying = store.lacks.iter().all(|line| line.ends_with(COPY_IS_BEHIND));
+    fn problems(&self, status: &OffsiteStatus) -> Result<Vec<Problem>> {
+        let (subject, title, health) = (self.subject(), self.title(), self.health()?);
+        let mut found =
+            Vec::from_iter(status.problem.clone().map(|error| failed(&subject, &ErrorBody { error }.into())));
+
+        // What a disk in a drawer has lacked is sent when it is back.
+        if !status.lacks.is_empty() && !self.is_away() {
+            let message = format!("{title} lacks {}", listed(&status.lacks));
+            let problem =
+                Problem::new(Code::BACKUP_INCOMPLETE, &subject, message, format!("remove the cause, and run: {SYNC}"));
+            let is_copying = status.lacks.iter().all(|line| line.ends_with(COPY_IS_BEHIND));
             found.push(if is_copying { problem.after(10 * MINUTE) } else { problem });
         }
 
-        let health = Health::load(self.node.ledger())?;
         let tested_us = health.tested_us.unwrap_or(health.since_us);
-        if age(self.node.runner().now_us(), tested_us) > check::INTERVAL + 3 * DAY {
-            let message = format!("the offsite store has passed no check since {}", timestamp(tested_us));
-            found.push(Problem::new(Code::BACKUP_UNCHECKED, "", message, "wizefs offsite check"));
+        if age(self.node.runner().now_us(), tested_us) > check::INTERVAL + 3 * DAY + self.leave().unwrap_or_default() {
+            let message = format!("{title} has passed no check since {}", timestamp(tested_us));
+            found.push(Problem::new(Code::BACKUP_UNCHECKED, &subject, message, "wizefs offsite check"));
         }
 
-        if let Some(error) = health.undeleted {
-            let message = format!("the offsite store keeps objects that should be deleted: {}", error.message);
-            found.push(Problem::new(Code::BACKUP_LOCKED, "", message, retry(error.hint.as_deref(), SYNC)));
+        if let Some(error) = health.undeleted.or(health.unswept) {
+            let message = format!("{title} keeps objects that should be deleted: {}", error.message);
+            found.push(Problem::new(Code::BACKUP_LOCKED, &subject, message, retry(error.hint.as_deref(), SYNC)));
         }
-
-        status.offsite = Some(store);
+        found.extend(self.notice()?);
         Ok(found)
+    }
+
+    /// Announce the erasures that the store has missed.
+    fn notice(&self) -> Result<Option<Problem>> {
+        let announced = self.remote().leaving(true)?;
+        let Some(until_us) = announced.iter().map(|(_, leaving)| leaving.until_us).min() else { return Ok(None) };
+        let mut names: Vec<String> = Vec::new();
+        for (id, _) in &announced {
+            names.extend(Offsite::of(self.node).bucket_name(id)?.map(|name| name.to_string()));
+        }
+
+        let bytes = size(announced.iter().map(|(_, leaving)| leaving.bytes).sum());
+        let message = format!(
+            "{bytes} of {} were erased while {} was away. It still has them, and deletes them from {} on",
+            listed(&names),
+            self.title(),
+            timestamp(until_us)
+        );
+        let remedy = "to delete them now: wizefs offsite prune. \
+            If nobody has ordered that, keep them with wizefs bucket hold ORIGIN REASON, and restore them";
+        Ok(Some(Problem::new(Code::BACKUP_ERASING, self.subject(), message, remedy)))
     }
 }

@@ -1,133 +1,204 @@
 //! Continues a store that has moved, a copy of it, or one that another machine has written to. A store is known by its steps.
 
-use super::Offsite;
+use super::Backup;
+use super::backup::lock;
 use super::check::Scratch;
-use super::journal::{self, Health, Journal, Position, UNCLAIMED};
+use super::journal::{self, Health, Journal, Position};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::node::chain::second_history;
 use crate::node::errors;
-use crate::node::versions::Holds;
-use crate::offsite::format::{PackName, StoredPack, step_name};
+use crate::node::versions::{Holds, Remote};
+use crate::offsite::format::{Changes, PackName, StoredPack, Writer, step_name};
+use crate::offsite::notes::Erased;
 use crate::offsite::rebuild::Contents;
 use crate::offsite::settings::{Address, Settings};
 use crate::offsite::waiting::{DAYS, Reason, Waiting};
-use crate::offsite::{Listing, Stop, Store};
+use crate::offsite::{Listing, Stop, Store, Table, identity};
 use crate::terminal::size;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::atomic::Ordering;
-use wizefs_ledger::{Cause, Standing};
+use wizefs_ledger::{Cause, Row, Standing};
 
-/// Refuse a place whose steps the recovery file does not open. Nothing is written there.
-pub(super) fn expect_known(store: &Store, address: &Address, old: Option<&Settings>) -> Result<()> {
-    let steps = match store.steps() {
-        Err(error) if error.kind == Kind::Unreachable && matches!(address, Address::Folder(_)) => BTreeSet::new(),
-        steps => steps?,
-    };
-    if store.last_readable(steps.into_iter())?.is_some() {
-        return Ok(());
+/// What may be given up for a store.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Takeover {
+    None,
+    /// Another writer, and the versions that this copy lacks.
+    Allowed,
+    /// Its newer saves too.
+    Forced,
+}
+
+/// How the steps at a place relate to those that this root has written.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Found {
+    Current,
+    OlderCopy,
+    /// This root has written later steps than it remembers.
+    OutdatedRoot,
+    OtherWriter,
+}
+
+/// Who has written the last step at a place, if the recovery file opens any.
+pub(super) fn last_writer(store: &Store, address: &Address) -> Result<Option<Writer>> {
+    match store.last_writer() {
+        Err(error) if error.kind == Kind::Unreachable && matches!(address, Address::Folder(_)) => Ok(None),
+        writer => writer,
     }
+}
 
-    Err(match old {
+/// The refusal of a place whose steps the recovery file does not open.
+pub(super) fn unknown_place(address: &Address, old: Option<&Settings>) -> Error {
+    match old {
         Some(old) => {
             let text = format!("this root has a store already: {}, and {address} is not a copy of it", old.store);
             Error::new(Kind::ConfigChange, text)
-                .hint("copy that store there first, or end it with wizefs offsite remove")
+                .hint("add a further store with --as NEW-NAME, copy that store there first, or end it with wizefs offsite remove")
         }
         None => Error::new(Kind::FileExists, format!("the recovery file exists, and opens no store at {address}"))
             .hint("for a new store, name a new file"),
-    })
+    }
 }
 
 fn lists(listing: &Listing, pack: &PackName, stored: &StoredPack) -> bool {
     listing.get(&pack.object()).is_some_and(|listed| listed.size == stored.object.size)
 }
 
-impl Offsite<'_> {
+impl Backup<'_> {
     /// Use this store from now on; `save` writes its settings. Returns what the user must know.
     pub(super) fn reattach(
         &self,
         store: &Store,
         stop: &Stop,
-        request: &api::AddOffsite,
+        takeover: Takeover,
         save: impl FnOnce() -> Result<()>,
     ) -> Result<Vec<String>> {
-        let _checking = super::lock(&self.state.checking, stop)?;
+        let _checking = lock(&self.state.checking, stop)?;
         let _writing = self.lock(stop)?;
-        let ledger = self.node.ledger();
-        // A root that has removed its store has no position.
-        let position = Position::load(ledger).or_else(|_| Position::new())?;
-        let steps = store.steps()?;
-        let listing = store.list()?;
+        self.attach(store, stop, takeover, |position| {
+            // No test of another place says anything about this one.
+            let unfinished = Error::new(Kind::Busy, "the change of the store is not finished").hint(journal::TAKE_OVER);
+            let stopped = Some(api::ErrorBody::from(&unfinished).error);
+            let away_since_us = self.health()?.away_since_us;
+            let health = Health { stopped, away_since_us, since_us: api::now_us(), ..Health::default() };
+            journal::write(self.node.ledger(), &[position.row(self.slot), health.row(self.slot)])?;
+            save()
+        })
+    }
 
+    /// A rescued root takes each other store of the old one over when it appears. The caller holds the lock.
+    pub(super) fn claim_inherited(&self, stop: &Stop) -> Result<()> {
+        let (root, ledger) = (self.node.root(), self.node.ledger());
+        let former = identity::former_writers(ledger, self.slot)?;
+        if former.is_empty() || Position::load(ledger, self.slot)?.next > 0 {
+            return Ok(());
+        }
+        let store = Store::of(root, self.slot, Stop::clone(stop))?;
+        identity::expect_no_other(root, ledger, self.slot, &store)?;
+
+        let claimed = match store.last_writer()? {
+            Some(writer) if former.contains(&writer) => self.attach(&store, stop, Takeover::Allowed, |_| Ok(())),
+            Some(_) => Err(journal::other_writer()),
+            None => return Err(journal::foreign()),
+        };
+        if let Err(error) = &claimed
+            && error.kind == Kind::Busy
+        {
+            self.change_health(|health| health.stopped = Some(api::ErrorBody::from(error).error))?;
+        }
+        claimed.map(drop)
+    }
+
+    fn compare_steps(&self, store: &Store, position: &Position, steps: &BTreeSet<u64>) -> Result<Found> {
         let next = steps.last().map_or(0, |last| last + 1);
         let has_last = position.next > 0 && store.get_either(&step_name(position.next - 1), &position.previous).is_ok();
         let is_own = store.last_readable(steps.iter().copied())?.is_some_and(|last| last.writer == position.writer);
-        let has_unanswered = is_own && next == position.next + 1 && journal::has_pending(self.node);
-        let is_at_end = has_last && (next == position.next || has_unanswered);
-        let is_older_copy = is_own && next < position.next;
-        let is_root_outdated = is_own && next > position.next && !has_unanswered;
-        let has_unknown_steps = !is_at_end && !is_older_copy;
-        let drops_saves = has_unknown_steps && request.take_over && self.has_unknown_saves(store, &steps, stop)?;
-        if (is_root_outdated || drops_saves) && !request.force {
+        let has_unanswered = is_own && next == position.next + 1 && self.has_pending();
+
+        Ok(match next.cmp(&position.next) {
+            _ if has_last && (next == position.next || has_unanswered) => Found::Current,
+            std::cmp::Ordering::Less if is_own => Found::OlderCopy,
+            std::cmp::Ordering::Greater if is_own && !has_unanswered => Found::OutdatedRoot,
+            _ => Found::OtherWriter,
+        })
+    }
+
+    /// Refuse steps that this root may not continue. Returns whether it discards saves.
+    fn expect_continuable(
+        &self,
+        found: Found,
+        takeover: Takeover,
+        has_saves: impl FnOnce() -> Result<bool>,
+    ) -> Result<bool> {
+        let has_unknown_steps = matches!(found, Found::OutdatedRoot | Found::OtherWriter);
+        let drops_saves = has_unknown_steps && takeover != Takeover::None && has_saves()?;
+        if (found == Found::OutdatedRoot || drops_saves) && takeover != Takeover::Forced {
             let text = "this root is older than its store. A takeover would discard all later saves, holds, erasures and token removals";
             let hint = format!("{}. To discard them, use --take-over --force", journal::RESCUE_NEWER);
             return Err(Error::new(Kind::Busy, text).hint(hint));
         }
-        if !request.take_over && has_unknown_steps {
+        if takeover == Takeover::None && has_unknown_steps {
             let error = Error::new(Kind::Busy, "the store has steps that this root does not know as its own");
             return Err(error.hint(journal::TAKE_OVER));
         }
-        let mut warnings = Vec::from_iter(self.accept_loss(&listing, request.take_over)?);
-        if has_unknown_steps && position.next > 0 {
+        Ok(drops_saves)
+    }
+
+    /// Compare the listing with the index, so that the next round sends what is lacking. `begin` is called before any change.
+    fn attach(
+        &self,
+        store: &Store,
+        stop: &Stop,
+        takeover: Takeover,
+        begin: impl FnOnce(&Position) -> Result<()>,
+    ) -> Result<Vec<String>> {
+        let ledger = self.node.ledger();
+        // A root that has removed its store has no position.
+        let position = Position::load(ledger, self.slot).or_else(|_| Position::new())?;
+        let (steps, listing) = (store.steps()?, store.list()?);
+        let found = self.compare_steps(store, &position, &steps)?;
+        let drops_saves = self.expect_continuable(found, takeover, || self.has_unknown_saves(store, &steps, stop))?;
+
+        let mut warnings = Vec::from_iter(self.accept_loss(&listing, takeover, stop)?);
+        if matches!(found, Found::OutdatedRoot | Found::OtherWriter) && position.next > 0 {
             warnings.push("repeat all holds, erasures and token removals that only the other root had".to_owned());
         }
         // A member of a cluster may only be behind the others.
         if drops_saves && ledger.standing() != Standing::Together {
             second_history::note(self.node)?;
         }
-
-        // No test of another place says anything about this one.
-        let unfinished = Error::new(Kind::Busy, "the change of the store is not finished").hint(journal::TAKE_OVER);
-        let stopped = Some(api::ErrorBody::from(&unfinished).error);
-        journal::write(
-            ledger,
-            &[position.row(), Health { stopped, since_us: api::now_us(), ..Health::default() }.row()],
-        )?;
+        begin(&position)?;
         self.state.is_listed.store(false, Ordering::Relaxed);
-        save()?;
+        if position.next == 0 {
+            self.learn_index(store, &steps, stop)?;
+        }
 
         let mut journal = Journal::even_if_stopped(*self, stop)?;
-        if position.next == 0 {
-            warnings.extend(self.learn_packs(store, &steps)?);
-        }
-        let has_packs = self.remote().stored()?.iter().all(|(pack, stored)| lists(&listing, pack, stored));
-        if !is_at_end || !has_packs || !position.objects().iter().all(|name| listing.contains_key(name)) {
-            journal.restart(&listing, next)?;
+        let has_packs = self.doubt_unlisted(&listing)?;
+        if found != Found::Current || !has_packs || !position.objects().iter().all(|name| listing.contains_key(name)) {
+            journal.restart(steps.last().map_or(0, |last| last + 1))?;
             warnings.push("the ledger is uploaded again".to_owned());
         }
         self.forget_absent(&listing)?;
-        super::deletion::retry_refused(ledger)?;
-        if !journal::has_pending(self.node) && !journal.note_unknown(&listing)?.is_empty() {
+        super::deletion::retry_refused(ledger, self.slot)?;
+        if !self.has_pending() && !journal.note_unknown(&listing)?.is_empty() {
             warnings.push(format!(
                 "objects that this root does not use may contain erased data. They stay for {DAYS} days, or until: wizefs offsite prune"
             ));
         }
 
-        Health::change(self.node, |health| health.stopped = None)?;
-        warnings.extend(
-            journal
-                .finish_pending()
-                .and_then(|()| journal.claim())
-                .err()
-                .map(|error| format!("the store is not taken over yet: {error}")),
-        );
+        self.change_health(|health| health.stopped = None)?;
+        let claimed = journal.finish_pending().and_then(|()| journal.claim());
+        let claimed = claimed.and_then(|()| journal.take_back(&listing, &mut api::OffsiteChecked::default()));
+        let claimed = claimed.and_then(|()| journal.replace_doubted(&listing));
+        warnings.extend(claimed.err().map(|error| format!("the store is not taken over yet: {error}")));
         Ok(warnings)
     }
 
     /// Whether the ledger in the store has changes of files that this one lacks.
     fn has_unknown_saves(&self, store: &Store, steps: &BTreeSet<u64>, stop: &Stop) -> Result<bool> {
-        let scratch = Scratch::of(self.node.root());
+        let scratch = Scratch::of(self.node.root(), self.slot);
         let advance = |_| if stop() { Err(Error::new(Kind::Stopping, "the takeover was interrupted")) } else { Ok(()) };
         let contents = Contents::newest(store, steps, &scratch.0, &advance);
         let stored = match contents.and_then(|contents| contents.open_ledger(&scratch.0, &advance)) {
@@ -149,25 +220,37 @@ impl Offsite<'_> {
         Ok(false)
     }
 
-    /// Refuse a listing without packs that only the old store has, unless `is_forced`. Returns the warning about them.
-    fn accept_loss(&self, listing: &Listing, is_forced: bool) -> Result<Option<String>> {
-        let mut lost: Vec<(PackName, StoredPack)> = Vec::new();
-        for (pack, stored) in self.wanted_packs()? {
-            if !lists(listing, &pack, &stored) && self.is_intact_here(&pack, &stored)? != Some(true) {
-                lost.push((pack, stored));
-            }
+    /// Refuse a listing without versions that only the old copy has, unless that is a takeover. Returns the warning about them.
+    fn accept_loss(&self, listing: &Listing, takeover: Takeover, stop: &Stop) -> Result<Option<String>> {
+        let mut unlisted = self.wanted_packs()?;
+        unlisted.retain(|pack, stored| !lists(listing, pack, stored));
+        if unlisted.is_empty() {
+            return Ok(None);
+        }
+
+        let names: HashSet<String> = unlisted.keys().map(|pack| pack.name.clone()).collect();
+        let mut lost = self.remote().only_here(Some(&names), stop)?;
+        let waiting = self.waiting()?;
+        for (pack, stored) in unlisted.iter().filter(|(pack, _)| waiting.contains_key(&pack.object())) {
+            *lost.entry(pack.bucket).or_default() += stored.size;
         }
         if lost.is_empty() {
             return Ok(None);
         }
 
-        let bytes = size(lost.iter().map(|(_, stored)| stored.size).sum());
+        let bytes = size(lost.values().sum());
         let text = format!("this copy lacks {bytes} of versions and deleted files that are not on this machine");
-        if !is_forced {
+        if takeover == Takeover::None {
             return Err(Error::new(Kind::NOT_KEPT, text).hint("finish the copy, or give them up with --take-over"));
         }
-        let buckets: BTreeSet<_> = lost.iter().map(|(pack, _)| pack.bucket).collect();
-        buckets.iter().try_for_each(|id| Holds::of(self.node).refuse(id)).map(|()| Some(text))
+        lost.keys().try_for_each(|id| Holds::of(self.node).refuse(id)).map(|()| Some(text))
+    }
+
+    /// Returns whether the listing has all packs.
+    fn doubt_unlisted(&self, listing: &Listing) -> Result<bool> {
+        let mut unlisted = self.remote().stored()?;
+        unlisted.retain(|pack, stored| !lists(listing, pack, stored));
+        unlisted.keys().try_for_each(|pack| self.doubt(pack)).map(|()| unlisted.is_empty())
     }
 
     /// The waiting objects that this store does not list are gone, unless they have an only copy and come back.
@@ -179,57 +262,46 @@ impl Offsite<'_> {
             .partition(|(_, waiting)| waiting.pack.is_some() && waiting.reason.may_be_only_copy());
 
         self.set_waiting(missing.into_iter().map(|(name, old)| (name, Waiting { reason: Reason::Missing, ..old })))?;
-        journal::write(self.node.ledger(), &Vec::from_iter(gone.keys().map(|name| Waiting::row(name, None))))
+        journal::write(self.node.ledger(), &Vec::from_iter(gone.keys().map(|name| Waiting::row(self.slot, name, None))))
     }
 
-    /// After `offsite remove`, only the steps know what the packs are. Returns a warning if some have versions that are not here.
-    fn learn_packs(&self, store: &Store, steps: &BTreeSet<u64>) -> Result<Option<String>> {
-        let contents = match Contents::newest(store, steps, &Scratch::of(self.node.root()).0, &|_| Ok(())) {
+    /// After `offsite remove` or a rescue, only the steps know what the packs have.
+    fn learn_index(&self, store: &Store, steps: &BTreeSet<u64>, stop: &Stop) -> Result<()> {
+        let scratch = Scratch::of(self.node.root(), self.slot);
+        let advance = |_| if stop() { Err(Error::new(Kind::Stopping, "the takeover was interrupted")) } else { Ok(()) };
+        let contents = match Contents::newest(store, steps, &scratch.0, &advance) {
             // Its packs then wait like all unknown objects.
-            Err(error) if error.kind == Kind::Damaged => return Ok(None),
+            Err(error) if error.kind == Kind::Damaged => return Ok(()),
             contents => contents?,
         };
         let mut waiting: BTreeMap<String, Waiting> = BTreeMap::new();
         for changes in contents.changes() {
             waiting.extend(changes?.private.iter().filter_map(|(key, value)| Waiting::decode(key, value.as_ref()?)));
         }
+        for pack in contents.packs.keys() {
+            waiting.remove(&pack.object());
+        }
         self.set_waiting(waiting)?;
 
-        let mut here: Vec<(PackName, StoredPack)> = Vec::new();
-        let mut absent: Vec<(PackName, StoredPack)> = Vec::new();
-        for (pack, stored) in contents.packs {
-            let list = if self.is_intact_here(&pack, &stored)? == Some(true) { &mut here } else { &mut absent };
-            list.push((pack, stored));
-        }
-        // The next upload ends this wait.
-        self.retire(&here, Reason::Removed)?;
-        self.retire(&absent, Reason::Missing)?;
-        Ok((!absent.is_empty())
-            .then(|| "wizefs offsite check brings back the versions that only this store has".to_owned()))
+        // It has missed the erasures since its last step.
+        let missed = Erased { was_away: self.leave().is_some(), ..Erased::default() };
+        let notes: BTreeSet<_> = contents.packs.keys().map(|pack| pack.bucket).collect();
+        journal::write(
+            self.node.ledger(),
+            &notes.iter().map(|id| missed.row_for(self.slot, id)).collect::<Vec<Row>>(),
+        )?;
+        Remote::import(self.node.ledger(), self.slot, &contents, Changes::default())?;
+        self.remote().reload()
     }
 }
 
 impl Journal<'_> {
-    /// Begin new steps at `next` or later. The next round sends a base, and the packs that the store lacks.
-    fn restart(&mut self, listing: &Listing, next: u64) -> Result<()> {
+    /// Begin new steps at `next` or later. The next round sends a base.
+    fn restart(&mut self, next: u64) -> Result<()> {
         self.remove_pending()?;
         let next = next.max(self.position.next);
         let Position { writer, lost, .. } = self.position.clone();
-        journal::write(self.ledger(), &[(UNCLAIMED.to_vec(), Some(Vec::new()))])?;
-        self.note(Position { writer, next, first: next, lost, ..Position::new()? })?;
-
-        self.offsite.remote().keep_lists(|pack| !listing.contains_key(&pack.object()))?;
-        for (pack, stored) in self.offsite.remote().stored()? {
-            // A check salvages a pack that is only cut short.
-            let is_only_copy = || {
-                Ok::<_, Error>(
-                    listing.contains_key(&pack.object()) && self.offsite.is_intact_here(&pack, &stored)?.is_none(),
-                )
-            };
-            if !lists(listing, &pack, &stored) && !is_only_copy()? {
-                self.replace_missing(&pack, &stored)?;
-            }
-        }
-        Ok(())
+        journal::write(self.ledger(), &[(self.backup.key(Table::Unclaimed), Some(Vec::new()))])?;
+        self.note(Position { writer, next, first: next, lost, ..Position::new()? })
     }
 }

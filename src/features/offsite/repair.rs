@@ -1,29 +1,26 @@
-//! Uploads again what a check has found damaged. No object is overwritten, and none is deleted before its replacement is stored.
+//! Sends again what a check has found damaged. No object is overwritten, and none is deleted before its replacement is stored.
 
-use super::journal::{self, Batch, Health, Journal};
-use super::retention::Now;
-use super::{Offsite, round};
+use super::journal::{self, Batch, Journal};
+use super::{Backup, Offsite, round};
 use crate::api::{ErrorBody, OffsiteChecked};
 use crate::error::{Kind, Result};
-use crate::node::versions::{Remote, unwatched};
-use crate::node::{errors, snapshots};
-use crate::offsite::format::{PackName, StoredPack};
-use crate::offsite::waiting::{Reason, Waiting};
-use crate::offsite::{Listing, PackRead, Stop};
+use crate::node::snapshots;
+use crate::node::versions::Remote;
+use crate::offsite::format::PackName;
+use crate::offsite::waiting::Reason;
+use crate::offsite::{Listing, PackRead, Stop, Store, Table};
 use std::collections::BTreeSet;
+use std::sync::atomic::Ordering;
+use wizefs_fs::FsError;
+use wizefs_fs::packs::STORE_AWAY;
 use wizefs_ledger::BucketId;
 
-impl Offsite<'_> {
-    /// `None` if this machine does not have the pack.
-    pub(super) fn is_intact_here(&self, pack: &PackName, stored: &StoredPack) -> Result<Option<bool>> {
-        self.remote().packs(&pack.bucket)?.is_intact(&pack.name, &stored.object.hash).map_err(errors::fs)
-    }
-
+impl Backup<'_> {
     /// A lost pack may have had pages of the last manifest, which later snapshots would reuse.
     fn replace_manifests(&self, packs: &BTreeSet<PackName>) -> Result<()> {
         let buckets: BTreeSet<BucketId> = packs.iter().map(|pack| pack.bucket).collect();
         for id in &buckets {
-            if let Some(name) = self.bucket_name(id)?
+            if let Some(name) = Offsite::of(self.node).bucket_name(id)?
                 && let Err(error) = snapshots::replace_manifest(self.node, &name)
             {
                 // The bucket may be locked or deleted. The check reports the loss in any case.
@@ -33,14 +30,10 @@ impl Offsite<'_> {
         Ok(())
     }
 
-    /// Before the store is removed: get the lost packs that it has again. The caller holds the lock.
-    pub(super) fn fetch_returned(&self, stop: &Stop) -> Result<()> {
-        if !self.waiting()?.values().any(|waiting| waiting.reason.is_lost()) {
-            return Ok(());
-        }
-        let mut journal = self.journal(stop)?;
-        let listing = journal.store.list()?;
-        journal.take_back(&listing, &mut OffsiteChecked::default())
+    /// Count the contents of a pack as missing, so that the next round sends them again.
+    pub(super) fn doubt(&self, pack: &PackName) -> Result<()> {
+        self.state.are_doubts_settled.store(false, Ordering::Relaxed);
+        self.remote().doubt(pack)
     }
 
     /// Read the suspects once more, and replace what is damaged.
@@ -59,33 +52,69 @@ impl Offsite<'_> {
         if needs_base {
             journal.request_base()?;
         }
+        self.remote().request_surveys(false)?;
 
         journal.take_back(&listing, checked)?;
-        if !journal::has_pending(self.node) {
+        if !self.has_pending() {
             checked.unknown = journal.note_unknown(&listing)?;
         }
-        let repaired = journal.replace_suspects(suspects, checked).and_then(|()| {
-            self.remote().clear_suspects()?;
-            if !checked.lost.is_empty() {
-                journal.take_back_merged(&listing, checked)?;
-                self.replace_manifests(suspects)?;
-            }
-            let has_work =
-                !checked.damaged.is_empty() || !suspects.is_empty() || !checked.returned.is_empty() || needs_base;
-            if has_work { journal.upload_repairs() } else { Ok(()) }
+        let repaired = journal.judge(suspects, checked).and_then(|damaged| {
+            let has_doubts = !self.remote().doubted()?.is_empty();
+            let has_work = !checked.damaged.is_empty() || !checked.returned.is_empty() || has_doubts || needs_base;
+            if has_work { journal.send_again(&listing, &damaged, checked) } else { self.remote().clear_suspects() }
         });
 
         if checked.damaged.is_empty() {
             return repaired;
         }
         checked.problem = repaired.err().map(|error| ErrorBody::from(&error).error);
-        Health::change(self.node, |health| health.failure = None)
+        self.change_health(|health| health.failure = None)
     }
 }
 
 impl Journal<'_> {
-    fn upload_repairs(&mut self) -> Result<()> {
-        self.offsite.state.is_listed.store(false, std::sync::atomic::Ordering::Relaxed);
+    /// Doubt the suspects that are damaged, and return them. They stay suspects until it is known what is lost with them.
+    fn judge(&mut self, suspects: &BTreeSet<PackName>, checked: &mut OffsiteChecked) -> Result<BTreeSet<PackName>> {
+        let (backup, remote) = (self.backup, self.backup.remote());
+        let suspects: BTreeSet<PackName> = suspects.iter().cloned().chain(remote.suspects()?).collect();
+        let inventory = BTreeSet::from_iter(round::inventory(remote)?);
+        // A round may have dropped some of them.
+        let mut packs = backup.wanted_packs()?;
+        packs.extend(remote.stored()?.into_iter().filter(|(pack, _)| inventory.contains(pack)));
+
+        let mut damaged: BTreeSet<PackName> = BTreeSet::new();
+        for (pack, stored) in packs.into_iter().filter(|(pack, _)| suspects.contains(pack)) {
+            let (damage, reason) = match self.store.read_pack(&pack, &stored)? {
+                PackRead::Intact(_) => continue,
+                PackRead::Missing(damage) => (damage, Reason::Missing),
+                PackRead::Damaged(damage, _) => (damage, Reason::Damaged),
+            };
+            // Its disk may just have been swapped.
+            self.expect_no_later_step()?;
+            checked.damaged.push(damage.message);
+
+            if inventory.contains(&pack) {
+                journal::write(self.ledger(), &[Remote::mark_row(backup.slot, Table::Suspect, &pack, true)])?;
+                backup.doubt(&pack)?;
+                damaged.insert(pack);
+            } else {
+                checked.lost.push(pack.object());
+                // No later check reports the pack of a deleted bucket, so a crash must not lose the problem.
+                backup.note_damage(checked)?;
+                backup.retire(&[(pack, stored)], reason)?;
+            }
+        }
+        Ok(damaged)
+    }
+
+    fn send_again(
+        &mut self,
+        listing: &Listing,
+        damaged: &BTreeSet<PackName>,
+        checked: &mut OffsiteChecked,
+    ) -> Result<()> {
+        let (backup, remote) = (self.backup, self.backup.remote());
+        backup.state.is_listed.store(false, Ordering::Relaxed);
         match self.finish_pending().and_then(|()| self.expect_writer()) {
             // The last step is lost. After an empty one, ordinary rounds can continue an interrupted repair.
             Err(error) if error.kind == Kind::Damaged => {
@@ -94,152 +123,68 @@ impl Journal<'_> {
             }
             confirmed => confirmed?,
         }
+        self.replace_doubted(listing)?;
+        round::run(self)?;
 
-        loop {
-            let has_more = self.offsite.remote().fill(&unwatched)?;
-            round::run(self)?;
-            if !has_more {
-                return Ok(());
-            }
+        let lost: BTreeSet<PackName> = remote.doubted()?.intersection(damaged).cloned().collect();
+        checked.lost.extend(lost.iter().map(PackName::object));
+        if !lost.is_empty() {
+            backup.note_damage(checked)?;
+            backup.replace_manifests(&lost)?;
         }
+        remote.clear_suspects()?;
+        round::run(self)
     }
 
-    fn replace_suspects(&mut self, suspects: &BTreeSet<PackName>, checked: &mut OffsiteChecked) -> Result<()> {
-        let remote = self.offsite.remote();
-        // A round may have dropped some of them.
-        let packs = self.offsite.wanted_packs()?;
-        remote.keep_lists(|pack| suspects.contains(pack))?;
-        let inventory = BTreeSet::from_iter(round::inventory(remote)?);
+    /// Move the records of the doubted packs into new ones, as far as their intact parts or the local packs have them.
+    pub(super) fn replace_doubted(&mut self, listing: &Listing) -> Result<()> {
+        let (backup, remote) = (self.backup, self.backup.remote());
+        let store = Store::of(backup.node.root(), backup.slot, self.stop.clone())?;
+        let stored = remote.stored()?;
 
-        for (pack, stored) in packs.iter().filter(|(pack, _)| suspects.contains(pack)) {
-            let (damage, salvaged) = match self.store.read_pack(pack, stored)? {
-                PackRead::Intact(_) => continue,
-                PackRead::Missing(damage) => (damage, None),
-                PackRead::Damaged(damage, salvaged) => (damage, Some(salvaged)),
+        for bucket in remote.doubted()?.into_iter().map(|pack| pack.bucket).collect::<BTreeSet<BucketId>>() {
+            let salvage = |name: &str| {
+                let pack = PackName { bucket, name: name.to_owned() };
+                let Some(stored) = stored.get(&pack).filter(|_| listing.contains_key(&pack.object())) else {
+                    return Ok(Vec::new());
+                };
+                match store.read_pack(&pack, stored).map_err(|error| FsError::os(error.message, STORE_AWAY))? {
+                    PackRead::Intact(bytes) | PackRead::Damaged(_, bytes) => Ok(bytes),
+                    PackRead::Missing(_) => Ok(Vec::new()),
+                }
             };
-            checked.damaged.push(damage.message);
-
-            let is_whole = match &salvaged {
-                None if !inventory.contains(pack) => {
-                    self.offsite.retire(&[(pack.clone(), *stored)], Reason::Missing).map(|()| false)
-                }
-                _ if !inventory.contains(pack) => {
-                    self.offsite.retire(&[(pack.clone(), *stored)], Reason::Damaged).map(|()| false)
-                }
-                Some(salvaged) => self.replace_damaged(pack, stored, Some(salvaged)),
-                None => self.replace_missing(pack, stored),
-            }?;
-            if !is_whole {
-                checked.lost.push(pack.object());
-                // No later check reports this pack, so a crash must not lose the problem.
-                self.offsite.note_damage(checked)?;
-            }
-            // Salvaged records must not fill the disk.
-            if salvaged.is_some() && remote.is_crowded() {
-                self.upload_repairs()?;
-            }
+            self.flowing(|outflow| remote.replace_doubted(&bucket, &salvage, outflow))??;
         }
+        backup.state.are_doubts_settled.store(false, Ordering::Relaxed);
         Ok(())
     }
 
-    /// Returns whether this machine has the pack, which the next round then sends.
-    pub(super) fn replace_missing(&mut self, pack: &PackName, stored: &StoredPack) -> Result<bool> {
-        let remote = self.offsite.remote();
-        if self.offsite.is_intact_here(pack, stored)? == Some(false) {
-            return self.replace_damaged(pack, stored, None);
+    /// Look for the packs that were lost.
+    pub(super) fn take_back(&mut self, listing: &Listing, checked: &mut OffsiteChecked) -> Result<()> {
+        let (backup, remote) = (self.backup, self.backup.remote());
+        let doubted = remote.doubted()?;
+        for (pack, stored) in remote.stored()? {
+            let is_wanted = doubted.contains(&pack) && listing.contains_key(&pack.object());
+            if is_wanted && matches!(self.store.read_pack(&pack, &stored)?, PackRead::Intact(_)) {
+                checked.returned.push(pack.object());
+                remote.trust(&pack)?;
+            }
         }
-        self.request_base()?;
-        let is_here = remote.packs(&pack.bucket)?.mark_lost(&pack.name);
-        // The next upload ends the wait of a pack that is here. If it leaves before that, the store may still have its only copy.
-        self.offsite.retire(&[(pack.clone(), *stored)], if is_here { Reason::Removed } else { Reason::Missing })?;
 
-        journal::write(self.ledger(), &[Remote::row(pack, None)])?;
-        remote.wake(&pack.bucket);
-        Ok(is_here)
-    }
-
-    /// Returns whether all its records are in a new pack.
-    fn replace_damaged(&mut self, pack: &PackName, stored: &StoredPack, salvaged: Option<&[u8]>) -> Result<bool> {
-        let remote = self.offsite.remote();
-        let retired = [(pack.clone(), *stored)];
-        // This comes first, in case of a crash.
-        self.offsite.retire(&retired, if salvaged.is_some() { Reason::Damaged } else { Reason::Missing })?;
-        let is_whole =
-            remote.packs(&pack.bucket)?.replace(&pack.name, salvaged.unwrap_or_default()).map_err(errors::fs)? == 0;
-
-        if is_whole {
-            self.offsite.retire(&retired, Reason::Replaced)?;
-        }
-        remote.wake(&pack.bucket);
-        Ok(is_whole)
-    }
-
-    /// After a loss: the small packs from which a lost one was merged may still be there.
-    fn take_back_merged(&mut self, listing: &Listing, checked: &mut OffsiteChecked) -> Result<()> {
-        let merged = self.offsite.waiting()?.into_values().filter(|waiting| waiting.reason == Reason::Merged);
-        let merged: Vec<(PackName, StoredPack)> = merged.filter_map(|waiting| waiting.pack).collect();
-        if merged.is_empty() {
-            return Ok(());
-        }
-        self.offsite.retire(&merged, Reason::Damaged)?;
-        self.take_back(listing, checked)
-    }
-
-    /// Look for the packs that were given up.
-    fn take_back(&mut self, listing: &Listing, checked: &mut OffsiteChecked) -> Result<()> {
-        self.offsite.retire(&self.position.lost, Reason::Missing)?;
+        // These have no rows: the packs of deleted buckets, and those that an older version has given up.
+        backup.retire(&self.position.lost, Reason::Missing)?;
         self.note(journal::Position { lost: Vec::new(), ..self.position.clone() })?;
-
-        // The newest come first, because a chunk list is written after its chunks.
-        for (name, waiting) in self.offsite.waiting()?.into_iter().rev() {
+        for (name, waiting) in backup.waiting()? {
             let is_wanted = waiting.reason.is_lost() && listing.contains_key(&name);
-            let Some((pack, stored)) = waiting.pack.clone().filter(|_| is_wanted) else { continue };
+            let Some((pack, stored)) = waiting.pack.filter(|_| is_wanted) else { continue };
+            let PackRead::Intact(bytes) = self.store.read_pack(&pack, &stored)? else { continue };
 
-            let reason = match self.store.read_pack(&pack, &stored)? {
-                PackRead::Intact(bytes) => {
-                    checked.returned.push(name.clone());
-                    let is_used = self.use_again(&pack, &bytes)?;
-                    if is_used && waiting.has_missed_erasure { Reason::Erased } else { Reason::Removed }
-                }
-                PackRead::Damaged(damage, salvaged) if waiting.reason == Reason::Missing => {
-                    checked.damaged.push(damage.message);
-                    checked.lost.push(name.clone());
-                    self.use_salvaged(&pack, &stored, &salvaged)?;
-                    Reason::Damaged
-                }
-                PackRead::Damaged(..) | PackRead::Missing(_) => continue,
-            };
-
-            // The next upload ends this wait, unless the pack was rewritten.
-            let since_us = Now::read(self.ledger())?.latest_us;
-            self.offsite.set_waiting([(name, Waiting { reason, since_us, ..waiting })])?;
-            if self.offsite.remote().is_crowded() {
-                self.upload_repairs()?;
+            checked.returned.push(name.clone());
+            if remote.take_back(&pack, &bytes)? {
+                // It is named again by the step that uploads it.
+                self.request_base()?;
             }
-        }
-        Ok(())
-    }
-
-    /// Make a returned pack a local one, which is uploaded like a new one. Returns false if its bucket keeps no versions any more.
-    fn use_again(&mut self, pack: &PackName, bytes: &[u8]) -> Result<bool> {
-        let remote = self.offsite.remote();
-        if !remote.take_back(pack, bytes)? {
-            return Ok(false);
-        }
-
-        self.request_base()?;
-        journal::write(self.ledger(), &[Remote::row(pack, None)])?;
-        remote.packs(&pack.bucket)?.mark_lost(&pack.name);
-        Ok(true)
-    }
-
-    /// Move the intact records of a returned pack into a new one.
-    fn use_salvaged(&mut self, pack: &PackName, stored: &StoredPack, salvaged: &[u8]) -> Result<()> {
-        if !salvaged.is_empty()
-            && self.use_again(pack, salvaged)?
-            && self.offsite.is_intact_here(pack, stored)?.is_some()
-        {
-            self.offsite.remote().packs(&pack.bucket)?.replace(&pack.name, salvaged).map_err(errors::fs)?;
+            backup.retire(&[(pack, stored)], Reason::Removed)?;
         }
         Ok(())
     }

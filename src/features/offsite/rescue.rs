@@ -10,7 +10,7 @@ mod surroundings;
 
 pub(crate) use former_root::Occupant;
 
-use super::journal::{Health, Position};
+use super::journal::Position;
 use super::{Offsite, workers};
 use crate::api::lines::Watch;
 use crate::api::{self, ErrorBody, Rescued};
@@ -21,11 +21,12 @@ use crate::node::Node;
 use crate::node::copies::Copies;
 use crate::node::exclusions::Excluder;
 use crate::node::versions::Versions;
-use crate::offsite::Store;
 use crate::offsite::credentials::Credentials;
+use crate::offsite::format::Writer;
 use crate::offsite::recovery::Recovery;
 use crate::offsite::settings::{self, RESCUE_FILE, Settings};
 use crate::offsite::small_files::SmallFiles;
+use crate::offsite::{Slot, Store};
 use crate::root::{Root, RootLock, trial};
 use borsh::{BorshDeserialize, BorshSerialize};
 use files::Filled;
@@ -51,12 +52,34 @@ impl Rescue {
     fn store(&self) -> Result<Store> {
         Store::new(&self.settings, self.key.as_ref(), &self.recovery, Arc::new(|| false))
     }
+
+    /// The height of the last block in the store. That of an older version counts as 0.
+    pub(crate) fn height(&self) -> Result<u64> {
+        let store = self.store()?;
+        for number in ledger::steps_in(&store, &self.settings.store)?.into_iter().rev() {
+            let Some(step) = store.last_readable(std::iter::once(number))? else { continue };
+            if let Some((_, Some(file))) = step.changes.files.iter().find(|(name, _)| name == super::round::HEIGHT) {
+                return Ok(file.bytes.first_chunk().copied().map_or(0, u64::from_be_bytes));
+            }
+            if step.base.is_some() {
+                break;
+            }
+        }
+        Ok(0)
+    }
+
+    /// The store from which the interrupted rescue of a root comes.
+    pub(crate) fn begun_at(root: &Root) -> Option<String> {
+        let is_begun = settings::folder(root).join(RESCUE_FILE).exists();
+        // Without its settings, it begins again.
+        Settings::load(root, Slot::FIRST).ok().flatten().filter(|_| is_begun).map(|settings| settings.store)
+    }
 }
 
 /// How far a rescue has come.
 #[derive(Default, BorshSerialize, BorshDeserialize)]
 struct Plan {
-    writer: [u8; 16],
+    writer: Writer,
     /// The small files of the buckets, when the ledger is complete.
     files: Option<SmallFiles>,
     gap: Option<String>,
@@ -91,7 +114,7 @@ impl Plan {
 
     fn save(&self, root: &Root) -> Result<()> {
         let bytes = borsh::to_vec(self).map_err(|e| Error::io(Kind::Internal, "cannot encode the rescue", &e))?;
-        settings::save_secret(root, RESCUE_FILE, &bytes)
+        settings::save_secret(root, Slot::FIRST, RESCUE_FILE, &bytes)
     }
 }
 
@@ -103,7 +126,7 @@ pub(crate) fn rescue(config: &Config, from: &Rescue, watch: Watch<'_>) -> Result
     let bytes = AtomicU64::new(0);
     let (node, mut plan) = open(config, from, None, &bytes, watch)?;
     let report = || {
-        let bytes = bytes.load(Ordering::Relaxed) + Versions::of(&node).remote().fetched_bytes();
+        let bytes = bytes.load(Ordering::Relaxed) + Versions::of(&node).remote(Slot::FIRST).fetched_bytes();
         _ = watch(api::Progress { files: Copies::of(&node).updated(), bytes });
     };
 
@@ -111,7 +134,7 @@ pub(crate) fn rescue(config: &Config, from: &Rescue, watch: Watch<'_>) -> Result
     let claimed = if filled.is_ok() && !from.is_trial { take_over(&node) } else { Ok(()) };
     let closed = node.close();
     let rescued = filled.and_then(|filled| claimed.and(closed).and_then(|()| result(&node, from, plan, filled)))?;
-    settings::remove_file(node.root(), RESCUE_FILE).map(|()| rescued)
+    settings::remove_file(node.root(), Slot::FIRST, RESCUE_FILE).map(|()| rescued)
 }
 
 /// A node with the ledger of a trial and no files, from whose past `bucket` can be restored. Also returns why later changes are missing.
@@ -148,40 +171,54 @@ fn open(
     if from.is_trial {
         crate::config::save(&root.path().join(trial::FILE), format!("{}\n", trial::NOTICE).as_bytes(), 0o444)?;
     }
-    from.key.iter().try_for_each(|key| key.save(&root))?;
-    from.recovery.clone().at(&from.settings).save(&root)?;
-    plan.save(&root).and_then(|()| from.settings.save(&root))?;
+    from.key.iter().try_for_each(|key| key.save(&root, Slot::FIRST))?;
+    from.recovery.save(&root)?;
+    plan.save(&root)?;
+    // An interrupted rescue may have learnt the name of the store. Settings that cannot be read are replaced.
+    let earlier = Settings::load(&root, Slot::FIRST).ok().flatten();
+    from.settings.clone().with_rules_of(earlier.as_ref().unwrap_or(&from.settings)).save(&root)?;
 
     if plan.files.is_none() {
         let work = || source.make_ledger(steps, &mut plan);
         workers::beside(work, || _ = watch(api::Progress { files: 0, bytes: bytes.load(Ordering::Relaxed) }))?;
         plan.save(&root)?;
     }
+    from.recovery.clone().at(&Settings::readable(&root)).save(&root)?;
     Ok((Node::open_rescued(config, lock)?, plan))
 }
 
 /// Claim the store. If that fails, the status says why, and each round tries again.
 fn take_over(node: &Node) -> Result<()> {
-    let offsite = Offsite::of(node);
-    let claimed = offsite.journal(&offsite.until_stopping()).and_then(|mut journal| {
+    let backup = Offsite::of(node).at(Slot::FIRST);
+    let claimed = backup.journal(&backup.until_stopping()).and_then(|mut journal| {
         journal.finish_pending()?;
         journal.claim()
     });
-    Health::change(node, |health| health.failure = claimed.err().map(|error| ErrorBody::from(&error).error))
+    backup.change_health(|health| health.failure = claimed.err().map(|error| ErrorBody::from(&error).error))
 }
 
 fn result(node: &Node, from: &Rescue, plan: Plan, filled: Filled) -> Result<Rescued> {
-    let health = Health::load(node.ledger())?;
+    let health = Offsite::of(node).at(Slot::FIRST).health()?;
     let mut warnings = filled.warnings;
     warnings.extend(node.bucket_names().iter().flat_map(|name| Copies::of(node).take_warnings(name)));
 
-    if !from.is_trial && from.recovery.store.as_ref().is_some_and(|named| *named != from.settings.store) {
+    let named = from.recovery.places();
+    if !from.is_trial && !named.is_empty() && named.iter().all(|place| place.store != from.settings.store) {
         let store = crate::name::pasted(&from.settings.store);
         warnings.push(format!(
             "the recovery file names another store, so update it: wizefs offsite add {store} --recovery FILE"
         ));
     }
 
+    for other in Settings::readable(node.root()).iter().filter(|settings| settings.slot != Slot::FIRST) {
+        let (name, store) = (&other.name, crate::name::pasted(&other.store));
+        warnings.push(match other.is_folder() {
+            true => format!("the store {name} is continued when its disk is at {store}, unless it has newer saves"),
+            false => {
+                format!("the store {name} needs its key again: wizefs offsite add {store} --as {name} --keyfile FILE")
+            }
+        });
+    }
     if let Some(folder) = former_root::last_folder(node.root()) {
         warnings.push(format!("the former ledger and keys of this root are in {}", folder.display()));
     }

@@ -4,19 +4,18 @@
 
 use super::journal::{Position, write};
 use super::trusted_clock::TrustedClock;
-use super::{Offsite, round};
+use super::{Backup, round};
 use crate::api;
 use crate::clock::{DAY, age};
 use crate::error::Result;
 use crate::node::errors;
-use crate::node::versions::Holds;
+use crate::node::versions::{Holds, Versions};
 use crate::offsite::format::{PackName, StoredPack};
-use crate::offsite::notes::{self, Erased, KEY_FILES};
+use crate::offsite::notes::{self, CLOCK, KEY_FILES};
 use crate::offsite::waiting::{self, Reason, Waiting};
+use crate::offsite::{Slot, Table};
 use std::collections::{BTreeMap, BTreeSet};
 use wizefs_ledger::{BucketId, Ledger, Row};
-
-const CLOCK: &[u8] = b"offsite/clock";
 
 /// The times that it may be now. They differ for a while after a jump of the clock, which must shorten no wait.
 #[derive(Clone, Copy)]
@@ -41,14 +40,15 @@ impl Now {
 }
 
 /// The caller of each method that writes holds the lock.
-impl Offsite<'_> {
+impl Backup<'_> {
     pub(super) fn waiting(&self) -> Result<BTreeMap<String, Waiting>> {
-        Waiting::all(self.node.ledger()).map_err(errors::ledger)
+        Waiting::all(self.node.ledger(), self.slot).map_err(errors::ledger)
     }
 
-    /// The packs whose loss would matter: those that the steps name, and those of deleted buckets and replaced files.
+    /// The packs whose loss would matter: those that the steps name and that are not doubted, and those of deleted buckets.
     pub(super) fn wanted_packs(&self) -> Result<BTreeMap<PackName, StoredPack>> {
-        let mut packs = self.remote().stored()?;
+        let (mut packs, doubted) = (self.remote().stored()?, self.remote().doubted()?);
+        packs.retain(|pack, _| !doubted.contains(pack));
         for Waiting { reason, pack, .. } in self.waiting()?.into_values() {
             match pack {
                 Some((pack, stored)) if reason == Reason::Removed => packs.insert(pack, stored),
@@ -62,8 +62,9 @@ impl Offsite<'_> {
 
     /// Save the states of objects, also for the next step.
     pub(super) fn set_waiting(&self, objects: impl IntoIterator<Item = (String, Waiting)>) -> Result<()> {
-        let rows =
-            objects.into_iter().flat_map(|(name, waiting)| notes::backed_up(Waiting::row(&name, Some(&waiting))));
+        let rows = objects
+            .into_iter()
+            .flat_map(|(name, waiting)| self.slot.backed_up(Waiting::row(self.slot, &name, Some(&waiting))));
         write(self.node.ledger(), &Vec::from_iter(rows))
     }
 
@@ -78,29 +79,17 @@ impl Offsite<'_> {
     /// Let the packs wait that this machine has given up, and end the waits that are over.
     pub(super) fn update_waits(&self) -> Result<()> {
         let ledger = self.node.ledger();
-        let remote = self.remote();
-        // These come first, so an erasure that finishes during this call is seen by the next one.
-        let notes = Erased::all(ledger).map_err(errors::ledger)?;
-        let unfinished = remote.erasing()?;
-        self.retire_removed()?;
+        self.retire_removed(Reason::Removed, None)?;
 
-        // The erasure of one file must not take the backup of a whole deleted bucket.
-        let erased: BTreeSet<BucketId> =
-            notes.iter().map(|note| note.bucket).filter(|id| remote.has_versions(id)).collect();
         let now = Now::read(ledger)?;
         // Until then, a rescue needs the earlier ledger and its packs.
-        let has_base = Position::load(ledger)?.base.is_some();
+        let has_base = Position::load(ledger, self.slot)?.base.is_some();
         self.resume_waits(now)?;
         let waiting = self.waiting()?;
 
         let mut changed: Vec<(String, Waiting)> = Vec::new();
         for (name, old) in waiting.iter().filter(|(_, waiting)| !waiting.reason.is_due()) {
-            if let Some(id) = old.bucket().filter(|id| erased.contains(id)) {
-                // A lost pack has not been rewritten, so it may be the only copy of other files.
-                let must_stay = old.reason.is_lost() && remote.packs(&id)?.are_on();
-                let reason = if must_stay { old.reason } else { Reason::Erased };
-                changed.push((name.clone(), Waiting { reason, has_missed_erasure: must_stay, ..old.clone() }));
-            } else if has_base && old.until_us() <= now.earliest_us && !self.is_held(old)? {
+            if has_base && old.until_us() <= now.earliest_us && !self.is_held(old)? {
                 let reason = if old.reason == Reason::Merged { Reason::Replaced } else { Reason::Expired };
                 changed.push((name.clone(), Waiting { reason, ..old.clone() }));
             } else if old.since_us > now.latest_us && age(old.since_us, now.latest_us) > DAY {
@@ -109,11 +98,7 @@ impl Offsite<'_> {
             }
         }
         self.set_waiting(changed)?;
-
-        let finished = notes.into_iter().filter(|note| !unfinished.contains(&note.bucket));
-        let mut rows: Vec<Row> = finished.map(|note| (note.key, None)).collect();
-        rows.extend(self.unused_key_files(&waiting)?);
-        write(ledger, &rows)
+        write(ledger, &self.unused_key_files()?)
     }
 
     /// Keep expired objects that are not deleted yet, if the clock was corrected or a hold has begun since.
@@ -131,11 +116,12 @@ impl Offsite<'_> {
         self.set_waiting(resumed)
     }
 
-    fn retire_removed(&self) -> Result<()> {
+    /// Begin the wait of the packs that one bucket, or any, has given up.
+    pub(super) fn retire_removed(&self, reason: Reason, bucket: Option<&BucketId>) -> Result<()> {
         let remote = self.remote();
         let inventory = BTreeSet::from_iter(round::inventory(remote)?);
         let mut removed = Vec::from_iter(remote.stored()?);
-        removed.retain(|(pack, _)| !inventory.contains(pack));
+        removed.retain(|(pack, _)| !inventory.contains(pack) && bucket.is_none_or(|id| *id == pack.bucket));
         if removed.is_empty() {
             return Ok(());
         }
@@ -143,10 +129,12 @@ impl Offsite<'_> {
         let waiting = self.waiting()?;
         removed.retain(|(pack, _)| match waiting.get(&pack.object()).map(|waiting| waiting.reason) {
             // The pack that took its records may have gone with its bucket before it was uploaded.
-            Some(Reason::Merged | Reason::Replaced | Reason::Erased) => !remote.has_versions(&pack.bucket),
+            Some(Reason::Merged | Reason::Replaced | Reason::Erased) => {
+                !Versions::of(self.node).has_versions(&pack.bucket)
+            }
             reason => reason.is_none(),
         });
-        self.retire(&removed, Reason::Removed)
+        self.retire(&removed, reason)
     }
 
     fn is_held(&self, waiting: &Waiting) -> Result<bool> {
@@ -165,14 +153,21 @@ impl Offsite<'_> {
         Ok(false)
     }
 
-    /// The rows that remove the key files of deleted buckets whose packs are gone.
-    fn unused_key_files(&self, waiting: &BTreeMap<String, Waiting>) -> Result<Vec<Row>> {
-        let mut unused: Vec<Row> = Vec::new();
-        for (key, _) in notes::scan(self.node.ledger(), KEY_FILES).map_err(errors::ledger)? {
-            if !waiting.values().filter_map(Waiting::bucket).any(|id| key.ends_with(&id.0)) {
-                unused.push((key, None));
+    /// The rows that remove the key files of deleted buckets whose packs are gone from all stores.
+    fn unused_key_files(&self) -> Result<Vec<Row>> {
+        let ledger = self.node.ledger();
+        let mut unused = notes::scan(ledger, KEY_FILES).map_err(errors::ledger)?;
+        for slot in Slot::used(self.node.root()) {
+            if unused.is_empty() {
+                break;
             }
+            let waiting = Waiting::all(ledger, slot).map_err(errors::ledger)?;
+            unused.retain(|(key, _)| {
+                let id = &key[KEY_FILES.len()..];
+                let is_stored = slot.has_rows(ledger, Table::Pack, id).unwrap_or(true);
+                !is_stored && !waiting.values().filter_map(Waiting::bucket).any(|waiting| waiting.0 == id)
+            });
         }
-        Ok(unused)
+        Ok(unused.into_iter().map(|(key, _)| (key, None)).collect())
     }
 }

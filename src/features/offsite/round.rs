@@ -2,26 +2,26 @@
 //!
 //! The changes go into steps, each as soon as it is full. If a new base is due, they go into its parts instead, and one step commits all.
 
-use super::journal::{Batch, HAS_SPARES, Journal, Position};
+use super::journal::{Batch, Journal, Position};
 use super::retention::Now;
-use super::workers;
+use super::{Backup, store_list, workers};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::node::chain::marks::Marks;
 use crate::node::errors;
-use crate::node::versions::Remote;
+use crate::node::versions::{Consent, Outflow, Remote, Uploader};
 use crate::offsite::accounts::{self, Accounts};
-use crate::offsite::damaged;
 use crate::offsite::format::{self, Base, Changes, PackName, SmallFile, StoredPack, both_names};
 use crate::offsite::notes;
-use crate::offsite::settings;
 use crate::offsite::small_files::{self, SmallFiles};
 use crate::offsite::spool::Spool;
-use crate::offsite::waiting::{self, Reason, Waiting};
+use crate::offsite::waiting::{Reason, Waiting};
+use crate::offsite::{Slot, Table, damaged};
 use crate::registry::BucketConf;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use wizefs_fs::FsError;
 use wizefs_ledger::Ledger;
 
@@ -33,6 +33,8 @@ const MAX_BLOCK_BYTES: usize = (4 << 20) + (512 << 10);
 const PACKS_AT_ONCE: usize = 12;
 /// A base counts as at least this many bytes, or a small one would be sent in every other round.
 const LEAST_BASE_BYTES: u64 = 1 << 20;
+/// An outbox with this many bytes is emptied before it gets more.
+const LEFT_BYTES: u64 = 8 << 20;
 /// How often a round begins again, if erasures overtake it.
 const TRIES: usize = 8;
 
@@ -42,10 +44,12 @@ pub(super) const PEERS: &str = "peers";
 pub(super) const ROOT_PATH: &str = "root-path";
 /// That for the lines which say what the store lacks.
 pub(super) const LACKS: &str = "lacks";
+/// That for the height of the last block, by which a rescue finds the newest store.
+pub(super) const HEIGHT: &str = "height";
 
 /// Why an attempt has committed no last step.
 enum Retry {
-    /// A pack has gone meanwhile, and with it perhaps a content that the noted block needs.
+    /// A pack was damaged in the outbox, and with it perhaps a content that the noted block needs.
     Packs,
     /// Steps cannot say what has happened.
     Base,
@@ -65,13 +69,12 @@ struct Round<'r, 'a> {
 
 /// Bring the store up to the last block, and delete what is due.
 pub(super) fn run(journal: &mut Journal<'_>) -> Result<()> {
-    journal.offsite.update_waits()?;
+    journal.sweep(&|_| Consent::NotAsked)?;
+    journal.backup.update_waits()?;
     match upload(journal) {
         Err(full) if full.kind == Kind::NoSpace => {
             // A step whose answer is not known may name the packs that look unfinished.
-            if super::journal::has_pending(journal.offsite.node)
-                || !journal.make_room(&inventory(journal.offsite.remote())?)?
-            {
+            if journal.backup.has_pending() || !journal.make_room(&inventory(journal.backup.remote())?)? {
                 return Err(full);
             }
             upload(journal)?;
@@ -82,15 +85,13 @@ pub(super) fn run(journal: &mut Journal<'_>) -> Result<()> {
 }
 
 /// Merge the small packs of earlier rounds, because a rescue needs a request for each.
-pub(super) fn merge_packs(offsite: super::Offsite<'_>) -> Result<()> {
-    let remote = offsite.remote();
+pub(super) fn merge_packs(backup: Backup<'_>) -> Result<()> {
+    let remote = backup.remote();
     for packs in remote.all()?.values() {
         let names = packs.merge_small().map_err(errors::fs)?;
         if !names.is_empty() {
             let merged = remote.stored()?.into_iter().filter(|(pack, _)| names.contains(&pack.name));
-            // Without versions, a record may be gone again before the merged pack is uploaded.
-            let reason = if packs.keeps_replaced() { Reason::Merged } else { Reason::Removed };
-            offsite.retire(&Vec::from_iter(merged), reason)?;
+            backup.retire(&Vec::from_iter(merged), Reason::Merged)?;
         }
     }
     Ok(())
@@ -108,12 +109,9 @@ pub(super) fn inventory(remote: Remote<'_>) -> Result<Vec<PackName>> {
 fn upload(journal: &mut Journal<'_>) -> Result<()> {
     journal.finish_pending()?;
     journal.claim()?;
-    let mut needs_base = journal.ledger().local(HAS_SPARES).map_err(errors::ledger)?.is_none();
+    let mut needs_base = !journal.backup.has_row(Table::HasSpares)?;
     for _ in 0..TRIES {
-        let (ledger, remote) = (journal.offsite.node.ledger(), journal.offsite.remote());
-        let (position, packs) = (journal.position.clone(), remote.stored()?);
-        let mut round = Round { journal, ledger, remote, batch: Batch::default(), bytes: 0, position, packs };
-        match round.attempt(needs_base)? {
+        match Round::new(journal)?.attempt(needs_base)? {
             None => return Ok(()),
             Some(retry) => needs_base |= matches!(retry, Retry::Base),
         }
@@ -121,12 +119,58 @@ fn upload(journal: &mut Journal<'_>) -> Result<()> {
     Err(Error::new(Kind::Busy, "contents are erased faster than they can be sent").hint("try again later"))
 }
 
-impl Round<'_, '_> {
+/// Send the packs in the outboxes, and nothing else.
+pub(super) fn upload_packs(journal: &mut Journal<'_>) -> Result<()> {
+    journal.finish_pending()?;
+    journal.claim()?;
+    Round::new(journal)?.upload()
+}
+
+impl Uploader for Round<'_, '_> {
+    fn expect_running(&self) -> Result<()> {
+        self.journal.expect_running()
+    }
+
+    fn connect(&mut self) -> Result<()> {
+        self.journal.expect_writer()
+    }
+
+    fn upload(&mut self) -> Result<()> {
+        self.send_packs(&inventory(self.remote)?)?;
+        self.flush()
+    }
+}
+
+impl<'r, 'a> Round<'r, 'a> {
+    fn new(journal: &'r mut Journal<'a>) -> Result<Round<'r, 'a>> {
+        let (ledger, remote) = (journal.backup.node.ledger(), journal.backup.remote());
+        let (position, packs) = (journal.position.clone(), remote.stored()?);
+        Ok(Round { journal, ledger, remote, batch: Batch::default(), bytes: 0, position, packs })
+    }
+
+    /// Put the contents up to the last block into packs.
+    fn add_contents(&mut self) -> Result<()> {
+        let (backup, stop) = (self.journal.backup, self.journal.stop.clone());
+        // What an earlier round has left comes first, or the outbox would grow with each failure.
+        if backup.remote().all()?.values().any(|packs| packs.spread().unsent >= LEFT_BYTES) {
+            self.upload()?;
+        }
+        backup.remote().send(backup.settings()?.keep, &mut Outflow::new(self, &stop))?;
+
+        if !backup.state.are_doubts_settled.load(Ordering::Relaxed) {
+            let replaced = self.remote.remove_replaced()?;
+            let stored = replaced.into_iter().filter_map(|pack| Some((*self.packs.get(&pack)?, pack)));
+            backup.retire(&Vec::from_iter(stored.map(|(stored, pack)| (pack, stored))), Reason::Replaced)?;
+            backup.state.are_doubts_settled.store(true, Ordering::Relaxed);
+        }
+        Ok(())
+    }
+
     fn files(&self) -> Result<SmallFiles> {
-        let root = self.journal.offsite.node.root();
+        let root = self.journal.backup.node.root();
         let mut files = small_files::read(root)?;
         // A damaged key would count as a rotation, and replace the good one in the store.
-        crate::node::health::expect_keys(self.journal.offsite.node)?;
+        crate::node::health::expect_keys(self.journal.backup.node)?;
         let mut peers = crate::peer::address_rows(self.ledger)?;
         for bucket in self.remote.all()?.keys() {
             peers.extend(Marks::of(self.ledger, bucket).provenance_rows()?);
@@ -136,11 +180,12 @@ impl Round<'_, '_> {
         let bytes = root.path().as_os_str().as_encoded_bytes().to_vec();
         files.insert(ROOT_PATH.to_owned(), SmallFile { mode: 0o600, bytes });
         files.insert(accounts::FILE.to_owned(), Accounts::of_machine().to_file());
+        files.insert(store_list::FILE.to_owned(), store_list::file(root, self.ledger, self.journal.backup.slot)?);
         let adopted = |conf: &BucketConf| conf.adopted.then(|| (conf.origin.clone(), conf.originpath.clone()));
         let adopted =
-            self.journal.offsite.node.with_confs(|confs| confs.values().filter_map(adopted).collect::<Vec<_>>());
+            self.journal.backup.node.with_confs(|confs| confs.values().filter_map(adopted).collect::<Vec<_>>());
         for (name, path) in
-            adopted.iter().filter(|(name, _)| !crate::node::health::is_hanging(self.journal.offsite.node, name))
+            adopted.iter().filter(|(name, _)| !crate::node::health::is_hanging(self.journal.backup.node, name))
         {
             for (file, folder) in small_files::tops(name, path) {
                 let rights = if folder == path { small_files::top_of(folder) } else { small_files::parent_of(folder) };
@@ -164,8 +209,8 @@ impl Round<'_, '_> {
         let is_outgrown = old.step_bytes > old.base_bytes().max(LEAST_BASE_BYTES) && !old.has_all_blocks(self.ledger);
         if needs_base || is_outgrown || old.base.is_none() || epoch != old.epoch {
             // Packs first, because they stay if the base is interrupted.
-            self.send_packs(&inventory(self.remote)?)?;
-            self.flush()?;
+            self.add_contents()?;
+            self.upload()?;
             self.begin_base(epoch)?;
         }
         for _ in 0..TRIES {
@@ -177,16 +222,13 @@ impl Round<'_, '_> {
         Ok(Some(Retry::Packs))
     }
 
-    fn removals(&self) -> Result<u64> {
-        Ok(self.remote.all()?.values().map(|packs| packs.spread().removals).sum())
-    }
-
     /// Send all up to the last block, and commit it.
     fn send_rest(&mut self, epoch: [u8; 32]) -> Result<Option<Retry>> {
-        let (removals, height) = (self.removals()?, self.ledger.tip().header.height);
+        let height = self.ledger.tip().header.height;
+        self.add_contents()?;
         let lacks = self.remote.shortfalls().into_iter().map(|(_, line)| line).collect();
         let (files, inventory) = (self.files()?, inventory(self.remote)?);
-        if self.removals()? != removals || !self.send_packs(&inventory)? {
+        if !self.send_packs(&inventory)? {
             return Ok(Some(Retry::Packs));
         }
         self.position.lacks = lacks;
@@ -207,7 +249,9 @@ impl Round<'_, '_> {
     }
 
     fn add_changed_rows(&mut self) -> Result<()> {
-        for (note, key) in notes::scan(self.ledger, notes::CHANGED).map_err(errors::ledger)? {
+        let backup = self.journal.backup;
+        notes::distribute(backup.node.root(), self.ledger).map_err(errors::ledger)?;
+        for (note, key) in notes::scan(self.ledger, &backup.key(Table::Changed)).map_err(errors::ledger)? {
             let value = self.ledger.local(&key).map_err(errors::ledger)?;
             self.add_private_row((key, value))?;
             self.batch.rows.push((note, None));
@@ -215,7 +259,8 @@ impl Round<'_, '_> {
         Ok(())
     }
 
-    fn add_private_row(&mut self, row: wizefs_ledger::Row) -> Result<()> {
+    fn add_private_row(&mut self, (key, value): wizefs_ledger::Row) -> Result<()> {
+        let row = (self.journal.backup.slot.moved_key(&key, Slot::FIRST).unwrap_or(key), value);
         self.grow(borsh::object_length(&row).unwrap_or(0))?;
         self.batch.changes.private.push(row);
         Ok(())
@@ -223,23 +268,26 @@ impl Round<'_, '_> {
 
     /// Drop the packs that this machine has given up.
     fn drop_all_but(&mut self, inventory: &BTreeSet<PackName>) -> Result<()> {
-        let dropped: Vec<_> = self.packs.iter().filter(|(pack, _)| !inventory.contains(pack)).collect();
+        let mut dropped = self.packs.clone();
+        dropped.retain(|pack, _| !inventory.contains(pack));
         if dropped.is_empty() {
             return Ok(());
         }
-        let retired = self.journal.offsite.waiting()?;
-        let since_us = Now::read(self.ledger)?.latest_us;
+        let (slot, retired) = (self.journal.backup.slot, self.journal.backup.waiting()?);
+        let (since_us, doubted) = (Now::read(self.ledger)?.latest_us, self.remote.doubted()?);
 
         for (pack, stored) in dropped {
+            let waiting = Waiting::of_pack(Reason::Removed, since_us, &pack, &stored);
             // It has gone during this round.
-            if !retired.contains_key(&pack.object()) {
-                let row =
-                    Waiting::row(&pack.object(), Some(&Waiting::of_pack(Reason::Removed, since_us, pack, stored)));
-                self.batch.rows.push(row.clone());
-                self.batch.changes.private.push(row);
+            let wait =
+                (!retired.contains_key(&pack.object())).then(|| Waiting::row(slot, &pack.object(), Some(&waiting)));
+            let doubt = doubted.contains(&pack).then(|| Remote::mark_row(slot, Table::Doubt, &pack, false));
+            for row in wait.into_iter().chain(doubt) {
+                self.add_private_row(row.clone())?;
+                self.batch.rows.push(row);
             }
-            self.batch.rows.push(Remote::row(pack, None));
-            self.batch.changes.dropped.push(pack.clone());
+            self.batch.rows.push(Remote::row(slot, &pack, None));
+            self.batch.changes.dropped.push(pack);
         }
         Ok(())
     }
@@ -297,6 +345,8 @@ impl Round<'_, '_> {
     }
 
     fn add_files(&mut self, mut files: SmallFiles) {
+        let height = self.position.height.unwrap_or(0).to_be_bytes().to_vec();
+        files.insert(HEIGHT.to_owned(), SmallFile { mode: 0o600, bytes: height });
         if !self.position.lacks.is_empty() {
             files.insert(
                 LACKS.to_owned(),
@@ -383,8 +433,9 @@ impl Round<'_, '_> {
         }
 
         let mut prefixes: Vec<Vec<u8>> = self.remote.all()?.keys().map(Remote::forgotten_rows).collect();
+        prefixes.extend(self.journal.backup.slot.backed_up_prefixes());
         prefixes.extend(
-            [waiting::ROWS, notes::KEY_FILES, notes::ARCHIVES, notes::SECOND_HISTORY, notes::MAIN_CHAIN.as_bytes()]
+            [notes::KEY_FILES, notes::ARCHIVES, notes::SECOND_HISTORY, notes::MAIN_CHAIN.as_bytes()]
                 .map(<[u8]>::to_vec),
         );
         for prefix in &prefixes {
@@ -400,7 +451,7 @@ impl Round<'_, '_> {
 
     /// Put the chain into parts on the disk, because an erasure waits for the export, and must not wait for the store.
     fn export(&self) -> Result<Spool> {
-        let mut spool = Spool::new(&settings::folder(self.journal.offsite.node.root()))?;
+        let mut spool = Spool::new(&self.journal.backup.slot.folder(self.journal.backup.node.root()))?;
         let (mut changes, mut spooled) = (Changes::default(), Ok(()));
         let exported = self.ledger.export(&mut |piece| {
             changes.chain.push(piece);

@@ -47,6 +47,8 @@ type Shared = State<Arc<Node>>;
 struct RemoveQuery {
     /// Give up what only the store has.
     force: bool,
+    /// Which store, if there are several.
+    name: Option<String>,
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -81,7 +83,7 @@ async fn add(State(node): Shared, _: InPerson, sent: Sent) -> Response {
 }
 
 async fn remove(State(node): Shared, _: InPerson, QueryParams(query): QueryParams<RemoveQuery>) -> Response {
-    lines::working(move |watch| Offsite::of(&node).remove(query.force, watch)).await
+    lines::working(move |watch| Offsite::of(&node).remove(query.name.as_deref(), query.force, watch)).await
 }
 
 async fn sync(State(node): Shared, QueryParams(query): QueryParams<SyncQuery>) -> Response {

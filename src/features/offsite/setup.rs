@@ -1,24 +1,31 @@
-//! Gives a root its store, changes how it is reached, and takes it away.
+//! Gives a root a store, and changes how it is reached.
 
 use super::erasing::HIDES_DELETED;
 use super::journal::{self, Batch, Health, Position};
-use super::{Offsite, Times, reattach, workers};
-use crate::api::lines::Watch;
-use crate::api::{self, AddOffsite, OffsiteAdded, OffsiteRemoved};
+use super::reattach::{self, Takeover};
+use super::{Backup, Offsite};
+use crate::api::{self, AddOffsite, OffsiteAdded};
 use crate::error::{Error, Kind, Result};
-use crate::node::copies::Copies;
 use crate::node::errors;
-use crate::node::versions::Holds;
+use crate::node::versions::Versions;
 use crate::offsite::credentials::Credentials;
 use crate::offsite::recovery::Recovery;
 use crate::offsite::settings::{self, Address, Settings};
-use crate::offsite::{Deleted, Stop, Store};
-use crate::terminal::size;
+use crate::offsite::{Deleted, Slot, Stop, Store, Table, identity, notes};
 use crate::web::Certificates;
-use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+
+/// What `add` does with a place.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Addition {
+    /// It begins a store there.
+    New,
+    /// It continues a store of this root that has moved, was removed, or has had another writer.
+    Reattached,
+    /// It changes only the settings.
+    Changed,
+}
 
 /// A path without links, even if its end does not exist yet.
 fn resolved(path: &Path) -> PathBuf {
@@ -45,6 +52,49 @@ impl Offsite<'_> {
         }
     }
 
+    /// A slot whose store has lost its settings.
+    pub(super) fn orphan(&self) -> Option<Slot> {
+        // Rows that cannot be read fail the next round.
+        let has_packs = |slot: &Slot| slot.has_rows(self.node.ledger(), Table::Pack, &[]).unwrap_or(false);
+        Slot::all().find(|slot| has_packs(slot) && !slot.is_used(self.node.root()))
+    }
+
+    /// The store that a request is about, unless it is a new one. Without a name, that is the one at its address, or else `main`.
+    fn meant(&self, request: &AddOffsite, address: &Address) -> Result<Option<Settings>> {
+        let root = self.node.root();
+        let mut all = self.all().iter().map(Backup::settings).collect::<Result<Vec<Settings>>>()?;
+        if let Some(name) = request.name.as_deref().map(settings::checked_name).transpose()? {
+            return Ok(all.into_iter().find(|settings| settings.name == name));
+        }
+        if all.len() < 2 || self.orphan().is_some() {
+            return Ok(all.pop().filter(|_| self.orphan().is_none()));
+        }
+
+        if let Address::Folder(_) = address
+            && let store =
+                Store::new(&Settings::new(address, None, None)?, None, &Recovery::load(root)?, Arc::new(|| false))?
+            && let Some(writer) = reattach::last_writer(&store, address)?
+            && let Some(found) = identity::store_of(root, self.node.ledger(), writer)?
+        {
+            return Ok(Some(found));
+        }
+        let names = crate::error::listed(&Vec::from_iter(all.iter().map(|settings| settings.name.clone())));
+        all.retain(|settings| settings.store == address.to_string());
+        match all.pop().filter(|_| all.is_empty()) {
+            Some(only) => Ok(Some(only)),
+            None => Err(Error::new(Kind::ConfigChange, format!("this root has the stores {names}"))
+                .hint("say with --as NAME which one this is, or give a new name for a further store")),
+        }
+    }
+
+    fn free_slot(&self) -> Result<Slot> {
+        let free = self.orphan().or_else(|| Slot::all().find(|slot| !slot.is_used(self.node.root())));
+        free.ok_or_else(|| {
+            let error = Error::new(Kind::ConfigChange, format!("a root can have {} stores", Slot::COUNT));
+            error.hint("wizefs offsite remove NAME ends one")
+        })
+    }
+
     /// The settings and the key that a request asks for. What it leaves out stays as it is.
     fn requested(&self, request: &AddOffsite, old: Option<&Settings>) -> Result<(Settings, Option<Credentials>)> {
         let address = Address::parse(&request.store)?;
@@ -56,80 +106,105 @@ impl Offsite<'_> {
         let region = request.region.as_deref().or(old.map(|old| old.region.as_str()));
         let mut settings = Settings::new(&address, region, request.every.or(old.map(|old| old.every)))?;
         settings.ca = request.ca.clone().map(Certificates).or(old.map(|old| old.ca.clone())).unwrap_or_default();
+        match old {
+            Some(old) => settings = settings.with_rules_of(old),
+            None => settings.slot = self.free_slot()?,
+        }
+        if let Some(name) = &request.name {
+            settings.name = settings::checked_name(name)?;
+        }
+        settings.away = request.away.or(settings.away);
+        settings.keep = request.keep.or(settings.keep.filter(|_| !request.keep_all));
 
         let key = match request.key.as_deref().filter(|_| matches!(address, Address::S3(_))) {
             Some(text) => {
                 Some(Credentials::parse(text.as_bytes(), None).map_err(|why| Credentials::unusable("the key", &why))?)
             }
             // A folder needs none, and S3 says that it is missing.
-            None => old.and_then(|_| Credentials::load(self.node.root()).ok()),
+            None => old.and_then(|old| Credentials::load(self.node.root(), old.slot).ok()),
         };
         Ok((settings, key))
+    }
+
+    /// All stores of a root have one key.
+    fn recovery_for(&self, request: &AddOffsite) -> Result<Recovery> {
+        let (root, log) = (self.node.root(), self.node.ledger().vkey());
+        if settings::is_set(root) {
+            return Recovery::load(root);
+        }
+        let Some(text) = &request.recovery else { return Recovery::generate(log) };
+        let recovery = Recovery::parse(text.as_bytes(), "the recovery file")?;
+        if recovery.log != Some(log) {
+            let error = Error::new(Kind::FileExists, "the recovery file exists, and belongs to another root");
+            return Err(error.hint("name a new file"));
+        }
+        Ok(recovery)
+    }
+
+    /// Look at the place. Nothing is written there.
+    fn judge_place(
+        &self,
+        request: &AddOffsite,
+        old: Option<&Settings>,
+        (settings, store): (&Settings, &Store),
+    ) -> Result<Addition> {
+        let (root, address) = (self.node.root(), settings.address()?);
+        let is_first = !settings::is_set(root);
+        if is_first && request.recovery.is_none() {
+            return Ok(Addition::New);
+        }
+        let backup = self.at(settings.slot);
+        let is_as_before = old.is_some_and(|old| old.store == settings.store);
+        if is_as_before && !request.take_over && backup.health()?.stopped.is_none() {
+            return Ok(Addition::Changed);
+        }
+
+        let Some(writer) = reattach::last_writer(store, &address)? else {
+            return match old {
+                None if !is_first => Ok(Addition::New),
+                Some(_) if is_as_before && !backup.has_others() => Ok(Addition::Reattached),
+                _ => Err(reattach::unknown_place(&address, old)),
+            };
+        };
+        match identity::store_of(root, self.node.ledger(), writer)?.filter(|found| found.slot != settings.slot) {
+            Some(other) => Err(Error::new(Kind::ConfigChange, format!("{address} has the store {}", other.name))
+                .hint("each store needs its own disk, folder or prefix, so mount the other disk first")),
+            None => Ok(Addition::Reattached),
+        }
     }
 
     /// Begin to send to a store. One that this root has used is continued, at any address.
     pub(super) fn add(&self, request: &AddOffsite) -> Result<OffsiteAdded> {
         let root = self.node.root();
         crate::root::trial::expect_original(root.path())?;
-        let old = Settings::load(root)?;
+        let _changing = self.state.changing.lock();
+        let old = self.meant(request, &Address::parse(&request.store)?)?;
         let (mut settings, key) = self.requested(request, old.as_ref())?;
-        let address = settings.address()?;
+        let (backup, address, recovery) = (self.at(settings.slot), settings.address()?, self.recovery_for(request)?);
 
-        let is_known = old.is_some() || request.recovery.is_some();
-        let recovery = match (&old, &request.recovery) {
-            (Some(_), _) => Recovery::load(root)?,
-            (None, Some(text)) => Recovery::parse(text.as_bytes(), "the recovery file")?,
-            (None, None) => Store::create(&address).and_then(|()| Recovery::generate(self.node.ledger().vkey()))?,
-        };
-        if old.is_none() && recovery.log != Some(self.node.ledger().vkey()) {
-            let error = Error::new(Kind::FileExists, "the recovery file exists, and belongs to another root");
-            return Err(error.hint("name a new file"));
-        }
-        let recovery = recovery.at(&settings);
-
-        let stop = self.until_stopping();
+        let stop = backup.until_stopping();
         let mut store = Store::new(&settings, key.as_ref(), &recovery, Arc::clone(&stop))?;
+        let addition = self.judge_place(request, old.as_ref(), (&settings, &store))?;
+        if addition == Addition::New {
+            Store::create(&address)?;
+        }
         let has_moved = old.as_ref().is_some_and(|old| old.store != settings.store);
-        if has_moved || is_known && old.is_none() {
-            reattach::expect_known(&store, &address, old.as_ref())?;
-        }
-        let mut warnings: Vec<String> = Vec::new();
-        match store.probe() {
-            Ok(probed) => {
-                settings.is_conditional = probed.is_conditional;
-                warnings.extend(match probed.deleted {
-                    Ok(Deleted::Gone) => None,
-                    Ok(Deleted::Hidden) => Some(HIDES_DELETED.to_owned()),
-                    Err(error) => Some(format!("the store refuses to delete, so erased data stays there: {error}")),
-                });
-            }
-            // A full store must be attached before it can be emptied.
-            Err(error) if error.kind == Kind::NoSpace && is_known => {
-                settings.is_conditional = old.as_ref().is_some_and(|old| old.is_conditional && !has_moved);
-                warnings.push(error.message);
-            }
-            Err(error) => return Err(error),
-        }
+        settings.is_conditional = old.as_ref().is_some_and(|old| old.is_conditional && !has_moved);
+        let mut warnings = Vec::from_iter(probe(&mut store, &mut settings, addition)?);
 
-        let save = || {
-            key.iter().try_for_each(|key| key.save(root))?;
-            recovery.save(root).and_then(|()| settings.save(root)).and_then(|()| self.remote().attach())
-        };
-        if !is_known {
-            self.begin(&store, &address, &stop, save)?;
-        } else if has_moved || old.is_none() || request.take_over || Health::load(self.node.ledger())?.stopped.is_some()
-        {
-            warnings.extend(self.reattach(&store, &stop, request, save)?);
-        } else {
-            save()?;
+        let is_first = !settings::is_set(root);
+        let save = || backup.save(&settings, key.as_ref(), &recovery, old.is_none());
+        match addition {
+            Addition::New => backup.begin(&store, &address, &stop, save)?,
+            Addition::Reattached => warnings.extend(backup.reattach(&store, &stop, takeover_of(request), save)?),
+            Addition::Changed => save()?,
         }
         if has_moved {
             warnings.push("earlier recovery files name the old address, so a rescue with them needs --from".to_owned());
         }
-        let present = if old.is_none() { self.remote().keep_present()? } else { Vec::new() };
+        let present = if is_first { Versions::of(self.node).keep_present()? } else { Vec::new() };
+        self.all().iter().for_each(Backup::forget_rounds);
 
-        *self.state.times.lock() = Times::default();
-        self.node.runner().forget(&super::SENDER, crate::runner::ONLY);
         let buckets = self.node.buckets()?;
         Ok(OffsiteAdded {
             v: api::V,
@@ -139,97 +214,75 @@ impl Offsite<'_> {
             present,
             warnings,
             conditional: settings.is_conditional,
-            same_disk: self.is_on_same_disk(),
-            recovery: recovery.to_text().to_string(),
+            same_disk: backup.is_on_same_disk(),
+            recovery: Recovery::load(root)?.to_text().to_string(),
+            name: settings.name,
+            keep: settings.keep,
             store: settings.store,
         })
+    }
+}
+
+fn takeover_of(request: &AddOffsite) -> Takeover {
+    match (request.take_over, request.force) {
+        (false, _) => Takeover::None,
+        (true, false) => Takeover::Allowed,
+        (true, true) => Takeover::Forced,
+    }
+}
+
+/// Try a test object, and note in the settings what it shows. Returns a warning.
+fn probe(store: &mut Store, settings: &mut Settings, addition: Addition) -> Result<Option<String>> {
+    let probed = match store.probe() {
+        // A full store must be attached before it can be emptied.
+        Err(error) if error.kind == Kind::NoSpace && addition != Addition::New => return Ok(Some(error.message)),
+        probed => probed?,
+    };
+    settings.is_conditional = probed.is_conditional;
+    Ok(match probed.deleted {
+        Ok(Deleted::Gone) => None,
+        Ok(Deleted::Hidden) => Some(HIDES_DELETED.to_owned()),
+        Err(error) => Some(format!("the store refuses to delete, so erased data stays there: {error}")),
+    })
+}
+
+impl Backup<'_> {
+    fn save(&self, settings: &Settings, key: Option<&Credentials>, recovery: &Recovery, is_new: bool) -> Result<()> {
+        let root = self.node.root();
+        // The notes so far are about the other stores.
+        if settings::is_set(root) {
+            notes::distribute(root, self.node.ledger()).map_err(errors::ledger)?;
+        }
+        let mut all = Settings::readable(root);
+        all.retain(|other| other.slot != self.slot);
+        all.push(settings.clone());
+        all.sort_by_key(|settings| settings.slot);
+
+        key.iter().try_for_each(|key| key.save(root, self.slot))?;
+        recovery.clone().at(&all).save(root)?;
+        settings.save(root)?;
+        self.remote().reconnect();
+        if is_new { self.remote().reload() } else { Ok(()) }
     }
 
     /// Take a new store with its first step.
     fn begin(&self, store: &Store, address: &Address, stop: &Stop, save: impl FnOnce() -> Result<()>) -> Result<()> {
         let (_writing, ledger) = (self.lock(stop)?, self.node.ledger());
-        if settings::is_set(self.node.root()) || !self.remote().stored()?.is_empty() {
+        if !self.remote().stored()?.is_empty() {
             let error = Error::new(Kind::ConfigChange, "this root still counts on an earlier store");
             return Err(error.hint("wizefs offsite remove ends that"));
         }
         if !store.list()?.is_empty() {
             return Err(in_use(address));
         }
-        self.forget_store()?;
+        self.forget()?;
         let (position, health) = (Position::new()?, Health { since_us: api::now_us(), ..Health::default() });
-        journal::write(ledger, &[position.row(), health.row()])?;
+        journal::write(ledger, &[position.row(self.slot), health.row(self.slot)])?;
         let claimed = save().and_then(|()| self.journal(stop)?.commit(Batch::default(), position));
         if let Err(error) = claimed {
-            self.forget_store()?;
+            self.forget()?;
             return Err(if error.kind == Kind::Busy { in_use(address) } else { error });
         }
         Ok(())
-    }
-
-    fn forget_store(&self) -> Result<()> {
-        let ledger = self.node.ledger();
-        self.remote().detach()?;
-        ledger.clear_local(journal::ROWS).and_then(|()| ledger.sync()).map_err(errors::ledger)?;
-        self.state.is_listed.store(false, Ordering::Relaxed);
-        // A bucket that was opened in between has the store again.
-        settings::remove(self.node.root()).and_then(|()| self.remote().detach())
-    }
-
-    /// Send no more. What only the store has is fetched first, unless `force`. Nothing is deleted there.
-    pub(super) fn remove(&self, force: bool, watch: Watch<'_>) -> Result<OffsiteRemoved> {
-        if !settings::is_set(self.node.root()) && self.remote().stored()?.is_empty() {
-            Settings::expect(self.node.root())?;
-        }
-        self.watched(watch, |stop| {
-            let (_writing, all) = (self.lock(stop)?, self.remote().all()?);
-            let remote = || all.values().map(|packs| packs.spread().remote).sum::<u64>();
-            for (id, _) in all.iter().filter(|(_, packs)| force && packs.spread().remote > 0) {
-                Holds::of(self.node).refuse(id)?;
-            }
-            all.values().for_each(|packs| packs.set_eviction(false));
-            if !force && let Err(error) = self.fetch_returned(stop) {
-                // Their versions already count as lost.
-                tracing::warn!(%error, "cannot look for lost packs");
-            }
-            let wanted = remote();
-            let fetched = if force { Ok(()) } else { self.fetch_all(stop) };
-            if let Err(error) = fetched {
-                all.values().for_each(|packs| packs.set_eviction(true));
-                let error = Error::new(error.kind, format!("{} are only in the store: {error}", size(remote())));
-                return Err(error.hint("to give up these versions: wizefs offsite remove --force"));
-            }
-            let (left, overfull) = (remote(), self.remote().overfull());
-            let waiting: u64 = self.summarise(self.waiting()?.values())?.iter().map(|line| line.bytes).sum();
-            if let Err(error) = self.remote().keep_lists(|_| true) {
-                // A full disk must not prevent the removal.
-                tracing::warn!(%error, "large versions may not come back if this store is added again");
-            }
-            self.forget_store()?;
-            if left > 0 {
-                Copies::of(self.node).fetch_lost_versions()?;
-            }
-            Ok(OffsiteRemoved { v: api::V, fetched: wanted.saturating_sub(left), left: left + waiting, overfull })
-        })
-    }
-
-    fn fetch_all(&self, stop: &Stop) -> Result<()> {
-        let (all, no_room) = (self.remote().all()?, || Error::new(Kind::NoSpace, "the disk has no room for them"));
-        for packs in all.values() {
-            if packs.spread().remote > 0 && packs.bytes() > packs.capacity(u64::MAX).map_err(errors::fs)? {
-                return Err(no_room());
-            }
-            workers::each(&packs.remote_packs(), |(name, _)| match stop() {
-                true => Err(Error::new(Kind::Failed, "the work was stopped")),
-                false => packs.fetch(name).map_err(errors::fs),
-            })?;
-            // Packs that come back are not synced, and a power cut may have damaged those from earlier.
-            packs.check(&mut |_| std::ops::ControlFlow::Continue(())).map_err(errors::fs)?;
-        }
-        if all.values().any(|packs| packs.spread().remote > 0) {
-            return Err(no_room());
-        }
-        let folder = self.node.root().path().join("versions");
-        let synced = File::open(folder).map_or(Ok(()), |folder| rustix::fs::syncfs(&folder));
-        synced.map_err(|errno| errors::fs(errno.into()))
     }
 }

@@ -192,10 +192,7 @@ fn apart(real: &Path, root: &Root, others: &Backings) -> Result<()> {
     if real.starts_with(&root_path) || root_path.starts_with(real) {
         return refused(format!("{} and the root folder {} overlap", real.display(), root_path.display()));
     }
-    // The list of problems reports unreadable settings.
-    if let Ok(Some(settings)) = crate::offsite::settings::Settings::load(root)
-        && Path::new(&settings.store).starts_with(real)
-    {
+    if crate::offsite::settings::Settings::readable(root).iter().any(|it| Path::new(&it.store).starts_with(real)) {
         return refused(format!("{} contains the offsite store", real.display()));
     }
     for (name, other) in others {

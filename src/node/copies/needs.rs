@@ -5,6 +5,7 @@ use crate::error::Result;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::errors;
 use crate::node::versions::Versions;
+use crate::offsite::Slot;
 use crate::registry::BucketConf;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::ffi::OsStr;
@@ -37,7 +38,8 @@ impl Copies<'_> {
         })?;
         missing.sort_by_key(|((size, _), _)| *size >= super::refill::LARGE_BYTES);
 
-        let mut wanted = Versions::of(self.node).remote().packs(&id)?.wanted();
+        let versions = Versions::of(self.node);
+        let mut wanted = versions.remote(Slot::FIRST).packs(&id)?.wanted();
         let mut room_of: HashMap<[u8; 32], u64> = HashMap::new();
         // The names of one file have the same content and time.
         let mut files: HashSet<([u8; 32], i64)> = HashSet::new();
@@ -46,7 +48,9 @@ impl Copies<'_> {
             // A second file with a content is copied from the first.
             let room = match room_of.get(&blake3) {
                 Some(room) => *room,
-                None => wanted.add(size, &blake3).map_err(errors::fs)?,
+                None if versions.is_in_store(&id, (size, blake3)) => wanted.add(size, &blake3).map_err(errors::fs)?,
+                // Only writing shows its holes.
+                None => 0,
             };
             room_of.insert(blake3, room);
             bytes += if files.insert((blake3, mtime_ns)) { room } else { 0 };

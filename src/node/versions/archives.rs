@@ -1,11 +1,12 @@
-//! Keeps a zip archive with a passphrase for the offsite store as it is, because its members would be kept in the clear.
+//! Keeps a zip archive with a passphrase for the offsite stores as it is, because its members would be kept in the clear.
 //!
-//! It is one content in separate packs, under an id that the ledger does not know. So no sweep of its bucket touches it.
+//! It is one content in separate packs of each store, under an id that the ledger does not know. So no sweep of its bucket touches it.
 
-use super::fill::Watched;
-use super::job::{Effort, Job};
-use super::repository::Repository;
-use super::settings::{Settings, Source};
+use super::job::Job;
+use super::outflow::Outflow;
+use super::replica::{Replica, Sent};
+use super::sender::Intake;
+use super::settings::Settings;
 use super::{Versions, rows};
 use crate::api::VersionsMode;
 use crate::atomic_file::Replacement;
@@ -14,14 +15,14 @@ use crate::name::BucketName;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::copies::Copies;
 use crate::node::{Node, errors};
-use crate::offsite::format::PackName;
+use crate::offsite::Slot;
 use crate::offsite::notes::{self, Rows};
 use crate::registry::BucketConf;
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fs::File;
 use std::io::{self, Read, Seek};
 use std::path::Path;
-use wizefs_fs::ZipBucket;
+use wizefs_fs::{FsError, ZipBucket};
 use wizefs_ledger::{BucketId, Row};
 
 /// The row that describes a stored archive. It outlasts the packs, because the store keeps a deleted bucket for a while.
@@ -61,10 +62,6 @@ impl<'n> Archives<'n> {
         self.node.with_confs(|confs| confs.get(name).filter(|conf| conf.passfile.is_some()).cloned())
     }
 
-    fn repository(&self, bucket: &BucketId) -> Result<std::sync::Arc<Repository>> {
-        Versions::of(self.node).repository(&Archives::packs_id(bucket))
-    }
-
     fn kept(&self, bucket: &BucketId) -> Result<Option<Kept>> {
         rows::get(&self.node.ledger, &row_key(bucket))
     }
@@ -74,44 +71,18 @@ impl<'n> Archives<'n> {
         Ok(self.kept(bucket)?.is_some())
     }
 
-    fn has(&self, bucket: &BucketId) -> Result<bool> {
-        let Some(kept) = self.kept(bucket)? else { return Ok(false) };
-        Versions::of(self.node).is_kept(&Archives::packs_id(bucket), kept.size, &kept.blake3)
+    fn is_in(&self, replica: &Replica, bucket: &BucketId) -> Result<bool> {
+        self.kept(bucket)?.map_or(Ok(false), |kept| replica.has((kept.size, kept.blake3)))
     }
 
-    /// Keep a pack that the store had lost, unless its bucket is deleted.
-    pub(super) fn take_back(&self, pack: &PackName, bytes: &[u8]) -> Result<bool> {
-        let bucket = Archives::packs_id(&pack.bucket);
-        if !self.was_stored(&bucket)? || !Versions::of(self.node).remote().has_versions(&bucket) {
-            return Ok(false);
-        }
-        let repository = self.repository(&bucket)?;
-        crate::config::save(&repository.folder.join(&pack.name), bytes, 0o600)?;
-        repository.packs.reindex().map(|_| true).map_err(errors::fs)
-    }
-
-    /// Why the packs lack an archive.
-    pub(super) fn shortfall(&self, conf: &BucketConf) -> Result<Option<String>> {
-        let id = bucket_id(conf)?;
-        if self.has(&id)? {
+    /// Why a store lacks an archive.
+    pub(super) fn shortfall(&self, slot: Slot, bucket: &BucketId) -> Result<Option<String>> {
+        let replica = Versions::of(self.node).replica(slot, &Archives::packs_id(bucket))?;
+        if self.is_in(&replica, bucket)? {
             return Ok(None);
         }
-        let failure = self.repository(&id)?.failure.lock().clone();
+        let failure = replica.failure.lock().clone();
         Ok(Some(failure.unwrap_or_else(|| "its archive is still being stored".to_owned())))
-    }
-
-    /// Whether more of an archive will fit after an upload.
-    pub(super) fn waits_for_upload(&self, name: &BucketName) -> Result<bool> {
-        let Some(conf) = self.protected(name) else { return Ok(false) };
-        let id = bucket_id(&conf)?;
-        Ok(!self.has(&id)? && self.repository(&id)?.packs.spread().unsent > 0)
-    }
-
-    pub(super) fn erase(&self, bucket: &BucketId) -> Result<()> {
-        if !Versions::of(self.node).remote().has_versions(&Archives::packs_id(bucket)) {
-            return Ok(());
-        }
-        self.repository(bucket)?.packs.erase().map_err(errors::fs)
     }
 
     /// Write the archive of a bucket to a path that is free, or has it already. Returns whether it is whole. Otherwise its lost
@@ -127,7 +98,8 @@ impl<'n> Archives<'n> {
         let unwritten = |e: io::Error| Error::io(Kind::Failed, format!("cannot write {}", path.display()), &e);
         std::fs::create_dir_all(path.parent().unwrap_or(path)).map_err(unwritten)?;
         let (unfinished, mut file) = Replacement::file_beside(path, "rescue").map_err(unwritten)?;
-        self.repository(bucket)?.packs.salvage_content(kept.size, &kept.blake3, &mut file).map_err(errors::fs)?;
+        let packs = Versions::of(self.node).remote(Slot::FIRST).packs(&Archives::packs_id(bucket))?;
+        packs.salvage_content(kept.size, &kept.blake3, &mut file).map_err(errors::fs)?;
 
         let hash = file.rewind().and_then(|()| hash_of(file)).map_err(unwritten)?;
         unfinished.commit_new(path).map_err(unwritten)?;
@@ -161,52 +133,56 @@ impl<'n> Archives<'n> {
     }
 }
 
-impl Job<'_> {
-    /// Keep the archive of this bucket, if it is protected and the root has a store. A failure shows in what the store lacks.
-    pub(super) fn keep_archive(&self, effort: Effort) -> Result<()> {
-        let archives = Archives::of(self.node);
-        let id = &self.bucket.id;
-        let Some(conf) = archives.protected(&self.name) else { return Ok(()) };
-        if conf.importing || bucket_id(&conf)? != *id || !self.has_store() || archives.has(id)? {
+impl Archives<'_> {
+    /// Add the archive of a bucket to a store, if it is protected. A failure shows in what the store lacks.
+    pub(super) fn send(&self, job: &Job<'_>, slot: Slot, outflow: &mut Outflow<'_>) -> Result<()> {
+        let id = &job.bucket.id;
+        let Some(conf) = self.protected(&job.name) else { return Ok(()) };
+        let replica = job.versions.replica(slot, &Archives::packs_id(id))?;
+        // An archive that has changed is not read again in each round.
+        let has_failed = replica.sent().is_surveyed && replica.failure.lock().is_some();
+        if conf.importing || bucket_id(&conf)? != *id || has_failed || self.is_in(&replica, id)? {
             return Ok(());
         }
 
-        let repository = archives.repository(id)?;
-        if effort != Effort::All && !repository.unreadable.lock().is_empty() {
-            return Ok(());
-        }
-        let stored = self.store_archive(&conf, &repository);
-        self.advance(0, 0)?;
-        *repository.failure.lock() = stored.as_ref().err().map(|error| error.message.clone());
+        self.end_clear_copies(job)?;
+        replica.mark_as_begun()?;
+        let stored = self.store(&conf, &mut Intake::new(job, &replica, outflow));
+        outflow.expect_flowing()?;
+        *replica.failure.lock() = stored.as_ref().err().map(|error| error.message.clone());
+        replica.save(&Sent { is_surveyed: true, lacking: stored.is_err().into(), ..replica.sent() })?;
+
         let Ok(kept) = stored else { return Ok(()) };
-
-        // Version 0.1.0 chose this mode for the store, and so kept the members in the clear.
-        let settings = self.repository.settings();
-        if settings.mode == VersionsMode::Present && !archives.was_stored(id)? && !self.is_frozen()? {
-            self.note_named_erasure()?;
-            self.repository.save_settings(Settings { mode: VersionsMode::Off, ..settings })?;
-        }
-        notes::write_backed_up(self.node.root(), self.ledger, rows::set(row_key(id), &kept)?).map_err(errors::ledger)
+        notes::write_backed_up(self.node.root(), job.ledger, rows::set(row_key(id), &kept)?).map_err(errors::ledger)
     }
 
-    fn store_archive(&self, conf: &BucketConf, repository: &Repository) -> Result<Kept> {
+    /// Version 0.1.0 chose the mode `present` for the store, and so kept the members in the clear.
+    fn end_clear_copies(&self, job: &Job<'_>) -> Result<()> {
+        let settings = job.repository.settings();
+        if settings.mode != VersionsMode::Present || self.was_stored(&job.bucket.id)? || job.is_frozen()? {
+            return Ok(());
+        }
+        let job = Job::begin(job.versions, job.repository, job.watch)?;
+        job.note_named_erasure()?;
+        job.repository.save_settings(Settings { mode: VersionsMode::Off, ..settings })?;
+        job.erase_all()
+    }
+
+    fn store(&self, conf: &BucketConf, intake: &mut Intake<'_, '_>) -> Result<Kept> {
         let path = &conf.originpath;
-        let unread = |e: io::Error| Error::io(Kind::FileMissing, format!("cannot read {}", path.display()), &e);
         let recorded = ZipBucket::recorded_archive(&*Copies::of(self.node).sink_of(conf)?).map_err(errors::fs)?;
-        let mut file = File::open(path).map_err(unread)?;
+        let changed = || Error::new(Kind::Damaged, format!("{} has changed since its import", path.display()));
+        let (size, blake3) = recorded.ok_or_else(changed)?;
 
-        let hash = hash_of(Watched { job: self, content: &file }).map_err(unread)?;
-        let Some((size, blake3)) = recorded.filter(|(_, blake3)| *blake3 == hash) else {
-            // The keeper need not read it again every minute.
-            repository.unreadable.lock().insert(0);
-            return Err(Error::new(Kind::Damaged, format!("{} has changed since its import", path.display())));
-        };
-
-        let space = self.repository.settings().space;
-        repository.save_settings(Settings { space, ..Settings::new(VersionsMode::On, Source::File) })?;
-        file.rewind().map_err(unread)?;
-        let stored = repository.packs.store(&mut Watched { job: self, content: file }, u64::MAX);
-        stored.and_then(|()| repository.packs.sync()).map_err(errors::fs)?;
-        Ok(Kept { size, blake3, rows: notes::scan(self.ledger, &self.bucket.id.0).map_err(errors::ledger)? })
+        let copied = intake.attempt(|packs, pace| packs.copy_bytes(&mut File::open(path)?, size, &blake3, pace))?;
+        match copied {
+            Err(_) if intake.take_from_stores((size, blake3))? => {}
+            Err(FsError::Damaged(_)) => return Err(changed()),
+            Err(error) => {
+                return Err(Error::new(Kind::FileMissing, format!("cannot read {}: {error}", path.display())));
+            }
+            Ok(()) => {}
+        }
+        Ok(Kept { size, blake3, rows: notes::scan(&self.node.ledger, &bucket_id(conf)?.0).map_err(errors::ledger)? })
     }
 }

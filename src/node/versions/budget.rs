@@ -147,7 +147,7 @@ pub(super) trait Shelf {
 pub(super) fn choose(shelf: &mut impl Shelf, ranks: &[Rank], budget: &Budget) -> Result<Usage> {
     let in_order = |tiers: &[Tier]| {
         let mut versions: Vec<usize> = (0..ranks.len()).rev().filter(|at| tiers.contains(&ranks[*at].tier)).collect();
-        versions.sort_by_key(|at| ranks[*at].burden);
+        versions.sort_by_key(|at| (ranks[*at].is_backed_up, ranks[*at].burden));
         versions
     };
     let mut usage = Usage::default();

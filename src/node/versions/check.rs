@@ -42,6 +42,16 @@ impl Job<'_> {
         self.ledger.write_local(&[(key, Some(Vec::new()))]).map_err(errors::ledger)
     }
 
+    pub(super) fn recount_if_asked(&self) -> Result<()> {
+        let key = rows::key(&self.bucket.id, rows::RECOUNT, &[]);
+        if self.ledger.local(&key).map_err(errors::ledger)?.is_none() {
+            return Ok(());
+        }
+        // A later request must not get lost, and an interrupted count continues by itself.
+        self.ledger.write_local(&[(key, None)]).map_err(errors::ledger)?;
+        self.recount()
+    }
+
     /// Count all of the history again, because records may have come back. That misses no more versions than before.
     pub(super) fn recount(&self) -> Result<()> {
         self.count()?;
@@ -104,7 +114,7 @@ impl Versions<'_> {
             r#type: "versions".to_owned(),
             bucket: name.clone(),
             bytes,
-            only_offsite: repository.packs.spread().remote,
+            only_offsite: self.bytes_offsite(&repository.id)?,
             damaged,
             not_kept,
             problem: self.state_of(&repository)?.problem,

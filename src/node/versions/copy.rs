@@ -157,6 +157,6 @@ impl Job<'_> {
             }
             Ok(()) => {}
         }
-        self.is_kept(wanted.size, &wanted.blake3)
+        self.is_here(wanted.size, &wanted.blake3)
     }
 }

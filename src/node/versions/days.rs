@@ -70,6 +70,10 @@ pub(super) fn days_before(time_us: u64, days: u32) -> u64 {
     time_us.saturating_sub(u64::from(days).saturating_mul(DAY.as_secs() * 1_000_000))
 }
 
+pub(super) fn days_after(time_us: u64, days: u32) -> u64 {
+    time_us.saturating_add(u64::from(days).saturating_mul(DAY.as_secs() * 1_000_000))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -6,12 +6,12 @@ use super::budget::Usage;
 use super::job::{Effort, Job};
 use super::retention::Retention;
 use super::settings::{Settings, Source};
-use super::{Archives, Holds, Remote, Versions, rows, unwatched};
+use super::{Holds, Remote, Versions, rows, unwatched};
 use crate::api::{self, VersionsMode};
 use crate::error::{Error, Kind, Result};
 use crate::node::copies::Copies;
 use crate::node::{PastMounts, errors};
-use crate::offsite::notes::{self, Erased};
+use crate::offsite::notes::Erased;
 use std::io::ErrorKind;
 use wizefs_ledger::BucketId;
 
@@ -28,10 +28,19 @@ impl Job<'_> {
         self.note(self.erasure()?.unwrap_or(Erasure::Contents))
     }
 
-    /// As [`Job::note_erasure`], for what a person has asked to erase. That leaves the offsite store without the usual delay.
+    /// As [`Job::note_erasure`], for what a person has asked to erase. That leaves the offsite stores too.
     pub(super) fn note_named_erasure(&self) -> Result<()> {
+        self.note_for_stores(&Erased::default())
+    }
+
+    /// The same, for all replaced contents.
+    pub(super) fn note_erasure_of_replaced(&self) -> Result<()> {
+        self.note_for_stores(&Erased { before: self.ledger.size(), ..Erased::default() })
+    }
+
+    fn note_for_stores(&self, erased: &Erased) -> Result<()> {
         let mut notes = vec![rows::set(rows::erasure(&self.bucket.id), &self.erasure()?.unwrap_or(Erasure::Contents))?];
-        notes.extend(Erased::row(&self.node.root, &self.bucket.id));
+        notes.extend(erased.row(&self.node.root, &self.bucket.id));
         self.ledger.write_local(&notes).and_then(|()| self.ledger.sync()).map_err(errors::ledger)
     }
 
@@ -59,7 +68,7 @@ impl Job<'_> {
     pub(super) fn erase_replaced(&self) -> Result<()> {
         // The sender of a letter is told that its files are removed.
         if self.node.with_confs(|confs| confs.get(&self.name).is_some_and(|conf| conf.role.is_some())) {
-            self.note_named_erasure()?;
+            self.note_erasure_of_replaced()?;
         } else {
             self.note_erasure()?;
         }
@@ -68,13 +77,17 @@ impl Job<'_> {
 
     pub(super) fn end_erasure(&self) -> Result<()> {
         let erased_xattrs = rows::key(&self.bucket.id, rows::ERASED_XATTRS, &[]);
-        // The bucket's table has had them too.
-        if !notes::scan(self.ledger, &erased_xattrs).map_err(errors::ledger)?.is_empty()
-            && let Err(error) = self.ledger.purge_local(&self.bucket.id.0)
-        {
-            // An erasure must be able to free a full disk.
-            tracing::warn!(%error, "erased attributes stay in the ledger's files until these are merged");
+        let inodes = Vec::from_iter(self.erased_inodes()?);
+        if !inodes.is_empty() {
+            let for_stores = Erased { inodes, ..Erased::default() }.row(&self.node.root, &self.bucket.id);
+            self.ledger.write_local(for_stores.as_slice()).map_err(errors::ledger)?;
+            // The bucket's table has had them too.
+            if let Err(error) = self.ledger.purge_local(&self.bucket.id.0) {
+                // An erasure must be able to free a full disk.
+                tracing::warn!(%error, "erased attributes stay in the ledger's files until these are merged");
+            }
         }
+        self.versions.clear_caches(&self.bucket.id)?;
 
         // Later attributes of these files are kept.
         self.ledger.clear_local(&erased_xattrs).map_err(errors::ledger)?;
@@ -135,7 +148,6 @@ impl Job<'_> {
 
     fn remove_repository(&self) -> Result<()> {
         self.repository.use_settings(Settings::new(VersionsMode::Off, Source::Nobody));
-        Archives::of(self.node).erase(&self.bucket.id)?;
         self.erase_all()?;
         self.ledger.drop_past(&self.bucket.id).map_err(errors::ledger)?;
         match std::fs::remove_dir_all(&self.repository.folder) {

@@ -138,7 +138,7 @@ impl Job<'_> {
     /// Whether each of these contents is erased, or needed by another version. The user's tick must not rely on the counts alone.
     fn are_gone(&self, past: &Past, forgotten: &[Replaced]) -> Result<bool> {
         for row in forgotten {
-            let is_left = row.size > 0 && self.is_kept(row.size, &row.blake3)?;
+            let is_left = row.size > 0 && self.is_here(row.size, &row.blake3)?;
             if is_left && self.needed_by(past, &row.blake3, &HashSet::new())?.is_none() {
                 return Ok(false);
             }
@@ -183,7 +183,7 @@ impl Job<'_> {
     fn note_released(&self, released: &[Replaced], first: u64) -> Result<()> {
         let mut update = Update::new(self);
         for row in released {
-            if !self.is_kept(row.size, &row.blake3)? && self.repeated_by(row)?.is_none() {
+            if !self.is_here(row.size, &row.blake3)? && self.repeated_by(row)?.is_none() {
                 update.tally.gap = update.tally.gap.max(Some(row.index));
             }
         }

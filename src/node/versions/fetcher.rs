@@ -1,10 +1,12 @@
-//! Downloads the packs that only the offsite store has, when somebody reads them.
+//! Downloads the packs of an offsite store, when somebody reads them.
 
-use super::{Versions, remote, rows};
+use super::replica::Replica;
+use super::{Remote, Versions, rows};
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
 use crate::offsite::format::{PackName, StoredPack};
-use crate::offsite::{self, PackRead, Stop, Store};
+use crate::offsite::settings::Settings;
+use crate::offsite::{self, PackRead, Slot, Stop, Store, Table, identity};
 use crate::root::Root;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
@@ -28,8 +30,26 @@ struct Damage {
     until: Instant,
 }
 
+/// How well a store can be read now.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Distance {
+    Folder,
+    Network,
+    Away,
+}
+
+/// What a download needs of the node.
+struct Place {
+    root: Root,
+    slot: Slot,
+    ledger: Arc<Ledger>,
+    stop: Stop,
+}
+
 #[derive(Default)]
 pub(super) struct Fetcher {
+    /// As it was last found, and when.
+    distance: Mutex<Option<(Distance, Instant)>>,
     store: Mutex<Option<Arc<Store>>>,
     /// The last failure that was no damage, with its time if it concerns the whole store.
     failure: Mutex<Option<(Error, Option<Instant>)>>,
@@ -40,6 +60,7 @@ pub(super) struct Fetcher {
 impl Fetcher {
     /// Forget the store and its failures.
     pub(super) fn reset(&self) {
+        *self.distance.lock() = None;
         *self.store.lock() = None;
         *self.failure.lock() = None;
         self.damaged.lock().clear();
@@ -61,16 +82,49 @@ impl Fetcher {
         }
     }
 
-    fn fetch(&self, (root, stop): (&Root, &Stop), ledger: &Ledger, pack: &PackName) -> Result<Vec<u8>> {
-        self.expect_no_pause(pack)?;
-        let stored = rows::get::<StoredPack>(ledger, &remote::key(pack))?;
-        let stored = stored.ok_or_else(|| offsite::damaged(format!("the store has lost {}", pack.object())))?;
+    fn store(&self, place: &Place) -> Result<Arc<Store>> {
         let known = self.store.lock().clone();
-        let store = known.map_or_else(|| Store::of(root, Arc::clone(stop)).map(Arc::new), Ok)?;
-        *self.store.lock() = Some(Arc::clone(&store));
+        let store =
+            known.map_or_else(|| Store::of(&place.root, place.slot, Arc::clone(&place.stop)).map(Arc::new), Ok)?;
+        Ok(Arc::clone(self.store.lock().insert(store)))
+    }
+
+    /// Only a folder is asked, because that costs nothing.
+    fn distance(&self, place: &Place) -> Distance {
+        if let Some((distance, time)) = *self.distance.lock()
+            && time.elapsed() < PAUSE
+        {
+            return distance;
+        }
+        let is_there = |store: Arc<Store>| {
+            store.steps().and_then(|_| identity::expect_no_other(&place.root, &place.ledger, place.slot, &store))
+        };
+        let distance = match Settings::expect(&place.root, place.slot) {
+            Ok(settings) if !settings.is_folder() => Distance::Network,
+            Ok(_) if self.store(place).and_then(is_there).is_ok() => Distance::Folder,
+            _ => Distance::Away,
+        };
+        *self.distance.lock() = Some((distance, Instant::now()));
+        distance
+    }
+
+    /// Another disk at the same place is no damage.
+    fn read_pack(store: &Store, place: &Place, pack: &PackName, stored: &StoredPack) -> Result<PackRead> {
+        let read = store.read_pack(pack, stored)?;
+        if matches!(read, PackRead::Missing(_)) {
+            identity::expect_no_other(&place.root, &place.ledger, place.slot, store)?;
+        }
+        Ok(read)
+    }
+
+    fn fetch(&self, place: &Place, pack: &PackName) -> Result<Vec<u8>> {
+        self.expect_no_pause(pack)?;
+        let stored = rows::get::<StoredPack>(&place.ledger, &place.slot.key(Table::Pack, &pack.to_key()))?;
+        let stored = stored.ok_or_else(|| offsite::damaged(format!("the store has lost {}", pack.object())))?;
+        let store = self.store(place)?;
 
         let begun = Instant::now();
-        let (error, salvaged) = match store.read_pack(pack, &stored) {
+        let (error, salvaged) = match Fetcher::read_pack(&store, place, pack, &stored) {
             Ok(PackRead::Intact(bytes)) => {
                 self.bytes.fetch_add(bytes.len() as u64, Ordering::Relaxed);
                 return Ok(bytes);
@@ -79,7 +133,8 @@ impl Fetcher {
             Ok(PackRead::Damaged(error, salvaged)) => (error, salvaged),
             Err(error) => {
                 // A store that still lists its steps has refused only this pack, as for an archive class.
-                let is_of_store = begun.elapsed() > PAUSE || store.steps().is_err();
+                let is_of_store =
+                    begun.elapsed() > PAUSE || store.steps().is_err() || self.distance(place) == Distance::Away;
                 *self.failure.lock() = Some((error.clone(), is_of_store.then(Instant::now)));
                 if is_of_store {
                     return Err(error);
@@ -102,7 +157,8 @@ impl Fetcher {
         drop(damaged);
 
         if error.kind == Kind::Damaged {
-            ledger.write_local(&[(remote::suspect_key(pack), Some(Vec::new()))]).map_err(errors::ledger)?;
+            let row = Remote::mark_row(place.slot, Table::Suspect, pack, true);
+            place.ledger.write_local(&[row]).map_err(errors::ledger)?;
         }
         Err(error)
     }
@@ -113,21 +169,24 @@ impl Fetcher {
 }
 
 impl Versions<'_> {
-    /// Let the packs of a bucket use the store, if this root has one.
-    pub(super) fn attach_store(&self, bucket: BucketId, packs: &Packs) {
-        let root = self.node.root.clone();
-        if !offsite::settings::is_set(&root) {
-            return;
-        }
-        let fetcher = Arc::clone(&self.node.versions.fetcher);
-        packs.set_salvage(Arc::new(move |name| fetcher.salvaged(name)));
-
-        let fetcher = Arc::clone(&self.node.versions.fetcher);
-        let ledger = Arc::clone(&self.node.ledger);
+    fn place(&self, slot: Slot) -> Place {
         let stopping = self.node.stopping();
         let stop: Stop = Arc::new(move || *stopping.borrow());
+        Place { root: self.node.root.clone(), slot, ledger: Arc::clone(&self.node.ledger), stop }
+    }
+
+    pub(super) fn distance(&self, replica: &Replica) -> Distance {
+        replica.fetcher.distance(&self.place(replica.slot))
+    }
+
+    /// Let the packs that a store has of a bucket come from there.
+    pub(super) fn attach_store(&self, fetcher: &Arc<Fetcher>, (slot, bucket): (Slot, BucketId), packs: &Packs) {
+        let salvager = Arc::clone(fetcher);
+        packs.set_salvage(Arc::new(move |name| salvager.salvaged(name)));
+
+        let (fetcher, place) = (Arc::clone(fetcher), self.place(slot));
         packs.attach(Arc::new(move |name: &str| -> Result<Vec<u8>, FsError> {
-            fetcher.fetch((&root, &stop), &ledger, &PackName { bucket, name: name.to_owned() }).map_err(|error| {
+            fetcher.fetch(&place, &PackName { bucket, name: name.to_owned() }).map_err(|error| {
                 let errno = match error.kind {
                     Kind::Damaged => packs::STORE_DAMAGED,
                     Kind::Unauthorised => packs::STORE_REFUSES,

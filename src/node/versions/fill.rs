@@ -42,7 +42,6 @@ struct Fill<'a> {
 
 impl Job<'_> {
     pub(super) fn fill(&self, effort: Effort) -> Result<()> {
-        self.pack_loose_files()?;
         self.make_room_for_saves()?;
         let update = Update::new(self);
         if update.tally.unkept == 0 {
@@ -67,7 +66,7 @@ impl Job<'_> {
     fn make_room_for_saves(&self) -> Result<()> {
         let repository = self.repository;
         let update = Update::new(self);
-        if update.tally.unkept == 0 || self.has_store() || repository.stuck.lock().is_some() {
+        if update.tally.unkept == 0 || repository.stuck.lock().is_some() {
             return Ok(());
         }
 
@@ -80,21 +79,6 @@ impl Job<'_> {
             repository.apply_limits();
         }
         Ok(())
-    }
-
-    /// An offsite store takes only packs.
-    fn pack_loose_files(&self) -> Result<()> {
-        let packs = &self.repository.packs;
-        if !packs.has_store() || packs.loose_bytes() == 0 {
-            return Ok(());
-        }
-        let packed = packs.pack_loose(|content| Watched { job: self, content }).map_err(errors::fs);
-        self.advance(0, 0)?;
-        match packed {
-            // The others follow when the store has taken these.
-            Err(error) if error.kind == Kind::NoSpace => Ok(()),
-            packed => packed,
-        }
     }
 }
 
@@ -124,15 +108,14 @@ impl Fill<'_> {
         if row.class != Class::Earlier && row.size <= SMALL_BYTES { self.limits.0 } else { self.limits.1 }
     }
 
-    /// The bytes by which the packs may still grow for a content. Those that an offsite store has make room for it.
+    /// The bytes by which the packs may still grow for a content.
     fn room(&self, limit: u64) -> Result<u64> {
         let packs = &self.job.repository.packs;
         Ok(packs.capacity(limit).map_err(errors::fs)?.saturating_sub(packs.spread().unsent))
     }
 
     fn note_no_room(&mut self, row: &Unkept) -> Result<ControlFlow<()>> {
-        let needed = if self.job.has_store() { LEAST_ROOM } else { row.size.max(LEAST_ROOM) };
-        let fits_on_disk = needed <= self.room(u64::MAX)?;
+        let fits_on_disk = row.size.max(LEAST_ROOM) <= self.room(u64::MAX)?;
         self.update.tally.obstacle = if fits_on_disk { Obstacle::Space } else { Obstacle::Disk };
         Ok(ControlFlow::Break(()))
     }
@@ -140,14 +123,13 @@ impl Fill<'_> {
     fn one(&mut self, row: Unkept) -> Result<ControlFlow<()>> {
         let job = self.job;
         job.advance(0, 0)?;
-        if job.is_kept(row.size, &row.blake3)? {
+        if job.is_here(row.size, &row.blake3)? {
             return self.update.remove(row.key()).map(|_| ControlFlow::Continue(()));
         }
         if job.repository.unreadable.lock().contains(&row.index) {
             return Ok(ControlFlow::Continue(()));
         }
-        let needed = if job.repository.packs.has_store() { LEAST_ROOM } else { row.growth.max(LEAST_ROOM) };
-        if needed > self.room(self.limit(&row))? {
+        if row.growth.max(LEAST_ROOM) > self.room(self.limit(&row))? {
             return self.note_no_room(&row);
         }
 
@@ -201,13 +183,12 @@ impl Fill<'_> {
         Ok(ControlFlow::Continue(()))
     }
 
-    /// Returns the room that the content needs, if there is less. Half a content would only take the room of others, unless an offsite
-    /// store takes it. The next try then continues.
+    /// Returns the room that the content needs, if there is less. Half a content would only take the room of others.
     fn store_from(&self, content: &Verified, row: &Unkept) -> Result<Option<u64>> {
         let job = self.job;
         let packs = &job.repository.packs;
         let room = self.room(self.limit(row))?;
-        if row.size + row.size / 128 + LEAST_ROOM > room && !packs.has_store() {
+        if row.size + row.size / 128 + LEAST_ROOM > room {
             let growth = packs.growth(&mut Watched { job, content: content.reader() }, room).map_err(errors::fs)?;
             if growth > room {
                 return Ok(Some(growth));

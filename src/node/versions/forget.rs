@@ -65,7 +65,7 @@ impl Job<'_> {
                 let [note, for_store] =
                     crate::offsite::notes::backed_up((self.forgotten_key(&row.put), Some(place.to_vec())));
                 notes.push(note);
-                notes.extend(self.has_store().then_some(for_store));
+                notes.extend(self.repository.has_store().then_some(for_store));
                 notes.extend(self.xattrs_erasure_of(row)?);
             }
             self.ledger.write_local(&notes).map_err(errors::ledger)?;
@@ -301,7 +301,7 @@ impl Versions<'_> {
         reply.present = job.count_present(&past, &top)?;
         let bytes = repository.packs.bytes();
         // A content may be on its way from another machine.
-        if dry_run || bytes == 0 && !job.has_store() && self.node.ledger.nodes().is_none() {
+        if dry_run || bytes == 0 && !repository.has_store() && self.node.ledger.nodes().is_none() {
             return Ok(api::Warned { reply, warning });
         }
 

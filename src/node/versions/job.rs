@@ -48,13 +48,13 @@ pub(super) struct Job<'a> {
     pub(super) bucket: Bucket,
     pub(super) name: BucketName,
     pub(super) exclusions: Exclusions,
-    watch: Watch<'a>,
+    pub(super) watch: Watch<'a>,
     progress: Cell<(u64, u64)>,
     /// Whether `watch` has stopped the job.
     stopped: OnceCell<()>,
     /// Whether the end of the node stops it too.
     pub(super) ends_with_node: bool,
-    _turn: MutexGuard<'a, ()>,
+    _turn: Option<MutexGuard<'a, ()>>,
 }
 
 /// Run a visit of the ledger whose steps can fail. `visit` passes the result of each step to its argument.
@@ -82,7 +82,7 @@ pub(super) fn stopped() -> Error {
 
 impl<'a> Job<'a> {
     pub(super) fn begin(versions: Versions<'a>, repository: &'a Repository, watch: Watch<'a>) -> Result<Job<'a>> {
-        Job::with_turn(versions, repository, watch, repository.turn())
+        Job::with_turn(versions, repository, watch, Some(repository.turn()))
     }
 
     /// As [`Job::begin`]. `None` if a long job runs.
@@ -91,14 +91,23 @@ impl<'a> Job<'a> {
         repository: &'a Repository,
         watch: Watch<'a>,
     ) -> Result<Option<Job<'a>>> {
-        repository.turn_if_free().map(|turn| Job::with_turn(versions, repository, watch, turn)).transpose()
+        repository.turn_if_free().map(|turn| Job::with_turn(versions, repository, watch, Some(turn))).transpose()
+    }
+
+    /// A job for an offsite store. It has no turn, so it must change nothing that the others count. Only `watch` stops it.
+    pub(super) fn beside_others(
+        versions: Versions<'a>,
+        repository: &'a Repository,
+        watch: Watch<'a>,
+    ) -> Result<Job<'a>> {
+        Ok(Job { ends_with_node: false, ..Job::with_turn(versions, repository, watch, None)? })
     }
 
     fn with_turn(
         versions: Versions<'a>,
         repository: &'a Repository,
         watch: Watch<'a>,
-        turn: MutexGuard<'a, ()>,
+        turn: Option<MutexGuard<'a, ()>>,
     ) -> Result<Job<'a>> {
         let node = versions.node;
         let bucket = node.ledger.bucket(&repository.id).map_err(errors::ledger)?;
@@ -137,7 +146,6 @@ impl<'a> Job<'a> {
             drop(self.repository.note_date());
         }
         self.expire()?;
-        self.keep_archive(effort)?;
         self.follow_exclusions()?;
         let settings = self.repository.settings();
         if settings.mode == VersionsMode::Off {
@@ -147,6 +155,7 @@ impl<'a> Job<'a> {
         self.count()?;
         self.finish_erasure()?;
         self.recount_after_upgrade()?;
+        self.recount_if_asked()?;
         if settings.mode == VersionsMode::Present && effort != Effort::Background && self.has_droppable()? {
             self.erase_replaced()?;
         }
@@ -192,8 +201,14 @@ impl<'a> Job<'a> {
         self.ledger.past(&self.bucket.id, go_on).map_err(errors::ledger)?.ok_or_else(stopped)
     }
 
-    pub(super) fn is_kept(&self, size: u64, blake3: &[u8; 32]) -> Result<bool> {
+    /// Whether the local packs have a content.
+    pub(super) fn is_here(&self, size: u64, blake3: &[u8; 32]) -> Result<bool> {
         self.repository.packs.is_kept(size, blake3).map_err(errors::fs)
+    }
+
+    /// Whether they or a store have it.
+    pub(super) fn is_kept(&self, size: u64, blake3: &[u8; 32]) -> Result<bool> {
+        Ok(self.is_here(size, blake3)? || self.versions.is_backed_up(&self.bucket.id, (size, *blake3))?)
     }
 
     /// A replaced key file is not kept, because the old passphrase would still open it. But under stake a copy keeps it, or its home
@@ -222,8 +237,25 @@ impl<'a> Job<'a> {
         })
     }
 
-    /// Visit the contents that these transactions took out of the tree, oldest first, without key files.
+    /// Whether a replaced content is a version. Key files and excluded contents are not.
+    pub(super) fn counts_version(&self, row: &Replaced) -> Result<bool> {
+        Ok(!self.is_key_file(&row.path) && self.counts_replaced(row)?)
+    }
+
+    /// Visit the versions that these transactions took out of the tree, oldest first.
     pub(super) fn each_replaced(
+        &self,
+        past: &Past,
+        indexes: Range<u64>,
+        visit: &mut dyn FnMut(Replaced) -> Result<()>,
+    ) -> Result<()> {
+        self.each_replaced_or_left_out(past, indexes, &mut |row| {
+            if self.counts_version(&row)? { visit(row) } else { Ok(()) }
+        })
+    }
+
+    /// As [`Job::each_replaced`], with the contents that are no versions.
+    pub(super) fn each_replaced_or_left_out(
         &self,
         past: &Past,
         indexes: Range<u64>,
@@ -245,11 +277,7 @@ impl<'a> Job<'a> {
             let Some(last) = page.last() else { return Ok(()) };
             from = last.index + 1;
             self.advance(0, 0)?;
-            for row in page {
-                if !self.is_key_file(&row.path) && self.counts_replaced(&row)? {
-                    visit(row)?;
-                }
-            }
+            page.into_iter().try_for_each(&mut *visit)?;
         }
     }
 }

@@ -69,10 +69,6 @@ impl Repository {
         Usage { versions: retention.usage.versions.max(replaced).min(self.packs.bytes()), ..retention.usage }
     }
 
-    pub(super) fn has_store(&self) -> bool {
-        self.packs.has_store() || self.packs.spread().remote > 0
-    }
-
     pub(super) fn dropping(&self) -> Result<Dropping> {
         let is_held = self.ledger.value(&hold_key(&self.id)).map_err(errors::ledger)?.is_some();
         Ok(if is_held || self.settings().source != Source::File {
@@ -91,13 +87,6 @@ impl Repository {
         allowance.may_fill_disk = !budget.is_capped;
         // A link needs no room, and a sweep follows.
         allowance.loose = u64::MAX;
-        // Nothing is swept then, but packs leave the disk.
-        if self.has_store() {
-            if budget.is_capped || budget.disk.free < budget.disk.margin() {
-                allowance.loose = budget.space;
-            }
-            return (budget.space, allowance);
-        }
 
         let for_packs = |bytes: u64| bytes.saturating_sub(self.packs.loose_bytes());
         let with_copies = usage.versions + budget.for_copies(usage.versions);
@@ -131,7 +120,7 @@ impl Repository {
 
     /// Whether a sweep for room is due. `needed_from` is as in [`Stuck`], and is asked only if that matters.
     pub(super) fn is_sweep_due(&self, effort: Effort, needed_from: impl FnOnce() -> Result<u64>) -> Result<bool> {
-        if self.packs.bytes() == 0 || self.has_store() || self.is_closed.load(Ordering::Acquire) {
+        if self.packs.bytes() == 0 || self.is_closed.load(Ordering::Acquire) {
             return Ok(false);
         }
         let budget = self.budget();

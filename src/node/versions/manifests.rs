@@ -6,13 +6,14 @@ use super::{Versions, rows};
 use crate::error::Result;
 use crate::node::errors;
 use crate::node::snapshots::{Record, Snapshot, Snapshots};
+use crate::offsite::notes;
 use rustix::io::Errno;
 use std::collections::HashSet;
 use std::ops::Range;
 use wizefs_fs::FsError;
 use wizefs_fs::error::FsResult;
 use wizefs_fs::manifest::{Manifest, Part, Written};
-use wizefs_fs::packs::{STORE_DAMAGED, Sweep};
+use wizefs_fs::packs::{Packs, STORE_AWAY, STORE_DAMAGED, STORE_REFUSES, Sweep};
 use wizefs_ledger::{BucketId, Replaced, TreePath, TxId};
 
 /// A manifest with more new parts gets no row.
@@ -33,7 +34,17 @@ pub(super) fn is_not_kept(error: &FsError) -> bool {
     matches!(error, FsError::Damaged(_)) || matches!(error.errno(), Errno::NODATA | STORE_DAMAGED)
 }
 
-/// `None` for such a part.
+/// The same, or only a store has it that does not answer.
+fn is_out_of_reach(error: &FsError) -> bool {
+    is_not_kept(error) || matches!(error.errno(), STORE_AWAY | STORE_REFUSES)
+}
+
+/// The inode in the key of a row of [`rows::ERASED_XATTRS`].
+fn inode_in(key: &[u8]) -> Option<u64> {
+    key.last_chunk().copied().map(u64::from_be_bytes)
+}
+
+/// `None` for a part that is not kept.
 pub(in crate::node) fn if_kept<T>(read: FsResult<T>) -> Result<Option<T>> {
     match read {
         Ok(value) => Ok(Some(value)),
@@ -45,8 +56,8 @@ pub(in crate::node) fn if_kept<T>(read: FsResult<T>) -> Result<Option<T>> {
 impl Versions<'_> {
     /// The verified bytes of a part. `ENODATA` if it is not kept.
     pub(crate) fn read_part(&self, id: &BucketId, part: Part) -> FsResult<Vec<u8>> {
-        let packs = self.packs(id).ok_or(Errno::NODATA)?;
-        let mut pieces = packs.open_content(part.size, &part.blake3)?.all();
+        let opened = self.open_anywhere(id, part.size, &part.blake3);
+        let mut pieces = opened.map_err(|error| FsError::os(error.message, Errno::NODATA))??.all();
 
         let mut bytes = Vec::new();
         while let Some(piece) = pieces.next_piece()? {
@@ -65,6 +76,9 @@ impl Versions<'_> {
 pub(super) struct Marker<'a> {
     job: &'a Job<'a>,
     sweep: &'a Sweep<'a>,
+    packs: &'a Packs,
+    /// The files whose earlier extended attributes are erased.
+    erased: HashSet<u64>,
     marked: Marked,
 }
 
@@ -84,7 +98,21 @@ impl<'a> Marker<'a> {
 
     /// As [`Marker::begin`], after an erasure whose census still has these parts.
     pub(super) fn resume(job: &'a Job<'a>, sweep: &'a Sweep<'a>, marked: Marked) -> Result<Marker<'a>> {
-        let mut marker = Marker { job, sweep, marked };
+        Marker { job, sweep, packs: &job.repository.packs, erased: job.erased_inodes()?, marked }.with_newest()
+    }
+
+    /// As [`Marker::begin`], for the packs of a store.
+    pub(super) fn in_store(
+        job: &'a Job<'a>,
+        sweep: &'a Sweep<'a>,
+        packs: &'a Packs,
+        erased: HashSet<u64>,
+    ) -> Result<Marker<'a>> {
+        Marker { job, sweep, packs, erased, marked: Marked::default() }.with_newest()
+    }
+
+    fn with_newest(mut self) -> Result<Marker<'a>> {
+        let job = self.job;
         let pending = job.ledger.pending_from(0);
         let mut heads: Vec<Part> = Vec::new();
         for (_, _, transaction) in &pending {
@@ -98,9 +126,9 @@ impl<'a> Marker<'a> {
         }
 
         for head in heads {
-            marker.walk(head, true)?;
+            self.walk(head, true)?;
         }
-        Ok(marker)
+        Ok(self)
     }
 
     pub(super) fn into_marked(self) -> Marked {
@@ -144,12 +172,11 @@ impl<'a> Marker<'a> {
     /// Mark a part, unless it has the extended attributes of an erased file. Returns whether it is new, and kept.
     fn mark(&mut self, part: Part, inode: Option<u64>) -> FsResult<bool> {
         self.marked.inodes.extend(inode);
-        if let Some(inode) = inode
-            && self.job.ledger.local(&self.job.erased_key(inode)).map_err(crate::notary::trouble)?.is_some()
-        {
+        if self.marked.parts.contains(&part) || inode.is_some_and(|inode| self.erased.contains(&inode)) {
             return Ok(false);
         }
-        if self.marked.parts.contains(&part) || !self.job.repository.packs.is_kept(part.size, &part.blake3)? {
+        let is_kept = self.packs.is_kept(part.size, &part.blake3)?;
+        if !is_kept && self.packs.doubted_pack_of(part.size, &part.blake3)?.is_none() {
             return Ok(false);
         }
         self.sweep.count(part.size, &part.blake3)?;
@@ -163,7 +190,7 @@ impl<'a> Marker<'a> {
             self.marked.inodes.extend(inode);
             let is_new = self.mark(part, inode.filter(|_| !is_present))?;
             // A damaged page must not cost the pages beside it.
-            Ok(is_new && inode.is_none() && !matches!(load(part), Err(FsError::Damaged(_))))
+            Ok(is_new && inode.is_none() && !load(part).is_err_and(|error| is_not_kept(&error)))
         });
         match walked {
             // Another machine has stated something that is no manifest.
@@ -182,6 +209,31 @@ impl Job<'_> {
         rows::key(&self.bucket.id, rows::ERASED_XATTRS, &inode.to_be_bytes())
     }
 
+    /// The files whose earlier extended attributes are being erased.
+    pub(super) fn erased_inodes(&self) -> Result<HashSet<u64>> {
+        let rows = notes::scan(self.ledger, &rows::key(&self.bucket.id, rows::ERASED_XATTRS, &[]));
+        Ok(rows.map_err(errors::ledger)?.iter().filter_map(|(key, _)| inode_in(key)).collect())
+    }
+
+    /// The inodes that the file of a version has had.
+    pub(super) fn inodes_of(&self, row: &Replaced) -> Result<Vec<u64>> {
+        Ok(self.xattrs_erasure_of(row)?.iter().filter_map(|(key, _)| inode_in(key)).collect())
+    }
+
+    /// The kept parts of a manifest that `is_wanted` chooses, each after those below it. Below any other part, none is wanted.
+    pub(super) fn parts_to_copy(&self, head: Part, is_wanted: &dyn Fn(Part) -> FsResult<bool>) -> Result<Vec<Part>> {
+        let load = |part| self.versions.read_part(&self.bucket.id, part);
+        let mut parts: Vec<Part> = Vec::new();
+        let walked = Manifest::walk(head, &load, &mut |part, _| {
+            let is_copied = is_wanted(part)? && !load(part).is_err_and(|error| is_out_of_reach(&error));
+            parts.extend(is_copied.then_some(part));
+            Ok(is_copied)
+        });
+        parts.reverse();
+        // Another machine may have stated something that is no manifest.
+        if_kept(walked).map(|_| parts)
+    }
+
     /// The rows that let a sweep erase the extended attributes that the file of a version has had.
     pub(super) fn xattrs_erasure_of(&self, row: &Replaced) -> Result<Vec<wizefs_ledger::Row>> {
         let last = self.xattrs_erasure(self.snapshots().before(row.index)?, &row.path)?;
@@ -193,8 +245,7 @@ impl Job<'_> {
         if marked.inodes.is_empty() {
             return Ok(false);
         }
-        let inodes = self.xattrs_erasure_of(row)?.into_iter().filter_map(|(key, _)| key.last_chunk().copied());
-        Ok(inodes.map(u64::from_be_bytes).any(|inode| marked.inodes.contains(&inode)))
+        Ok(self.inodes_of(row)?.iter().any(|inode| marked.inodes.contains(inode)))
     }
 
     /// As [`Job::xattrs_erasure`], for the first snapshot after a put.
@@ -215,7 +266,11 @@ impl Job<'_> {
         let Some(head) = snapshot.and_then(|snapshot| snapshot.record.head()) else { return Ok(None) };
         let load = |part| Versions::of(self.node).read_part(&self.bucket.id, part);
 
-        let found = if_kept(Manifest::open(head, &load).and_then(|manifest| manifest.find(path.as_bytes(), &load)))?;
-        Ok(found.flatten().map(|entry| (self.erased_key(entry.metadata.inode), Some(Vec::new()))))
+        let found = match Manifest::open(head, &load).and_then(|manifest| manifest.find(path.as_bytes(), &load)) {
+            // A store that has this manifest looks into it when it follows the erasure.
+            Err(error) if is_out_of_reach(&error) => None,
+            found => found.map_err(errors::fs)?,
+        };
+        Ok(found.map(|entry| (self.erased_key(entry.metadata.inode), Some(Vec::new()))))
     }
 }

@@ -39,6 +39,16 @@ pub(super) struct Version {
     pub(super) age: Duration,
     /// Whether its file was removed, and not overwritten.
     pub(super) is_deleted: bool,
+    pub(super) backup: Backup,
+}
+
+/// Whether an offsite store has a version.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Backup {
+    None,
+    /// No store has had its chance yet.
+    Awaited,
+    Done,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -55,15 +65,16 @@ pub(super) enum Tier {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Rank {
     pub(super) tier: Tier,
+    pub(super) is_backed_up: bool,
     /// Size × (1 + age ÷ lifetime), in millionths of a byte.
     pub(super) burden: u128,
 }
 
 /// The rank of a version in a bucket that keeps them for these days.
 pub(super) fn rank(version: Version, days: u32) -> Rank {
-    let Version { size, life, age, is_deleted } = version;
+    let Version { size, life, age, is_deleted, backup } = version;
     let tier = if days == 0 || age > DAY * days {
-        Tier::Expired
+        if backup == Backup::Awaited { Tier::Recent } else { Tier::Expired }
     } else if life.is_established() {
         Tier::Established
     } else if is_deleted && age <= DAY {
@@ -75,7 +86,7 @@ pub(super) fn rank(version: Version, days: u32) -> Rank {
     // So one state of each day outlasts the others.
     let lifetime = life.length.max(if life.saw_midnight { DAY } else { SHORTEST_LIFE });
     let factor = (lifetime + age).as_micros() * 1_000_000 / lifetime.as_micros();
-    Rank { tier, burden: factor.saturating_mul(size.into()) }
+    Rank { tier, is_backed_up: backup == Backup::Done, burden: factor.saturating_mul(size.into()) }
 }
 
 #[cfg(test)]
@@ -84,7 +95,7 @@ mod tests {
     use crate::clock::{MINUTE, SECOND};
 
     fn version(size: u64, length: Duration, age: Duration) -> Version {
-        Version { size, life: Life { length, ..Life::default() }, age, is_deleted: false }
+        Version { size, life: Life { length, ..Life::default() }, age, is_deleted: false, backup: Backup::None }
     }
 
     // docs: VERSIONS#space
@@ -101,8 +112,16 @@ mod tests {
     }
 
     #[test]
+    fn a_version_that_no_store_has_goes_last() {
+        let (large, small) = (version(1 << 30, HOUR, DAY), version(1, DAY, HOUR));
+        assert!(rank(Version { backup: Backup::Done, ..small }, 30) > rank(large, 30));
+        assert!(rank(small, 0) > rank(Version { backup: Backup::Awaited, ..large }, 0));
+    }
+
+    #[test]
     fn a_tier_follows_from_the_life_and_ends_with_the_days() {
-        let tier = |life, age, is_deleted| rank(Version { size: 1, life, age, is_deleted }, 30).tier;
+        let tier =
+            |life, age, is_deleted| rank(Version { size: 1, life, age, is_deleted, backup: Backup::None }, 30).tier;
         let new = Life { length: 29 * DAY, ..Life::default() };
         for life in [
             Life { is_adopted: true, ..new },

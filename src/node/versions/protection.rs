@@ -50,7 +50,7 @@ impl Protection {
 
         let mut short_at = self.short_at.lock();
         let is_sweep_due = is_short() && short_at.is_none_or(|free| repository.disk().free < free + size);
-        if is_sweep_due && !repository.has_store() {
+        if is_sweep_due {
             Job::begin(versions, repository, &unwatched)?.drain()?;
             versions.node.seal_or_keep()?;
             Job::begin(versions, repository, &unwatched)?.sweep_for_room()?;
@@ -113,11 +113,11 @@ impl Versions<'_> {
         keep().inspect_err(|error| tracing::debug!(%error, "a file cannot be kept")).is_ok()
     }
 
-    /// Whether a content is kept, and only the store has a piece of it. Its index is trusted then, because the store is checked.
+    /// Whether only a store has a content. Its index is trusted then, because the store is checked.
     pub(crate) fn is_in_store(&self, id: &BucketId, (size, blake3): (u64, [u8; 32])) -> bool {
         // Packs that cannot be read keep nothing.
-        self.packs(id).is_some_and(|packs| packs.needs_store(size, &blake3).unwrap_or(false))
-            && self.is_kept(id, size, &blake3).unwrap_or(false)
+        self.is_backed_up(id, (size, blake3)).unwrap_or(false)
+            && !self.packs(id).is_some_and(|packs| packs.is_kept(size, &blake3).unwrap_or(false))
     }
 
     /// Whether the packs have a present content. If it is damaged there, they do not have it afterwards.

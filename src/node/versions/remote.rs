@@ -1,77 +1,107 @@
-//! The packs that the offsite store has: one row for each, and what it lacks.
+//! The contents of one store, for the rounds and checks that hold its lock.
 
 use super::job::{Effort, Job};
-use super::repository::Repository;
+use super::outflow::Outflow;
+use super::replica::{self, Content, Leaving, Replica, Sent};
 use super::rows::{self, Index};
+use super::sender::{Intake, Sender};
 use super::settings::{Settings, Source};
-use super::tally::{Obstacle, Tally};
-use super::{Archives, Versions, unwatched};
-use crate::api::VersionsMode;
-use crate::error::{Error, Result};
+use super::store_sweep::Consent;
+use super::tally::Tally;
+use super::{Archives, Protection, Versions};
+use crate::api::{self, VersionsMode, now_us};
+use crate::clock::{DAY, age};
+use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::copies::Copies;
-use crate::node::{Foreign, errors};
+use crate::node::errors;
 use crate::offsite::format::{Changes, PackName, StoredPack};
+use crate::offsite::notes::Erased;
 use crate::offsite::rebuild::Contents;
-use std::collections::{BTreeMap, BTreeSet};
+use crate::offsite::{Slot, Stop, Table};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use wizefs_fs::packs::{Import, Packs};
+use wizefs_fs::error::FsResult;
+use wizefs_fs::packs::{Import, Packs, Purpose};
 use wizefs_ledger::{BucketId, Ledger, Row};
 
-/// Ends a shortfall that a copy of a busy bucket often has for a moment.
-pub(crate) const COPY_IS_BEHIND: &str = "its copy on this machine is not up to date";
-
-/// Begins the row of a pack. The id of its bucket and its name follow.
-const ROWS: &[u8] = b"offsite/pack/";
-/// Begins the row of a pack that a reader has found damaged in the store, until a check has looked at it. The same follows.
-const SUSPECTS: &[u8] = b"offsite/suspect/";
-/// The most paths that are looked at for files that are still being written.
-const MOST_OPEN: usize = 100;
-
-pub(super) fn suspect_key(pack: &PackName) -> Vec<u8> {
-    [SUSPECTS, &key(pack)[ROWS.len()..]].concat()
-}
-
-pub(super) fn key(pack: &PackName) -> Vec<u8> {
-    [ROWS, &pack.bucket.0, pack.name.as_bytes()].concat()
-}
-
-/// The packs that the store has, of one bucket or of all.
-pub(super) fn stored(ledger: &Ledger, bucket: Option<&BucketId>) -> Result<BTreeMap<PackName, StoredPack>> {
-    let mut found = BTreeMap::new();
-    let decode = |key: &[u8], row: &[u8]| {
-        let (bucket, name) = key[ROWS.len()..].split_first_chunk()?;
-        let name = PackName { bucket: wizefs_ledger::Hash(*bucket), name: str::from_utf8(name).ok()?.to_owned() };
-        Some((name, borsh::from_slice(row).ok()?))
-    };
-    let scanned = ledger.local_scan(&[ROWS, bucket.map_or(&[], |id| &id.0)].concat(), &mut |key, row| {
-        found.extend(decode(key, row));
-        ControlFlow::Continue(())
-    });
-    scanned.map(|()| found).map_err(errors::ledger)
-}
-
-/// What the packs of one bucket are opened with.
-pub(super) fn sizes<'p>(packs: impl IntoIterator<Item = (&'p PackName, &'p StoredPack)>) -> Vec<(String, u64)> {
-    packs.into_iter().map(|(pack, stored)| (pack.name.clone(), stored.size)).collect()
-}
-
-/// The versions, as far as they are about the store.
+/// The versions, as far as they are about one store.
 #[derive(Clone, Copy)]
-pub(crate) struct Remote<'n>(Versions<'n>);
+pub(crate) struct Remote<'n> {
+    pub(super) versions: Versions<'n>,
+    pub(super) slot: Slot,
+}
 
 impl<'n> Versions<'n> {
-    pub(crate) fn remote(self) -> Remote<'n> {
-        Remote(self)
+    pub(crate) fn remote(self, slot: Slot) -> Remote<'n> {
+        Remote { versions: self, slot }
+    }
+
+    /// Whether this machine has the versions of a bucket. Otherwise a store may have their only copy.
+    pub(crate) fn has_versions(&self, id: &BucketId) -> bool {
+        let is_archive = self.node.ledger.bucket(id).is_ok_and(|bucket| bucket.is_none());
+        let id = if is_archive { Archives::packs_id(id) } else { *id };
+        !matches!(self.folder().join(id.to_string()).try_exists(), Ok(false)) || self.all().contains(&id)
+    }
+
+    /// Whether contents should be sent early, because a bucket may soon have to drop them.
+    pub(crate) fn is_crowded(&self) -> bool {
+        self.open_repositories().iter().any(|repository| {
+            let unsent = repository.unsent.load(Ordering::Relaxed);
+            unsent > 0
+                && repository.packs.capacity(repository.budget().space).is_ok_and(|capacity| unsent > capacity / 4)
+        })
+    }
+
+    /// Let the buckets that keep nothing keep their present contents. Returns their names.
+    pub(crate) fn keep_present(&self) -> Result<Vec<BucketName>> {
+        let mut changed = Vec::new();
+        for name in self.node.bucket_names() {
+            let repository = self.repository(&self.named(&name)?)?;
+            let (_turn, old) = (repository.turn(), repository.settings());
+            let is_off = old.mode == VersionsMode::Off && !matches!(old.source, Source::Damaged(_));
+            if is_off && Archives::of(self.node).protected(&name).is_none() {
+                repository.reset_tally(&Tally::beginning_at(self.node.ledger.size()))?;
+                repository.save_settings(Settings { mode: VersionsMode::Present, ..old })?;
+                self.changed(&repository.id);
+                changed.push(name);
+            }
+        }
+        Ok(changed)
+    }
+
+    /// Do what the keeper would do after the last changes, because it may erase or fetch contents.
+    pub(crate) fn catch_up(&self, name: &BucketName) {
+        // A failure is a problem of the bucket.
+        drop(self.named(name).and_then(|id| self.tend(&id, Effort::Changes)));
+    }
+
+    /// The buckets whose packs are more than their space, so that they drop versions.
+    pub(crate) fn overfull(&self) -> Vec<BucketName> {
+        let is_overfull = |name: &BucketName| {
+            let repository = self.named(name).and_then(|id| self.repository(&id));
+            repository.is_ok_and(|repository| repository.packs.bytes() > repository.budget().space)
+        };
+        self.node.bucket_names().into_iter().filter(is_overfull).collect()
+    }
+
+    /// Let the keeper count the history of a bucket again, because a store has gained or lost versions.
+    pub(super) fn recount_soon(&self, id: &BucketId) -> Result<()> {
+        if self.mode(id) == VersionsMode::On {
+            let row = (rows::key(id, rows::RECOUNT, &[]), Some(Vec::new()));
+            self.node.ledger.write_local(&[row]).map_err(errors::ledger)?;
+            self.changed(id);
+        }
+        Ok(())
     }
 }
 
 impl Remote<'_> {
-    /// The row that says that the store has a pack, or has it no more.
-    pub(crate) fn row(pack: &PackName, stored: Option<&StoredPack>) -> Row {
-        (key(pack), stored.and_then(|stored| borsh::to_vec(stored).ok()))
+    /// The row that says that a store has a pack, or has it no more.
+    pub(crate) fn row(slot: Slot, pack: &PackName, stored: Option<&StoredPack>) -> Row {
+        (slot.key(Table::Pack, &pack.to_key()), stored.and_then(|stored| borsh::to_vec(stored).ok()))
     }
 
     /// Begins the rows of the versions that a person has erased. The store has them, so that a rescue does not revive one.
@@ -84,12 +114,14 @@ impl Remote<'_> {
         rows::set(rows::erasure(bucket), &super::erase::Erasure::Contents)
     }
 
-    /// Give a rescued ledger the index of all packs in the store. `former` has rows that no step has any more.
-    pub(crate) fn import(ledger: &Arc<Ledger>, contents: &Contents, former: Changes) -> Result<()> {
+    /// Give a ledger the index of all packs in a store. `former` has rows that no step has any more.
+    pub(crate) fn import(ledger: &Arc<Ledger>, slot: Slot, contents: &Contents, former: Changes) -> Result<()> {
         let mut imports = BTreeMap::new();
-        for bucket in contents.packs.keys().map(|pack| pack.bucket).collect::<BTreeSet<_>>() {
-            let own = sizes(contents.packs.iter().filter(|(pack, _)| pack.bucket == bucket));
-            imports.insert(bucket, Import::new(Box::new(Index::new(ledger, &bucket)), &own).map_err(errors::fs)?);
+        let mut rows: Vec<Row> = Vec::new();
+        for id in contents.packs.keys().map(|pack| pack.bucket).collect::<BTreeSet<_>>() {
+            let own = replica::sizes(contents.packs.iter().filter(|(pack, _)| pack.bucket == id));
+            imports.insert(id, Import::new(Box::new(Index::of_store(ledger, slot, &id)), &own).map_err(errors::fs)?);
+            rows.push(Sent::new().row(slot, &id)?);
         }
         for changes in std::iter::once(Ok(former)).chain(contents.changes()) {
             for (bucket, rows) in changes?.rows {
@@ -97,20 +129,196 @@ impl Remote<'_> {
             }
         }
         imports.into_values().try_for_each(Import::finish).map_err(errors::fs)?;
-        let rows: Vec<Row> = contents.packs.iter().map(|(pack, stored)| Remote::row(pack, Some(stored))).collect();
+        rows.extend(contents.packs.iter().map(|(pack, stored)| Remote::row(slot, pack, Some(stored))));
         ledger.write_local(&rows).map_err(errors::ledger)
+    }
+
+    fn ledger(&self) -> &Arc<Ledger> {
+        &self.versions.node.ledger
+    }
+
+    fn replica(&self, id: &BucketId) -> Result<Arc<Replica>> {
+        self.versions.replica(self.slot, id)
+    }
+
+    /// The packs of one bucket.
+    pub(crate) fn packs(&self, id: &BucketId) -> Result<Arc<Packs>> {
+        Ok(Arc::clone(&self.replica(id)?.packs))
+    }
+
+    /// The packs of each bucket that has some here or in the store.
+    pub(crate) fn all(&self) -> Result<BTreeMap<BucketId, Arc<Packs>>> {
+        let mut ids = self.versions.all();
+        for table in [Table::Pack, Table::Sent] {
+            let prefix = self.slot.key(table, &[]);
+            let mut from = Some(prefix.clone());
+            // One row of each bucket is enough.
+            while let Some(start) = from.take() {
+                let scanned = self.ledger().local_scan_from(&prefix, &start, &mut |key, _| {
+                    if let Some(id) = key[prefix.len()..].first_chunk() {
+                        ids.insert(wizefs_ledger::Hash(*id));
+                        from = Some([&prefix[..], id, &[u8::MAX]].concat());
+                    }
+                    ControlFlow::Break(())
+                });
+                scanned.map_err(errors::ledger)?;
+            }
+        }
+        ids.into_iter().map(|id| Ok((id, self.packs(&id)?))).collect()
+    }
+
+    /// All packs that its steps name.
+    pub(crate) fn stored(&self) -> Result<BTreeMap<PackName, StoredPack>> {
+        replica::stored(self.ledger(), self.slot, None)
+    }
+
+    /// Use the settings, the key and the rows that the store has now.
+    pub(crate) fn reload(&self) -> Result<()> {
+        self.versions.reload_store(self.slot);
+        self.versions.all().iter().try_for_each(|id| self.versions.recount_soon(id))
+    }
+
+    /// Use the address and the key that the store has now.
+    pub(crate) fn reconnect(&self) {
+        self.versions.node.versions.stores.fetchers[self.slot.number()].reset();
+    }
+
+    /// The bytes that have come from the store since the node started.
+    pub(crate) fn fetched_bytes(&self) -> u64 {
+        self.versions.node.versions.stores.fetchers[self.slot.number()].bytes.load(Ordering::Relaxed)
+    }
+
+    /// Why the store as a whole could not be used when it last failed to give a pack.
+    pub(crate) fn failure(&self) -> Option<Error> {
+        self.versions.node.versions.stores.fetchers[self.slot.number()].failure()
+    }
+
+    /// The bytes of the packs that it has, and about how many of them this machine lacks.
+    pub(crate) fn bytes(&self) -> Result<(u64, u64)> {
+        let (mut all, mut only_there) = (0, 0);
+        for (id, packs) in self.all()? {
+            let sent = packs.bytes().saturating_sub(packs.spread().unsent);
+            all += sent;
+            only_there += sent.saturating_sub(self.versions.repository(&id)?.packs.bytes());
+        }
+        Ok((all, only_there))
+    }
+
+    /// Do some work on a bucket that this machine has, without its turn. `None` for any other id.
+    fn with_job<T>(
+        &self,
+        id: &BucketId,
+        stop: &Stop,
+        work: impl FnOnce(&Job<'_>, &Replica) -> Result<T>,
+    ) -> Result<Option<T>> {
+        if self.ledger().bucket(id).map_err(errors::ledger)?.is_none() || !self.versions.has_versions(id) {
+            return Ok(None);
+        }
+        let (repository, replica) = (self.versions.repository(id)?, self.replica(id)?);
+        let watch = |_: api::Progress| if stop() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
+        work(&Job::beside_others(self.versions, &repository, &watch)?, &replica).map(Some)
+    }
+
+    /// Add all final contents that it lacks. The failure of a bucket shows in what the store lacks.
+    pub(crate) fn send(&self, keep: Option<u32>, outflow: &mut Outflow<'_>) -> Result<()> {
+        for id in self.versions.all() {
+            let sent = self.with_job(&id, &Stop::clone(&outflow.stop), |job, replica| {
+                job.repository.unsent.store(0, Ordering::Relaxed);
+                Archives::of(job.node).send(job, self.slot, outflow)?;
+                if job.repository.settings().mode == VersionsMode::Off {
+                    return Ok(());
+                }
+                if Copies::of(job.node).is_copy(&id)? {
+                    // A long job leaves the copy behind, which is reported.
+                    let counting = Job::begin_if_free(self.versions, job.repository, job.watch)?;
+                    if let Some(mut counting) = counting {
+                        counting.ends_with_node = false;
+                        counting.count()?;
+                    }
+                }
+                replica.packs.set_short_packs(job.repository.settings().mode == VersionsMode::Present);
+                replica.mark_as_begun()?;
+                Sender::run(Intake::new(job, replica, outflow), keep)
+            });
+            outflow.expect_flowing()?;
+            *self.replica(&id)?.failure.lock() = sent.err().map(|error| error.message);
+        }
+        Ok(())
+    }
+
+    /// Let the next round compare all buckets with the index, or those of which it lacks something.
+    pub(crate) fn request_surveys(&self, only_lacking: bool) -> Result<()> {
+        for id in self.all()?.keys() {
+            let replica = self.replica(id)?;
+            if !only_lacking || replica.sent().lacking > 0 {
+                replica.request_survey()?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Follow the erasures of a bucket. Returns whether the packs have no byte of them any more.
+    pub(crate) fn erase(
+        &self,
+        id: &BucketId,
+        notes: &[Erased],
+        consent: Consent,
+        to: &mut Outflow<'_>,
+    ) -> Result<bool> {
+        let stop = Stop::clone(&to.stop);
+        let erase = |job: &Job<'_>, replica: &Replica| job.erase_in_store(replica, notes, consent, to);
+        Ok(self.with_job(id, &stop, erase)?.unwrap_or(false))
+    }
+
+    /// Once a day: bring the recent versions here that only the store has, and remove the expired ones. Returns whether any were.
+    pub(crate) fn tend(&self, id: &BucketId, keep: Option<u32>, outflow: &mut Outflow<'_>) -> Result<bool> {
+        if age(now_us(), self.replica(id)?.sent().tended_us) < DAY {
+            return Ok(false);
+        }
+        let has_expired = self.with_job(id, &Stop::clone(&outflow.stop), |job, replica| {
+            let has_expired = job.expire_in_store(replica, keep, outflow)?;
+            if let Err(error) = job.retrieve_recent(replica) {
+                job.advance(0, 0)?;
+                // The store still has them, and the next day brings another try.
+                tracing::info!(bucket = %job.name, %error, "recent versions are only in an offsite store");
+            }
+            replica.save(&Sent { tended_us: now_us(), ..replica.sent() }).map(|()| has_expired)
+        })?;
+        Ok(has_expired.unwrap_or(false))
+    }
+
+    /// Give up the packs of a bucket that this machine does not have any more.
+    pub(crate) fn give_up(&self, id: &BucketId) -> Result<()> {
+        let replica = self.replica(id)?;
+        if replica.packs.bytes() > 0 {
+            replica.packs.erase().map_err(errors::fs)?;
+            replica.save(&Sent::new())?;
+        } else if self.slot.has_rows(self.ledger(), Table::Pack, &id.0).map_err(errors::ledger)? {
+            return Ok(());
+        } else if self.slot.has_rows(self.ledger(), Table::Sent, &id.0).map_err(errors::ledger)? {
+            self.ledger().write_local(&[(self.slot.key(Table::Sent, &id.0), None)]).map_err(errors::ledger)?;
+        }
+        self.versions.reload_replica(self.slot, id);
+        Ok(())
+    }
+
+    /// For each bucket: the erased contents under a notice, or else the replaced ones of the mode `present`.
+    pub(crate) fn leaving(&self, are_erased: bool) -> Result<Vec<(BucketId, Leaving)>> {
+        let mut found = Vec::new();
+        for id in self.all()?.into_keys() {
+            let sent = self.replica(&id)?.sent();
+            found.extend(if are_erased { sent.notice } else { sent.replaced }.map(|leaving| (id, leaving)));
+        }
+        Ok(found)
     }
 
     /// The number of present files in a rebuilt ledger whose contents are uploaded, and which its index still cannot find.
     pub(crate) fn count_unindexed(&self, rebuilt: &Arc<Ledger>, empty_folder: &std::path::Path) -> Result<u64> {
         let mut unindexed = 0;
         for (id, here) in self.all()? {
-            let stored = sizes(&stored(rebuilt, Some(&id))?);
-            let index = Box::new(Index::new(rebuilt, &id));
-            let there = Packs::open_stored(empty_folder.to_owned(), index, &stored).map_err(errors::fs)?;
-
+            let there = replica::open_packs(rebuilt, Slot::FIRST, &id, empty_folder.to_owned())?;
             let mut missing = 0;
-            let mut count = |(size, blake3): (u64, [u8; 32])| -> wizefs_fs::error::FsResult<()> {
+            let mut count = |(size, blake3): Content| -> FsResult<()> {
                 missing += u64::from(!there.is_kept(size, &blake3)? && here.is_kept(size, &blake3)?);
                 Ok(())
             };
@@ -119,7 +327,8 @@ impl Remote<'_> {
                     .entries(&id, &mut |_, entry| step(entry.hashed().map_or(Ok(()), &mut count).map_err(errors::fs)))
             })?;
 
-            let has_same_packs = sizes(&self::stored(&self.0.node.ledger, Some(&id))?) == stored;
+            let has_same_packs = replica::stored(self.ledger(), self.slot, Some(&id))?
+                == replica::stored(rebuilt, Slot::FIRST, Some(&id))?;
             if has_same_packs && here.spread().unsent == 0 {
                 unindexed += missing;
             }
@@ -127,286 +336,52 @@ impl Remote<'_> {
         Ok(unindexed)
     }
 
-    /// Whether this machine has the versions of a bucket. Otherwise the store may have their only copy.
-    pub(crate) fn has_versions(&self, id: &BucketId) -> bool {
-        self.0.folder().join(id.to_string()).exists()
+    /// Whether the bytes of a former pack may have a part of a file that was present at this position of the log.
+    pub(crate) fn has_present(&self, id: &BucketId, end: u64, pack: &[u8], stop: &Stop) -> Result<bool> {
+        let has_present = self.with_job(id, stop, |job, replica| {
+            let (sweep, past) = (replica.packs.sweep(Purpose::Room).map_err(errors::fs)?, job.past()?);
+            job.each_present(&past, end.min(past.end()), &mut |file| {
+                sweep.mark(file.size, &file.blake3).map_err(errors::fs)
+            })?;
+            sweep.has_mark_in(pack).map_err(errors::fs)
+        })?;
+        // All of an archive is present.
+        Ok(has_present.unwrap_or(true))
     }
 
-    /// The buckets whose erasure is not finished here.
-    pub(crate) fn erasing(&self) -> Result<Vec<BucketId>> {
-        rows::erasures(&self.0.node.ledger)
-    }
-
-    /// All packs that the store has.
-    pub(crate) fn stored(&self) -> Result<BTreeMap<PackName, StoredPack>> {
-        stored(&self.0.node.ledger, None)
-    }
-
-    /// Whether a reader has found this pack damaged in the store.
-    pub(crate) fn is_suspect(&self, pack: &PackName) -> Result<bool> {
-        Ok(self.0.node.ledger.local(&suspect_key(pack)).map_err(errors::ledger)?.is_some())
-    }
-
-    /// Whether that is so for any pack of this bucket, or of all.
-    pub(crate) fn has_suspects(&self, bucket: Option<&BucketId>) -> Result<bool> {
-        let mut has_one = false;
-        let scanned =
-            self.0.node.ledger.local_scan(&[SUSPECTS, bucket.map_or(&[], |id| &id.0)].concat(), &mut |_, _| {
-                has_one = true;
-                ControlFlow::Break(())
-            });
-        scanned.map(|()| has_one).map_err(errors::ledger)
-    }
-
-    /// A check has looked at all of them.
-    pub(crate) fn clear_suspects(&self) -> Result<()> {
-        self.0.node.versions.fetcher.reset();
-        self.0.node.ledger.clear_local(SUSPECTS).map_err(errors::ledger)
-    }
-
-    /// Prepare the loss of those chosen packs that only the store has, so that they are useful if they come back.
-    pub(crate) fn keep_lists(&self, is_chosen: impl Fn(&PackName) -> bool) -> Result<()> {
-        for (bucket, packs) in self.all()? {
-            let remote = packs.remote_packs().into_iter().map(|(name, _)| PackName { bucket, name });
-            let names: Vec<String> = remote.filter(&is_chosen).map(|pack| pack.name).collect();
-            packs.keep_lists(&names).map_err(errors::fs)?;
-        }
-        Ok(())
-    }
-
-    /// Keep a pack that the store had lost. What was erased meanwhile is erased in it too.
-    pub(crate) fn take_back(&self, pack: &PackName, bytes: &[u8]) -> Result<bool> {
-        if self.0.node.ledger.bucket(&pack.bucket).map_err(errors::ledger)?.is_none() {
-            return Archives::of(self.0.node).take_back(pack, bytes);
-        }
-        let repository = self.0.repository(&pack.bucket)?;
-        let job = Job::begin(self.0, &repository, &unwatched)?;
-        if job.bucket.record.closed || repository.settings().mode == VersionsMode::Off {
-            return Ok(false);
-        }
-        // An erasure looks for new packs first.
-        job.note_erasure()?;
-        crate::config::save(&repository.folder.join(&pack.name), bytes, 0o600)?;
-        job.finish_erasure().and_then(|()| job.recount()).map(|()| true)
-    }
-
-    /// The packs of one bucket.
-    pub(crate) fn packs(&self, id: &BucketId) -> Result<Arc<Packs>> {
-        Ok(Arc::clone(&self.0.repository(id)?.packs))
-    }
-
-    /// The packs of each bucket that has some here or in the store.
-    pub(crate) fn all(&self) -> Result<BTreeMap<BucketId, Arc<Packs>>> {
-        let (mut ids, ledger) = (self.0.all(), &self.0.node.ledger);
-        let mut from = Some(ROWS.to_vec());
-        // One row of each bucket is enough.
-        while let Some(start) = from.take() {
-            let scanned = ledger.local_scan_from(ROWS, &start, &mut |key, _| {
-                if let Some(id) = key[ROWS.len()..].first_chunk() {
-                    ids.insert(wizefs_ledger::Hash(*id));
-                    from = Some([ROWS, id, &[u8::MAX]].concat());
+    /// For each bucket: the bytes of the versions that only this store has. With `packs`, only those that need one of these.
+    pub(crate) fn only_here(&self, packs: Option<&HashSet<String>>, stop: &Stop) -> Result<BTreeMap<BucketId, u64>> {
+        let mut found = BTreeMap::new();
+        for id in self.versions.all() {
+            let bytes = self.with_job(&id, stop, |job, replica| {
+                let mut bytes = 0;
+                for (size, blake3) in job.versions_only_in(replica, 0)? {
+                    let counts = packs.map_or(Ok(true), |packs| replica.packs.uses_any(size, &blake3, packs));
+                    bytes += if counts.map_err(errors::fs)? { size } else { 0 };
                 }
-                ControlFlow::Break(())
-            });
-            scanned.map_err(errors::ledger)?;
-        }
-        ids.into_iter().map(|id| Ok((id, self.packs(&id)?))).collect()
-    }
-
-    /// Use the store that the root has now, with its present key.
-    pub(crate) fn attach(&self) -> Result<()> {
-        self.0.node.versions.fetcher.reset();
-        for (id, packs) in self.all()? {
-            self.0.attach_store(id, &packs);
-            self.0.repository(&id)?.apply_limits();
-        }
-        Ok(())
-    }
-
-    /// Forget what the store has.
-    pub(crate) fn detach(&self) -> Result<()> {
-        for (id, packs) in self.all()? {
-            packs.detach();
-            self.0.changed(&id);
-        }
-        self.0.node.versions.fetcher.reset();
-        self.0.node.ledger.clear_local(ROWS).map_err(errors::ledger)
-    }
-
-    /// Let the keeper look at a bucket, because packs have reached the store or were lost there.
-    pub(crate) fn wake(&self, id: &BucketId) {
-        self.0.changed(id);
-    }
-
-    /// The bytes that have come from the store since the node started.
-    pub(crate) fn fetched_bytes(&self) -> u64 {
-        self.0.node.versions.fetcher.bytes.load(Ordering::Relaxed)
-    }
-
-    /// Why the store as a whole could not be used when it last failed to give a pack.
-    pub(crate) fn failure(&self) -> Option<Error> {
-        self.0.node.versions.fetcher.failure()
-    }
-
-    /// Whether packs should be sent early, because a bucket will soon have no room for new contents.
-    pub(crate) fn is_crowded(&self) -> bool {
-        self.0.open_repositories().iter().any(|repository| {
-            let unsent = repository.packs.spread().unsent;
-            unsent > 0
-                && repository.packs.capacity(repository.budget().space).is_ok_and(|capacity| unsent > capacity / 4)
-        })
-    }
-
-    /// Let the buckets that keep nothing keep their present contents. Returns their names.
-    pub(crate) fn keep_present(&self) -> Result<Vec<BucketName>> {
-        let mut changed = Vec::new();
-        for name in self.0.node.bucket_names() {
-            let repository = self.0.repository(&self.0.named(&name)?)?;
-            let (_turn, old) = (repository.turn(), repository.settings());
-            if Archives::of(self.0.node).protected(&name).is_some() {
-                self.0.changed(&repository.id);
-            } else if old.mode == VersionsMode::Off && !matches!(old.source, Source::Damaged(_)) {
-                repository.reset_tally(&Tally::beginning_at(self.0.node.ledger.size()))?;
-                repository.save_settings(Settings { mode: VersionsMode::Present, ..old })?;
-                self.0.changed(&repository.id);
-                changed.push(name);
-            }
-        }
-        Ok(changed)
-    }
-
-    /// Store the present contents that are not kept, as far as there is room. Returns whether more will fit after a round.
-    pub(crate) fn fill(&self, watch: crate::api::lines::Watch<'_>) -> Result<bool> {
-        let mut has_more = false;
-        for name in self.0.node.bucket_names() {
-            let Ok(repository) = self.0.named(&name).and_then(|id| self.0.repository(&id)) else { continue };
-            let job = Job::begin(self.0, &repository, watch)?;
-            let failed_syncs = repository.packs.spread().failed_syncs;
-            // Another failure shows in what the store lacks.
-            if let Err(error) = job.tend(Effort::All)
-                && job.is_stopped()
-            {
-                return Err(error);
-            }
-            // Another round would store and lose the same contents.
-            if repository.packs.spread().failed_syncs != failed_syncs {
-                continue;
-            }
-            let Tally { unkept, obstacle, .. } = repository.tally();
-            let waits_for_room = (unkept > 0 && obstacle != Obstacle::Unreadable) || repository.packs.loose_bytes() > 0;
-            has_more |= waits_for_room && repository.packs.spread().unsent > 0;
-            has_more |= Archives::of(self.0.node).waits_for_upload(&name)?;
-        }
-        Ok(has_more)
-    }
-
-    /// The final contents of the buckets here that are in no pack, each with the reason.
-    pub(crate) fn shortfalls(&self) -> Vec<(BucketName, String)> {
-        let of_bucket = |name: BucketName| {
-            let found = self.0.named(&name).and_then(|id| self.shortfall(&name, &*self.0.repository(&id)?));
-            let found = found.unwrap_or_else(|error| vec![format!("{name}: {error}")]);
-            found.into_iter().map(move |line| (name.clone(), line))
-        };
-        self.0.node.bucket_names().into_iter().flat_map(of_bucket).collect()
-    }
-
-    fn shortfall(&self, name: &BucketName, repository: &Repository) -> Result<Vec<String>> {
-        let (versions, ledger) = (self.0, &self.0.node.ledger);
-        let one = |why: &str| Ok(vec![format!("{name}: {why}")]);
-        if let Some(conf) = Archives::of(versions.node).protected(name) {
-            return Archives::of(versions.node).shortfall(&conf)?.map_or(Ok(Vec::new()), |why| one(&why));
-        }
-        if repository.settings().mode == VersionsMode::Off {
-            return one("its versions are off, so none of its contents is sent");
-        }
-        if self.has_suspects(Some(&repository.id))? {
-            return one("one of its packs is damaged in the store, and wizefs offsite check repairs what it can");
-        }
-        if Copies::of(versions.node).awaits_newer_files(&repository.id)? {
-            return one("its newer files are still being fetched from the other machines");
-        }
-        if Copies::of(versions.node).is_unchecked(&repository.id)? {
-            return one("some of its files have not come back, and wizefs verify names them");
-        }
-        if versions.node.is_comparing(name) {
-            return one("its folder is still being compared with the ledger");
-        }
-        if let Some(folder) = versions.node.unreadable_folder(name) {
-            return Ok(vec![format!("{name}/{folder}: this folder cannot be read")]);
-        }
-        let findings = versions.node.findings(name).findings;
-        if !findings.is_empty()
-            && !versions.node.is_encrypted(&repository.id)?
-            && let Some(why) = Foreign::of(versions.node, name)?.shortfall(&findings)?
-        {
-            return one(&why);
-        }
-
-        // The last upload of a node needs this count too, but must not wait long for it.
-        let begun = std::time::Instant::now();
-        let watch = |_| match versions.node.is_stopping() && begun.elapsed() > crate::clock::SECOND {
-            true => ControlFlow::Break(()),
-            false => ControlFlow::Continue(()),
-        };
-        // The keeper would have to begin a large file again.
-        let Some(mut job) = Job::begin_if_free(versions, repository, &watch)? else {
-            return one("its contents are still being stored");
-        };
-        job.ends_with_node = false;
-        job.count()?;
-        let tally = repository.tally();
-        if tally.needs_survey || versions.is_behind(repository, &tally)? {
-            return one(COPY_IS_BEHIND);
-        }
-        let mut found = Vec::from_iter(super::report::unkept(repository, &tally).map(|why| format!("{name}: {why}")));
-        if repository.packs.loose_bytes() > 0 {
-            found.push(format!("{name}: the contents of some removed files are kept only on this machine"));
-        }
-        let latest = job.snapshots().latest()?;
-        if job.bucket.record.owner == *versions.node.wallet.public() && job.snapshots().has_lost_manifest()? {
-            found.push(format!("{name}: the owners, ACLs and hard links of its last snapshot, until the next one"));
-        }
-        // A rescue takes open files from the snapshot.
-        if latest.is_some_and(|snapshot| snapshot.record.unsure.is_empty()) {
-            return Ok(found);
-        }
-        let Some(open) = versions.node.open_bucket(&repository.id) else { return Ok(found) };
-        for path in open.fs_at_once().map_or(Ok(Vec::new()), |fs| fs.unsealed(MOST_OPEN)).map_err(errors::fs)? {
-            let entry = ledger.entry(&repository.id, &crate::node::files::ledger_paths::tree_path(&path)?);
-            let content = entry.map_err(errors::ledger)?.and_then(|entry| entry.leaf()?.content.file());
-            if content.is_some_and(|(_, blake3)| blake3.is_none()) {
-                // These lines are saved, logged and mailed, so they have no name of an encrypted file.
-                if open.keys.is_some() {
-                    found.push(format!("{name}: files that are still being written"));
-                    break;
-                }
-                found.push(format!("{name}/{path}: still being written"));
-            }
+                Ok(bytes)
+            })?;
+            found.extend(bytes.filter(|bytes| *bytes > 0).map(|bytes| (id, bytes)));
         }
         Ok(found)
     }
 
-    /// Whether the bytes of a former pack may have a part of a file that was present at this position of the log.
-    pub(crate) fn has_present(&self, id: &BucketId, end: u64, pack: &[u8]) -> Result<bool> {
-        if self.0.node.ledger.bucket(id).map_err(errors::ledger)?.is_none() || self.0.mode(id) != VersionsMode::On {
-            // All of an archive is present, and without versions the index lacks the files of that time.
-            return Ok(true);
+    /// Bring all versions to this machine that only the store has. None of them is dropped while the result lives.
+    pub(crate) fn retrieve_all(&self, stop: &Stop) -> Result<Vec<Protection>> {
+        let mut protections = Vec::new();
+        for id in self.versions.all() {
+            self.with_job(&id, stop, |job, replica| {
+                protections.push(self.versions.protect(&id));
+                job.retrieve(replica, &job.versions_only_in(replica, 0)?)?;
+                if job.repository.settings().mode == VersionsMode::On {
+                    job.retrieve_manifests(replica)?;
+                }
+                match job.versions_only_in(replica, 0)?.is_empty() {
+                    true => Ok(()),
+                    false => Err(Error::new(Kind::Busy, "some were dropped again meanwhile")),
+                }
+            })?;
         }
-        let repository = self.0.repository(id)?;
-        let job = Job::begin(self.0, &repository, &unwatched)?;
-        let (sweep, past) = job.begin_sweep(wizefs_fs::packs::Purpose::Room)?;
-        job.each_present(&past, end.min(past.end()), &mut |file| {
-            sweep.mark(file.size, &file.blake3).map_err(errors::fs)
-        })?;
-        sweep.has_mark_in(pack).map_err(errors::fs)
-    }
-
-    /// The buckets whose packs are more than their space, so that they drop versions without a store.
-    pub(crate) fn overfull(&self) -> Vec<BucketName> {
-        let is_overfull = |name: &BucketName| {
-            let repository = self.0.named(name).and_then(|id| self.0.repository(&id));
-            repository.is_ok_and(|repository| repository.packs.bytes() > repository.budget().space)
-        };
-        self.0.node.bucket_names().into_iter().filter(is_overfull).collect()
+        Ok(protections)
     }
 }

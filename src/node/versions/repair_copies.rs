@@ -45,7 +45,7 @@ impl<'a> RepairCopies<'a> {
             for (size, blake3) in job.needed_for_repair(entry, path)?.into_iter().chain(key_file) {
                 sweep.mark(size, &blake3).map_err(errors::fs)?;
             }
-            if job.is_kept(size, &blake3)? {
+            if job.is_here(size, &blake3)? {
                 all.push(RepairCopy { path: path.clone(), size, blake3, put: entry.content_txid() });
             }
             Ok(())

@@ -23,16 +23,13 @@ fn reason(repository: &Repository, obstacle: Obstacle) -> String {
     match obstacle {
         Obstacle::None => "they are not stored yet".to_owned(),
         Obstacle::Unreadable => "their files are missing, cannot be read, or differ from the ledger".to_owned(),
-        Obstacle::Space if repository.packs.has_store() => {
-            format!("the {space} for versions are full until the offsite store has taken them")
-        }
         Obstacle::Space => format!("they do not fit into the {space} for versions"),
         Obstacle::Disk => "the disk is too full for versions".to_owned(),
     }
 }
 
 /// How many present contents are not kept, and why.
-pub(super) fn unkept(repository: &Repository, tally: &Tally) -> Option<String> {
+fn unkept(repository: &Repository, tally: &Tally) -> Option<String> {
     let (files, why) = (count(tally.unkept, "present file"), reason(repository, repository.obstacle(tally)));
     (tally.unkept > 0).then(|| format!("the contents of {files} are not kept, because {why}"))
 }
@@ -44,8 +41,12 @@ impl Repository {
         if tally.unkept == 0 || mode == VersionsMode::Off {
             return false;
         }
-        if mode == VersionsMode::Present || self.has_store() || tally.obstacle == Obstacle::Unreadable {
+        if tally.obstacle == Obstacle::Unreadable {
             return true;
+        }
+        // A store reads the files themselves, and reports what it lacks.
+        if self.has_store() || mode == VersionsMode::Present {
+            return !self.has_store();
         }
 
         let budget = self.budget();
@@ -56,17 +57,13 @@ impl Repository {
     /// Repair copies get only a part of the free room, so the disk may be the reason although it is not full.
     fn obstacle(&self, tally: &Tally) -> Obstacle {
         let would_fit = self.packs.bytes().saturating_add(tally.unkept_bytes) <= self.space() / 10 * 8;
-        if tally.obstacle == Obstacle::Space && would_fit && !self.has_store() {
-            Obstacle::Disk
-        } else {
-            tally.obstacle
-        }
+        if tally.obstacle == Obstacle::Space && would_fit { Obstacle::Disk } else { tally.obstacle }
     }
 
-    /// About the bytes of this disk that only replaced contents hold. The packs that a store has leave it by themselves.
+    /// About the bytes of this disk that only replaced contents hold.
     fn bytes_to_free(&self) -> u64 {
         let replaced = self.retention().replaced.map_or(0, |replaced| replaced.bytes);
-        replaced.min(self.packs.spread().unsent + self.packs.loose_bytes())
+        replaced.min(self.packs.bytes())
     }
 
     /// Whether the user should learn how to free room.
@@ -134,6 +131,13 @@ impl Job<'_> {
 }
 
 impl Versions<'_> {
+    /// The number of present contents that neither the local packs nor a store have.
+    fn count_unkept(&self, repository: &Repository, tally: &Tally) -> Result<u64> {
+        let all = self.replicas(&repository.id)?.into_iter().map(|replica| replica.sent());
+        let current = all.filter(|sent| sent.is_surveyed && sent.until >= tally.followed);
+        Ok(current.map(|sent| sent.lacking).fold(tally.unkept, u64::min))
+    }
+
     pub(super) fn state_of(&self, repository: &Repository) -> Result<api::VersionsState> {
         let (settings, tally) = (repository.settings(), repository.tally());
         let has_losses = repository.packs.has_losses().map_err(errors::fs)?;
@@ -150,16 +154,17 @@ impl Versions<'_> {
         };
         let missed = if tally.missed_us >= settings.protected_since_us() { tally.missed } else { 0 };
         let replaced = repository.bytes_to_free();
+        let only_offsite = self.bytes_offsite(&repository.id)?;
         Ok(api::VersionsState {
             mode: settings.mode,
             days: settings.days,
             space: repository.space(),
             is_capped: settings.is_capped(),
-            bytes: repository.packs.bytes(),
+            bytes: repository.packs.bytes() + only_offsite,
             to_free: (replaced >= WORTH_FREEING && repository.is_disk_nearly_full()).then_some(replaced),
-            only_offsite: repository.packs.spread().remote,
+            only_offsite,
             complete_since: since.and_then(|logged| logged.block),
-            not_kept: if is_on { tally.unkept } else { 0 },
+            not_kept: if is_on { self.count_unkept(repository, &tally)? } else { 0 },
             hold: Holds::of(self.node).get(&repository.id)?,
             is_undecided: settings.source == Source::Nobody,
             problem: problem(repository, &tally, missed),

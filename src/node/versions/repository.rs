@@ -2,14 +2,15 @@
 
 use super::days::Days;
 use super::erasing_sweep::Counted;
+use super::former_rows;
 use super::limits::Stuck;
 use super::retention::Retention;
 use super::rows::{self, Index};
 use super::settings::{Settings, Source};
 use super::tally::Tally;
-use super::{former_rows, remote};
 use crate::error::Result;
 use crate::node::errors;
+use crate::offsite::{Slot, Table};
 use jiff::tz::TimeZone;
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use std::collections::{BTreeSet, VecDeque};
@@ -55,18 +56,27 @@ pub(super) struct Repository {
     pub(super) is_closed: AtomicBool,
     /// Why the last job failed.
     pub(super) failure: Mutex<Option<String>>,
-    open: Mutex<VecDeque<([u8; 32], Verified)>>,
+    /// Whether the root has an offsite store.
+    has_store: AtomicBool,
+    /// The bytes of the contents that were put since a store has last been served.
+    pub(super) unsent: AtomicU64,
+    open: Mutex<VecDeque<OpenContent>>,
+}
+
+struct OpenContent {
+    blake3: [u8; 32],
+    packs: Arc<Packs>,
+    content: Verified,
 }
 
 impl Repository {
     pub(super) fn open(ledger: &Arc<Ledger>, id: BucketId, folder: PathBuf) -> Result<Repository> {
-        let stored = remote::sizes(&remote::stored(ledger, Some(&id))?);
-        let packs =
-            Packs::open_stored(folder.clone(), Box::new(Index::new(ledger, &id)), &stored).map_err(errors::fs)?;
+        let packs = Packs::open(folder.clone(), Box::new(Index::new(ledger, &id))).map_err(errors::fs)?;
         let key = |tag| rows::key(&id, tag, &[]);
         let tally = rows::get(ledger, &key(rows::TALLY))?.or(former_rows::tally(ledger, &id)?);
         let retention = rows::get(ledger, &key(rows::RETENTION))?.or(former_rows::retention(ledger, &id)?);
-        let had_packs = packs.bytes() > 0 || packs.has_losses().map_err(errors::fs)?;
+        let is_in_store = Slot::all().any(|slot| slot.has_rows(ledger, Table::Pack, &id.0).is_ok_and(|has| has));
+        let had_packs = packs.bytes() > 0 || packs.has_losses().map_err(errors::fs)? || is_in_store && folder.exists();
         Ok(Repository {
             id,
             settings: Mutex::new(Settings::load(&folder, had_packs)),
@@ -86,8 +96,18 @@ impl Repository {
             stuck: Mutex::default(),
             is_closed: AtomicBool::default(),
             failure: Mutex::default(),
+            has_store: AtomicBool::default(),
+            unsent: AtomicU64::default(),
             open: Mutex::default(),
         })
+    }
+
+    pub(super) fn has_store(&self) -> bool {
+        self.has_store.load(Ordering::Acquire)
+    }
+
+    pub(super) fn set_has_store(&self, has_store: bool) {
+        self.has_store.store(has_store, Ordering::Release);
     }
 
     pub(super) fn settings(&self) -> Settings {
@@ -191,18 +211,20 @@ impl Repository {
         self.waiting.load(Ordering::Acquire) > 0
     }
 
-    pub(super) fn open_content(&self, size: u64, blake3: &[u8; 32]) -> Result<Verified, FsError> {
-        let is_it = |(hash, content): &&([u8; 32], Verified)| hash == blake3 && content.size() == size;
-        let known = self.open.lock().iter().find(is_it).map(|(_, content)| content.clone());
+    /// Open a content in the local packs, or in those of a store.
+    pub(super) fn open_content(&self, packs: &Arc<Packs>, size: u64, blake3: &[u8; 32]) -> Result<Verified, FsError> {
+        let is_it =
+            |it: &&OpenContent| it.blake3 == *blake3 && it.content.size() == size && Arc::ptr_eq(&it.packs, packs);
+        let known = self.open.lock().iter().find(is_it).map(|open| open.content.clone());
         if let Some(content) = known
-            && self.packs.is_kept(size, blake3)?
+            && packs.is_kept(size, blake3)?
         {
             return Ok(content);
         }
-        let content = self.packs.open_content(size, blake3)?;
+        let content = packs.open_content(size, blake3)?;
         if size > 8 * PIECE_BYTES {
             let mut open = self.open.lock();
-            open.push_front((*blake3, content.clone()));
+            open.push_front(OpenContent { blake3: *blake3, packs: Arc::clone(packs), content: content.clone() });
             open.truncate(OPEN_CONTENTS);
         }
         Ok(content)

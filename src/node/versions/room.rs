@@ -45,21 +45,14 @@ impl Shelf for Contents<'_> {
 }
 
 impl Job<'_> {
-    /// Drop what is worth least if the bucket keeps too much. With an offsite store, packs only leave the disk.
+    /// Drop what is worth least if the bucket keeps too much.
     pub(super) fn make_room(&self, effort: Effort) -> Result<()> {
-        if self.has_store() {
-            return self.repository.packs.evict(0).map_err(errors::fs);
-        }
         if self.repository.is_sweep_due(effort, || self.last_snapshot())? { self.sweep_for_room() } else { Ok(()) }
     }
 
     /// The position of the tree that must stay. A full disk gets no newer snapshot, so there the last one must not keep it full.
     fn last_snapshot(&self) -> Result<u64> {
         if self.repository.disk().is_full { Ok(u64::MAX) } else { self.needed_from() }
-    }
-
-    pub(super) fn has_store(&self) -> bool {
-        self.repository.has_store()
     }
 
     pub(super) fn sweep_for_room(&self) -> Result<()> {
@@ -92,6 +85,8 @@ impl Job<'_> {
         if dropping != Dropping::Nothing && self.repository.dropping()? == Dropping::Nothing {
             return Ok(());
         }
+        // A store has the present files too.
+        let second_copies = if self.repository.has_store() { 0 } else { second_copies };
         // The report comes first, so that no crash can hide a drop.
         self.note_drop(Dropped { second_copies, ..versions.give_up_rest()? })?;
 

@@ -4,6 +4,7 @@
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
 use crate::notary::trouble;
+use crate::offsite::{Slot, Table};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -35,6 +36,8 @@ pub(super) const UNASKED: u8 = b'a';
 pub(super) const RECOUNTED: u8 = b'p';
 /// The row with the index of the last change of the exclusions that the tally has followed.
 pub(super) const EXCLUSIONS: u8 = b'E';
+/// The row of a bucket whose history must be counted again.
+pub(super) const RECOUNT: u8 = b'C';
 /// Begins the row of a bucket whose packs may still have bytes that were erased. The bucket's id follows.
 const ERASURE: &[u8] = b"erasure";
 
@@ -45,6 +48,11 @@ pub(super) fn prefix(bucket: &BucketId) -> Vec<u8> {
 
 pub(super) fn key(bucket: &BucketId, tag: u8, rest: &[u8]) -> Vec<u8> {
     [&prefix(bucket)[..], &[tag], rest].concat()
+}
+
+/// Begins the rows of the index of a bucket's local packs.
+pub(super) fn index(bucket: &BucketId) -> Vec<u8> {
+    key(bucket, INDEX, &[])
 }
 
 pub(super) fn forgotten(bucket: &BucketId, put: &wizefs_ledger::TxId) -> Vec<u8> {
@@ -82,7 +90,11 @@ pub(super) struct Index {
 
 impl Index {
     pub(super) fn new(ledger: &Arc<Ledger>, bucket: &BucketId) -> Index {
-        Index { ledger: Arc::clone(ledger), prefix: key(bucket, INDEX, &[]) }
+        Index { ledger: Arc::clone(ledger), prefix: index(bucket) }
+    }
+
+    pub(super) fn of_store(ledger: &Arc<Ledger>, slot: Slot, bucket: &BucketId) -> Index {
+        Index { ledger: Arc::clone(ledger), prefix: slot.key(Table::Index, &bucket.0) }
     }
 
     fn key(&self, key: &[u8]) -> Vec<u8> {

@@ -198,7 +198,7 @@ impl Versions<'_> {
         if request.mode.is_some_and(|mode| mode != VersionsMode::On) {
             Roles::of(self.node).check(Step::Erase(&job.bucket.id), false)?;
             _paused = PastMounts::of(self.node).before_erasure(&job.bucket.id)?;
-            if mode == old.mode { job.note_erasure() } else { job.note_named_erasure() }?;
+            if mode == old.mode { job.note_erasure() } else { job.note_erasure_of_replaced() }?;
             if old.mode == VersionsMode::On {
                 job.forget_replaced(mode)?;
             }

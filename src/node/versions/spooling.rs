@@ -1,24 +1,25 @@
-//! Lets restores and rescues read each pack of the store once.
+//! Lets restores and rescues read each pack of a store once.
 
 use super::Versions;
 use super::manifests::is_not_kept;
 use crate::error::Result;
 use crate::node::errors;
 use crate::node::snapshots::Snapshots;
+use crate::offsite::Slot;
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use wizefs_fs::manifest::{self, Manifest, Part};
-use wizefs_fs::packs::Spool;
+use wizefs_fs::packs::{Spool, Wanted};
 use wizefs_ledger::BucketId;
 
 /// The packs that are fetched at once.
 const AT_ONCE: usize = 3;
 
 /// Do `work`, and fetch the packs that it is going to read meanwhile.
-pub(crate) fn fetching_ahead<T>(spool: Option<&Spool>, work: impl FnOnce() -> T) -> T {
-    let Some(spool) = spool else { return work() };
+pub(crate) fn fetching_ahead<T>(spools: &[Spool], work: impl FnOnce() -> T) -> T {
     let is_done = AtomicBool::new(false);
     std::thread::scope(|scope| {
-        for _ in 0..AT_ONCE {
+        for spool in spools.iter().flat_map(|spool| [spool; AT_ONCE]) {
             let fetch = || while !is_done.load(Ordering::Relaxed) && spool.fetch_ahead() {};
             // Without the thread, the readers fetch the packs.
             drop(std::thread::Builder::new().name("fetching".to_owned()).spawn_scoped(scope, fetch));
@@ -30,20 +31,25 @@ pub(crate) fn fetching_ahead<T>(spool: Option<&Spool>, work: impl FnOnce() -> T)
 }
 
 impl Versions<'_> {
-    /// A spool for contents that are read in this order, unless this machine has all packs. `new_files` has the bytes of those that
+    /// A spool for each store that these contents are going to be read from, in this order. `new_files` has the bytes of those that
     /// replace no file.
-    pub(in crate::node) fn spool(
+    pub(in crate::node) fn spools(
         &self,
         id: &BucketId,
         contents: impl IntoIterator<Item = (u64, [u8; 32])>,
         new_files: u64,
-    ) -> Result<Option<Spool>> {
-        let Some(packs) = self.packs(id).filter(|packs| packs.spread().remote > 0) else { return Ok(None) };
-        let mut wanted = packs.wanted();
+    ) -> Result<Vec<Spool>> {
+        let Some(local) = self.packs(id).filter(|_| self.has_store()) else { return Ok(Vec::new()) };
+        let mut lists: BTreeMap<Slot, Wanted> = BTreeMap::new();
         for (size, blake3) in contents {
-            wanted.add(size, &blake3).map_err(errors::fs)?;
+            if !local.is_kept(size, &blake3).map_err(errors::fs)?
+                && let Some(replica) = self.stores_with(id, (size, blake3))?.first()
+            {
+                let wanted = lists.entry(replica.slot).or_insert_with(|| replica.packs.wanted());
+                wanted.add(size, &blake3).map_err(errors::fs)?;
+            }
         }
-        wanted.spool(new_files).map(Some).map_err(errors::fs)
+        lists.into_values().map(|wanted| wanted.spool(new_files).map_err(errors::fs)).collect()
     }
 
     /// Put the manifest of the last snapshot into a spool, and visit its entries. Lost parts are skipped.

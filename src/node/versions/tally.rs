@@ -304,7 +304,7 @@ impl Job<'_> {
         let past = self.past()?;
         let end = update.tally.followed.min(past.end());
         self.each_present(&past, end, &mut |present| {
-            let is_kept = self.is_kept(present.size, &present.blake3)?;
+            let is_kept = self.is_here(present.size, &present.blake3)?;
             if is_kept && update.tally.unkept == 0 {
                 return Ok(());
             }
@@ -398,10 +398,11 @@ impl Job<'_> {
         update.tally.needs_survey |= is_recovered_move && self.exclusions.last_change().is_some();
 
         let is_save = transaction.file().is_some_and(|file| file.prior.is_some());
-        match content_put(transaction) {
-            Some((content, path)) if !self.is_kept(content.0, &content.1)? => update.add(index, content, path, is_save),
-            _ => Ok(()),
+        let Some((content, path)) = content_put(transaction) else { return Ok(()) };
+        if self.repository.has_store() {
+            self.repository.unsent.fetch_add(content.0, Ordering::Relaxed);
         }
+        if self.is_here(content.0, &content.1)? { Ok(()) } else { update.add(index, content, path, is_save) }
     }
 
     /// The place of the put that has replaced a content with the same one, as after `chmod`.

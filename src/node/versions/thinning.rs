@@ -8,7 +8,7 @@ use super::job::{Job, is_removal};
 use super::limits::Dropping;
 use super::lives::Lives;
 use super::manifests::Marker;
-use super::order::{Rank, Tier, Version, rank};
+use super::order::{Backup, Rank, Tier, Version, rank};
 use super::retention::Dropped;
 use super::tally::Update;
 use crate::api;
@@ -107,6 +107,15 @@ impl Job<'_> {
         })
     }
 
+    fn backup_of(&self, row: &Replaced) -> Result<Backup> {
+        if self.versions.is_backed_up(&self.bucket.id, (row.size, row.blake3))? {
+            return Ok(Backup::Done);
+        }
+        let served = self.versions.replicas(&self.bucket.id)?.iter().map(|replica| replica.sent().until).max();
+        let is_wanted = self.repository.settings().mode == api::VersionsMode::On;
+        Ok(if is_wanted && served.is_some_and(|until| until <= row.index) { Backup::Awaited } else { Backup::None })
+    }
+
     /// An erasure or damage can take a content from a stored checkpoint.
     pub(super) fn check_checkpoints(&self) -> Result<()> {
         let mut checkpoints = self.repository.checkpoints()?;
@@ -180,14 +189,16 @@ impl<'a> OldVersions<'a> {
             if present.contains(&row.blake3) {
                 return Ok(());
             }
-            if !job.is_kept(row.size, &row.blake3)? {
-                lacking.push(life);
+            let backup = job.backup_of(&row)?;
+            if !job.is_here(row.size, &row.blake3)? {
+                lacking.extend((backup != Backup::Done).then_some(life));
             } else if keeps_erased || !job.is_forgotten(&row)? {
                 let version = Version {
                     size: row.size,
                     life: lives.until(&row.blake3, row.time_us)?,
                     age: days.age(row.index, row.time_us, now_us),
                     is_deleted: is_removal(job.ledger, row.index)?,
+                    backup,
                 };
                 all.push(Old { row, rank: rank(version, kept_days), is_deleted: version.is_deleted, life });
             }
@@ -329,11 +340,11 @@ impl<'a> OldVersions<'a> {
         Ok(())
     }
 
-    /// Note that the unmarked versions go, and which checkpoints are left.
+    /// Note that the unmarked versions go, unless a store has them, and which checkpoints are left.
     pub(super) fn give_up_rest(mut self) -> Result<Dropped> {
         let mut going: Vec<usize> = Vec::new();
         for at in 0..self.all.len() {
-            if self.weigh(&[at])? > 0 {
+            if !self.all[at].rank.is_backed_up && self.weigh(&[at])? > 0 {
                 going.push(at);
             }
         }

@@ -163,7 +163,7 @@ impl Versions<'_> {
         if notes.is_empty() {
             return Ok(());
         }
-        notes.extend(Erased::row(&self.node.root, id));
+        notes.extend(Erased::default().row(&self.node.root, id));
         self.erase_soon(id, notes)
     }
 

@@ -27,7 +27,7 @@ fn a_passing_read_error_loses_no_version() {
 #[test]
 fn a_backup_fails_if_the_packs_cannot_be_synced() {
     run(
-        "/versions/",
+        "/outbox/",
         "wizefs offsite add store --recovery rescue; wizefs sync --offsite; echo fdatasync 5 > failing; echo text > m/f
         if wizefs sync --offsite; then exit 1; fi
         rm failing; wizefs sync --offsite; wizefs offsite rescue rescue s/f --to back; grep text back/f",

@@ -140,14 +140,17 @@ fn a_node_checks_once_a_week_and_writes_nothing_into_the_store_of_another_root()
 #[test]
 fn a_rescue_gives_the_state_before_a_gap_and_names_the_files_of_a_lost_pack() {
     let root = with_store();
-    root.shell("for name in b c d; do echo $name > $name; wizefs put $name docs; wizefs sync --offsite; done; cp -a store whole");
-    root.shell("rm store/{,spare/}steps/$(ls store/steps | tail -2 | head -1)");
+    root.shell(
+        "for name in b c d; do echo $name > $name; wizefs put $name docs; wizefs sync --offsite; done
+        wizefs put c docs/again; wizefs sync --offsite; cp -a store whole",
+    );
+    root.shell("rm store/{,spare/}steps/$(ls store/steps | tail -3 | head -1)");
     let (new, ran) = drill(&root, 26);
     assert!(ran.stderr.contains("later changes may be missing"), "{ran:?}");
     new.shell("wizefs verify; wizefs get b docs -; never 11 wizefs get c docs -; ls store/packs > packs; never 26 wizefs sync --offsite");
     new.shell("wizefs stop; ls store/packs | cmp - packs; wizefs offsite remove; wizefs offsite add next --recovery next.rescue");
 
-    // The last pack has the manifest, and the one before it the content.
+    // The last pack has only a manifest, and the one before it the content of d.
     root.shell("rm -r store; cp -a whole store; rm $(ls store/packs/* | tail -1)");
     let (_, ran) = drill(&root, 0);
     assert!(ran.stderr.contains("metadata of its last snapshot"), "{ran:?}");
@@ -189,7 +192,7 @@ fn a_pack_that_is_missing_for_a_moment_is_not_replaced_by_a_rotten_one() {
     with_store().shell(
         "noise 100K > big; wizefs put big docs; wizefs sync --offsite; then=$(date +%FT%T.%N); wizefs put a docs/big; wizefs sync --offsite
         pack=$(ls -S store/packs | sed -n 1p); mv store/packs/$pack away
-        printf damage | dd of=$(echo root/versions/*/$pack) bs=1 seek=5000 conv=notrunc
+        printf damage | dd of=$(ls -S root/versions/*/0* | sed -n 1p) bs=1 seek=5000 conv=notrunc
         never 26 wizefs offsite check 2> said; grep 'this machine lacks 1 pack' said
         mv away store/packs/$pack; wizefs offsite check; wizefs get big docs - --at $then | cmp - big",
     );

@@ -12,7 +12,7 @@ fn sync_on_days(root: &TestRoot, days: &[i64]) {
 
 // docs: OFFSITE#erasing
 #[test]
-fn an_only_copy_waits_30_days_through_a_rescue_and_a_wrong_clock() {
+fn campaign_an_only_copy_waits_30_days_through_a_rescue_and_a_wrong_clock() {
     let root = with_store();
     root.shell(
         "wizefs create gone; wizefs create now --versions present; echo secret-one > one; echo secret-two > two
@@ -25,9 +25,10 @@ fn an_only_copy_waits_30_days_through_a_rescue_and_a_wrong_clock() {
     );
     let secrets = || root.shell(&format!("{DECRYPTED}; decrypted | strings")).stdout.matches("secret-").count();
 
-    sync_on_days(&root, &[400, 0, 28, 29]);
+    sync_on_days(&root, &[400]);
+    sync_on_days(&root, &Vec::from_iter(0..=28));
     assert_eq!((secrets(), offsite(&root)["waiting"].as_array().unwrap().len()), (3, 3));
-    sync_on_days(&root, &[30, 31]);
+    sync_on_days(&root, &[29, 30, 31, 32]);
     assert_eq!((secrets(), offsite(&root)["waiting"].as_array().unwrap().len()), (0, 0));
     drill(&root, 0);
 }

@@ -222,6 +222,23 @@ fn the_example_of_the_guide_works() {
     root.shell(&format!("{example}wizefs offsite rescue office.rescue docs --keyfile s3.key --to back; cmp a back/a"));
 }
 
+#[test]
+fn the_two_disks_and_s3_of_the_guide_work() {
+    let root = TestRoot::new();
+    let Some(server) = Server::start(&root) else { return };
+    let example = crate::guides::example("BACKUP", "Two disks and S3")
+        .replace("# unmount this disk, and mount the other one", "mv usb drawer")
+        .replace("/mnt/", "./")
+        .replace("https://s3.example/archive", &server.proxy);
+    root.shell(&format!(
+        "cp s3/s3.key .; {example}
+        for from in usb/office drawer/office {}/office; do
+            rm -rf back; wizefs offsite rescue office.rescue docs --from $from --keyfile s3.key --to back; cmp a back/a
+        done",
+        server.proxy
+    ));
+}
+
 // docs: OFFSITE#a-history-that-outgrows-the-disk
 #[test]
 fn campaign_each_kind_of_restore_reads_a_pack_once_through_a_small_space() {

@@ -418,6 +418,12 @@ rows! {
         cause: "add_store; wizefs create scratch --versions off; wizefs put a scratch",
         repair: "wizefs bucket versions scratch on; follow 'wizefs sync --offsite'",
     }
+    erasure_that_a_disk_has_missed {
+        code: "backup-erasing",
+        cause: "add_store; wizefs offsite add store --away 14d; echo secret | wizefs put - docs/b; wizefs sync --offsite; mv store drawer
+            wizefs remove b docs; wizefs forget --yes --content docs/b; mv drawer store; wizefs sync --offsite",
+        repair: "wizefs offsite prune --yes",
+    }
     store_that_does_not_delete {
         code: "backup-locked",
         cause: "add_store; base=$(echo store/bases/*); if [ $(id -u) = 0 ]; then chattr +i $base; else chmod 500 $base; fi

@@ -14,7 +14,7 @@ from .system import require
 COMMAND = re.compile(r"wizefs ((?:'[^']*'|[^,;()'])*?)(?=\. | shows | says | names | lists |[,;()]|$)")
 ACKNOWLEDGEMENT = re.compile(r" \(to acknowledge it: wizefs (.*)\)$")
 # These conditions never hold here.
-ALTERNATIVE = re.compile(r"\. (If (they are|it is) gone for good|To keep the changes).*")
+ALTERNATIVE = re.compile(r"\. (If (they are|it is) gone for good|If nobody has ordered|To keep the changes).*")
 # These report an event, and stay until they are acknowledged.
 EVENTS = {"unclean-stop", "mass-change", "versions-damaged", "replica-damaged", "recovery-differs"}
 
@@ -96,6 +96,8 @@ class Administrator:
         if words == ["offsite", "add"]:
             self.site.add_store()
             return
+        if words == ["offsite", "prune"]:
+            words.append("--yes")
         if words[:2] == ["mount", "personnel"]:
             words += ["--passfile", "pass"]
 

@@ -149,6 +149,7 @@ def erasure(office: Office) -> None:
     path = new_path()
     content = office.staff.save("ann", office.dice.choice(["samba", "webdav", "rename"]), path)
     office.pass_day()
+    office.swap_disks()
     everywhere = {"the store", *(machine.name for machine in office.site.machines)}
     wait("saves", lambda: everywhere - office.oracle.traces(content))
 
@@ -157,7 +158,10 @@ def erasure(office: Office) -> None:
     for machine in office.site.machines:
         machine.wizefs("forget", "--content", path, "--yes")
     office.records.note_erasure(path, content)
-    office.let_nodes_finish()
+
+    with office.trouble("backup-erasing"):
+        office.swap_disks()
+        office.await_report("backup-erasing")
 
 
 def replacement(office: Office) -> None:
@@ -165,10 +169,10 @@ def replacement(office: Office) -> None:
         office.site.replace_server()
 
 
-def fire(office: Office) -> None:
+def fire(office: Office, takes_disk: bool = False) -> None:
     """The last saves are on the second machine, but may not be in the backup."""
     server = office.site.server
-    with office.trouble(*RESTART, "node-excluded", "backup-incomplete", "versions-missing", "recovery-differs"):
+    with office.trouble(*RESTART, *BACKUP, "node-excluded", "backup-incomplete", "versions-missing", "recovery-differs"):
         with office.staff.bookkeeping():
             save_durably(office)
             office.staff.take_snapshot()
@@ -176,7 +180,15 @@ def fire(office: Office) -> None:
             server.wizefs("sync", bucket, "--copies", "2")
 
         server.destroy()
+        if takes_disk:
+            office.site.disks.burn()
         office.await_report("machine-down")
+
+
+def fire_with_disk(office: Office) -> None:
+    """The server is rescued from the disk that was in the drawer."""
+    office.swap_disks()
+    fire(office, takes_disk=True)
 
 
 Mishap = Callable[[Office], None]
@@ -195,4 +207,5 @@ YEARLY: dict[Mishap, int] = {
     erasure: 2,
     replacement: 1,
     fire: 1,
+    fire_with_disk: 1,
 }

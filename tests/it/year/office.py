@@ -44,8 +44,9 @@ class Office:
         store = status.get("offsite")
         if not store or store["problem"]:
             return None
-        if store["block"] != status["ledger"]["height"]:
-            return f"the backup is behind: {store}"
+        connected = [one for one in store["stores"] if one["connected"] and not one["problem"]]
+        if any(one["block"] != status["ledger"]["height"] for one in connected):
+            return f"a backup is behind: {store}"
 
         tested = datetime.fromisoformat(store["tested"]).timestamp() if store["tested"] else machine.installed
         return "the backup is not tested" if now - tested > 8 * DAY else None
@@ -71,11 +72,25 @@ class Office:
             wait("alarms", lambda: authority() == before and f"the log gets no time stamp: {before}")
             self.let_nodes_finish()
 
+    def swap_disks(self) -> None:
+        def obstacle() -> str | None:
+            self.site.clock.advance(1)
+            stores = self.site.server.ask("offsite")["stores"]
+            connected = [one["name"] for one in stores if one["connected"] and one["name"] != "cloud"]
+            return None if connected == self.site.disks.names[:1] else f"the swap is not noticed: {stores}"
+
+        self.site.disks.swap()
+        wait("alarms", obstacle)
+        self.let_nodes_finish()
+
     def pass_day(self) -> None:
         if self.day % 7 < 5:
             self.staff.work(self.day)
         self.let_nodes_finish()
         self.let_authority_confirm()
+
+        if self.day % 7 == 4:
+            self.swap_disks()
 
         self.day += 1
         self.site.clock.jump(DAY - self.site.clock.offset() % DAY)

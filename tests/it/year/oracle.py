@@ -150,11 +150,15 @@ class Oracle:
                 require(not found, "access", f"{file} is stored in plain text: {found}")
 
     def backup(self) -> bytes:
-        """All packs of the store, decrypted without wizefs."""
+        """All packs of the stores, decrypted without wizefs."""
         name = self.site.server.name
+        stored = [self.site.store.get(f"/{key}") for key in self.site.store.names(f"{name}/packs/")]
+        for file in self.site.disks.packs():
+            with contextlib.suppress(FileNotFoundError):
+                stored.append(file.read_bytes())
+
         packs = []
-        for key in self.site.store.names(f"{name}/packs/"):
-            pack = self.site.store.get(f"/{key}")
+        for pack in stored:
             if b"<Code>NoSuchKey" not in pack:
                 Path("pack.age").write_bytes(pack)
                 run("age", "--decrypt", "--identity", f"{name}.rescue", "--output", "pack", "pack.age")

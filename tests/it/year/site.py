@@ -7,6 +7,7 @@ from pathlib import Path
 
 from s3_server import seaweedfs
 
+from .disks import Disks
 from .machine import BUCKETS, Machine
 from .store import Store
 from .system import STAFF, TESTS, Clock, background, read_line, run, shell, wait
@@ -99,7 +100,7 @@ class Site:
 
     def add_store(self) -> None:
         name = self.server.name
-        options = ["--keyfile", "s3.key", "--insecure", "--every", "1s", "--recovery", f"{name}.rescue"]
+        options = ["--keyfile", "s3.key", "--insecure", "--every", "1s", "--as", "cloud", "--recovery", f"{name}.rescue"]
         self.server.wizefs("offsite", "add", self.store.address(name), *options)
 
     def serve(self, server: Machine) -> None:
@@ -116,7 +117,7 @@ class Site:
             self.tokens[account] = server.ask("user", "add", f"{account}-laptop", *limits)["token"]
 
         self.add_store()
-        server.wizefs("sync", "--offsite")
+        self.disks = Disks(server)
         server.wizefs("witness", "add", "notary", self.authority, "--ca", "authority/ca.pem")
         self.set_up_alerts(server)
 
@@ -140,7 +141,15 @@ class Site:
         """docs/RESTORE.md, "A lost server"."""
         self.server.install_disk()
         self.server.installed = self.clock.now()
-        self.server.wizefs("offsite", "rescue", f"{self.server.name}.rescue", "--keyfile", "s3.key", "--insecure")
+        has_lost_disk = not self.disks.drawer.exists()
+        source = ["--from", str(self.disks.place)] if has_lost_disk else ["--keyfile", "s3.key", "--insecure"]
+        self.server.wizefs("offsite", "rescue", f"{self.server.name}.rescue", *source)
         self.enable_service(self.server)
-        # A rescue returns to the default interval of uploads.
+
+        # S3 has saves that only the second machine can bring back.
+        wait("remedies", lambda: self.annex.ask("status")["ledger"]["height"] > self.server.ask("status")["ledger"]["height"])
+        # A rescue returns to the default interval of uploads, and has at most one key.
         self.add_store()
+        self.server.wizefs("offsite", "add", self.disks.place, "--every", "1s")
+        if has_lost_disk:
+            self.disks.replace_burnt()

@@ -16,10 +16,10 @@ export const problemOf = ({ kind }: { kind: string }): string =>
 
 const isS3 = (address: string): boolean => /^\s*https?:/i.test(address);
 
-type Props = { present: string | null; done: () => void; close: () => void };
+type Props = { present: string | null; name?: string; done: () => void; close: () => void };
 
 /** With a `present` store, the form changes its key, and gives its recovery file again. */
-export const AddStore = ({ present, done, close }: Props): JSX.Element => {
+export const AddStore = ({ present, name, done, close }: Props): JSX.Element => {
   const { busy, failure, run } = useWork();
   const [address, setAddress] = useState(present ?? '');
   const [added, setAdded] = useState<OffsiteAdded | null>(null);
@@ -27,8 +27,10 @@ export const AddStore = ({ present, done, close }: Props): JSX.Element => {
   const send = (event: Event): void => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
-    const [id, secret, region] = ['id', 'secret', 'region'].map((name) => (form.get(name) as string | null)?.trim());
-    const json = { store: address.trim(), key: id || secret ? `${id}\n${secret}` : null, region: region || null };
+    const field = (key: string): string | undefined => (form.get(key) as string | null)?.trim();
+    const [id, secret, region, days] = ['id', 'secret', 'region', 'days'].map(field);
+    const key = id || secret ? `${id}\n${secret}` : null;
+    const json = { store: address.trim(), name, key, region: region || null, keep: days ? Number(days) : null };
     run(() => ask<OffsiteAdded>('/v1/offsite', { method: 'PUT', json }).then(setAdded).finally(done));
   };
   const title = present ? (isS3(present) ? words.add.change : words.add.keep) : words.add.title;
@@ -66,6 +68,12 @@ export const AddStore = ({ present, done, close }: Props): JSX.Element => {
               <input name="region" spellcheck={false} />
             </label>
           </>
+        )}
+        {!present && (
+          <label>
+            {words.add.days}
+            <input name="days" type="number" min="1" max="36500" defaultValue="365" />
+          </label>
         )}
         <Trouble failure={failure} text={isOfStore ? problemOf(failure) : undefined} isOpen />
         <div class="row">

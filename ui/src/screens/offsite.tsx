@@ -1,7 +1,7 @@
 // The offsite store: what it has, and since when.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ErrorFields, OffsiteChecked, OffsiteStatus, Progress, StatusReply } from '../api-types.ts';
+import type { ErrorFields, OffsiteChecked, OffsiteStatus, OffsiteStore, Progress, StatusReply } from '../api-types.ts';
 import { all, lines } from '../api.ts';
 import { Ask } from '../form.tsx';
 import { safe, safeText, size } from '../format.ts';
@@ -29,13 +29,14 @@ export const Backup = (): JSX.Element => {
 
 const Offsite = ({ status, isStale, reload }: Props): JSX.Element => {
   const [adds, setAdds] = useState(false);
+  const [changed, setChanged] = useState<OffsiteStore | null>(null);
   const { offsite } = status;
   // An upload is no change of this history, so no event tells of it.
   useProgress(!!offsite, reload);
   return (
     <section aria-label={t.screens.backup}>
       {offsite ? (
-        !isStale && <Store store={offsite} status={status} reload={reload} change={() => setAdds(true)} />
+        !isStale && <Store store={offsite} status={status} reload={reload} change={setChanged} />
       ) : (
         <>
           <p class="big">
@@ -48,7 +49,8 @@ const Offsite = ({ status, isStale, reload }: Props): JSX.Element => {
         </>
       )}
       {offsite?.store && <RescueCommand store={offsite.store} />}
-      {adds && <AddStore present={offsite?.store ?? null} done={reload} close={() => setAdds(false)} />}
+      {adds && <AddStore present={null} done={reload} close={() => setAdds(false)} />}
+      {changed && <AddStore present={changed.store} name={changed.name} done={reload} close={() => setChanged(null)} />}
     </section>
   );
 };
@@ -93,8 +95,13 @@ const Facts = ({ store }: { store: OffsiteStatus }): JSX.Element => (
         <Mark state="warn">{words.store.sameDisk}</Mark>
       </p>
     )}
+  </>
+);
+
+const Reach = ({ store, onlyThere }: { store: OffsiteStore; onlyThere: number }): JSX.Element => (
+  <>
     <p class="copy">
-      <code>{safe(store.store ?? '')}</code>
+      <code>{safe(store.store)}</code>
     </p>
     {store.time && (
       <p>
@@ -102,7 +109,7 @@ const Facts = ({ store }: { store: OffsiteStatus }): JSX.Element => (
       </p>
     )}
     <p>
-      {words.store.has(size(store.bytes))}. {store.only_there > 0 && words.store.onlyThere(size(store.only_there))}
+      {words.store.has(size(store.bytes))}. {onlyThere > 0 && words.store.onlyThere(size(onlyThere))}
     </p>
     <p>
       {words.store.tested} {store.tested ? <Moment of={store.tested} /> : words.store.notYet}
@@ -120,16 +127,47 @@ const Findings = ({ checked: { damaged, lost, problem } }: { checked: OffsiteChe
   );
 };
 
+interface RemovalProps {
+  store: OffsiteStore;
+  isOnly: boolean;
+  reload: () => void;
+  close: () => void;
+}
+
+const Removal = ({ store, isOnly, reload, close }: RemovalProps): JSX.Element => (
+  <Ask
+    title={isOnly ? words.remove.title : `${words.remove.title}: ${safe(store.name)}`}
+    action={words.remove.title}
+    isFinal
+    send={() => all(`/v1/offsite?name=${encodeURIComponent(store.name)}`, { method: 'DELETE' }).then(reload)}
+    close={close}
+  >
+    <p>{words.remove.text}</p>
+  </Ask>
+);
+
 const Store = ({
   store,
   status,
   reload,
   change,
-}: StandingProps & { reload: () => void; change: () => void }): JSX.Element => {
+}: StandingProps & { reload: () => void; change: (store: OffsiteStore) => void }): JSX.Element => {
   const { busy, failure, run } = useWork();
   const [moved, setMoved] = useState(0);
   const [checked, setChecked] = useState<OffsiteChecked | null>(null);
-  const [removes, setRemoves] = useState(false);
+  const [removed, setRemoved] = useState<OffsiteStore | null>(null);
+  const stores = store.stores ?? [];
+  const only = stores.length === 1 ? stores[0] : undefined;
+  const buttons = (one: OffsiteStore): JSX.Element => (
+    <>
+      <button type="button" onClick={() => change(one)}>
+        {one.store.startsWith('/') ? words.add.keep : words.add.change}
+      </button>
+      <button type="button" onClick={() => setRemoved(one)}>
+        {words.remove.title}
+      </button>
+    </>
+  );
   const work = (path: string): void =>
     run(async () => {
       setMoved(0);
@@ -148,6 +186,7 @@ const Store = ({
         {(store.problem || !failure) && <Standing store={store} status={status} />}
       </p>
       <Facts store={store} />
+      {only && <Reach store={only} onlyThere={store.only_there} />}
       <p role="status">{checked && !store.problem && <Findings checked={checked} />}</p>
       {!store.problem && <Trouble failure={failure} text={failure ? problemOf(failure) : undefined} isOpen />}
       <div class="row">
@@ -157,24 +196,20 @@ const Store = ({
         <button type="button" disabled={busy} onClick={() => work('/v1/offsite/check?read=true')}>
           {words.store.check}
         </button>
-        <button type="button" onClick={change}>
-          {store.store?.startsWith('/') ? words.add.keep : words.add.change}
-        </button>
-        <button type="button" onClick={() => setRemoves(true)}>
-          {words.remove.title}
-        </button>
+        {only && buttons(only)}
         {busy && <Mark state="busy">{words.store.isWorking(size(moved))}</Mark>}
       </div>
-      {removes && (
-        <Ask
-          title={words.remove.title}
-          action={words.remove.title}
-          isFinal
-          send={() => all('/v1/offsite', { method: 'DELETE' }).then(reload)}
-          close={() => setRemoves(false)}
-        >
-          <p>{words.remove.text}</p>
-        </Ask>
+      {!only &&
+        stores.map((one) => (
+          <section key={one.name} aria-label={safe(one.name)}>
+            <h2>{one.connected ? safe(one.name) : `${safe(one.name)} (${words.store.isAway})`}</h2>
+            {one.problem && one.problem.message !== store.problem?.message && <Said problem={one.problem} />}
+            <Reach store={one} onlyThere={0} />
+            <div class="row">{buttons(one)}</div>
+          </section>
+        ))}
+      {removed && (
+        <Removal store={removed} isOnly={only !== undefined} reload={reload} close={() => setRemoved(null)} />
       )}
     </div>
   );

@@ -8,7 +8,9 @@ export const store: typeof en.store = {
   isWritten: 'Einige Dateien sind noch zum Schreiben geöffnet. Gesichert ist ihr letzter Snapshot',
   isFirst: 'Die erste Übertragung ist nicht fertig',
   lacks: 'Einige Dateien sind nicht gesichert',
-  sameDisk: 'Die Sicherung liegt auf derselben Festplatte wie Ihre Ordner, also kann beides zusammen verloren gehen',
+  sameDisk:
+    'Die Sicherung liegt auf derselben Festplatte wie Ihre Ordner, im Arbeitsspeicher oder in einem Container, also kann beides zusammen verloren gehen',
+  isAway: 'nicht angeschlossen',
   last: 'Letzte Übertragung:',
   has: (size) => `Größe der Sicherung: ${size}`,
   onlyThere: (size) => `Davon liegen ${size} alter Versionen nicht auf diesem Computer.`,
@@ -39,6 +41,7 @@ export const add: typeof en.add = {
   id: 'Zugriffsschlüssel-ID',
   secret: 'Geheimer Zugriffsschlüssel',
   region: 'Region, falls der Bucket eine hat',
+  days: 'Tage, die alte Versionen in der Sicherung bleiben (leer: für immer)',
   keep: 'Wiederherstellungsdatei speichern',
   keepText:
     'Ohne diese Datei ist keine Wiederherstellung möglich, und sie öffnet Ihre Dateien und Schlüssel. Bewahren Sie sie geheim und fern von diesem Computer auf. Ein verschlüsselter Ordner braucht auch seine Passphrase.',

@@ -52,6 +52,8 @@ export const health: typeof en.health = {
     'backup-behind': 'Wählen Sie unter Sicherung Jetzt sichern.',
     'backup-incomplete': 'Unter Sicherung steht, welche Dateien fehlen.',
     'backup-locked': 'Prüfen Sie die Löschrechte und die Aufbewahrungssperre des Sicherungsziels.',
+    'backup-erasing':
+      'Wenn niemand diese Löschung angeordnet hat, sperren Sie den Ordner unter Versionen gegen Löschen, und holen Sie die Dateien zurück.',
     'backup-unchecked': 'Wählen Sie unter Sicherung den Test.',
     'witness-failed': 'Prüfen Sie die Verbindung, und wählen Sie in den Einstellungen Jetzt fragen.',
     'witness-conflict': 'Bewahren Sie den Beleg auf, und fragen Sie den Besitzer des anderen Computers.',
@@ -102,6 +104,7 @@ export const health: typeof en.health = {
     'backup-behind': 'Die Sicherung ist veraltet',
     'backup-incomplete': 'Die Sicherung ist unvollständig',
     'backup-locked': 'Alte Daten lassen sich nicht aus der Sicherung löschen',
+    'backup-erasing': 'Gelöschte Daten verschwinden bald aus einer Sicherung, die nicht angeschlossen war',
     'backup-unchecked': 'Die Sicherung konnte nicht geprüft werden',
     'witness-failed': 'Ein Zeuge bestätigt die Zeit nicht',
     'witness-conflict': 'Ein bezeugter Computer hat zwei Protokolle vorgelegt',

@@ -7,7 +7,9 @@ export const store = {
   isWritten: 'Some files are still open for writing. They are backed up as of their last snapshot',
   isFirst: 'The first upload is not finished',
   lacks: 'Some files are not backed up',
-  sameDisk: 'The backup is on the same disk as your folders, so both can be lost together',
+  sameDisk:
+    'The backup is on the same disk as your folders, in memory, or inside a container, so both can be lost together',
+  isAway: 'not connected',
   last: 'Last upload:',
   has: (size: string) => `Backup size: ${size}`,
   onlyThere: (size: string) => `Of that, ${size} of old versions are not on this computer.`,
@@ -38,6 +40,7 @@ export const add = {
   id: 'Access key ID',
   secret: 'Secret access key',
   region: 'Region (optional)',
+  days: 'Days for which old versions stay in the backup (empty: for ever)',
   keep: 'Save the recovery file',
   keepText:
     'You cannot restore without this file, and it decrypts your files and keys. Keep it secret, and away from this computer. An encrypted folder also needs its passphrase.',

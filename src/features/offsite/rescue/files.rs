@@ -9,6 +9,7 @@ use crate::node::buckets::conf::bucket_id;
 use crate::node::copies::{Copies, Needs};
 use crate::node::versions::{Archives, Versions, fetching_ahead};
 use crate::node::{Node, errors};
+use crate::offsite::Slot;
 use crate::offsite::format::SmallFile;
 use crate::offsite::small_files::{self, SmallFiles, TOP};
 use crate::registry::BucketConf;
@@ -16,9 +17,10 @@ use crate::terminal::{count, size};
 use crate::text_file;
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
+use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
-use wizefs_ledger::Bucket;
+use wizefs_ledger::{Bucket, TreePath};
 
 const HOW_TO_CONTINUE: &str =
     "when that is put right, the same command continues; --force leaves out the files that cannot be read";
@@ -256,9 +258,35 @@ impl Filler<'_> {
         Ok(())
     }
 
+    /// Name the files whose last contents are in packs that the store does not list. They may come back as they were before.
+    fn note_lost_packs(&mut self, conf: &BucketConf) -> Result<()> {
+        let (id, remote) = (bucket_id(conf)?, Versions::of(self.node).remote(Slot::FIRST));
+        let unlisted = remote.suspects()?;
+        if unlisted.iter().all(|pack| pack.bucket != id) {
+            return Ok(());
+        }
+        let mut files: Vec<(TreePath, (u64, [u8; 32]))> = Vec::new();
+        let visited = self.node.ledger().entries(&id, &mut |path, entry| {
+            files.extend(entry.hashed().map(|content| (path.clone(), content)));
+            ControlFlow::Continue(())
+        });
+        visited.map_err(errors::ledger)?;
+
+        for (path, (size, blake3)) in files {
+            if let Some(pack) = remote.doubted_pack_of(&id, size, &blake3)?.filter(|pack| unlisted.contains(pack))
+                && !Versions::of(self.node).is_kept(&id, size, &blake3)?
+            {
+                self.plan.lacks.insert(format!("{}/{path}: the store has lost {}", conf.origin, pack.object()));
+                self.plan.is_damaged = true;
+            }
+        }
+        self.plan.save(self.node.root())
+    }
+
     /// Make the files of a bucket, if they fit, and go to the right accounts.
     fn fill(&mut self, conf: &BucketConf) -> Result<()> {
         let (node, id) = (self.node, bucket_id(conf)?);
+        self.note_lost_packs(conf)?;
         Copies::of(node).prepare_refill(conf)?;
         let Needs { wanted, bytes, mut accounts } = Copies::of(node).needs_of_refill(conf)?;
         self.from.expect_room(&conf.originpath, bytes)?;
@@ -271,7 +299,7 @@ impl Filler<'_> {
         }
         self.missing_accounts.extend(self.from.expect_same_accounts(&self.files, &accounts)?);
 
-        let problems = fetching_ahead(Some(&spool), || Copies::of(node).refill(conf))?;
+        let problems = fetching_ahead(&[spool], || Copies::of(node).refill(conf))?;
         note_problems(node, &problems, self.plan, self.from.is_forced)?;
         Copies::of(node).end_refill(conf, problems.is_empty())
     }
@@ -280,12 +308,16 @@ impl Filler<'_> {
 /// Add the files that have failed to the plan. Fails if they may come back at the next try.
 fn note_problems(node: &Node, problems: &[(String, Error)], plan: &mut Plan, skips_unreadable: bool) -> Result<()> {
     let may_pass = |error: &&Error| matches!(error.kind, Kind::NoSpace | Kind::Unauthorised | Kind::Overloaded);
-    let passing = Versions::of(node).remote().failure().filter(|_| !problems.is_empty());
+    let passing = Versions::of(node).remote(Slot::FIRST).failure().filter(|_| !problems.is_empty());
     let mut errors = passing.iter().chain(problems.iter().map(|(_, error)| error).filter(may_pass));
     if let Some(error) = errors.find(|error| !skips_unreadable || error.kind == Kind::NoSpace) {
         return Err(error.clone().hint(HOW_TO_CONTINUE));
     }
     for (path, error) in problems {
+        let start = format!("{path}: the store has lost");
+        if plan.lacks.range(start.clone()..).next().is_some_and(|line| line.starts_with(&start)) {
+            continue;
+        }
         // Only other machines were left to ask.
         let is_unkept = error.kind == Kind::NOT_KEPT || error.kind == Kind::Unreachable && passing.is_none();
         plan.lacks

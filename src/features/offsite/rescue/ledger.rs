@@ -1,9 +1,9 @@
 //! The first half of a rescue: the ledger, the keys, the settings and the index of the packs.
 
 use super::super::deletion::garbage_row;
-use super::super::journal::{self, Health, Position, TAKE_OVER, UNCLAIMED};
-use super::super::round::{LACKS, PEERS, ROOT_PATH};
-use super::super::workers;
+use super::super::journal::{self, Health, Position, TAKE_OVER};
+use super::super::round::{HEIGHT, LACKS, PEERS, ROOT_PATH};
+use super::super::{store_list, workers};
 use super::{Plan, Rescue};
 use crate::api::{self, ErrorBody};
 use crate::error::{Error, Kind, Result};
@@ -11,11 +11,11 @@ use crate::name::BucketName;
 use crate::node::errors;
 use crate::node::versions::{Archives, Remote};
 use crate::offsite::format::{Changes, PACKS, PackName, StoredPack, step_name, step_number};
-use crate::offsite::notes::KEY_FILES;
+use crate::offsite::notes::{Erased, KEY_FILES};
 use crate::offsite::rebuild::Contents;
 use crate::offsite::small_files::{self, SmallFiles};
 use crate::offsite::waiting::Waiting;
-use crate::offsite::{Listing, PackRead, Store, accounts};
+use crate::offsite::{Listing, PackRead, Slot, Store, Table, accounts};
 use crate::root::Root;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -93,12 +93,14 @@ impl Source<'_> {
         let former = self.read_waiting_packs(&ledger, &listing)?;
         for (pack, _) in former.packs.iter().filter(|_| self.restored.is_none()) {
             // Erasures may have missed it while it was lost.
-            if ledger.bucket(&pack.bucket).map_err(errors::ledger)?.is_some_and(|bucket| !bucket.record.closed) {
-                journal::write(&ledger, &[Remote::erasure_row(&pack.bucket)?])?;
-            }
+            journal::write(&ledger, &[Erased::default().row_for(Slot::FIRST, &pack.bucket)])?;
         }
         contents.packs.extend(former.packs.iter().cloned());
-        Remote::import(&ledger, &contents, former)?;
+        Remote::import(&ledger, Slot::FIRST, &contents, former)?;
+        journal::write(&ledger, &self.doubt_rows(&ledger, &contents, &listing)?)?;
+        if let Some(file) = contents.files.remove(store_list::FILE) {
+            store_list::inherit(self.root, &ledger, &file, self.from.is_trial)?;
+        }
 
         let position = self.position(&ledger, &contents, &steps, plan)?;
         let mut rows = journal_rows(&ledger, &contents, &position, &listing, plan)?;
@@ -120,6 +122,25 @@ impl Source<'_> {
         Ok(())
     }
 
+    /// Doubt the packs that the store does not list, so that a snapshot is chosen which does not need them.
+    fn doubt_rows(&self, ledger: &Ledger, contents: &Contents, listing: &Listing) -> Result<Vec<Row>> {
+        let mut rows: Vec<Row> = Vec::new();
+        for (pack, stored) in &contents.packs {
+            let row = |table, is_set| Remote::mark_row(Slot::FIRST, table, pack, is_set);
+            let was_doubted = ledger.local(&row(Table::Doubt, true).0).map_err(errors::ledger)?.is_some();
+            let is_listed = listing.contains_key(&pack.object());
+
+            if was_doubted && is_listed && matches!(self.store.read_pack(pack, stored)?, PackRead::Intact(_)) {
+                // Erasures may have missed it while it was lost.
+                rows.extend([row(Table::Doubt, false), Erased::default().row_for(Slot::FIRST, &pack.bucket)]);
+            } else if !was_doubted && !is_listed && self.restored.is_none() {
+                // A single path is restored as it was asked for instead, and its reader names the damage.
+                rows.extend([row(Table::Doubt, true), row(Table::Suspect, true)]);
+            }
+        }
+        Ok(rows)
+    }
+
     /// Write the small files, except those that the second half needs, which are returned.
     fn write_settings(&self, files: SmallFiles) -> Result<SmallFiles> {
         let root = self.root;
@@ -129,7 +150,7 @@ impl Source<'_> {
         }
 
         let is_for_later =
-            |path: &str| path.starts_with("buckets/") || [ROOT_PATH, LACKS, accounts::FILE].contains(&path);
+            |path: &str| path.starts_with("buckets/") || [ROOT_PATH, LACKS, HEIGHT, accounts::FILE].contains(&path);
         let (later, now): (SmallFiles, SmallFiles) = files.into_iter().partition(|(path, _)| is_for_later(path));
         now.iter().try_for_each(|(path, file)| small_files::write(root, path, file))?;
         if self.from.is_trial {
@@ -153,7 +174,9 @@ impl Source<'_> {
     fn read_waiting_packs(&self, ledger: &Ledger, listing: &Listing) -> Result<Changes> {
         let ids = self.wanted_past(ledger)?;
         let mut packs: Vec<(PackName, StoredPack)> = Vec::new();
-        for (name, Waiting { reason, pack, has_missed_erasure, .. }) in Waiting::all(ledger).map_err(errors::ledger)? {
+        for (name, Waiting { reason, pack, has_missed_erasure, .. }) in
+            Waiting::all(ledger, Slot::FIRST).map_err(errors::ledger)?
+        {
             // Only a whole rescue repeats the erasure.
             let may_be_read = !has_missed_erasure || self.restored.is_none();
             if reason.may_be_only_copy() && may_be_read && listing.contains_key(&name) {
@@ -210,14 +233,14 @@ fn journal_rows(
     listing: &Listing,
     plan: &mut Plan,
 ) -> Result<Vec<Row>> {
-    let mut rows: Vec<Row> = vec![(UNCLAIMED.to_vec(), Some(Vec::new()))];
+    let mut rows: Vec<Row> = vec![(Slot::FIRST.key(Table::Unclaimed, &[]), Some(Vec::new()))];
     let mut known = position.objects();
     known.extend(contents.packs.keys().map(PackName::object));
 
-    for (name, waiting) in Waiting::all(ledger).map_err(errors::ledger)? {
+    for (name, waiting) in Waiting::all(ledger, Slot::FIRST).map_err(errors::ledger)? {
         let is_gone = !listing.contains_key(&name) && !waiting.reason.is_lost();
         if is_gone || !known.insert(name.clone()) {
-            rows.push(Waiting::row(&name, None));
+            rows.push(Waiting::row(Slot::FIRST, &name, None));
         }
     }
 
@@ -233,9 +256,9 @@ fn journal_rows(
     let are_replaced = has_replaced_steps && contents.gap.is_none() && plan.unnamed == 0;
     for (name, size) in unknown {
         if are_replaced && step_number(name).is_none_or(|number| number < contents.first) {
-            rows.push(garbage_row(name, true));
+            rows.push(garbage_row(Slot::FIRST, name, true));
         } else {
-            rows.push(Waiting::row(name, Some(&Waiting::unknown(since_us, size))));
+            rows.push(Waiting::row(Slot::FIRST, name, Some(&Waiting::unknown(since_us, size))));
         }
     }
 
@@ -243,6 +266,9 @@ fn journal_rows(
         |gap: &String| Error::new(Kind::Damaged, format!("nothing is sent from here, because {gap}")).hint(TAKE_OVER);
     let stopped = contents.gap.as_ref().map(|gap| ErrorBody::from(&stop(gap)).error);
     rows.extend(contents.gap.as_ref().map(|_| crate::node::chain::second_history::row()));
-    rows.extend([position.row(), Health { stopped, since_us: api::now_us(), ..Health::default() }.row()]);
+    rows.extend([
+        position.row(Slot::FIRST),
+        Health { stopped, since_us: api::now_us(), ..Health::default() }.row(Slot::FIRST),
+    ]);
     Ok(rows)
 }

@@ -132,7 +132,8 @@ impl Mirror<'_> {
             Some(given) if given.is_listed => given.metadata.clone(),
             Some(_) => return false,
         };
-        let Ok(packs) = Versions::of(self.copies.node).remote().packs(&self.bucket.id) else { return false };
+        let packs = Versions::of(self.copies.node).packs_with(&self.bucket.id, wanted.size, &wanted.blake3);
+        let Ok(Some(packs)) = packs else { return false };
         let sha256 = match &leaf.content {
             // An encrypted file has a commitment there.
             Content::File { hashes: Some(hashes), .. } if self.bucket.record.kind != BucketKind::Sealed => {
@@ -140,11 +141,9 @@ impl Mirror<'_> {
             }
             _ => None,
         };
-        packs.is_kept(wanted.size, &wanted.blake3).unwrap_or(false)
-            && room.take(wanted.size).is_ok_and(|_taken| {
-                self.write(&item.at, Source::Packs(&packs, wanted.size, wanted.blake3, sha256), &metadata).is_ok()
-            })
-            && (metadata.mtime_ns == leaf.mtime_ns || self.copy.note_modified(&item.at).is_ok())
+        room.take(wanted.size).is_ok_and(|_taken| {
+            self.write(&item.at, Source::Packs(&packs, wanted.size, wanted.blake3, sha256), &metadata).is_ok()
+        }) && (metadata.mtime_ns == leaf.mtime_ns || self.copy.note_modified(&item.at).is_ok())
     }
 
     /// Take a content out of the packs. `None` if they cannot give it, and another machine may.

@@ -87,8 +87,8 @@ impl<'a> Export<'a> {
         let mut result = api::Restored { decrypted: is_encrypted, ..empty_result(&export.then, request.query) };
         request.describe_top(&export.then, None, &mut result)?;
 
-        let spool = Versions::of(node).spool(&export.then.id, contents, bytes)?;
-        result.excluded = fetching_ahead(spool.as_ref(), || export.send_entries(lines, &mut result))?;
+        let spools = Versions::of(node).spools(&export.then.id, contents, bytes)?;
+        result.excluded = fetching_ahead(&spools, || export.send_entries(lines, &mut result))?;
         send(lines, &TreeLine::Done(Box::new(result)))
     }
 

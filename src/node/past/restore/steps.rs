@@ -187,11 +187,11 @@ impl Job<'_> {
         let contents = steps.put.iter().filter_map(|step| step.leaf()?.entry.hashed());
         let is_new = |step: &&Step| matches!(step, Step::Write(write) if write.present.is_none());
         let new_files: u64 = steps.put.iter().filter(is_new).map(Step::bytes).sum();
-        let spool = Versions::of(self.node).spool(&self.then.id, contents, new_files)?;
+        let spools = Versions::of(self.node).spools(&self.then.id, contents, new_files)?;
 
         let mut outcomes: Vec<Result<Applied>> = steps.of_names().map(take).collect();
-        outcomes.extend(fetching_ahead(spool.as_ref(), || in_parallel(steps.put.iter().collect(), take)));
-        drop(spool);
+        outcomes.extend(fetching_ahead(&spools, || in_parallel(steps.put.iter().collect(), take)));
+        drop(spools);
         outcomes.extend(steps.link.iter().map(take));
 
         for (step, outcome) in steps.all().zip(outcomes) {

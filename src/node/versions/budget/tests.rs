@@ -38,7 +38,13 @@ impl Old {
             saw_midnight: self.put / 24 != self.replaced / 24,
         };
         let is_deleted = matches!(self.file, File::Download | File::Photo);
-        Version { size: self.size, life, age: HOUR * (now - self.replaced), is_deleted }
+        Version {
+            size: self.size,
+            life,
+            age: HOUR * (now - self.replaced),
+            is_deleted,
+            backup: super::super::order::Backup::None,
+        }
     }
 }
 

@@ -1,0 +1,136 @@
+//! Begins a round: lets the packs of the store follow erasures, deleted buckets and `--keep`.
+
+use super::journal::{Journal, write};
+use super::round;
+use crate::api::ErrorBody;
+use crate::error::{Error, Kind, Result};
+use crate::node::errors;
+use crate::node::versions::{Consent, Outflow, Uploader, Versions};
+use crate::offsite::notes::{self, Erased};
+use crate::offsite::waiting::{Reason, Waiting};
+use wizefs_ledger::{BucketId, Row};
+
+/// Uploads the packs that a sweep rewrites. A full store takes none, and needs the sweep most.
+struct Relief<'j, 'a>(&'j mut Journal<'a>);
+
+impl Uploader for Relief<'_, '_> {
+    fn expect_running(&self) -> Result<()> {
+        self.0.expect_running()
+    }
+
+    fn connect(&mut self) -> Result<()> {
+        self.0.expect_there()
+    }
+
+    fn upload(&mut self) -> Result<()> {
+        round::upload_packs(self.0).or_else(|error| if error.kind == Kind::NoSpace { Ok(()) } else { Err(error) })
+    }
+}
+
+impl Journal<'_> {
+    /// Do work that fills the outbox. The inner error is that of one bucket, and does not end the round.
+    pub(super) fn flowing<T>(&mut self, work: impl FnOnce(&mut Outflow<'_>) -> Result<T>) -> Result<Result<T>> {
+        let stop = self.stop.clone();
+        let mut relief = Relief(self);
+        let mut outflow = Outflow::new(&mut relief, &stop);
+        let done = work(&mut outflow);
+        outflow.expect_flowing().map(|()| done)
+    }
+
+    /// If the store was away: ask whether it is back, and note which erasures it has missed.
+    fn note_return(&mut self) -> Result<()> {
+        if self.backup.health()?.away_since_us.is_none() {
+            return Ok(());
+        }
+        if let Err(error) = self.expect_there() {
+            if error.kind == Kind::Unreachable {
+                return Err(error);
+            }
+            // It is there, so this error must not pass for its absence.
+            self.end_absence()?;
+            return Err(error);
+        }
+        self.end_absence()
+    }
+
+    fn end_absence(&self) -> Result<()> {
+        if self.backup.leave().is_some() {
+            let notes = Erased::all(self.ledger(), self.backup.slot, None).map_err(errors::ledger)?;
+            let missed = |(key, note): (Vec<u8>, Erased)| (key, borsh::to_vec(&Erased { was_away: true, ..note }).ok());
+            write(self.ledger(), &Vec::from_iter(notes.into_iter().map(missed)))?;
+        }
+        self.backup.change_health(|health| (health.away_since_us, health.failure) = (None, None))
+    }
+
+    /// A bucket whose sweep fails is a problem, and is sent all the same.
+    pub(super) fn sweep(&mut self, consent: &dyn Fn(&BucketId) -> Consent) -> Result<()> {
+        let (backup, remote) = (self.backup, self.backup.remote());
+        notes::distribute(backup.node.root(), self.ledger()).map_err(errors::ledger)?;
+        let all = remote.all()?;
+        all.values().try_for_each(|packs| packs.evict_all()).map_err(errors::fs)?;
+        self.note_return()?;
+
+        let mut failure: Option<Error> = None;
+        for (id, packs) in all {
+            if !Versions::of(backup.node).has_versions(&id) {
+                if packs.bytes() > 0 {
+                    // Its 30 days begin only now.
+                    self.expect_there()?;
+                }
+                remote.give_up(&id)?;
+            } else if !remote.has_suspects(Some(&id))? {
+                let erased = self.follow_erasures(&id, consent(&id))?;
+                let expired = self.expire(&id)?;
+                failure = failure.or(erased.and(expired).err());
+            }
+        }
+        self.forget_erasures_of_deleted()?;
+        backup.change_health(|health| health.unswept = failure.map(|error| ErrorBody::from(&error).error))
+    }
+
+    /// The erasure of one file must not take the backup of a whole deleted bucket.
+    fn forget_erasures_of_deleted(&self) -> Result<()> {
+        let notes = Erased::buckets(self.ledger(), self.backup.slot).map_err(errors::ledger)?;
+        for id in notes.iter().filter(|id| !Versions::of(self.backup.node).has_versions(id)) {
+            let notes = Erased::all(self.ledger(), self.backup.slot, Some(id)).map_err(errors::ledger)?;
+            write(self.ledger(), &Vec::from_iter(notes.into_iter().map(|(key, _)| (key, None))))?;
+        }
+        Ok(())
+    }
+
+    fn follow_erasures(&mut self, id: &BucketId, consent: Consent) -> Result<Result<()>> {
+        let (backup, remote) = (self.backup, self.backup.remote());
+        let notes = Erased::all(self.ledger(), backup.slot, Some(id)).map_err(errors::ledger)?;
+        let (keys, notes): (Vec<Vec<u8>>, Vec<Erased>) = notes.into_iter().unzip();
+        if notes.is_empty() {
+            return Ok(Ok(()));
+        }
+        match self.flowing(|outflow| remote.erase(id, &notes, consent, outflow))? {
+            Ok(true) => {}
+            unfinished => return Ok(unfinished.map(drop)),
+        }
+
+        // A lost pack has not been rewritten, so it may be the only copy of other files.
+        backup.retire_removed(Reason::Removed, Some(id))?;
+        let mut former = backup.waiting()?;
+        former.retain(|_, it| it.bucket() == Some(*id) && !it.reason.is_due() && !it.reason.is_lost());
+        backup.set_waiting(former.into_iter().map(|(name, old)| (name, Waiting { reason: Reason::Erased, ..old })))?;
+        // Only a base can take the rows of a pack that stays.
+        if remote.doubted()?.iter().any(|pack| pack.bucket == *id) {
+            self.request_base()?;
+        }
+        write(self.ledger(), &keys.into_iter().map(|key| (key, None)).collect::<Vec<Row>>()).map(Ok)
+    }
+
+    fn expire(&mut self, id: &BucketId) -> Result<Result<()>> {
+        let (backup, keep) = (self.backup, self.backup.settings()?.keep);
+        // The sweep would take the erased contents along.
+        if !Erased::all(self.ledger(), backup.slot, Some(id)).map_err(errors::ledger)?.is_empty() {
+            return Ok(Ok(()));
+        }
+        match self.flowing(|outflow| backup.remote().tend(id, keep, outflow))? {
+            Ok(true) => backup.retire_removed(Reason::Replaced, Some(id)).map(Ok),
+            unchanged => Ok(unchanged.map(drop)),
+        }
+    }
+}

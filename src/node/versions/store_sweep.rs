@@ -1,0 +1,195 @@
+//! Removes contents from a store: those that a person has erased, and those that are older than it keeps them.
+//!
+//! A store that was away during an erasure follows it only after a notice, so whoever has taken this machine cannot wipe the disk
+//! from the drawer. A hold suspends all of this.
+
+use super::days::days_after;
+use super::job::Job;
+use super::limits::Dropping;
+use super::manifests::Marker;
+use super::outflow::Outflow;
+use super::replica::{Leaving, Replica, Sent};
+use crate::api::{VersionsMode, now_us};
+use crate::error::Result;
+use crate::node::errors;
+use crate::offsite::Table;
+use crate::offsite::notes::Erased;
+use crate::offsite::waiting::DAYS;
+use std::collections::HashSet;
+use wizefs_fs::packs::{Purpose, Sweep};
+use wizefs_ledger::Past;
+
+/// The days between the return of a store and the erasures that it has missed.
+pub(crate) const NOTICE_DAYS: u32 = 7;
+
+/// Whether a person has said that the erasures are right.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Consent {
+    Given,
+    NotAsked,
+}
+
+/// What a store does about the erasures of a bucket.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Course {
+    Follow,
+    /// Follow them if that takes nothing which could be restored.
+    Announce,
+    Wait,
+}
+
+fn course(was_away: bool, notice: Option<Leaving>, consent: Consent, now_us: u64) -> Course {
+    match (consent, notice) {
+        (Consent::Given, _) => Course::Follow,
+        (_, Some(notice)) if now_us < notice.until_us => Course::Wait,
+        (_, None) if was_away => Course::Announce,
+        _ => Course::Follow,
+    }
+}
+
+/// The days for which a store keeps the replaced contents of a bucket. `None` is for ever.
+fn kept_days(mode: VersionsMode, bucket_days: u32, keep: Option<u32>) -> Option<u32> {
+    match mode {
+        VersionsMode::On => keep.map(|keep| keep.max(bucket_days)),
+        VersionsMode::Present => Some(DAYS),
+        VersionsMode::Off => None,
+    }
+}
+
+impl Job<'_> {
+    /// The position before which a store with this `--keep` needs no replaced content.
+    pub(super) fn first_in_store(&self, past: &Past, sent: &Sent, keep: Option<u32>) -> Result<u64> {
+        let settings = self.repository.settings();
+        let expired = match kept_days(settings.mode, settings.days, keep) {
+            Some(days) if !self.is_frozen()? => self.first_of_days(past, days)?,
+            Some(_) => sent.swept_before,
+            None => 0,
+        };
+        Ok(expired.max(sent.erased_before).min(self.needed_from()?))
+    }
+
+    /// Mark what a store keeps, without the versions before `first`, and the extended attributes of these files.
+    fn mark_in_store(
+        &self,
+        (replica, sweep): (&Replica, &Sweep<'_>),
+        first: u64,
+        mut inodes: HashSet<u64>,
+    ) -> Result<()> {
+        if self.repository.settings().mode == VersionsMode::Off {
+            return Ok(());
+        }
+        let past = self.past()?;
+        let mut mark = |size: u64, blake3: &[u8; 32]| sweep.mark(size, blake3).map_err(errors::fs);
+        self.each_needed(&past, &mut mark)?;
+        self.mark_undone(&past, &mut mark)?;
+
+        self.each_replaced(&past, first..past.end(), &mut |row| {
+            if !self.is_forgotten(&row)? {
+                return mark(row.size, &row.blake3);
+            }
+            // At the erasure, its manifests may have been out of reach.
+            if replica.has((row.size, row.blake3))? {
+                inodes.extend(self.inodes_of(&row)?);
+            }
+            Ok(())
+        })?;
+        Marker::in_store(self, sweep, &replica.packs, inodes)?.mark_from(first)
+    }
+
+    fn finish_in_store(&self, replica: &Replica, sweep: Sweep<'_>, outflow: &mut Outflow<'_>) -> Result<()> {
+        replica.request_survey()?;
+        self.versions.recount_soon(&self.bucket.id)?;
+        outflow.fill(&replica.packs, |pace| sweep.finish_paced(u64::MAX, pace))?.map_err(errors::fs)
+    }
+
+    /// Follow the erasures that a store has notes of. Returns whether its packs have no byte of them any more.
+    pub(super) fn erase_in_store(
+        &self,
+        replica: &Replica,
+        notes: &[Erased],
+        consent: Consent,
+        outflow: &mut Outflow<'_>,
+    ) -> Result<bool> {
+        let mut sent = replica.sent();
+        let course = course(notes.iter().any(|note| note.was_away), sent.notice, consent, now_us());
+        if course == Course::Wait || self.is_erasing()? || self.repository.dropping()? == Dropping::Nothing {
+            return Ok(false);
+        }
+        outflow.connect()?;
+
+        sent.erased_before = notes.iter().map(|note| note.before).fold(sent.erased_before, u64::max);
+        let first = sent.erased_before.max(sent.swept_before).min(self.needed_from()?);
+        let inodes = notes.iter().flat_map(|note| note.inodes.iter().copied()).collect();
+        self.repository.close_contents();
+        let sweep = replica.packs.sweep(Purpose::Erasure).map_err(errors::fs)?;
+        self.mark_in_store((replica, &sweep), first, inodes)?;
+
+        if course == Course::Announce && sweep.has_unmarked().map_err(errors::fs)? {
+            let bytes = replica.packs.bytes().saturating_sub(sweep.marked_bytes());
+            let notice = Some(Leaving { bytes, until_us: days_after(now_us(), NOTICE_DAYS) });
+            return replica.save(&Sent { notice, ..replica.sent() }).map(|()| false);
+        }
+
+        self.finish_in_store(replica, sweep, outflow)?;
+        self.repository.close_contents();
+        replica.save(&Sent { notice: None, swept_before: first, is_surveyed: false, replaced: None, ..sent })?;
+        if let Err(error) = self.ledger.purge_local(&replica.slot.key(Table::Index, &replica.id.0)) {
+            // An erasure must be able to free a full disk.
+            tracing::warn!(%error, "the hashes of erased contents stay in the ledger's files until these are merged");
+        }
+        Ok(true)
+    }
+
+    /// Remove the versions that are older than a store keeps them. Returns whether there were any.
+    pub(super) fn expire_in_store(
+        &self,
+        replica: &Replica,
+        keep: Option<u32>,
+        outflow: &mut Outflow<'_>,
+    ) -> Result<bool> {
+        let (past, sent) = (self.past()?, replica.sent());
+        let first = self.first_in_store(&past, &sent, keep)?;
+        let has_expired = self.first_replaced(&past, sent.swept_before)?.is_some_and(|index| index < first);
+        if !has_expired || self.is_frozen()? || self.repository.settings().mode == VersionsMode::Off {
+            return Ok(false);
+        }
+        outflow.connect()?;
+
+        // Its owner relies on the end of what a bucket does not keep. Elsewhere, only half empty packs are worth their rewriting.
+        let is_present_mode = self.repository.settings().mode == VersionsMode::Present;
+        let purpose = if is_present_mode { Purpose::Erasure } else { Purpose::Room };
+        self.repository.close_contents();
+        let sweep = replica.packs.sweep(purpose).map_err(errors::fs)?;
+        self.mark_in_store((replica, &sweep), first, HashSet::new())?;
+
+        // Another machine may have begun a hold meanwhile.
+        if self.is_frozen()? {
+            return Ok(false);
+        }
+        self.finish_in_store(replica, sweep, outflow)?;
+        replica.save(&Sent { swept_before: first, ..replica.sent() }).map(|()| true)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_missed_erasure_is_announced_and_then_followed_at_its_time_or_by_consent() {
+        let notice = Some(Leaving { bytes: 1, until_us: 100 });
+        assert_eq!(course(false, None, Consent::NotAsked, 0), Course::Follow);
+        assert_eq!(course(true, None, Consent::NotAsked, 0), Course::Announce);
+        assert_eq!([99, 100].map(|now| course(true, notice, Consent::NotAsked, now)), [Course::Wait, Course::Follow]);
+        assert_eq!([None, notice].map(|notice| course(true, notice, Consent::Given, 0)), [Course::Follow; 2]);
+    }
+
+    #[test]
+    fn a_store_keeps_a_version_at_least_for_the_days_of_its_bucket() {
+        assert_eq!(
+            [None, Some(7), Some(365)].map(|keep| kept_days(VersionsMode::On, 30, keep)),
+            [None, Some(30), Some(365)]
+        );
+        assert_eq!([None, Some(365)].map(|keep| kept_days(VersionsMode::Present, 90, keep)), [Some(30); 2]);
+    }
+}

@@ -1,0 +1,155 @@
+//! Several stores, of which two take turns at one place.
+
+use super::{DECRYPTED, offsite};
+use crate::root::TestRoot;
+
+/// `swap` exchanges `store` and `drawer`. `save NAME` puts a new content, which is also in the file NAME.
+const HELPERS: &str = "swap() { mv store hand; mv drawer store; mv hand drawer; }
+    save() { noise ${2:-20K} $1$(date +%N) > $1; wizefs put $1 docs; }
+    bytes() { du -sb $1/packs | cut -f1; }";
+
+/// The store `one` is in the drawer with docs/a, and `two` is connected. No node runs.
+fn with_two_disks() -> TestRoot {
+    let root = TestRoot::new().with_clock();
+    root.shell(&format!(
+        "{HELPERS}; wizefs create docs; save a
+        wizefs offsite add store --as one --away 14d --recovery rescue; wizefs sync --offsite; mv store drawer
+        wizefs offsite add store --as two --away 14d; wizefs sync --offsite; wizefs stop"
+    ));
+    root
+}
+
+#[track_caller]
+fn run(root: &TestRoot, script: &str) {
+    root.shell(&format!("{HELPERS}; {DECRYPTED}\n{script}"));
+}
+
+#[test]
+fn each_disk_is_a_complete_backup_and_a_swap_sends_only_the_changes() {
+    let root = with_two_disks();
+    run(
+        &root,
+        "wizefs node; wizefs bucket versions docs --space 1M; save big 6M; wizefs sync --offsite; swap; wizefs sync --offsite
+        for name in b c d; do
+            save $name 100K; wizefs sync --offsite; swap; before=$(bytes store); wizefs sync --offsite 2>&1 | grep 'is away'
+            test $(($(bytes store) - before)) -lt 130000; wizefs problems
+            rm -rf back; wizefs offsite rescue rescue docs --to back; for file in a big $name; do cmp $file back/$file; done
+        done
+        wizefs offsite check --read; swap; wizefs offsite check --read; wizefs problems",
+    );
+    let stores = offsite(&root)["stores"].clone();
+    assert_eq!((&stores[0]["name"], &stores[0]["away"]), (&"one".into(), &(14 * 86_400).into()));
+    assert_ne!(stores[0]["connected"], stores[1]["connected"]);
+}
+
+#[test]
+fn a_disk_in_the_drawer_is_a_problem_only_after_its_time_and_no_disk_after_an_hour() {
+    run(
+        &with_two_disks(),
+        "wizefs node; wizefs sync --offsite; advance 13 days; wizefs problems
+        advance 2 days; never 1 wizefs problems | grep 'offsite one: .* has the store two now'
+        swap; advance 300 seconds; wizefs problems
+
+        mv store shelf; save b; never 60 wizefs sync --offsite; wizefs problems
+        advance 7300 seconds; never 1 wizefs problems | grep 'changes have waited 2 hours'
+        mv shelf store; advance 300 seconds; wizefs problems",
+    );
+}
+
+#[test]
+fn a_store_needs_its_own_place_and_a_name_to_be_changed_or_removed() {
+    run(
+        &with_two_disks(),
+        "never 23 wizefs offsite add store --as three 2> said; grep 'has the store two' said
+        never 23 wizefs offsite add third; never 2 wizefs offsite add third --as 'a b'; test ! -e third
+        wizefs offsite add store --keep 365; wizefs offsite | grep -c 'versions for 365 days' | grep -x 1
+        never 2 wizefs offsite remove 2> said; grep 'one.*two' said
+
+        wizefs offsite remove one; wizefs sync --offsite; wizefs offsite check --read; wizefs problems
+        wizefs offsite add third --as three --recovery rescue; grep '^# also: .*/store$' rescue; wizefs sync --offsite
+        wizefs offsite remove two; wizefs offsite remove; test ! -e root/offsite",
+    );
+}
+
+#[test]
+fn a_disk_that_has_missed_an_erasure_keeps_the_data_for_a_week_after_its_return() {
+    run(
+        &with_two_disks(),
+        "for name in x y; do echo secret-$name > $name; wizefs put $name docs; done; wizefs sync --offsite; swap; wizefs sync --offsite
+        then=$(date +%FT%T.%N); wizefs put a docs/x; wizefs put a docs/y
+        has() { decrypted > all; grep -qa secret-$1 all; }
+        wizefs forget --yes --content docs/x 2>&1 | grep 'store two is away, and still has'; never 1 has x
+
+        swap; wizefs node; wizefs sync --offsite; has x; never 1 wizefs problems | grep 'were erased while the offsite store two was away'
+        wizefs get x docs - --at $then | cmp - x
+        advance 6 days; has x; advance 2 days; never 1 has x; has y; wizefs problems; never 14 wizefs get x docs - --at $then
+
+        wizefs forget --yes --content docs/y; swap; wizefs sync --offsite; has y
+        wizefs offsite prune --dry-run | grep 'would delete .* of docs'; has y
+        wizefs offsite prune --yes; never 1 has y; wizefs problems; wizefs offsite check --read",
+    );
+}
+
+#[test]
+fn a_hold_saves_what_an_intruder_has_erased_from_the_disk_that_returns() {
+    run(
+        &with_two_disks(),
+        "wizefs sync --offsite; then=$(date +%FT%T.%N); cp a original; save a
+        wizefs bucket versions docs off --yes; swap; wizefs bucket versions docs on
+        wizefs node; wizefs sync --offsite; wizefs bucket hold docs attack; advance 10 days; wizefs sync --offsite
+        wizefs get a docs - --at $then | cmp - original",
+    );
+}
+
+#[test]
+fn a_rescue_takes_the_newest_store_and_continues_the_others_without_sending_them_again() {
+    run(
+        &with_two_disks(),
+        "wizefs offsite add third --as three --recovery rescue; save big 2M; wizefs sync --offsite; swap; wizefs sync --offsite
+        mv store shelf; save b; wizefs sync --offsite; wizefs stop; mv shelf store; rm -r root
+
+        wizefs offsite rescue rescue 2> said; grep 'backs up to .*/third' said; grep 'store is not used' said
+        wizefs get b docs - | cmp - b
+        for turn in 1 2; do
+            before=$(bytes store); save c; wizefs sync --offsite; test $(($(bytes store) - before)) -lt 100000
+            rm -rf back; wizefs offsite rescue rescue docs --from store --to back; for file in a b c big; do cmp $file back/$file; done
+            wizefs offsite check --read; swap
+        done
+        wizefs sync --offsite; wizefs problems",
+    );
+}
+
+#[test]
+fn a_root_from_an_older_disk_leaves_the_newer_one_alone() {
+    run(
+        &with_two_disks(),
+        "swap; wizefs sync --offsite; swap; save b; wizefs sync --offsite
+        rm -r root; swap; wizefs offsite rescue rescue; never 11 wizefs get b docs -
+        swap; find store -type f | sort > before; never 13 wizefs sync --offsite 2> said; grep 'two: .*older than its store' said
+        find store -type f | sort | cmp - before; swap; wizefs sync --offsite",
+    );
+}
+
+#[test]
+fn a_root_writes_nothing_to_a_disk_that_was_added_after_its_backup() {
+    run(
+        &with_two_disks(),
+        "save b; wizefs sync --offsite; rm -r root; swap; wizefs offsite rescue rescue
+        for name in c d e f g; do save $name; wizefs sync --offsite; done
+
+        swap; find store -type f | sort > before; never 13 wizefs offsite check; save h; never 13 wizefs sync --offsite
+        find store -type f | sort | cmp - before; swap; wizefs sync --offsite",
+    );
+}
+
+#[test]
+fn a_version_comes_from_whichever_store_is_there_and_a_new_store_gets_it_too() {
+    run(
+        &with_two_disks(),
+        "wizefs sync --offsite; then=$(date +%FT%T.%N); cp a original; save a; wizefs sync --offsite; rm root/versions/*/0*
+        for turn in 1 2; do wizefs get a docs - --at $then | cmp - original; swap; done; wizefs offsite check --read
+
+        wizefs offsite add third --as three; wizefs sync --offsite
+        wizefs offsite rescue rescue docs/a --at $then --from third --to back; cmp original back/a",
+    );
+}
