@@ -36,6 +36,7 @@ compare_offsite() {
     build
     WIZEFS_FILES=200 WIZEFS_LOAD_MIB=16 WIZEFS_LOAD_ROUNDS=1 benches/offsite/run.py "$wizefs" "$tools/seaweedfs/bin/weed"
     WIZEFS_FILES=200 WIZEFS_DAYS=1 WIZEFS_LOAD_ROUNDS=1 benches/offsite/month.py "$wizefs" "$tools/seaweedfs/bin/weed"
+    WIZEFS_FILES=200 WIZEFS_LOAD_MIB=32 WIZEFS_LOAD_ROUNDS=1 benches/offsite/stores.py "$wizefs" "$tools/seaweedfs/bin/weed"
 }
 
 compare_stake() {
