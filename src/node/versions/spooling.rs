@@ -20,7 +20,8 @@ pub(crate) fn fetching_ahead<T>(spools: &[Spool], work: impl FnOnce() -> T) -> T
     let is_done = AtomicBool::new(false);
     std::thread::scope(|scope| {
         for spool in spools.iter().flat_map(|spool| [spool; AT_ONCE]) {
-            let fetch = || while !is_done.load(Ordering::Relaxed) && spool.fetch_ahead() {};
+            let has_fetched = || !is_done.load(Ordering::Relaxed) && spool.fetch_ahead();
+            let fetch = move || while has_fetched() {};
             // Without the thread, the readers fetch the packs.
             drop(std::thread::Builder::new().name("fetching".to_owned()).spawn_scoped(scope, fetch));
         }
