@@ -13,6 +13,10 @@ const READ_VERSIONS: &str = "for bucket in docs diary notes.zip; do
     wizefs get b/plan $bucket - | cmp - second.txt
 done";
 
+/// Each pack of the sample has more than 100 kB.
+const CONTINUE_WITHOUT_UPLOADING_PACKS: &str = "before=$(cat store/packs/* | wc -c); wizefs sync --offsite
+    test $(cat store/packs/* | wc -c) -lt $((before + 50000))";
+
 fn named(root: TestRoot, commit: &str, name: &str) -> TestRoot {
     unpack(&root, &format!("history-{commit}"), WRITTEN_IN, name);
     root
@@ -93,10 +97,12 @@ fn the_root_is_rescued_from_its_store(commit: &str) {
     expect_same_log(&ann, "log.ann", &[]);
     ann.shell(READ_VERSIONS);
     expect_whole(&ann, 0);
+    ann.shell(CONTINUE_WITHOUT_UPLOADING_PACKS);
 }
 
 fn the_backup_continues_in_the_old_store(commit: &str) {
     let Some(ann) = ann(commit) else { return };
+    ann.shell(CONTINUE_WITHOUT_UPLOADING_PACKS);
     ann.shell("wizefs offsite check --read; wizefs put pass docs; wizefs sync --offsite");
 
     ann.shell("rm -r root; wizefs offsite rescue said/ann.rescue --from store; wizefs mount diary --passfile pass");
