@@ -1122,7 +1122,7 @@ var Cells = ({ entry, name = nameOf2(pathOf(entry)), href, time }) => {
   ] });
 };
 
-// ../../../../work/main/ui/node_modules/diff/libesm/util/yield.js
+// node_modules/diff/libesm/util/yield.js
 var enqueueTaskCalls = 0;
 var lastSetTimeoutTime = 0;
 function enqueueTask(callback) {
@@ -1139,7 +1139,7 @@ function enqueueTask(callback) {
   port2.postMessage(void 0);
 }
 
-// ../../../../work/main/ui/node_modules/diff/libesm/diff/base.js
+// node_modules/diff/libesm/diff/base.js
 var Diff = class _Diff {
   diff(oldStr, newStr, options = {}) {
     let callback;
@@ -1487,7 +1487,7 @@ var Diff = class _Diff {
   }
 };
 
-// ../../../../work/main/ui/node_modules/diff/libesm/diff/array.js
+// node_modules/diff/libesm/diff/array.js
 var ArrayDiff = class extends Diff {
   tokenize(value) {
     return value.slice();
