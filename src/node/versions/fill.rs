@@ -33,11 +33,22 @@ impl<R: Read> Read for Watched<'_, R> {
 struct Fill<'a> {
     job: &'a Job<'a>,
     update: Update<'a>,
+    effort: Effort,
     /// Contents that are not at the paths of their rows any more.
     moved: HashMap<[u8; 32], Vec<Unkept>>,
     /// The most bytes to which the small file of a change may bring the packs, and any other. The others leave what a sweep has
     /// freed, or the next one would drop them again.
     limits: (u64, u64),
+}
+
+/// Count a round, and say whether it tries an unreadable file again. That may have arrived from another machine. The pauses double,
+/// because a damaged file is read whole each time.
+fn is_retried(rounds: &mut u32, effort: Effort) -> bool {
+    if effort != Effort::Periodic {
+        return false;
+    }
+    *rounds += 1;
+    rounds.is_power_of_two()
 }
 
 impl Job<'_> {
@@ -53,7 +64,7 @@ impl Job<'_> {
 
         let (limit, allowance) = self.repository.limits();
         let limits = (limit.min(allowance.small_copies), limit.min(allowance.large_copies));
-        let mut fill = Fill { job: self, update, moved: HashMap::new(), limits };
+        let mut fill = Fill { job: self, update, effort, moved: HashMap::new(), limits };
 
         let mut filled = fill.class(Class::Save).and_then(|()| fill.class(Class::Change));
         if effort != Effort::Changes {
@@ -126,7 +137,7 @@ impl Fill<'_> {
         if job.is_here(row.size, &row.blake3)? {
             return self.update.remove(row.key()).map(|_| ControlFlow::Continue(()));
         }
-        if job.repository.unreadable.lock().contains(&row.index) {
+        if job.repository.unreadable.lock().get_mut(&row.index).is_some_and(|rounds| !is_retried(rounds, self.effort)) {
             return Ok(ControlFlow::Continue(()));
         }
         if row.growth.max(LEAST_ROOM) > self.room(self.limit(&row))? {
@@ -176,7 +187,7 @@ impl Fill<'_> {
             Err(error) if error.kind == Kind::NoSpace => return self.note_no_room(&row),
             Err(error) => {
                 tracing::debug!(bucket = %job.name, %path, %error, "not kept yet");
-                job.repository.unreadable.lock().insert(row.index);
+                job.repository.unreadable.lock().entry(row.index).or_default();
                 self.update.tally.obstacle = Obstacle::Unreadable;
             }
         }
@@ -196,5 +207,17 @@ impl Fill<'_> {
         }
         let stored = packs.store(&mut Watched { job, content: content.reader() }, self.limit(row));
         stored.map(|()| None).map_err(errors::fs)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unreadable_file_is_tried_again_after_pauses_that_double() {
+        let mut rounds = 0;
+        assert!(!is_retried(&mut rounds, Effort::Background));
+        assert_eq!(Vec::from_iter((1..20).filter(|_| is_retried(&mut rounds, Effort::Periodic))), [1, 2, 4, 8, 16]);
     }
 }

@@ -13,7 +13,7 @@ use crate::node::errors;
 use crate::offsite::{Slot, Table};
 use jiff::tz::TimeZone;
 use parking_lot::{Mutex, MutexGuard, RwLock};
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
@@ -49,8 +49,8 @@ pub(super) struct Repository {
     pub(super) restores: AtomicU32,
     /// Of a copy: the size of the log before its last pass.
     pub(super) copied: AtomicU64,
-    /// The puts whose files the keeper could not read, by their places in the log.
-    pub(super) unreadable: Mutex<BTreeSet<u64>>,
+    /// The puts whose files the keeper could not read, by their places in the log, each with the periodic rounds since then.
+    pub(super) unreadable: Mutex<BTreeMap<u64, u32>>,
     pub(super) stuck: Mutex<Option<Stuck>>,
     /// Whether a job has found that the bucket is deleted. Nothing is dropped for room then.
     pub(super) is_closed: AtomicBool,

@@ -189,6 +189,7 @@ def fire_with_disk(office: Office) -> None:
     """The server is rescued from the disk that was in the drawer."""
     office.swap_disks()
     fire(office, takes_disk=True)
+    office.site.disks.replace_burnt()
 
 
 Mishap = Callable[[Office], None]

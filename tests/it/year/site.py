@@ -151,5 +151,3 @@ class Site:
         # A rescue returns to the default interval of uploads, and has at most one key.
         self.add_store()
         self.server.wizefs("offsite", "add", self.disks.place, "--every", "1s")
-        if has_lost_disk:
-            self.disks.replace_burnt()
