@@ -200,11 +200,17 @@ impl Week<'_> {
             ];
             expect_refused(self.fetch(SCAN).map(drop), &reasons);
         }
-        let found = desk.run_long(&format!("verify {} --json", office.name())).expect(26).json_lines();
-        assert_eq!(
-            (found.len(), found[0]["type"].as_str(), found[0]["path"].as_str()),
-            (2, Some("damaged"), Some(SCAN))
-        );
+        let verified = desk.run_long(&format!("verify {} --json", office.name()));
+        if office.place == Place::OtherNode && verified.code == 0 {
+            // The copy's own check has come first, and has fetched the file again.
+            desk.shell("is_reported() { wizefs problems --json > listed || true; grep replica-damaged listed; }; eventually is_reported");
+        } else {
+            let found = verified.expect(26).json_lines();
+            assert_eq!(
+                (found.len(), found[0]["type"].as_str(), found[0]["path"].as_str()),
+                (2, Some("damaged"), Some(SCAN))
+            );
+        }
         if office.place == Place::Alone {
             desk.run_long(&format!("repair {scan} --from model/drafts/table.csv")).expect(1);
         }
