@@ -121,6 +121,9 @@ pub(crate) struct OffsitePruned {
     /// The stores that are away, and were not pruned.
     #[serde(default)]
     pub(crate) absent: Vec<String>,
+    /// Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) warnings: Vec<String>,
 }
 
 /// `wizefs offsite add`. For the present store, at any address, it changes the settings.

@@ -51,6 +51,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
         pruned = request(context, bucket.as_ref(), false)?;
     }
 
+    pruned.warnings.iter().for_each(|warning| out.alert(warning));
     for name in &pruned.absent {
         out.alert(&format!("{name} is away, so run this again when it is back"));
     }

@@ -91,9 +91,14 @@ impl Offsite<'_> {
             let round = rounds.iter().find(|(tried, _)| tried.slot == backup.slot).map(|(_, result)| result.clone());
             warned = warned.and(backup.what_stays(round, bucket));
         }
+        warned.and(self.hidden_deletions())
+    }
+
+    /// A warning if a provider keeps what wizefs has deleted.
+    pub(super) fn hidden_deletions(&self) -> Option<String> {
         // The upload has reported a row that cannot be read.
         let is_hidden = self.all().iter().any(|backup| backup.health().is_ok_and(|health| health.hides_deleted));
-        warned.and(is_hidden.then(|| HIDES_DELETED.to_owned()))
+        is_hidden.then(|| HIDES_DELETED.to_owned())
     }
 
     /// The ids of the packs of all buckets that have had a name, and are deleted or not.

@@ -43,7 +43,14 @@ impl Offsite<'_> {
         self.watched(watch, |stop| {
             let connected = self.connected(stop)?;
             let results: Vec<_> = connected.iter().map(|it| it.named(it.prune(scope, dry_run, stop))).collect();
-            let mut all = OffsitePruned { v: api::V, dry_run, unknown: 0, deleted: Vec::new(), absent: Vec::new() };
+            let mut all = OffsitePruned {
+                v: api::V,
+                dry_run,
+                unknown: 0,
+                deleted: Vec::new(),
+                absent: Vec::new(),
+                warnings: Vec::new(),
+            };
             for pruned in results {
                 let (deleted, unknown) = pruned?;
                 all.deleted.extend(deleted);
@@ -51,6 +58,7 @@ impl Offsite<'_> {
             }
             let absent = self.all().into_iter().filter(|backup| connected.iter().all(|it| it.slot != backup.slot));
             all.absent = absent.map(|backup| backup.name()).collect();
+            all.warnings.extend(self.hidden_deletions().filter(|_| !all.deleted.is_empty()));
             Ok(all)
         })
     }

@@ -243,6 +243,8 @@ impl<'r, 'a> Round<'r, 'a> {
         }
         if self.batch.base.is_some() {
             self.flush()?;
+            // A rescue compares the stores by their steps alone.
+            self.batch.changes.files.push((HEIGHT.to_owned(), Some(self.height_file())));
         }
         self.position.time_us = api::now_us();
         self.journal.commit(std::mem::take(&mut self.batch), self.position.clone()).map(|()| None)
@@ -344,9 +346,12 @@ impl<'r, 'a> Round<'r, 'a> {
         Ok(true)
     }
 
+    fn height_file(&self) -> SmallFile {
+        SmallFile { mode: 0o600, bytes: self.position.height.unwrap_or(0).to_be_bytes().to_vec() }
+    }
+
     fn add_files(&mut self, mut files: SmallFiles) {
-        let height = self.position.height.unwrap_or(0).to_be_bytes().to_vec();
-        files.insert(HEIGHT.to_owned(), SmallFile { mode: 0o600, bytes: height });
+        files.insert(HEIGHT.to_owned(), self.height_file());
         if !self.position.lacks.is_empty() {
             files.insert(
                 LACKS.to_owned(),

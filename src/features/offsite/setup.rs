@@ -156,6 +156,11 @@ impl Offsite<'_> {
         let backup = self.at(settings.slot);
         let is_as_before = old.is_some_and(|old| old.store == settings.store);
         if is_as_before && !request.take_over && backup.health()?.stopped.is_none() {
+            // A disk in a drawer must not lose versions by an order that was given in its absence.
+            let days = |settings: &Settings| settings.keep.unwrap_or(u32::MAX);
+            if old.is_some_and(|old| days(settings) < days(old)) {
+                identity::expect_no_other(root, self.node.ledger(), settings.slot, store)?;
+            }
             return Ok(Addition::Changed);
         }
 

@@ -55,6 +55,14 @@ impl Journal<'_> {
 
     fn end_absence(&self) -> Result<()> {
         if self.backup.leave().is_some() {
+            // A notice covers only the erasures that it has announced.
+            for id in Erased::buckets(self.ledger(), self.backup.slot).map_err(errors::ledger)? {
+                let of_bucket = Erased::all(self.ledger(), self.backup.slot, Some(&id)).map_err(errors::ledger)?;
+                if of_bucket.iter().any(|(_, note)| !note.was_away) {
+                    self.backup.remote().withdraw_notice(&id)?;
+                }
+            }
+
             let notes = Erased::all(self.ledger(), self.backup.slot, None).map_err(errors::ledger)?;
             let missed = |(key, note): (Vec<u8>, Erased)| (key, borsh::to_vec(&Erased { was_away: true, ..note }).ok());
             write(self.ledger(), &Vec::from_iter(notes.into_iter().map(missed)))?;

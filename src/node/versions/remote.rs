@@ -302,6 +302,15 @@ impl Remote<'_> {
         Ok(())
     }
 
+    /// Let the next sweep announce the erasures of a bucket anew.
+    pub(crate) fn withdraw_notice(&self, id: &BucketId) -> Result<()> {
+        if !self.all()?.contains_key(id) {
+            return Ok(());
+        }
+        let replica = self.replica(id)?;
+        replica.save(&super::replica::Sent { notice: None, ..replica.sent() })
+    }
+
     /// For each bucket: the erased contents under a notice, or else the replaced ones of the mode `present`.
     pub(crate) fn leaving(&self, are_erased: bool) -> Result<Vec<(BucketId, Leaving)>> {
         let mut found = Vec::new();

@@ -92,6 +92,38 @@ fn a_disk_that_has_missed_an_erasure_keeps_the_data_for_a_week_after_its_return(
 }
 
 #[test]
+fn an_earlier_notice_does_not_count_for_a_later_erasure() {
+    run(
+        &with_two_disks(),
+        "for name in x y; do echo secret-$name > $name; wizefs put $name docs; wizefs put a docs/$name; done
+        wizefs node; wizefs sync --offsite; swap; wizefs sync --offsite
+        wizefs forget --yes --content docs/x; swap; wizefs sync --offsite; swap; wizefs sync --offsite; advance 8 days
+
+        wizefs forget --yes --content docs/y; swap; wizefs sync --offsite; decrypted > all; grep -qa secret-y all
+        never 1 wizefs problems | grep 'were erased while the offsite store two was away'",
+    );
+}
+
+#[test]
+fn a_disk_in_the_drawer_gets_no_shorter_retention() {
+    run(
+        &with_two_disks(),
+        "never 60 wizefs offsite add store --as one --keep 1; wizefs offsite add store --as one --away 30d
+        wizefs offsite add store --as two --keep 1; swap; wizefs offsite add store --as two --keep 365",
+    );
+}
+
+#[test]
+fn a_store_whose_last_upload_was_a_base_counts_as_the_newest() {
+    run(
+        &with_two_disks(),
+        "save b; wizefs sync --offsite; mv store shelf; save c
+        wizefs offsite add third --as three --recovery rescue; wizefs sync --offsite; wizefs stop; mv shelf store; rm -r root
+        wizefs offsite rescue rescue; wizefs get c docs - | cmp - c",
+    );
+}
+
+#[test]
 fn a_hold_saves_what_an_intruder_has_erased_from_the_disk_that_returns() {
     run(
         &with_two_disks(),

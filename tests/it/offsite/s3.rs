@@ -278,9 +278,11 @@ fn campaign_a_provider_that_only_hides_deleted_objects_is_named() {
     let root = TestRoot::new();
     let Some(server) = Server::start(&root) else { return };
     let erase = "noise 1K $(date +%N) > b; wizefs put b docs; wizefs sync --offsite; wizefs remove b docs; wizefs forget --yes --content docs/b";
+    let prune = "wizefs create gone; wizefs put b gone; wizefs sync --offsite; wizefs delete gone 2> said; wizefs sync --offsite
+        wizefs offsite prune gone --yes";
     for (behaviour, is_named) in [("versions", true), ("", false)] {
         server.behave(behaviour);
-        for script in [&server.add("office"), erase] {
+        for script in [&server.add("office"), erase, prune] {
             assert_eq!(root.shell(script).stderr.contains("has versioning"), is_named, "{script}");
         }
     }
