@@ -109,7 +109,7 @@ fn a_disk_in_the_drawer_gets_no_shorter_retention() {
     run(
         &with_two_disks(),
         "never 60 wizefs offsite add store --as one --keep 1; wizefs offsite add store --as one --away 30d
-        wizefs offsite add store --as two --keep 1; swap; wizefs offsite add store --as two --keep 365",
+        wizefs offsite add store --as two --keep 1; wizefs stop; swap; wizefs offsite add store --as two --keep 365",
     );
 }
 
