@@ -299,7 +299,7 @@ impl Filler<'_> {
         }
         self.missing_accounts.extend(self.from.expect_same_accounts(&self.files, &accounts)?);
 
-        let problems = fetching_ahead(&[spool], || Copies::of(node).refill(conf))?;
+        let problems = fetching_ahead(std::slice::from_ref(&spool), || Copies::of(node).refill(conf))?;
         note_problems(node, &problems, self.plan, self.from.is_forced)?;
         Copies::of(node).end_refill(conf, problems.is_empty())
     }
