@@ -196,6 +196,8 @@ fn small_files_get_copies_and_versions_beside_photos_also_under_a_hold() {
         wizefs sync; for n in $(seq 20); do echo spoilt > m/contract$n; done; wizefs sync
         for n in $(seq 20); do wizefs get contract$n s - --at $good | cmp - <(noise 100K $n); done
 
+        # The small files may have filled the part of the space that photos leave free.
+        never 14 wizefs bucket versions s --space 20M
         wizefs bucket hold s case; for n in $(seq 21 26); do noise 1100K $n > m/photo$n; done; wizefs sync
         for n in 1 2 3; do noise 100K held $n > m/contract1; good=$(take); done
         echo spoilt > m/contract1; wizefs sync; wizefs get contract1 s - --at $good | cmp - <(noise 100K held 3)"#);
