@@ -27,8 +27,8 @@ pub(super) struct Choice {
     pub(super) of_others: Vec<(Replaced, TreePath)>,
     /// Those of a deleted folder into whose place another one was moved.
     pub(super) of_namesakes: Vec<Replaced>,
-    /// Those that `--since` spares, because what they have replaced is not kept.
-    pub(super) without_predecessor: Vec<Replaced>,
+    /// Those that `--since` spares.
+    pub(super) spared: Vec<(Replaced, WhyKept)>,
     /// The present files elsewhere that belong to it: in the trash, or the backups of editors. Each has its size.
     pub(super) leftovers: BTreeMap<TreePath, u64>,
     /// The documents that belong to it.

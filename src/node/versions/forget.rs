@@ -125,8 +125,7 @@ impl Job<'_> {
         }
 
         let of_namesakes = choice.of_namesakes.iter().map(|row| (row, WhyKept::EarlierFolder));
-        for (row, why) in of_namesakes.chain(choice.without_predecessor.iter().map(|row| (row, WhyKept::NoPredecessor)))
-        {
+        for (row, why) in of_namesakes.chain(choice.spared.iter().map(|(row, why)| (row, *why))) {
             if row.size > 0 && self.is_kept(row.size, &row.blake3)? {
                 let path = self.name_of_version(past, row)?;
                 let (versions, bytes) = plan.entry((Some((why, path.clone())), path)).or_default();
@@ -171,7 +170,8 @@ impl Job<'_> {
             let stays = reason.map(|(why, _)| why);
             match stays {
                 None => reply.erased += versions,
-                Some(WhyKept::OtherFile | WhyKept::EarlierFolder | WhyKept::Present | WhyKept::NoPredecessor) => {}
+                Some(WhyKept::OtherFile | WhyKept::EarlierFolder | WhyKept::Present) => {}
+                Some(WhyKept::NoPredecessor | WhyKept::OwnWork) => {}
                 Some(WhyKept::SameContent | WhyKept::Repair) => {
                     reply.staying += versions;
                     reply.content_stays = reply.content_stays.or_else(|| because.clone());

@@ -1,15 +1,17 @@
 //! `forget --content --since`: narrows a choice to what an attack has written.
 //!
 //! The output of ransomware may be all that is left of a file, and a key may turn up. So it stays while its original is not kept.
+//! What the attacked account has replaced itself stays too, because that may be its work from just before the attack.
 
 use super::choice::Choice;
 use super::job::Job;
+use crate::api::WhyKept;
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
 use crate::node::exclusions::Exclusions;
 use crate::who::Records;
 use std::collections::{HashMap, HashSet};
-use wizefs_ledger::{Past, Replaced};
+use wizefs_ledger::{Logged, Past, Replaced};
 
 /// The replaced contents that existed at the beginning, and what has followed them. Each is named by the index of its put.
 #[derive(Default)]
@@ -35,6 +37,38 @@ impl Lineage {
     }
 }
 
+/// The accounts of `--by`.
+struct Suspects<'a> {
+    job: &'a Job<'a>,
+    names: Vec<String>,
+    records: Records,
+}
+
+impl Suspects<'_> {
+    /// Whether only they have made a change, and not by a restore. It may also have the work of others.
+    fn have_made(&mut self, change: &Logged) -> Result<bool> {
+        let record = self.records.of(&self.job.node.attribution, change).map_err(errors::ledger)?;
+        let actors = record.map_or(&[][..], |record| &record.by);
+        let accounts: Vec<String> = actors.iter().filter_map(|actor| actor.account()).collect();
+        let is_restore = actors.iter().any(|actor| actor.restore.is_some());
+        Ok(!is_restore && !accounts.is_empty() && accounts.iter().all(|account| self.names.contains(account)))
+    }
+
+    fn have_replaced(&mut self, row: &Replaced) -> Result<bool> {
+        let change = self.job.ledger.transaction_at(row.index).map_err(errors::ledger)?;
+        change.map_or(Ok(false), |change| self.have_made(&change))
+    }
+}
+
+/// What `--since` does with a replaced content.
+enum Verdict {
+    /// It existed before.
+    Earlier,
+    OfOthers,
+    Spared(WhyKept),
+    Erased,
+}
+
 impl Job<'_> {
     /// Keep in a choice only the contents that were first written from the position `since` on, by these accounts or by any.
     ///
@@ -42,47 +76,57 @@ impl Job<'_> {
     /// [`Kind::NotFound`] if others have written all of them.
     pub(super) fn narrow(&self, past: &Past, choice: &mut Choice, since: u64, by: Option<&str>) -> Result<()> {
         let names = by.map(|accounts| self.node.attribution.recorded_names(accounts));
-        let mut records = Records::default();
-        let mut has_others = false;
-        let mut new_put = |row: &Replaced| -> Result<Option<u64>> {
-            self.advance(0, 0)?;
-            let Some(put) = self.node.logged(&row.put)? else { return Ok(None) };
-            let puts = past.puts_with_hash(self.ledger, &crate::api::hex(&row.blake3)).map_err(errors::ledger)?;
-            let Some(index) = put.index.filter(|own| puts.iter().chain([own]).all(|index| *index >= since)) else {
-                return Ok(None);
-            };
-            let Some(names) = &names else { return Ok(Some(index)) };
-
-            let record = records.of(&self.node.attribution, &put).map_err(errors::ledger)?;
-            let authors: Vec<String> = record.iter().flat_map(|it| &it.by).filter_map(|it| it.account()).collect();
-            // A put may also have the work of others.
-            let is_theirs = !authors.is_empty() && authors.iter().all(|author| names.contains(author));
-            has_others |= !is_theirs;
-            Ok(is_theirs.then_some(index))
+        let mut suspects = names.map(|names| Suspects { job: self, names, records: Records::default() });
+        let lineage = self.lineage(past, since)?;
+        let mut judge = |row: &Replaced| -> Result<Verdict> {
+            let Some((index, put)) = self.new_put(past, row, since)? else { return Ok(Verdict::Earlier) };
+            if let Some(suspects) = &mut suspects {
+                if !suspects.have_made(&put)? {
+                    return Ok(Verdict::OfOthers);
+                }
+                if suspects.have_replaced(row)? {
+                    return Ok(Verdict::Spared(WhyKept::OwnWork));
+                }
+            }
+            Ok(if lineage.may_follow_lost(index, since) {
+                Verdict::Spared(WhyKept::NoPredecessor)
+            } else {
+                Verdict::Erased
+            })
         };
 
-        let lineage = self.lineage(past, since)?;
+        let mut has_others = false;
         for row in std::mem::take(&mut choice.chosen) {
-            match new_put(&row)? {
-                Some(put) if lineage.may_follow_lost(put, since) => choice.without_predecessor.push(row),
-                Some(_) => choice.chosen.push(row),
-                None => {}
+            match judge(&row)? {
+                Verdict::Earlier => {}
+                Verdict::OfOthers => has_others = true,
+                Verdict::Spared(why) => choice.spared.push((row, why)),
+                Verdict::Erased => choice.chosen.push(row),
             }
         }
+        let mut is_meant =
+            |row: &Replaced| judge(row).map(|verdict| matches!(verdict, Verdict::Spared(_) | Verdict::Erased));
         for (row, home) in std::mem::take(&mut choice.of_others) {
-            choice.of_others.extend(new_put(&row)?.map(|_| (row, home)));
+            choice.of_others.extend(is_meant(&row)?.then_some((row, home)));
         }
         for row in std::mem::take(&mut choice.of_namesakes) {
-            choice.of_namesakes.extend(new_put(&row)?.map(|_| row));
+            choice.of_namesakes.extend(is_meant(&row)?.then_some(row));
         }
 
-        if let Some(accounts) =
-            by.filter(|_| has_others && choice.chosen.is_empty() && choice.without_predecessor.is_empty())
-        {
+        if let Some(accounts) = by.filter(|_| has_others && choice.chosen.is_empty() && choice.spared.is_empty()) {
             let error = Error::new(Kind::NotFound, format!("{accounts} has written no replaced content since then"));
             return Err(error.hint(format!("wizefs log {} shows the accounts", self.name)));
         }
         Ok(())
+    }
+
+    /// The put of a version and its index, if no put before the position `since` had that content.
+    fn new_put(&self, past: &Past, row: &Replaced, since: u64) -> Result<Option<(u64, Logged)>> {
+        self.advance(0, 0)?;
+        let Some(put) = self.node.logged(&row.put)? else { return Ok(None) };
+        let puts = past.puts_with_hash(self.ledger, &crate::api::hex(&row.blake3)).map_err(errors::ledger)?;
+        let index = put.index.filter(|own| puts.iter().chain([own]).all(|index| *index >= since));
+        Ok(index.map(|index| (index, put)))
     }
 
     fn lineage(&self, past: &Past, since: u64) -> Result<Lineage> {
