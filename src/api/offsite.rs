@@ -88,6 +88,9 @@ pub(crate) struct OffsiteStore {
     pub(crate) waiting: Vec<OffsiteWaiting>,
     pub(crate) problem: Option<ErrorFields>,
     pub(crate) same_disk: bool,
+    /// The bytes of the versions that it lacks, and another store has.
+    #[serde(default)]
+    pub(crate) elsewhere: u64,
 }
 
 /// The objects of one bucket that wait for their deletion.

@@ -244,6 +244,9 @@ pub(crate) enum TreeLine {
     Start {
         moment: Moment,
         bytes: u64,
+        /// In a dry run, the least room that the files from a backup take: without holes, and each content once.
+        #[serde(default)]
+        room: u64,
         /// The permission bits of the first entry that the folders above it have made useless.
         #[serde(default)]
         blocked: u32,

@@ -178,6 +178,12 @@ fn show_several(out: &Terminal, status: &OffsiteStatus) -> Result<()> {
         out.line(&format!("store    {}   {}{}", store.name, store.store, presence(store)))?;
         out.line(&format!("has      {}, {}", has(out, store.into()), size(store.bytes)))?;
         store.lacks.iter().try_for_each(|line| out.line(&format!("lacks    {line}")))?;
+        if store.elsewhere > 0 {
+            out.line(&format!(
+                "lacks    {} of versions, until they have come from another store",
+                size(store.elsewhere)
+            ))?;
+        }
         show_rules(out, store)?;
         out.line(&format!("tested   {}", or_never(out, &store.tested)))?;
         out.line("")?;
@@ -242,26 +248,34 @@ pub(super) const HOW_TO_BACK_UP: &str = "wizefs offsite add --help";
 struct Reach<'a> {
     block: Option<u64>,
     time: Option<&'a str>,
-    lacks: &'a [String],
+    is_whole: bool,
+    /// Whether this root has been in touch with it.
+    is_known: bool,
 }
 
 impl<'a> From<&'a OffsiteStatus> for Reach<'a> {
     fn from(status: &'a OffsiteStatus) -> Self {
-        Reach { block: status.block, time: status.time.as_deref(), lacks: &status.lacks }
+        Reach { block: status.block, time: status.time.as_deref(), is_whole: status.lacks.is_empty(), is_known: true }
     }
 }
 
 impl<'a> From<&'a OffsiteStore> for Reach<'a> {
     fn from(store: &'a OffsiteStore) -> Self {
-        Reach { block: store.block, time: store.time.as_deref(), lacks: &store.lacks }
+        Reach {
+            block: store.block,
+            time: store.time.as_deref(),
+            is_whole: store.lacks.is_empty() && store.elsewhere == 0,
+            is_known: store.connected && store.problem.is_none(),
+        }
     }
 }
 
 fn has(out: &Terminal, reach: Reach<'_>) -> String {
-    let rest = if reach.lacks.is_empty() { "" } else { " else" };
+    let rest = if reach.is_whole { "" } else { " else" };
     match reach.block.zip(reach.time) {
         Some((block, time)) => format!("everything{rest} up to block {block} ({})", out.time(time)),
-        None => "no ledger yet".to_owned(),
+        None if reach.is_known => "no ledger yet".to_owned(),
+        None => "nothing that this root has seen yet".to_owned(),
     }
 }
 

@@ -3,6 +3,8 @@
 mod download;
 mod unpack;
 
+pub(super) use download::{CheckedFolder, Needs};
+
 use super::{Context, complete, moment};
 use crate::api::{Inexact, RestoreLine, Restored, Skipped, WirePath, undo_command};
 use crate::client::{Client, ended_early, route};
@@ -200,7 +202,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let result = context.with_node(|client| {
         request.find_moment(out, client, when.as_ref())?;
         match &args.to {
-            Some(folder) => download::into_folder(out, client, &request, folder),
+            Some(folder) => download::into_folder(out, client, &request, folder, None),
             None => request.send(out, client, args.dry_run),
         }
     })?;
@@ -212,19 +214,19 @@ pub(super) fn to_folder(
     out: &Terminal,
     client: &Client,
     (target, when): (Target, Option<&When>),
-    folder: PathBuf,
+    folder: CheckedFolder<'_>,
     force: bool,
 ) -> Result<()> {
     let args = Args {
         at: when.map(When::to_string),
         replaces_nothing: true,
-        to: Some(folder.clone()),
+        to: Some(folder.path.to_owned()),
         force,
         ..Args::default()
     };
     let mut request = Request { args: &args, target, at: None, is_pinned: false, plan_id: None };
     request.find_moment(out, client, when)?;
-    report(out, &request, &download::into_folder(out, client, &request, &folder)?)
+    report(out, &request, &download::into_folder(out, client, &request, folder.path, Some(folder.check))?)
 }
 
 fn report(out: &Terminal, request: &Request<'_>, result: &Restored) -> Result<()> {

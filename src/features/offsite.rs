@@ -30,7 +30,7 @@ mod workers;
 pub(super) use backup::SENDER;
 pub(super) use check::CHECKER;
 pub(crate) use erasing::ErasedIn;
-pub(crate) use rescue::{Occupant, Rescue, open_for_restore, rescue};
+pub(crate) use rescue::{Occupant, Opened, Rescue, open_for_restore, rescue};
 pub(crate) use routes::routes;
 
 use crate::api::lines::Watch;

@@ -95,7 +95,7 @@ pub(super) struct State {
     repositories: Mutex<BTreeMap<BucketId, Slot>>,
     keeper: keeper::Keeper,
     tombstones: tombstones::Cache,
-    stores: Arc<replica::Stores>,
+    stores: replica::Stores,
 }
 
 /// The kept contents of all buckets.
@@ -172,12 +172,9 @@ impl<'n> Versions<'n> {
 
     /// Let a bucket that has just been opened keep what it loses.
     pub(super) fn keep_losses_of(&self, id: &BucketId, fs: &wizefs_fs::AnyBucket) {
-        let (ledger, stores, id) = (Arc::clone(&self.node.ledger), Arc::clone(&self.node.versions.stores), *id);
+        let (ledger, id) = (Arc::clone(&self.node.ledger), *id);
         if let Some(packs) = self.packs(&id) {
-            // Without them, a content that a store has is treated like any other.
-            drop(self.replicas(&id));
-            // What a store has need not fill the disk, or make a save fail.
-            fs.keep_in(packs, move |blake3| lives::is_established(&ledger, &id, blake3) && !stores.have(&id, blake3));
+            fs.keep_in(packs, move |blake3| lives::is_established(&ledger, &id, blake3));
         }
     }
 

@@ -139,11 +139,11 @@ impl Credentials {
         Zeroizing::new(format!("aws_access_key_id={id}\naws_secret_access_key={secret}\naws_session_token={token}\n"))
     }
 
-    pub(crate) fn load(root: &Root, slot: Slot) -> Result<Credentials> {
-        let path = slot.folder(root).join(FILE);
+    pub(crate) fn load(root: &Root, of: &settings::Settings) -> Result<Credentials> {
+        let path = of.slot.folder(root).join(FILE);
         if !path.exists() {
             let error = Error::new(Kind::Unauthorised, "this machine does not have the key of the store");
-            return Err(error.hint("wizefs offsite add ADDRESS --keyfile FILE"));
+            return Err(error.hint(format!("wizefs offsite add {} --keyfile FILE", crate::name::pasted(&of.store))));
         }
         Credentials::parse(&settings::read_secret(&path)?, None).map_err(|why| crate::config::unreadable(&path, &why))
     }

@@ -111,6 +111,16 @@ impl Folder {
         })
     }
 
+    /// The folder of the store is not made again, because its disk may just have been unmounted.
+    fn make_inside(&self, folder: &Path) -> io::Result<()> {
+        let Some(above) = folder.parent().filter(|_| folder != self.path && !folder.is_dir()) else { return Ok(()) };
+        self.make_inside(above)?;
+        match DirBuilder::new().mode(0o700).create(folder) {
+            Err(e) if e.kind() != ErrorKind::AlreadyExists => Err(e),
+            _ => File::open(above)?.sync_all(),
+        }
+    }
+
     fn write(&self, path: &Path, bytes: &[u8]) -> io::Result<bool> {
         let (unfinished, folder) = (self.path.join(UNFINISHED), path.parent().unwrap_or(path));
         // What a crash has left may have bytes that are erased later.
@@ -125,7 +135,7 @@ impl Folder {
         if path.try_exists()? {
             return File::open(folder)?.sync_all().map(|()| false);
         }
-        make(&unfinished).and_then(|()| make(folder))?;
+        self.make_inside(&unfinished).and_then(|()| self.make_inside(folder))?;
         let (temporary, folder) = (unfinished.join(crate::random::text()?), File::open(folder)?);
         let is_new = match Replacement::write(&temporary, bytes, 0o600)?.rename_new(path) {
             Err(e) if e.kind() == ErrorKind::AlreadyExists => false,

@@ -59,6 +59,16 @@ pub(crate) struct SmallFile {
     pub(crate) bytes: Vec<u8>,
 }
 
+impl SmallFile {
+    pub(crate) fn of_number(number: u64) -> SmallFile {
+        SmallFile { mode: 0o600, bytes: number.to_be_bytes().to_vec() }
+    }
+
+    pub(crate) fn number(&self) -> Option<u64> {
+        self.bytes.first_chunk().copied().map(u64::from_be_bytes)
+    }
+}
+
 /// What a step or a part of a base adds to all before it.
 #[derive(Default, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Changes {

@@ -2,15 +2,32 @@
 
 use super::format::Writer;
 use super::settings::Settings;
-use super::{Slot, Store, Table};
+use super::{Slot, Store, Table, notes};
 use crate::error::{Error, Kind, Result};
 use crate::root::Root;
-use wizefs_ledger::{Ledger, Row};
+use wizefs_ledger::{Ledger, LedgerError, Row};
 
 /// An empty value stands for a missing row.
 fn read(ledger: &Ledger, slot: Slot, table: Table) -> Result<Vec<u8>> {
-    let row = ledger.local(&slot.key(table, &[]));
-    Ok(row.map_err(|error| Error::new(Kind::Failed, format!("cannot read the ledger: {error}")))?.unwrap_or_default())
+    Ok(ledger.local(&slot.key(table, &[])).map_err(unreadable)?.unwrap_or_default())
+}
+
+fn unreadable(error: LedgerError) -> Error {
+    Error::new(Kind::Failed, format!("cannot read the ledger: {error}"))
+}
+
+/// The row which says that a writer is that of a removed store, or is so no more.
+pub(crate) fn removed_row(writer: Writer, is_removed: bool) -> Row {
+    ([notes::REMOVED_WRITERS, &writer].concat(), is_removed.then(Vec::new))
+}
+
+fn is_removed(ledger: &Ledger, writer: Writer) -> Result<bool> {
+    Ok(ledger.local(&removed_row(writer, true).0).map_err(unreadable)?.is_some())
+}
+
+/// Whether the place of a store may show another one with the same key. A removed disk still exists.
+pub(crate) fn has_lookalikes(root: &Root, ledger: &Ledger) -> Result<bool> {
+    Ok(Slot::used(root).len() > 1 || notes::has_any(ledger, notes::REMOVED_WRITERS).map_err(unreadable)?)
 }
 
 /// The writers that a store had before this root was rescued.
@@ -41,13 +58,16 @@ pub(crate) fn store_of(root: &Root, ledger: &Ledger, writer: Writer) -> Result<O
 
 /// If a root has several stores, one is away while its place has another of them, or none at all.
 pub(crate) fn expect_no_other(root: &Root, ledger: &Ledger, slot: Slot, store: &Store) -> Result<()> {
-    if Slot::used(root).len() < 2 {
+    if !has_lookalikes(root, ledger)? {
         return Ok(());
     }
-    let found = match store.last_writer()?.map(|writer| store_of(root, ledger, writer)).transpose()? {
+    let found = match store.last_writer()? {
         None => "no store of this root".to_owned(),
-        Some(Some(other)) if other.slot != slot => format!("the store {} now", other.name),
-        Some(_) => return Ok(()),
+        Some(writer) => match store_of(root, ledger, writer)? {
+            Some(other) if other.slot != slot => format!("the store {} now", other.name),
+            None if is_removed(ledger, writer)? => "a store that was removed".to_owned(),
+            _ => return Ok(()),
+        },
     };
     let own = Settings::expect(root, slot)?;
     let error = Error::new(Kind::Unreachable, format!("{} has {found}", own.store));

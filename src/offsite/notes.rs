@@ -2,6 +2,7 @@
 //!
 //! A note is for all stores. Before an upload, each store gets its own copy of it.
 
+use super::rebuild::Contents;
 use super::{Slot, Table, settings};
 use crate::api::now_us;
 use crate::root::Root;
@@ -25,8 +26,10 @@ pub(crate) const CLOCK: &[u8] = b"offsite/clock";
 pub(crate) const ARCHIVES: &[u8] = b"archive/";
 /// The row that is there once somebody else has seen another history of this log.
 pub(crate) const SECOND_HISTORY: &[u8] = b"second-history";
+/// Begins the row of each writer of a store that was removed while others stayed.
+pub(crate) const REMOVED_WRITERS: &[u8] = b"offsite/removed/";
 /// The rows that go with the last store.
-pub(crate) const SHARED: [&[u8]; 4] = [ERASED, CHANGED, KEY_FILES, CLOCK];
+pub(crate) const SHARED: [&[u8]; 5] = [ERASED, CHANGED, KEY_FILES, CLOCK, REMOVED_WRITERS];
 
 /// One distribution at a time, or a store could get a note again that it has just cleared.
 static DISTRIBUTING: Mutex<()> = Mutex::new(());
@@ -87,6 +90,12 @@ impl Erased {
     /// The note for one store.
     pub(crate) fn row_for(&self, slot: Slot, bucket: &BucketId) -> Row {
         (slot.key(Table::Erased, &[&bucket.0, &stamped(&[])[..]].concat()), borsh::to_vec(self).ok())
+    }
+
+    /// One such note for each bucket that a store has.
+    pub(crate) fn rows_for_all(&self, slot: Slot, contents: &Contents) -> Vec<Row> {
+        let buckets: BTreeSet<BucketId> = contents.packs.keys().map(|pack| pack.bucket).collect();
+        buckets.iter().map(|id| self.row_for(slot, id)).collect()
     }
 
     /// The buckets of which a store has notes.

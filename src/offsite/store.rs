@@ -106,7 +106,8 @@ impl Store {
     /// Prepare requests to the store of a root. None is made yet.
     pub(crate) fn of(root: &Root, slot: Slot, stop: Stop) -> Result<Store> {
         let settings = Settings::expect(root, slot)?;
-        let key = matches!(settings.address()?, Address::S3(_)).then(|| Credentials::load(root, slot)).transpose()?;
+        let key =
+            matches!(settings.address()?, Address::S3(_)).then(|| Credentials::load(root, &settings)).transpose()?;
         let store = Store::new(&settings, key.as_ref(), &Recovery::load(root)?, stop)?;
         Ok(Store { is_read_only: trial::is_trial(root.path()), ..store })
     }

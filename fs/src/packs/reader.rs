@@ -75,15 +75,6 @@ impl Packs {
         Ok(self.is_in_packs(content)? || self.find_loose(content)?.is_some())
     }
 
-    /// As [`Packs::is_kept`], without the size and the loose files.
-    ///
-    /// # Errors
-    /// The index cannot be read.
-    pub fn has_hash(&self, blake3: &[u8; 32]) -> FsResult<bool> {
-        let top = self.find(&self.state.lock(), blake3)?;
-        top.map_or(Ok(false), |top| self.is_in_packs(Entry { id: *blake3, size: top.size }))
-    }
-
     pub(super) fn is_in_packs(&self, content: Entry) -> FsResult<bool> {
         Ok(self.whereabouts(content)? == Whereabouts::Here)
     }

@@ -7,6 +7,7 @@ use crate::cmd::{Context, integrity};
 use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result};
 use crate::features::offsite::{Occupant, Rescue, rescue};
+use crate::name::pasted;
 use crate::offsite::recovery::{Place, Recovery};
 use crate::offsite::settings::{Address, Settings};
 use crate::root::Root;
@@ -32,11 +33,14 @@ pub(super) struct Args {
     /// Where the store is now [default: the newest one that the recovery file names]
     #[arg(long, value_name = "URL|DIR")]
     from: Option<String>,
+    /// Read the store as it was at this step, before an erasure that it has missed. wizefs problems names the number
+    #[arg(long, value_name = "NUMBER", requires = "from")]
+    step: Option<u64>,
     /// Rehearse: change nothing in the store, and make a root that cannot act as the original
     #[arg(long)]
     trial: bool,
     /// Give the files their old user and group numbers, even if those have other names on this machine
-    #[arg(long, conflicts_with_all = ["trial", "to"])]
+    #[arg(long, conflicts_with = "trial")]
     keep_ids: bool,
     #[command(flatten)]
     part: super::restore::Args,
@@ -104,11 +108,15 @@ fn source_at(args: &Args, recovery: &Recovery, place: &Place) -> Result<Rescue> 
         settings,
         is_forced: args.part.force,
         keeps_ids: args.keep_ids,
+        last_step: args.step,
         is_trial: args.trial || args.part.to.is_some(),
+        is_export: args.part.to.is_some(),
     })
 }
 
 /// The store with the newest ledger among those that answer, and a folder rather than S3. The others are named.
+///
+/// A disk may be in a drawer. But S3 has the newest saves, so a real rescue does not go without it unless `--from` says so.
 fn newest(out: &Terminal, args: &Args, recovery: &Recovery, places: &[Place]) -> Result<Rescue> {
     let asked = crate::parallel::map(places.len(), places, |place| {
         source_at(args, recovery, place).and_then(|source| Ok((source.height()?, source)))
@@ -121,7 +129,16 @@ fn newest(out: &Terminal, args: &Args, recovery: &Recovery, places: &[Place]) ->
         match asked {
             asked if at == best.map_or(0, |(_, best)| best) => chosen = Some(asked.map(|(_, source)| source)),
             Ok((height, _)) => out.warn(&format!("{} is not used; it has block {height}", place.store)),
-            Err(error) => out.alert(&format!("{} cannot be used, and may be newer: {error}", place.store)),
+            Err(error) => {
+                let message = format!("{} cannot be used, and may be newer: {error}", place.store);
+                let may_be_absent = place.store.starts_with('/') || args.trial || args.part.to.is_some();
+                if let Some((_, best)) = best.filter(|_| !may_be_absent) {
+                    let without = format!("to go without it: --from {}", pasted(&places[best].store));
+                    let hints = Vec::from_iter(error.hint.into_iter().chain([without]));
+                    return Err(Error::new(error.kind, message).hint(hints.join("; ")));
+                }
+                out.alert(&message);
+            }
         }
     }
     chosen.expect("invariant: one of the places is chosen")

@@ -2,10 +2,11 @@
 
 use crate::api;
 use crate::client::Client;
+use crate::cmd::restore::{CheckedFolder, Needs};
 use crate::cmd::{Context, bucket, restore};
 use crate::config::{Config, ListenArgs};
 use crate::error::{Error, Kind, Result};
-use crate::features::offsite::{Rescue, open_for_restore};
+use crate::features::offsite::{Opened, Rescue, open_for_restore};
 use crate::name::Target;
 use crate::node::past::PastTree;
 use crate::node::versions::{Archives, unwatched};
@@ -86,13 +87,18 @@ pub(super) fn run(context: &Context, from: &Rescue, args: &Args, folder: &Path) 
 
     let progress = Progress::start(&context.out, "reading the ledger", Measure::Bytes, None);
     let config = Config::load(Some(&root.0), &ListenArgs::default())?;
-    let (node, gap) = open_for_restore(&config, from, (&target.bucket, when.is_some()), &|so_far| {
+    let Opened { node, gap, files } = open_for_restore(&config, from, (&target.bucket, when.is_some()), &|so_far| {
         progress.set(so_far.bytes, so_far.files);
         ControlFlow::Continue(())
     })?;
     drop(progress);
 
     let client = Client::own(Arc::clone(&node))?;
+    let check = |needs: &Needs| {
+        from.expect_room(&crate::cmd::absolute(folder)?, needs.room)?;
+        from.expect_same_accounts(&files, &needs.accounts).map(drop)
+    };
+    let folder = CheckedFolder { path: folder, check: &check };
     let when = when.map_or_else(|| last_moment(&node, &target), Ok);
     let restored = when.and_then(|when| write(context, (&node, &client), args, (target, &when), folder));
     // Nothing of this root is kept.
@@ -120,7 +126,7 @@ fn write(
     (node, client): (&Node, &Client),
     args: &Args,
     (target, when): (Target, &When),
-    folder: &Path,
+    folder: CheckedFolder<'_>,
 ) -> Result<()> {
     let out = &context.out;
     let name = &target.bucket;
@@ -128,7 +134,7 @@ fn write(
         PastTree::stored_at(node, (name, crate::node::past::Scope::Snapshot), &when.to_string(), &mut unwatched)?;
 
     if Archives::of(node).was_stored(&tree.id)? {
-        let path = folder.join(format!("{}.zip", name.as_str().trim_end_matches(".zip")));
+        let path = folder.path.join(format!("{}.zip", name.as_str().trim_end_matches(".zip")));
         if !Archives::of(node).write(&tree.id, &path)? {
             let error = Error::new(
                 Kind::Damaged,
@@ -153,10 +159,10 @@ fn write_files(
     client: &Client,
     args: &Args,
     (target, when): (&Target, &When),
-    folder: &Path,
+    folder: CheckedFolder<'_>,
 ) -> Result<()> {
     let out = &context.out;
-    let restore = |when| restore::to_folder(out, client, (target.clone(), when), folder.to_owned(), args.force);
+    let restore = |when| restore::to_folder(out, client, (target.clone(), when), folder, args.force);
     if args.at.is_some() {
         return restore(Some(when));
     }

@@ -1,19 +1,46 @@
 //! `restore --to`: fetches the stream of a tree, and refuses beforehand what is in its way.
 
 use super::Request;
-use super::unpack::{Destination, Obstacle};
+use super::unpack::{Destination, Obstacle, metadata_of};
 use crate::api::{Restored, TreeLine};
 use crate::client::{Client, Part, ended_early};
 use crate::cmd::overwrite;
 use crate::error::{Error, Kind, Result, listed};
 use crate::terminal::{Measure, Progress, Terminal};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use wizefs_fs::Account;
+
+/// What a tree needs of the machine that gets it.
+#[derive(Default)]
+pub(in crate::cmd) struct Needs {
+    /// The least bytes that its files take.
+    pub(in crate::cmd) room: u64,
+    pub(in crate::cmd) accounts: BTreeSet<Account>,
+}
+
+/// May refuse a tree before anything is written.
+type Check<'a> = &'a dyn Fn(&Needs) -> Result<()>;
+
+#[derive(Clone, Copy)]
+pub(in crate::cmd) struct CheckedFolder<'a> {
+    pub(in crate::cmd) path: &'a Path,
+    pub(in crate::cmd) check: Check<'a>,
+}
 
 /// Write what `request` names into `folder`.
-pub(super) fn into_folder(out: &Terminal, client: &Client, request: &Request<'_>, folder: &Path) -> Result<Restored> {
+pub(super) fn into_folder(
+    out: &Terminal,
+    client: &Client,
+    request: &Request<'_>,
+    folder: &Path,
+    check: Option<Check<'_>>,
+) -> Result<Restored> {
     let mut destination = Destination::new(folder, request.args.force && !request.args.replaces_nothing)?;
     let progress = Progress::start(out, format!("restoring {}", request.shown()), Measure::Bytes, None);
-    let replaced = if destination.is_used() { look_ahead(client, request, &destination)? } else { Vec::new() };
+    let must_look = destination.is_used() || check.is_some();
+    let (replaced, needs) = if must_look { look_ahead(client, request, &destination)? } else { Default::default() };
+    check.map_or(Ok(()), |check| check(&needs))?;
     let lost = replaced.len() as u64;
     if request.args.dry_run {
         return Ok(Restored { lost, ..fetch(client, &request.uri("tree", true), |_| Ok(()))? });
@@ -52,12 +79,16 @@ pub(super) fn into_folder(out: &Terminal, client: &Client, request: &Request<'_>
 }
 
 /// Fetch the entries without their bytes, and refuse the tree if something is in its way. Returns the files that would be replaced.
-fn look_ahead(client: &Client, request: &Request<'_>, destination: &Destination<'_>) -> Result<Vec<PathBuf>> {
+fn look_ahead(client: &Client, request: &Request<'_>, destination: &Destination<'_>) -> Result<(Vec<PathBuf>, Needs)> {
     let mut obstacles = Vec::new();
     let mut replaced: Vec<PathBuf> = Vec::new();
+    let mut needs = Needs::default();
     // Otherwise a content that is not kept would hide the obstacles, and its hint would lead to `--force`.
     fetch(client, &request.uri_with("tree", true, true), |part| {
-        if let Part::Line(TreeLine::Entry(entry)) = part {
+        if let Part::Line(TreeLine::Start { room, .. }) = part {
+            needs.room = room;
+        } else if let Part::Line(TreeLine::Entry(entry)) = part {
+            needs.accounts.extend(metadata_of(&entry).accounts());
             match destination.obstacle(&entry)? {
                 Some(Obstacle::Stays(why)) => obstacles.push(why),
                 Some(Obstacle::IsReplaced(file)) => replaced.push(file),
@@ -67,7 +98,7 @@ fn look_ahead(client: &Client, request: &Request<'_>, destination: &Destination<
         Ok(())
     })?;
     if obstacles.is_empty() {
-        return Ok(replaced);
+        return Ok((replaced, needs));
     }
     let error = Error::new(Kind::FileExists, format!("nothing was restored: {}", listed(&obstacles)));
     if request.args.replaces_nothing {

@@ -73,7 +73,7 @@ fn malformed() -> Error {
     Error::new(Kind::Internal, "the node has sent a tree that cannot be understood")
 }
 
-fn metadata_of(entry: &TreeEntry) -> Metadata {
+pub(super) fn metadata_of(entry: &TreeEntry) -> Metadata {
     let own = (rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw());
     let (uid, gid) = entry.owner.unwrap_or(own);
     let mtime_ns = entry.mtime_ns.unwrap_or(crate::api::now_us() as i64 * 1000);

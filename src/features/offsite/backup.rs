@@ -104,6 +104,11 @@ impl<'a> Backup<'a> {
         Slot::used(self.node.root()).iter().any(|slot| *slot != self.slot)
     }
 
+    /// Whether another disk of this root may take its place at any moment.
+    pub(super) fn may_be_swapped(&self) -> Result<bool> {
+        Ok(self.settings()?.is_folder() && identity::has_lookalikes(self.node.root(), self.node.ledger())?)
+    }
+
     pub(super) fn name(&self) -> String {
         self.settings().map_or_else(|_| format!("number {}", self.slot.number()), |settings| settings.name)
     }
@@ -174,7 +179,7 @@ impl<'a> Backup<'a> {
     pub(super) fn absence(&self, stop: &Stop) -> Option<Error> {
         self.leave()?;
         let root = self.node.root();
-        let ask = |store: Store| match self.settings()?.is_folder() && self.has_others() {
+        let ask = |store: Store| match self.may_be_swapped()? {
             true => identity::expect_no_other(root, self.node.ledger(), self.slot, &store),
             false => store.has(&crate::offsite::format::step_name(0)).map(drop),
         };

@@ -110,6 +110,12 @@ impl Offsite<'_> {
 }
 
 impl Backup<'_> {
+    /// Under a notice: the number of its last step without the erasures. Nothing is deleted meanwhile, so a rescue can read the
+    /// store as it was then.
+    pub(super) fn step_before_erasure(&self) -> Result<Option<u64>> {
+        if self.remote().leaving(true)?.is_empty() { Ok(None) } else { Ok(self.health()?.returned_at) }
+    }
+
     /// The warning after an erasure. `round` is its upload, if that was tried.
     fn what_stays(&self, round: Option<Result<()>>, bucket: Option<ErasedIn<'_>>) -> Option<String> {
         let Some(round) = round.filter(|_| !self.is_away()) else {

@@ -28,8 +28,7 @@ const LEAST_STEP_BYTES: u64 = 32 << 10;
 
 pub(super) const TAKE_OVER: &str =
     "if this root counts, stop the other one, and run wizefs offsite add --take-over with the address of the store";
-pub(super) const RESCUE_NEWER: &str =
-    "to get the newer history, run wizefs offsite rescue with an empty root folder, and copy your newest files there";
+pub(super) const RESCUE_NEWER: &str = "to get the newer history, run wizefs offsite rescue with an empty root folder and --from this store, and copy your newest files there";
 
 /// One change of [`Health`] at a time.
 static NOTING: Mutex<()> = Mutex::new(());
@@ -120,6 +119,9 @@ pub(super) struct Health {
     /// When it was first found unreachable, until it answers again.
     #[serde(default)]
     pub(super) away_since_us: Option<u64>,
+    /// Its last step when it came back after an erasure.
+    #[serde(default)]
+    pub(super) returned_at: Option<u64>,
     /// Whether it has only hidden the objects that were deleted last.
     #[serde(default)]
     pub(super) hides_deleted: bool,
@@ -207,7 +209,7 @@ pub(super) struct Journal<'a> {
     pub(super) store: Store,
     pub(super) stop: Stop,
     pub(super) position: Position,
-    /// Whether the disk of another store of this root may take its place at any moment.
+    /// As [`Backup::may_be_swapped`].
     may_be_swapped: bool,
     /// Whether the store is known to be the one of this root, and to have no other writer.
     pub(super) is_confirmed: bool,
@@ -221,7 +223,7 @@ impl<'a> Journal<'a> {
             store: Store::of(backup.node.root(), backup.slot, Stop::clone(stop))?,
             stop: Stop::clone(stop),
             position: Position::load(backup.node.ledger(), backup.slot)?,
-            may_be_swapped: backup.has_others() && backup.settings()?.is_folder(),
+            may_be_swapped: backup.may_be_swapped()?,
             is_confirmed: false,
             has_asked: false,
         })

@@ -123,8 +123,12 @@ impl Backup<'_> {
             self.title(),
             timestamp(until_us)
         );
-        let remedy = "to delete them now: wizefs offsite prune. \
-            If nobody has ordered that, keep them with wizefs bucket hold ORIGIN REASON, and restore them";
+        let step = self.step_before_erasure()?.map(|step| format!(" --step {step}")).unwrap_or_default();
+        let remedy = format!(
+            "to delete them now: wizefs offsite prune. If nobody has ordered that, keep them with wizefs bucket hold ORIGIN REASON, \
+            and get them back with wizefs offsite rescue FILE --from {}{step}",
+            pasted(self.settings()?.store)
+        );
         Ok(Some(Problem::new(Code::BACKUP_ERASING, self.subject(), message, remedy)))
     }
 }

@@ -157,6 +157,11 @@ impl Backup<'_> {
             }
             return Err(error);
         }
+        if !deleted.is_empty() && !remote.leaving(true)?.is_empty() {
+            let error =
+                Error::new(Kind::Refused, "the store deletes nothing while it keeps erased contents under a notice");
+            return Err(error.hint("wizefs offsite prune ends that notice, unless its bucket is under a hold"));
+        }
         self.expect_deleted().map(|()| (deleted, unknown))
     }
 }

@@ -10,7 +10,7 @@ use crate::node::chain::second_history;
 use crate::node::errors;
 use crate::node::versions::{Holds, Remote};
 use crate::offsite::format::{Changes, PackName, StoredPack, Writer, step_name};
-use crate::offsite::notes::Erased;
+use crate::offsite::notes::{self, Erased};
 use crate::offsite::rebuild::Contents;
 use crate::offsite::settings::{Address, Settings};
 use crate::offsite::waiting::{DAYS, Reason, Waiting};
@@ -18,7 +18,7 @@ use crate::offsite::{Listing, Stop, Store, Table, identity};
 use crate::terminal::size;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::atomic::Ordering;
-use wizefs_ledger::{Cause, Row, Standing};
+use wizefs_ledger::{Cause, Standing};
 
 /// What may be given up for a store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -169,6 +169,9 @@ impl Backup<'_> {
             second_history::note(self.node)?;
         }
         begin(&position)?;
+        if let Some(writer) = store.last_writer()? {
+            journal::write(ledger, &notes::backed_up(identity::removed_row(writer, false)))?;
+        }
         self.state.is_listed.store(false, Ordering::Relaxed);
         if position.next == 0 {
             self.learn_index(store, &steps, stop)?;
@@ -285,11 +288,8 @@ impl Backup<'_> {
 
         // It has missed the erasures since its last step.
         let missed = Erased { was_away: self.leave().is_some(), ..Erased::default() };
-        let notes: BTreeSet<_> = contents.packs.keys().map(|pack| pack.bucket).collect();
-        journal::write(
-            self.node.ledger(),
-            &notes.iter().map(|id| missed.row_for(self.slot, id)).collect::<Vec<Row>>(),
-        )?;
+        journal::write(self.node.ledger(), &missed.rows_for_all(self.slot, &contents))?;
+        self.change_health(|health| health.returned_at = Some(contents.last))?;
         Remote::import(self.node.ledger(), self.slot, &contents, Changes::default())?;
         self.remote().reload()
     }

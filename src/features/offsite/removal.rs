@@ -1,6 +1,6 @@
 //! Takes a store away from a root. Nothing is deleted there.
 
-use super::{Backup, Offsite};
+use super::{Backup, Offsite, journal};
 use crate::api::lines::Watch;
 use crate::api::{self, OffsiteChecked, OffsiteRemoved};
 use crate::error::{Error, Kind, Result, listed};
@@ -9,7 +9,7 @@ use crate::node::errors;
 use crate::node::versions::{Holds, Versions};
 use crate::offsite::recovery::Recovery;
 use crate::offsite::settings::{self, Settings};
-use crate::offsite::{Stop, notes};
+use crate::offsite::{Stop, identity, notes};
 use crate::terminal::size;
 use std::sync::atomic::Ordering;
 
@@ -62,6 +62,10 @@ impl Backup<'_> {
         let left = if force { wanted } else { 0 };
         let waiting = self.summarise(self.waiting()?.values(), self.leaving()?)?;
 
+        let ledger = self.node.ledger();
+        for writer in identity::writers(ledger, self.slot)? {
+            journal::write(ledger, &notes::backed_up(identity::removed_row(writer, true)))?;
+        }
         self.forget()?;
         if left > 0 {
             Copies::of(self.node).fetch_lost_versions()?;

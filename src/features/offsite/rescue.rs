@@ -41,11 +41,16 @@ pub(crate) struct Rescue {
     pub(crate) recovery: Recovery,
     pub(crate) settings: Settings,
     pub(crate) key: Option<Credentials>,
+    /// Whether the root only reads the store.
     pub(crate) is_trial: bool,
+    /// Whether its files go into a plain folder.
+    pub(crate) is_export: bool,
     /// Whether files are left out whose packs the store refuses to give, and whether the room is not checked first.
     pub(crate) is_forced: bool,
     /// Whether files get the numbers of their accounts even if those have other names here.
     pub(crate) keeps_ids: bool,
+    /// The later steps of the store are not read.
+    pub(crate) last_step: Option<u64>,
 }
 
 impl Rescue {
@@ -56,10 +61,10 @@ impl Rescue {
     /// The height of the last block in the store. That of an older version counts as 0.
     pub(crate) fn height(&self) -> Result<u64> {
         let store = self.store()?;
-        for number in ledger::steps_in(&store, &self.settings.store)?.into_iter().rev() {
+        for number in ledger::steps_in(&store, self)?.into_iter().rev() {
             let Some(step) = store.last_readable(std::iter::once(number))? else { continue };
             if let Some((_, Some(file))) = step.changes.files.iter().find(|(name, _)| name == super::round::HEIGHT) {
-                return Ok(file.bytes.first_chunk().copied().map_or(0, u64::from_be_bytes));
+                return Ok(file.number().unwrap_or(0));
             }
             if step.base.is_some() {
                 break;
@@ -137,7 +142,15 @@ pub(crate) fn rescue(config: &Config, from: &Rescue, watch: Watch<'_>) -> Result
     settings::remove_file(node.root(), Slot::FIRST, RESCUE_FILE).map(|()| rescued)
 }
 
-/// A node with the ledger of a trial and no files, from whose past `bucket` can be restored. Also returns why later changes are missing.
+/// A node with the ledger of a trial and no files.
+pub(crate) struct Opened {
+    pub(crate) node: Arc<Node>,
+    /// Why later changes are missing.
+    pub(crate) gap: Option<String>,
+    pub(crate) files: SmallFiles,
+}
+
+/// Open a root from whose past `bucket` can be restored.
 ///
 /// With `is_of_past`, it also finds the replaced contents that wait for their deletion.
 pub(crate) fn open_for_restore(
@@ -145,9 +158,9 @@ pub(crate) fn open_for_restore(
     from: &Rescue,
     (bucket, is_of_past): (&BucketName, bool),
     watch: Watch<'_>,
-) -> Result<(Arc<Node>, Option<String>)> {
+) -> Result<Opened> {
     let (node, plan) = open(config, from, Some((bucket, is_of_past)), &AtomicU64::new(0), watch)?;
-    Ok((node, plan.gap))
+    Ok(Opened { node, gap: plan.gap, files: plan.files.unwrap_or_default() })
 }
 
 /// Make the ledger, unless an interrupted rescue has done that, and open the root.
@@ -163,7 +176,7 @@ fn open(
     let store = from.store()?;
     let source = Source { root: &root, store: &store, from, restored, bytes };
     // A wrong address or key leaves nothing here.
-    let steps = ledger::steps_in(&store, &from.settings.store)?;
+    let steps = ledger::steps_in(&store, from)?;
 
     crate::root::make_folder(root.path(), 0o755)?;
     let lock = RootLock::wait(&root, || true)?;

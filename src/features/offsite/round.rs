@@ -46,6 +46,8 @@ pub(super) const ROOT_PATH: &str = "root-path";
 pub(super) const LACKS: &str = "lacks";
 /// That for the height of the last block, by which a rescue finds the newest store.
 pub(super) const HEIGHT: &str = "height";
+/// That for the number of the last step before the erasures that the store has missed, until it has followed them.
+pub(super) const BEFORE_ERASURE: &str = "before-erasure";
 
 /// Why an attempt has committed no last step.
 enum Retry {
@@ -181,6 +183,9 @@ impl<'r, 'a> Round<'r, 'a> {
         files.insert(ROOT_PATH.to_owned(), SmallFile { mode: 0o600, bytes });
         files.insert(accounts::FILE.to_owned(), Accounts::of_machine().to_file());
         files.insert(store_list::FILE.to_owned(), store_list::file(root, self.ledger, self.journal.backup.slot)?);
+        if let Some(step) = self.journal.backup.step_before_erasure()? {
+            files.insert(BEFORE_ERASURE.to_owned(), SmallFile::of_number(step));
+        }
         let adopted = |conf: &BucketConf| conf.adopted.then(|| (conf.origin.clone(), conf.originpath.clone()));
         let adopted =
             self.journal.backup.node.with_confs(|confs| confs.values().filter_map(adopted).collect::<Vec<_>>());
@@ -347,7 +352,7 @@ impl<'r, 'a> Round<'r, 'a> {
     }
 
     fn height_file(&self) -> SmallFile {
-        SmallFile { mode: 0o600, bytes: self.position.height.unwrap_or(0).to_be_bytes().to_vec() }
+        SmallFile::of_number(self.position.height.unwrap_or(0))
     }
 
     fn add_files(&mut self, mut files: SmallFiles) {
@@ -440,8 +445,14 @@ impl<'r, 'a> Round<'r, 'a> {
         let mut prefixes: Vec<Vec<u8>> = self.remote.all()?.keys().map(Remote::forgotten_rows).collect();
         prefixes.extend(self.journal.backup.slot.backed_up_prefixes());
         prefixes.extend(
-            [notes::KEY_FILES, notes::ARCHIVES, notes::SECOND_HISTORY, notes::MAIN_CHAIN.as_bytes()]
-                .map(<[u8]>::to_vec),
+            [
+                notes::KEY_FILES,
+                notes::REMOVED_WRITERS,
+                notes::ARCHIVES,
+                notes::SECOND_HISTORY,
+                notes::MAIN_CHAIN.as_bytes(),
+            ]
+            .map(<[u8]>::to_vec),
         );
         for prefix in &prefixes {
             let mut added = Ok(());

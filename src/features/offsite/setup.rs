@@ -121,7 +121,7 @@ impl Offsite<'_> {
                 Some(Credentials::parse(text.as_bytes(), None).map_err(|why| Credentials::unusable("the key", &why))?)
             }
             // A folder needs none, and S3 says that it is missing.
-            None => old.and_then(|old| Credentials::load(self.node.root(), old.slot).ok()),
+            None => old.and_then(|old| Credentials::load(self.node.root(), old).ok()),
         };
         Ok((settings, key))
     }

@@ -56,6 +56,7 @@ impl Backup<'_> {
             waiting: self.summarise(self.waiting()?.values(), self.leaving()?)?,
             problem: problem.or_else(|| self.failed_check()),
             same_disk: health.same_disk,
+            elsewhere: self.remote().bytes_elsewhere()?,
         };
 
         Ok(OffsiteStatus {

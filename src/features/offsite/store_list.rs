@@ -43,7 +43,9 @@ pub(super) fn inherit(root: &Root, ledger: &Ledger, file: &SmallFile, is_trial: 
         if slot == Slot::FIRST {
             settings = Settings::expect(root, slot)?.with_rules_of(&settings);
         } else {
-            let health = Health { since_us: api::now_us(), ..Health::default() };
+            let since_us = api::now_us();
+            let health =
+                Health { since_us, away_since_us: settings.is_folder().then_some(since_us), ..Health::default() };
             rows.extend([Position::new()?.row(slot), health.row(slot)]);
         }
         ledger.write_local(&rows).and_then(|()| ledger.sync()).map_err(errors::ledger)?;

@@ -60,6 +60,7 @@ impl Journal<'_> {
                 let of_bucket = Erased::all(self.ledger(), self.backup.slot, Some(&id)).map_err(errors::ledger)?;
                 if of_bucket.iter().any(|(_, note)| !note.was_away) {
                     self.backup.remote().withdraw_notice(&id)?;
+                    self.backup.change_health(|health| health.returned_at = self.position.next.checked_sub(1))?;
                 }
             }
 
@@ -67,6 +68,8 @@ impl Journal<'_> {
             let missed = |(key, note): (Vec<u8>, Erased)| (key, borsh::to_vec(&Erased { was_away: true, ..note }).ok());
             write(self.ledger(), &Vec::from_iter(notes.into_iter().map(missed)))?;
         }
+        // Readers need not wait until its last failure is forgotten.
+        self.backup.remote().reconnect();
         self.backup.change_health(|health| (health.away_since_us, health.failure) = (None, None))
     }
 

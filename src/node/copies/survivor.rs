@@ -1,7 +1,7 @@
 //! A folder that has outlasted its root or its ledger. A rescue changes no file in it, because it may be newer than the backup.
 
 use super::Copies;
-use crate::api::ForeignChange;
+use crate::api::{self, ForeignChange};
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::{BucketKind, BucketName};
 use crate::node::buckets::conf::bucket_id;
@@ -22,7 +22,7 @@ use std::path::{Path, PathBuf};
 use wizefs_fs::{LoopbackBucket, Restoring};
 use wizefs_ledger::{BucketId, Entry, TreePath};
 
-/// The tag of the row that lets an interrupted rescue continue with the same decision.
+/// The tag of the row that lets an interrupted rescue continue with the same decision. It has the time of the rescue.
 const SURVIVED: u8 = b'%';
 
 /// How the recorded files look in a folder.
@@ -38,6 +38,15 @@ struct Likeness {
 /// `None` for a file that cannot be read.
 fn hash_of(path: &Path) -> Option<[u8; 32]> {
     Some(blake3::Hasher::new().update_reader(File::open(path).ok()?).ok()?.finalize().into())
+}
+
+/// A folder that cannot be read has none.
+fn count_files(folder: &Path) -> u64 {
+    let count = |entry: std::fs::DirEntry| match entry.file_type() {
+        Ok(kind) if kind.is_dir() => count_files(&entry.path()),
+        kind => u64::from(kind.is_ok_and(|kind| kind.is_file())),
+    };
+    std::fs::read_dir(folder).into_iter().flatten().flatten().map(count).sum()
 }
 
 impl Copies<'_> {
@@ -74,6 +83,21 @@ impl Copies<'_> {
 
     fn is_taken_back(&self, id: &BucketId) -> Result<bool> {
         Ok(self.node.ledger.local(&bucket_key(id, SURVIVED, &[])).map_err(errors::ledger)?.is_some())
+    }
+
+    /// Whether a file of a surviving folder was saved after its record, and before the rescue. A failing disk changes no time.
+    pub(crate) fn is_later_save(&self, id: &BucketId, entry: &Entry, mtime_ns: i64) -> Result<bool> {
+        let row = self.node.ledger.local(&bucket_key(id, SURVIVED, &[])).map_err(errors::ledger)?;
+        let Some(rescued_us) = row.and_then(|row| row.try_into().ok()).map(i64::from_be_bytes) else {
+            return Ok(false);
+        };
+        Ok(entry.leaf().is_some_and(|leaf| leaf.mtime_ns != mtime_ns) && mtime_ns / 1000 <= rescued_us)
+    }
+
+    /// The number of files in which a folder differs from the ledger. It needs no key.
+    pub(crate) fn count_differences(&self, conf: &BucketConf) -> Result<u64> {
+        let Likeness { recorded, present, equal, .. } = self.likeness(conf)?;
+        Ok(recorded - equal + count_files(&conf.originpath).saturating_sub(present))
     }
 
     /// Move the files of a bucket with an own folder back from `former`, where that folder was set aside. Returns its settings
@@ -148,16 +172,18 @@ impl Copies<'_> {
         let id = bucket_id(saved)?;
         if !self.node.registry.lock().contains(name) {
             self.node.registry.lock().make_state_dir(name)?;
-            self.node
-                .ledger
-                .write_local(&[(bucket_key(&id, SURVIVED, &[]), Some(Vec::new()))])
-                .map_err(errors::ledger)?;
+            let row = (bucket_key(&id, SURVIVED, &[]), Some(api::now_us().to_be_bytes().to_vec()));
+            self.node.ledger.write_local(&[row]).map_err(errors::ledger)?;
             self.seed_table(saved)?;
             self.end_copy(name, &id)?;
             Backing::of(self.node, saved).remember()?;
             self.node.registry.lock().put_bucket(saved)?;
         }
 
+        // A folder in the root is no copy, and an encrypted one cannot be opened yet.
+        if !saved.adopted {
+            return Ok(());
+        }
         let warning = match self.paths_with_other_access(saved) {
             Ok(paths) if paths.is_empty() => return Ok(()),
             Ok(paths) => format!("owners, ACLs or permissions differ from the last snapshot: {}", listed(&paths)),

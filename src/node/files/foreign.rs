@@ -454,17 +454,24 @@ impl<'n> Foreign<'n> {
         let entry = self.entry(&path)?;
         let stored = self.bucket.stored_path(&path)?;
         let fs = self.bucket.fs()?;
-        let is_readable = fs.inspect(&path).is_ok_and(|found| found.is_some_and(|it| it.kind != FoundKind::Unreadable));
+        // What cannot be inspected is damaged.
+        let readable = fs.inspect(&path).ok().flatten().filter(|found| found.kind != FoundKind::Unreadable);
         let is_of_content = finding.fields.iter().any(|field| field == "content" || field == "size");
         let marks = Marks::of(&self.node.ledger, &self.bucket.id);
         let is_new = match &entry {
             Some(entry) => marks.is_addition(entry, &self.bucket.tree_path(&path)?)?,
             None => true,
         };
-        let is_edited = || is_readable && (!is_of_content || fs.is_edit(&stored));
+        let is_edited = || readable.is_some() && (!is_of_content || fs.is_edit(&stored));
+        // Nothing else edits an encrypted file behind the mount.
+        let is_later_save = match entry.as_ref().zip(readable.as_ref()).filter(|_| self.bucket.keys().is_some()) {
+            Some((entry, found)) => Copies::of(self.node).is_later_save(&self.bucket.id, entry, found.mtime_ns)?,
+            None => false,
+        };
 
         Ok(match finding.difference {
             Difference::Missing => ChangeKind::Removed,
+            _ if is_later_save => ChangeKind::Changed,
             _ if fs.is_damaged(&stored) => ChangeKind::Damaged,
             Difference::Foreign if is_new => ChangeKind::New,
             Difference::Foreign => ChangeKind::Changed,

@@ -204,6 +204,11 @@ impl Remote<'_> {
         Ok((all, only_there))
     }
 
+    /// The bytes of the versions that it lacks, and another store has.
+    pub(crate) fn bytes_elsewhere(&self) -> Result<u64> {
+        self.all()?.keys().map(|id| Ok(self.replica(id)?.sent().elsewhere)).sum()
+    }
+
     /// Do some work on a bucket that this machine has, without its turn. `None` for any other id.
     fn with_job<T>(
         &self,
@@ -250,7 +255,7 @@ impl Remote<'_> {
     pub(crate) fn request_surveys(&self, only_lacking: bool) -> Result<()> {
         for id in self.all()?.keys() {
             let replica = self.replica(id)?;
-            if !only_lacking || replica.sent().lacking > 0 {
+            if !only_lacking || replica.sent().lacking > 0 || replica.sent().elsewhere > 0 {
                 replica.request_survey()?;
             }
         }
@@ -270,19 +275,22 @@ impl Remote<'_> {
         Ok(self.with_job(id, &stop, erase)?.unwrap_or(false))
     }
 
-    /// Once a day: bring the recent versions here that only the store has, and remove the expired ones. Returns whether any were.
+    /// Once a day: bring the versions here that this machine or another store lacks, and remove the expired ones. Returns whether any were.
     pub(crate) fn tend(&self, id: &BucketId, keep: Option<u32>, outflow: &mut Outflow<'_>) -> Result<bool> {
         if age(now_us(), self.replica(id)?.sent().tended_us) < DAY {
             return Ok(false);
         }
         let has_expired = self.with_job(id, &Stop::clone(&outflow.stop), |job, replica| {
             let has_expired = job.expire_in_store(replica, keep, outflow)?;
-            if let Err(error) = job.retrieve_recent(replica) {
+            if let Err(error) = job.retrieve_missed(replica) {
                 job.advance(0, 0)?;
                 // The store still has them, and the next day brings another try.
-                tracing::info!(bucket = %job.name, %error, "recent versions are only in an offsite store");
+                tracing::info!(bucket = %job.name, %error, "versions are not fetched from an offsite store");
             }
-            replica.save(&Sent { tended_us: now_us(), ..replica.sent() }).map(|()| has_expired)
+            let sent = replica.sent();
+            // What it lacks may have come from another store meanwhile.
+            let is_surveyed = sent.is_surveyed && sent.elsewhere == 0;
+            replica.save(&Sent { tended_us: now_us(), is_surveyed, ..sent }).map(|()| has_expired)
         })?;
         Ok(has_expired.unwrap_or(false))
     }
@@ -308,7 +316,7 @@ impl Remote<'_> {
             return Ok(());
         }
         let replica = self.replica(id)?;
-        replica.save(&super::replica::Sent { notice: None, ..replica.sent() })
+        replica.save(&Sent { notice: None, ..replica.sent() })
     }
 
     /// For each bucket: the erased contents under a notice, or else the replaced ones of the mode `present`.
@@ -316,7 +324,8 @@ impl Remote<'_> {
         let mut found = Vec::new();
         for id in self.all()?.into_keys() {
             let sent = self.replica(&id)?.sent();
-            found.extend(if are_erased { sent.notice } else { sent.replaced }.map(|leaving| (id, leaving)));
+            let leaving = if are_erased { sent.notice.filter(|notice| notice.bytes > 0) } else { sent.replaced };
+            found.extend(leaving.map(|leaving| (id, leaving)));
         }
         Ok(found)
     }
@@ -364,7 +373,7 @@ impl Remote<'_> {
         for id in self.versions.all() {
             let bytes = self.with_job(&id, stop, |job, replica| {
                 let mut bytes = 0;
-                for (size, blake3) in job.versions_only_in(replica, 0)? {
+                for (size, blake3) in job.versions_only_in(replica)? {
                     let counts = packs.map_or(Ok(true), |packs| replica.packs.uses_any(size, &blake3, packs));
                     bytes += if counts.map_err(errors::fs)? { size } else { 0 };
                 }
@@ -375,17 +384,23 @@ impl Remote<'_> {
         Ok(found)
     }
 
+    /// After a rescue: bring the manifest of the last snapshot here, because this store may soon be in a drawer.
+    pub(crate) fn retrieve_last_manifest(&self, id: &BucketId) -> Result<()> {
+        let stop: Stop = Arc::new(|| false);
+        self.with_job(id, &stop, |job, replica| job.retrieve_last_manifest(replica)).map(drop)
+    }
+
     /// Bring all versions to this machine that only the store has. None of them is dropped while the result lives.
     pub(crate) fn retrieve_all(&self, stop: &Stop) -> Result<Vec<Protection>> {
         let mut protections = Vec::new();
         for id in self.versions.all() {
             self.with_job(&id, stop, |job, replica| {
                 protections.push(self.versions.protect(&id));
-                job.retrieve(replica, &job.versions_only_in(replica, 0)?)?;
+                job.retrieve(replica, &job.versions_only_in(replica)?)?;
                 if job.repository.settings().mode == VersionsMode::On {
-                    job.retrieve_manifests(replica)?;
+                    job.retrieve_only_manifests(replica)?;
                 }
-                match job.versions_only_in(replica, 0)?.is_empty() {
+                match job.versions_only_in(replica)?.is_empty() {
                     true => Ok(()),
                     false => Err(Error::new(Kind::Busy, "some were dropped again meanwhile")),
                 }

@@ -36,6 +36,8 @@ pub(super) struct Sent {
     /// The number of present contents that could not be read, and the puts of the first ones.
     pub(super) lacking: u64,
     pub(super) lacking_puts: Vec<TxId>,
+    /// The bytes of the versions that it lacks, because the stores which have them were away.
+    pub(super) elsewhere: u64,
     /// A person has erased all that was replaced before this position.
     pub(super) erased_before: u64,
     /// A sweep has removed what was replaced before this one.
@@ -84,15 +86,6 @@ pub(super) struct Stores {
     slots: Mutex<Option<Vec<Slot>>>,
     pub(super) fetchers: [Arc<Fetcher>; Slot::COUNT],
     replicas: Mutex<BTreeMap<(Slot, BucketId), Arc<Replica>>>,
-}
-
-impl Stores {
-    /// Whether a replica that is open has a content.
-    pub(super) fn have(&self, id: &BucketId, blake3: &[u8; 32]) -> bool {
-        let open: Vec<Arc<Replica>> = self.replicas.lock().values().filter(|it| it.id == *id).cloned().collect();
-        // An index that cannot be read has nothing.
-        open.iter().any(|replica| replica.packs.has_hash(blake3).unwrap_or(false))
-    }
 }
 
 /// The packs that the steps of a store name, of one bucket or of all.

@@ -1,5 +1,5 @@
-//! Brings versions to this machine that only one store has: all of them before that store is removed, and those within their days
-//! as far as there is room. The latter are missing after a rescue, or after damage.
+//! Brings versions from a store to this machine. Before its removal, these are all that only it has. Otherwise they are those within
+//! their days, which are missing after a rescue, and those that another store lacks, because two disks may never be there together.
 
 use super::job::Job;
 use super::replica::{Content, Replica};
@@ -11,10 +11,16 @@ use std::cell::RefCell;
 use std::collections::HashSet;
 use std::ops::ControlFlow;
 use wizefs_fs::manifest::Part;
+use wizefs_ledger::Replaced;
 
 impl Job<'_> {
+    /// Whether this store has a content, and this machine does not.
+    fn is_missed(&self, replica: &Replica, content: Content) -> Result<bool> {
+        Ok(!self.is_here(content.0, &content.1)? && replica.has(content)?)
+    }
+
     fn is_only_in(&self, replica: &Replica, content: Content) -> Result<bool> {
-        if self.is_here(content.0, &content.1)? || !replica.has(content)? {
+        if !self.is_missed(replica, content)? {
             return Ok(false);
         }
         for other in self.versions.replicas(&replica.id)?.iter().filter(|other| other.slot != replica.slot) {
@@ -25,8 +31,13 @@ impl Job<'_> {
         Ok(true)
     }
 
-    /// The versions from a position on that only this store has, oldest first.
-    pub(super) fn versions_only_in(&self, replica: &Replica, first: u64) -> Result<Vec<Content>> {
+    /// The versions that only this store has, oldest first.
+    pub(super) fn versions_only_in(&self, replica: &Replica) -> Result<Vec<Content>> {
+        self.versions_from(0, |row| self.is_only_in(replica, (row.size, row.blake3)))
+    }
+
+    /// The wanted versions from a position on, oldest first.
+    fn versions_from(&self, first: u64, is_wanted: impl Fn(&Replaced) -> Result<bool>) -> Result<Vec<Content>> {
         let mut found: Vec<Content> = Vec::new();
         let mut hashes: HashSet<[u8; 32]> = HashSet::new();
         if self.repository.settings().mode != VersionsMode::On {
@@ -35,9 +46,8 @@ impl Job<'_> {
 
         let past = self.past()?;
         self.each_replaced(&past, first..past.end(), &mut |row| {
-            let content = (row.size, row.blake3);
-            if self.is_only_in(replica, content)? && !self.is_forgotten(&row)? && hashes.insert(row.blake3) {
-                found.push(content);
+            if is_wanted(&row)? && !self.is_forgotten(&row)? && hashes.insert(row.blake3) {
+                found.push((row.size, row.blake3));
             }
             Ok(())
         })?;
@@ -69,16 +79,32 @@ impl Job<'_> {
         copied.and_then(|()| self.repository.packs.sync().map_err(errors::fs))
     }
 
-    pub(super) fn retrieve_manifests(&self, replica: &Replica) -> Result<()> {
+    /// Copy the parts that only this store has, of all manifests.
+    pub(super) fn retrieve_only_manifests(&self, replica: &Replica) -> Result<()> {
+        self.retrieve_manifests(replica, 0, |content| self.is_only_in(replica, content))
+    }
+
+    /// Copy the manifest of the last snapshot, because the next one builds on it.
+    pub(super) fn retrieve_last_manifest(&self, replica: &Replica) -> Result<()> {
+        let Some(last) = self.snapshots().latest()? else { return Ok(()) };
+        self.retrieve_manifests(replica, last.index, |content| self.is_missed(replica, content))
+    }
+
+    /// Copy the wanted parts of the manifests from a position on.
+    fn retrieve_manifests(
+        &self,
+        replica: &Replica,
+        mut next: u64,
+        is_wanted: impl Fn(Content) -> Result<bool>,
+    ) -> Result<()> {
         let seen: RefCell<HashSet<Part>> = RefCell::default();
         let is_new = |part: Part| Ok(seen.borrow_mut().insert(part));
-        let mut next = 0;
 
         while let Some(snapshot) = self.snapshots().from(next)? {
             next = snapshot.index + 1;
             let parts = snapshot.record.head().map_or(Ok(Vec::new()), |head| self.parts_to_copy(head, &is_new))?;
             for content in parts.into_iter().map(|part| (part.size, part.blake3)) {
-                if self.is_only_in(replica, content)? {
+                if is_wanted(content)? {
                     self.copy_here(replica, content)?;
                 }
             }
@@ -86,15 +112,32 @@ impl Job<'_> {
         self.repository.packs.sync().map_err(errors::fs)
     }
 
-    /// Bring the versions here that are within their days, the newest first, as far as no sweep would drop them again.
-    pub(super) fn retrieve_recent(&self, replica: &Replica) -> Result<()> {
-        let mut contents = self.versions_only_in(replica, self.recent_from(&self.past()?)?)?;
+    /// Bring the versions here that are within their days, or that another store lacks. The newest come first, as far as no sweep
+    /// would drop them again.
+    pub(super) fn retrieve_missed(&self, replica: &Replica) -> Result<()> {
+        let recent_from = self.recent_from(&self.past()?)?;
+        let mut waiting = self.versions.replicas(&replica.id)?;
+        waiting.retain(|other| other.slot != replica.slot && other.sent().elsewhere > 0);
+        let awaited_from = waiting.iter().map(|other| other.sent().swept_before).min().unwrap_or(u64::MAX);
+        let is_awaited = |content: Content| -> Result<bool> {
+            waiting.iter().try_fold(false, |is_lacked, other| Ok(is_lacked || !other.has(content)?))
+        };
+
+        let mut contents = self.versions_from(recent_from.min(awaited_from), |row| {
+            let content = (row.size, row.blake3);
+            Ok(self.is_missed(replica, content)? && (row.index >= recent_from || is_awaited(content)?))
+        })?;
         let budget = self.repository.budget();
         let usage = self.repository.usage();
         let mut room = budget.target(usage.exempt()).saturating_sub(usage.versions);
 
         contents.reverse();
         contents.retain(|(size, _)| room.checked_sub(*size).map(|left| room = left).is_some());
-        self.retrieve(replica, &contents)
+        self.retrieve(replica, &contents)?;
+
+        if contents.is_empty() || waiting.is_empty() {
+            return Ok(());
+        }
+        self.retrieve_manifests(replica, awaited_from, |part| Ok(self.is_missed(replica, part)? && is_awaited(part)?))
     }
 }

@@ -164,6 +164,7 @@ impl<'a, 'o> Sender<'a, 'o> {
             is_surveyed: true,
             exclusions: job.exclusions.last_change(),
             lacking: 0,
+            elsewhere: 0,
             lacking_puts: Vec::new(),
             replaced: None,
             ..intake.replica.sent()
@@ -261,6 +262,9 @@ impl<'a, 'o> Sender<'a, 'o> {
             }
             if !intake.take_version((row.size, row.blake3))? {
                 self.has_come_early |= is_receiving;
+                if job.versions.is_backed_up(&job.bucket.id, (row.size, row.blake3))? {
+                    sent.elsewhere = sent.elsewhere.saturating_add(row.size);
+                }
             } else if is_present_mode && row.size > 0 && job.repeated_by(&row)?.is_none() {
                 sent.note_replaced(&row);
             }

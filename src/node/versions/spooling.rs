@@ -2,11 +2,12 @@
 
 use super::Versions;
 use super::manifests::is_not_kept;
+use super::replica::Content;
 use crate::error::Result;
 use crate::node::errors;
 use crate::node::snapshots::Snapshots;
 use crate::offsite::Slot;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use wizefs_fs::manifest::{self, Manifest, Part};
 use wizefs_fs::packs::{Spool, Wanted};
@@ -32,25 +33,37 @@ pub(crate) fn fetching_ahead<T>(spools: &[Spool], work: impl FnOnce() -> T) -> T
 }
 
 impl Versions<'_> {
-    /// A spool for each store that these contents are going to be read from, in this order. `new_files` has the bytes of those that
-    /// replace no file.
-    pub(in crate::node) fn spools(
-        &self,
-        id: &BucketId,
-        contents: impl IntoIterator<Item = (u64, [u8; 32])>,
-        new_files: u64,
-    ) -> Result<Vec<Spool>> {
-        let Some(local) = self.packs(id).filter(|_| self.has_store()) else { return Ok(Vec::new()) };
+    /// What each store must give of these contents, and the bytes that those take without their holes.
+    fn wanted(&self, id: &BucketId, contents: impl IntoIterator<Item = Content>) -> Result<(Vec<Wanted>, u64)> {
+        let Some(local) = self.packs(id).filter(|_| self.has_store()) else { return Ok((Vec::new(), 0)) };
         let mut lists: BTreeMap<Slot, Wanted> = BTreeMap::new();
+        let mut bytes = 0;
         for (size, blake3) in contents {
             if !local.is_kept(size, &blake3).map_err(errors::fs)?
                 && let Some(replica) = self.stores_with(id, (size, blake3))?.first()
             {
                 let wanted = lists.entry(replica.slot).or_insert_with(|| replica.packs.wanted());
-                wanted.add(size, &blake3).map_err(errors::fs)?;
+                bytes += wanted.add(size, &blake3).map_err(errors::fs)?;
             }
         }
-        lists.into_values().map(|wanted| wanted.spool(new_files).map_err(errors::fs)).collect()
+        Ok((lists.into_values().collect(), bytes))
+    }
+
+    /// A spool for each store that these contents are going to be read from, in this order. `new_files` has the bytes of those that
+    /// replace no file.
+    pub(in crate::node) fn spools(
+        &self,
+        id: &BucketId,
+        contents: impl IntoIterator<Item = Content>,
+        new_files: u64,
+    ) -> Result<Vec<Spool>> {
+        let (lists, _) = self.wanted(id, contents)?;
+        lists.into_iter().map(|wanted| wanted.spool(new_files).map_err(errors::fs)).collect()
+    }
+
+    /// The least room for those of these contents that come from a store.
+    pub(in crate::node) fn room_from_stores(&self, id: &BucketId, contents: Vec<Content>) -> Result<u64> {
+        Ok(self.wanted(id, BTreeSet::from_iter(contents))?.1)
     }
 
     /// Put the manifest of the last snapshot into a spool, and visit its entries. Lost parts are skipped.

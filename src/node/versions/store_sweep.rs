@@ -47,6 +47,12 @@ fn course(was_away: bool, notice: Option<Leaving>, consent: Consent, now_us: u64
     }
 }
 
+/// The days of a hold do not count for a notice. It moves a day at a time.
+fn suspended(notice: Leaving, now_us: u64) -> Leaving {
+    let is_short = notice.until_us < days_after(now_us, NOTICE_DAYS);
+    if is_short { Leaving { until_us: days_after(now_us, NOTICE_DAYS + 1), ..notice } } else { notice }
+}
+
 /// The days for which a store keeps the replaced contents of a bucket. `None` is for ever.
 fn kept_days(mode: VersionsMode, bucket_days: u32, keep: Option<u32>) -> Option<u32> {
     match mode {
@@ -111,8 +117,15 @@ impl Job<'_> {
         outflow: &mut Outflow<'_>,
     ) -> Result<bool> {
         let mut sent = replica.sent();
-        let course = course(notes.iter().any(|note| note.was_away), sent.notice, consent, now_us());
-        if course == Course::Wait || self.is_erasing()? || self.repository.dropping()? == Dropping::Nothing {
+        let is_held = self.repository.dropping()? == Dropping::Nothing;
+        if let Some(notice) = sent.notice.filter(|_| is_held) {
+            return replica.save(&Sent { notice: Some(suspended(notice, now_us())), ..sent }).map(|()| false);
+        }
+
+        let notice = sent.notice.filter(|notice| notice.bytes > 0);
+        let course = course(notes.iter().any(|note| note.was_away), notice, consent, now_us());
+        let may_erase = !is_held && !self.is_erasing()?;
+        if course == Course::Wait || course == Course::Follow && !may_erase {
             return Ok(false);
         }
         outflow.connect()?;
@@ -124,8 +137,11 @@ impl Job<'_> {
         let sweep = replica.packs.sweep(Purpose::Erasure).map_err(errors::fs)?;
         self.mark_in_store((replica, &sweep), first, inodes)?;
 
-        if course == Course::Announce && sweep.has_unmarked().map_err(errors::fs)? {
-            let bytes = replica.packs.bytes().saturating_sub(sweep.marked_bytes());
+        let has_unmarked = sweep.has_unmarked().map_err(errors::fs)?;
+        if course == Course::Announce && (has_unmarked || !may_erase) {
+            // A notice of no bytes is not shown. It only keeps each round under a hold from asking again.
+            let bytes =
+                if has_unmarked { replica.packs.bytes().saturating_sub(sweep.marked_bytes()).max(1) } else { 0 };
             let notice = Some(Leaving { bytes, until_us: days_after(now_us(), NOTICE_DAYS) });
             return replica.save(&Sent { notice, ..replica.sent() }).map(|()| false);
         }

@@ -42,6 +42,25 @@ fn a_damaged_ledger_is_replaced_and_the_files_stay() {
     );
 }
 
+#[test]
+fn the_newer_saves_in_an_encrypted_bucket_with_a_damaged_ledger_are_named_and_can_be_accepted() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    root.shell(
+        "echo 'four words are enough' > pass; wizefs create safe --encrypt --passfile pass --mount
+        for name in a b same; do echo monday > root/mnt/safe/$name; done
+        wizefs offsite add store --recovery rescue; wizefs sync --offsite; mv store away
+        echo tuesday >> root/mnt/safe/a; echo friday > root/mnt/safe/b; echo new > root/mnt/safe/c; wizefs sync; wizefs stop; mv away store",
+    );
+    damage_state(&root);
+
+    let rescued = root.run_long("offsite rescue rescue --json").expect(0).json();
+    assert_eq!(rescued["newer"], 3, "{rescued}");
+    root.shell(
+        "wizefs mount safe --passfile pass; cat root/mnt/safe/a || true; wizefs accept safe --all; wizefs verify; wizefs problems
+        test \"$(cat root/mnt/safe/{a,b,c,same} | xargs)\" = 'monday tuesday friday new monday'",
+    );
+}
+
 // docs: OFFSITE#rescue, OFFSITE#rehearsing
 #[test]
 fn a_bucket_that_does_not_fit_is_refused_before_its_first_file_and_the_others_come_back_as_root() {
@@ -51,6 +70,10 @@ fn a_bucket_that_does_not_fit_is_refused_before_its_first_file_and_the_others_co
         "mkdir scans; noise 1M > scan; for n in $(seq 90); do cp scan scans/$n; touch -d @$n scans/$n; done
         mkdir thin; noise 20M > thin/a; for n in $(seq 9); do ln thin/a thin/$n; done; truncate -s 200M thin/holes
         for name in scans thin; do wizefs create $name --from $name; done; wizefs sync --offsite
+
+        leave() { rm -f small/other; fallocate -l $(($(df -m --output=avail small | tail -n 1) - $1))M small/other; }
+        leave 10; never 1 wizefs offsite rescue rescue thin --to small/back 2> said; grep 'need 20' said; test ! -e small/back
+        leave 30; wizefs offsite rescue rescue thin --to small/back; rm -r small/back small/other
 
         never 1 wizefs --root small/trial offsite rescue rescue --trial 2> said; grep 'scans .* need 90' said
         never 1 grep thin said; test -z \"$(ls small/trial/buckets/scans/data)\"; diff -r thin small/trial/buckets/thin/data
@@ -73,6 +96,8 @@ fn no_file_goes_to_another_account_as_root() {
 
         accounts 41001 41003 41002; never 1 wizefs offsite rescue rescue 2> said
         grep "user 41003 was cat, and is bob here" said; never 1 grep 41002 said; test ! -e work/a
+        never 1 wizefs offsite rescue rescue work --to back 2> said; grep "user 41003 was cat" said; test ! -e back
+        wizefs offsite rescue rescue work/a --to back; wizefs offsite rescue rescue work --to all --keep-ids
         accounts 41009 41003 41002; wizefs offsite rescue rescue --keep-ids 2> said; wizefs stop
         grep "user ann (41001)" said; test $(stat -c %u work/a) = 41001' "$0""#,
     );

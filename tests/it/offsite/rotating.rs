@@ -130,7 +130,78 @@ fn a_hold_saves_what_an_intruder_has_erased_from_the_disk_that_returns() {
         "wizefs sync --offsite; then=$(date +%FT%T.%N); cp a original; save a
         wizefs bucket versions docs off --yes; swap; wizefs bucket versions docs on
         wizefs node; wizefs sync --offsite; wizefs bucket hold docs attack; advance 10 days; wizefs sync --offsite
-        wizefs get a docs - --at $then | cmp - original",
+        wizefs get a docs - --at $then | cmp - original
+
+        wizefs bucket hold docs --end; advance 6 days; wizefs sync --offsite; wizefs get a docs - --at $then | cmp - original
+        never 1 wizefs problems | grep 'were erased while'",
+    );
+}
+
+#[test]
+fn a_disk_that_returns_keeps_its_ledger_from_before_the_erasure_of_transactions() {
+    run(
+        &with_two_disks(),
+        r#"wizefs sync --offsite; cp a original; wizefs remove a docs; save b; wizefs sync --offsite
+        for txid in $(wizefs log docs/a --json | grep -o '"txid":"[0-9a-f]*' | cut -d'"' -f4); do wizefs forget --yes $txid; done
+        swap; wizefs node; wizefs sync --offsite; save c; wizefs sync --offsite
+        step=$(never 1 wizefs problems 2>&1 | grep -o 'offsite rescue FILE --from .*/store --step [0-9]*' | grep -o '[0-9]*$')
+
+        never 11 wizefs offsite rescue rescue docs/a --to none
+        wizefs offsite rescue rescue docs --from store --step $step --to back; cmp original back/a
+        wizefs stop; wizefs --root new offsite rescue rescue --from store --step $step; wizefs --root new get a docs - | cmp - original
+        wizefs --root new offsite add store --take-over --force; wizefs --root new sync --offsite; wizefs --root new stop
+        never 14 wizefs offsite rescue rescue docs --from store --step 999 --to none"#,
+    );
+}
+
+#[test]
+fn a_rescued_root_continues_the_notice_of_its_store() {
+    run(
+        &with_two_disks(),
+        "echo secret-x > x; wizefs put x docs; wizefs sync --offsite; swap; wizefs sync --offsite
+        wizefs put a docs/x; wizefs forget --yes --content docs/x; swap; wizefs sync --offsite; rm -r root
+
+        wizefs offsite rescue rescue; wizefs sync --offsite; never 1 wizefs problems 2>&1 | grep 'rescue FILE .* --step'
+        decrypted > all; grep -qa secret-x all; advance 8 days; decrypted > all; never 1 grep -qa secret-x all; wizefs problems",
+    );
+}
+
+#[test]
+fn a_disk_that_was_removed_is_not_taken_for_another_writer_and_can_be_added_again() {
+    run(
+        &with_two_disks(),
+        "for name in b c d; do save $name; wizefs sync --offsite; done
+        wizefs node; wizefs offsite remove two; advance 300 seconds; wizefs problems
+        never 60 wizefs sync --offsite 2> said; grep 'has a store that was removed' said
+
+        swap; wizefs sync --offsite; wizefs stop; rm -r root; wizefs offsite rescue rescue
+        swap; never 60 wizefs sync --offsite; wizefs offsite add store --as two --away 14d --take-over; wizefs sync --offsite
+        swap; wizefs sync --offsite; wizefs problems",
+    );
+}
+
+#[test]
+fn a_new_disk_gets_the_old_versions_of_one_that_is_never_there_with_it() {
+    run(
+        &with_two_disks(),
+        "wizefs sync --offsite; then=$(date +%FT%T.%N); cp a original; save a; wizefs sync --offsite
+        wizefs bucket versions docs --days 1; wizefs node; for day in 1 2 3; do advance 1 days; done
+        wizefs stop; rm -r root; wizefs offsite rescue rescue
+
+        wizefs offsite remove one --force; mv drawer lost; mv store drawer; wizefs offsite add store --as three --away 14d
+        wizefs sync --offsite; wizefs offsite | grep 'lacks    20.0 KiB of versions'
+        swap; advance 2 days; swap; advance 2 days; wizefs offsite > said; never 1 grep lacks said
+        wizefs offsite rescue rescue docs/a --at $then --to back; cmp original back/a",
+    );
+}
+
+#[test]
+fn a_rescued_root_fetches_the_recent_versions_also_if_two_stores_have_them() {
+    run(
+        &with_two_disks(),
+        "wizefs sync --offsite; then=$(date +%FT%T.%N); cp a original; save a; wizefs sync --offsite; swap; wizefs sync --offsite
+        rm -r root; wizefs offsite rescue rescue; wizefs problems; wizefs status | grep 'two (away)   has nothing that this root has seen'
+        swap; wizefs sync --offsite; advance 2 days; mv store shelf; wizefs get a docs - --at $then | cmp - original",
     );
 }
 

@@ -232,9 +232,12 @@ fn the_two_disks_and_s3_of_the_guide_work() {
         .replace("https://s3.example/archive", &server.proxy);
     root.shell(&format!(
         "cp s3/s3.key .; {example}
-        for from in usb/office drawer/office {}/office; do
+        for from in usb/office drawer/office {0}/office; do
             rm -rf back; wizefs offsite rescue office.rescue docs --from $from --keyfile s3.key --to back; cmp a back/a
-        done",
+        done
+
+        wizefs stop; rm -r root; never 2 wizefs offsite rescue office.rescue 2> said; grep 'to go without it: --from .*usb/office' said
+        wizefs offsite rescue office.rescue --from usb/office; never 61 wizefs sync --offsite 2> said; grep 'offsite add {0}/office' said",
         server.proxy
     ));
 }

@@ -11,17 +11,24 @@ use wizefs_fs::Account;
 use wizefs_fs::packs::Packs;
 
 impl Rescue {
+    /// Whether its files are a second copy in a private root.
+    fn is_rehearsal(&self) -> bool {
+        self.is_trial && !self.is_export
+    }
+
     /// Refuse files that do not fit into a folder. A trial must leave the margin of the disk to the original.
-    pub(super) fn expect_room(&self, folder: &Path, bytes: u64) -> Result<()> {
+    pub(crate) fn expect_room(&self, folder: &Path, bytes: u64) -> Result<()> {
         // Some file systems do not say what they have. Writing shows it.
-        let Some(disk) = rustix::fs::statvfs(folder).ok().filter(|disk| disk.f_blocks > 0) else { return Ok(()) };
-        let margin = if self.is_trial { Packs::margin_of(disk.f_blocks.saturating_mul(disk.f_frsize)) } else { 0 };
+        let disk = folder.ancestors().find_map(|existing| rustix::fs::statvfs(existing).ok());
+        let Some(disk) = disk.filter(|disk| disk.f_blocks > 0) else { return Ok(()) };
+        let margin =
+            if self.is_rehearsal() { Packs::margin_of(disk.f_blocks.saturating_mul(disk.f_frsize)) } else { 0 };
         let room = disk.f_bavail.saturating_mul(disk.f_frsize).saturating_sub(margin);
         if bytes <= room || self.is_forced {
             return Ok(());
         }
 
-        let beside = if self.is_trial {
+        let beside = if self.is_rehearsal() {
             format!(" beside the {} that a trial leaves free", size(margin))
         } else {
             String::new()
@@ -32,9 +39,9 @@ impl Rescue {
     }
 
     /// Refuse to give files to other people. Returns the accounts that this machine lacks.
-    pub(super) fn expect_same_accounts(&self, files: &SmallFiles, used: &BTreeSet<Account>) -> Result<Vec<String>> {
+    pub(crate) fn expect_same_accounts(&self, files: &SmallFiles, used: &BTreeSet<Account>) -> Result<Vec<String>> {
         // Only root gives files away, and nobody else can enter the buckets of a trial. An older store has no names.
-        let matters = rustix::process::geteuid().is_root() && !self.is_trial;
+        let matters = rustix::process::geteuid().is_root() && !self.is_rehearsal();
         let Some(saved) = files.get(accounts::FILE).filter(|_| matters) else { return Ok(Vec::new()) };
 
         let Differences { taken, missing } = Accounts::of_file(saved).differences(&Accounts::of_machine(), used);

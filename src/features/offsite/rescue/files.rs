@@ -162,9 +162,22 @@ impl Filler<'_> {
         match copies.needs_refill(&conf)? {
             true if is_adopted_folder => self.fill_adopted(&conf, &identity),
             true => self.fill(&conf),
-            false if may_differ && !self.node.is_encrypted(&bucket_id(&conf)?)? => self.compare(&conf),
-            false => Ok(()),
+            false if !may_differ => Ok(()),
+            false if self.node.is_encrypted(&bucket_id(&conf)?)? => self.compare_locked(&conf),
+            false => self.compare(&conf),
         }
+    }
+
+    fn compare_locked(&mut self, conf: &BucketConf) -> Result<()> {
+        let (name, differences) = (&conf.origin, Copies::of(self.node).count_differences(conf)?);
+        if differences > 0 {
+            self.filled.newer += differences;
+            self.filled.warnings.push(format!(
+                "{name} has {} that the backup lacks, and they cannot be read yet: mount it, and run wizefs accept {name} --all",
+                count(differences, "change")
+            ));
+        }
+        Ok(())
     }
 
     fn fill_adopted(&mut self, conf: &BucketConf, identity: &[u8]) -> Result<()> {
@@ -301,6 +314,12 @@ impl Filler<'_> {
 
         let problems = fetching_ahead(std::slice::from_ref(&spool), || Copies::of(node).refill(conf))?;
         note_problems(node, &problems, self.plan, self.from.is_forced)?;
+        if !self.from.is_trial
+            && let Err(error) = Versions::of(node).remote(Slot::FIRST).retrieve_last_manifest(&id)
+        {
+            // The store has it, and the files need the room more.
+            tracing::info!(bucket = %conf.origin, %error, "the last manifest is only in the store");
+        }
         Copies::of(node).end_refill(conf, problems.is_empty())
     }
 }

@@ -74,7 +74,7 @@ impl Rescue {
 
     /// Refuse a store that cannot be used, while the root is still untouched.
     pub(crate) fn expect_store(&self) -> Result<()> {
-        ledger::steps_in(&self.store()?, &self.settings.store).map(drop)
+        ledger::steps_in(&self.store()?, self).map(drop)
     }
 
     /// Move the history of a root without a node into a folder in it. Its own packs stay, because the store may lack the newest.

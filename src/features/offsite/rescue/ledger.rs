@@ -2,7 +2,7 @@
 
 use super::super::deletion::garbage_row;
 use super::super::journal::{self, Health, Position, TAKE_OVER};
-use super::super::round::{HEIGHT, LACKS, PEERS, ROOT_PATH};
+use super::super::round::{BEFORE_ERASURE, HEIGHT, LACKS, PEERS, ROOT_PATH};
 use super::super::{store_list, workers};
 use super::{Plan, Rescue};
 use crate::api::{self, ErrorBody};
@@ -10,7 +10,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::errors;
 use crate::node::versions::{Archives, Remote};
-use crate::offsite::format::{Changes, PACKS, PackName, StoredPack, step_name, step_number};
+use crate::offsite::format::{Changes, PACKS, PackName, SmallFile, StoredPack, step_name, step_number};
 use crate::offsite::notes::{Erased, KEY_FILES};
 use crate::offsite::rebuild::Contents;
 use crate::offsite::small_files::{self, SmallFiles};
@@ -36,12 +36,20 @@ pub(super) struct Source<'a> {
 }
 
 /// The numbers of all steps, if the store has a ledger that the recovery file opens.
-pub(super) fn steps_in(store: &Store, address: &str) -> Result<BTreeSet<u64>> {
-    let steps = store.steps().map_err(|error| match error.kind {
+pub(super) fn steps_in(store: &Store, from: &Rescue) -> Result<BTreeSet<u64>> {
+    let address = &from.settings.store;
+    let mut steps = store.steps().map_err(|error| match error.kind {
         Kind::Unreachable if address.starts_with('/') => error.hint("mount its disk, or give its place with --from"),
         Kind::Unauthorised => error.hint("a rescue needs the permissions to list and to read"),
         _ => error,
     })?;
+    if let Some(last) = from.last_step {
+        if !steps.contains(&last) {
+            let error = Error::new(Kind::NOT_KEPT, format!("{address} does not have the step {last}"));
+            return Err(error.hint("check that the right disk is mounted, and that its notice is not over"));
+        }
+        steps.retain(|number| *number <= last);
+    }
 
     match store.last_readable(steps.iter().copied())? {
         Some(step) if step.first > 0 => Ok(steps),
@@ -68,7 +76,7 @@ impl Source<'_> {
         let mut read = Contents::newest(self.store, steps, self.root, &advance);
         for _ in 1..TRIES {
             let is_damaged = read.as_ref().map_or_else(|error| error.kind == Kind::Damaged, |it| it.gap.is_some());
-            if !is_damaged || std::mem::replace(steps, steps_in(self.store, &self.from.settings.store)?) == *steps {
+            if !is_damaged || std::mem::replace(steps, steps_in(self.store, self.from)?) == *steps {
                 break;
             }
             read = Contents::newest(self.store, steps, self.root, &advance);
@@ -149,8 +157,9 @@ impl Source<'_> {
             drop(std::fs::remove_file(root.users()));
         }
 
-        let is_for_later =
-            |path: &str| path.starts_with("buckets/") || [ROOT_PATH, LACKS, HEIGHT, accounts::FILE].contains(&path);
+        let is_for_later = |path: &str| {
+            path.starts_with("buckets/") || [ROOT_PATH, LACKS, HEIGHT, BEFORE_ERASURE, accounts::FILE].contains(&path)
+        };
         let (later, now): (SmallFiles, SmallFiles) = files.into_iter().partition(|(path, _)| is_for_later(path));
         now.iter().try_for_each(|(path, file)| small_files::write(root, path, file))?;
         if self.from.is_trial {
@@ -266,9 +275,15 @@ fn journal_rows(
         |gap: &String| Error::new(Kind::Damaged, format!("nothing is sent from here, because {gap}")).hint(TAKE_OVER);
     let stopped = contents.gap.as_ref().map(|gap| ErrorBody::from(&stop(gap)).error);
     rows.extend(contents.gap.as_ref().map(|_| crate::node::chain::second_history::row()));
+
+    // The notice about the erasures that the store has missed begins again.
+    let returned_at = contents.files.get(BEFORE_ERASURE).and_then(SmallFile::number);
+    if returned_at.is_some() {
+        rows.extend(Erased { was_away: true, ..Erased::default() }.rows_for_all(Slot::FIRST, contents));
+    }
     rows.extend([
         position.row(Slot::FIRST),
-        Health { stopped, since_us: api::now_us(), ..Health::default() }.row(Slot::FIRST),
+        Health { stopped, returned_at, since_us: api::now_us(), ..Health::default() }.row(Slot::FIRST),
     ]);
     Ok(rows)
 }

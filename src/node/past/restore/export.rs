@@ -74,11 +74,16 @@ impl<'a> Export<'a> {
         let present = if is_newest && !top.entry.is_directory() { present_metadata(node, &then, &top)? } else { None };
         let exclusions = request.exclusions(&then)?;
         let export = Export { request, then, top, present, rights, now, rights_now, exclusions, has_links };
-        let (bytes, contents) = export.check(lines)?;
+        let (bytes, mut contents) = export.check(lines)?;
+        let mut room = 0;
+        if request.query.dry_run {
+            room = Versions::of(node).room_from_stores(&export.then.id, std::mem::take(&mut contents))?;
+        }
         send(
             lines,
             &TreeLine::Start {
                 bytes,
+                room,
                 moment: export.then.moment.clone(),
                 blocked: export.blocked_by_parents()?,
                 decrypted: is_encrypted,
@@ -191,7 +196,7 @@ impl<'a> Export<'a> {
         walked.map_err(errors::ledger).and(visited).map(|()| excluded)
     }
 
-    /// Refuse the tree if a content is not kept. Returns the number of its bytes, and the contents that are going to be read.
+    /// Refuse the tree if a content is not kept. Returns the number of its bytes, and its contents.
     fn check(&self, lines: &Lines) -> Result<(u64, Vec<Stored>)> {
         let (mut problems, mut bytes) = (Vec::new(), 0_u64);
         let mut contents: Vec<Stored> = Vec::new();
@@ -201,7 +206,7 @@ impl<'a> Export<'a> {
                 problems.extend(problem.map(|problem| (format!("{}/{path}", self.then.name), problem)));
             }
             bytes = bytes.saturating_add(self.then.size_of(&found.entry));
-            contents.extend(found.entry.hashed().filter(|_| !self.request.query.dry_run));
+            contents.extend(found.entry.hashed());
             if lines.are_read().is_break() { Err(stopped()) } else { Ok(()) }
         })?;
         refuse(problems).map(|()| (bytes, contents))
