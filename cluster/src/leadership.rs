@@ -88,7 +88,17 @@ impl Cluster {
         self.raft.ensure_linearizable().await.map(drop).map_err(|error| refused(&error))
     }
 
-    /// Withdraw this node while its disk does not work, and delay elections by the time that messages take.
+    /// Whether this node is still the master, although the voters have agreed that it is none of them. openraft would keep it.
+    fn has_given_up_its_vote(&self) -> bool {
+        let metrics = self.raft.metrics().borrow().clone();
+        let members = &metrics.membership_config;
+        let is_agreed = metrics.last_applied >= *members.log_id();
+        // One that has left removes itself, and needs its office for that.
+        let is_listed = self.ledger.nodes().is_some_and(|nodes| nodes.get(self.me).is_some());
+        metrics.current_leader == Some(self.me) && is_agreed && is_listed && members.voter_ids().all(|it| it != self.me)
+    }
+
+    /// Withdraw this node while its disk does not work or it has no vote, and delay elections by the time that messages take.
     ///
     /// This task never logs, because the log may be on a disk that hangs.
     pub(crate) async fn guard_office(self: Arc<Cluster>) {
@@ -110,7 +120,7 @@ impl Cluster {
             // A node stays withdrawn until the others have had time to elect. The only voter cannot be replaced.
             let round_trip = self.contacts.round_trip();
             let was_troubled = troubled.is_some_and(|time| time.elapsed() < 2 * self.lease(round_trip));
-            let is_withdrawn = was_troubled && self.voters().len() > 1;
+            let is_withdrawn = was_troubled && self.voters().len() > 1 || self.has_given_up_its_vote();
             self.contacts.set_withdrawn(is_withdrawn);
             let is_early = self.contacts.since_master().min(voted.elapsed()) < round_trip * tenths / 10;
             self.raft.runtime_config().elect(!(is_withdrawn || is_early || self.is_fetching()));

@@ -9,6 +9,7 @@ use tokio::time::Instant;
 use wizefs_ledger::{Nodes, Role};
 
 use crate::cluster::Cluster;
+use crate::runtime::blocking;
 
 /// How often the members are compared with the chain.
 const LOOK: Duration = Duration::from_millis(500);
@@ -34,26 +35,32 @@ fn votes(nodes: usize) -> usize {
     }
 }
 
-/// Choose the voters: the master, then the present voters, then nodes that have caught up. A master that the chain no
-/// longer lists is replaced by another node. Nodes that have been away for long come last.
+/// The nodes that may have a vote. Roaming ones do so only if there is no other.
+fn candidates(nodes: &Nodes, roaming: &BTreeSet<u64>) -> Vec<u64> {
+    let miners = nodes.list.iter().filter(|node| node.role == Role::Miner).map(|node| node.number);
+    let (roaming, always_on): (Vec<u64>, Vec<u64>) = miners.partition(|node| roaming.contains(node));
+    if always_on.is_empty() { roaming } else { always_on }
+}
+
+/// Choose the voters: the master, then the present voters, then nodes that have caught up. A master that is no
+/// candidate is replaced by another node. Nodes that have been away for long come last.
 fn voters(
-    nodes: &Nodes,
+    candidates: &[u64],
     master: u64,
     now: &BTreeSet<u64>,
     caught_up: &BTreeSet<u64>,
     away: &BTreeSet<u64>,
 ) -> BTreeSet<u64> {
-    let miners: Vec<u64> = nodes.list.iter().filter(|node| node.role == Role::Miner).map(|node| node.number).collect();
     let mut able: Vec<u64> =
-        miners.iter().copied().filter(|node| now.contains(node) || caught_up.contains(node)).collect();
+        candidates.iter().copied().filter(|node| now.contains(node) || caught_up.contains(node)).collect();
     able.sort_by_key(|node| {
         (*node != master, away.contains(node), !now.contains(node), !caught_up.contains(node), *node)
     });
     if able.len() > 1 && able.len() < now.len() {
         // A node that is still catching up takes a free place. Otherwise the master could be left with the only vote.
-        able.extend(miners.iter().find(|node| !able.contains(node)));
+        able.extend(candidates.iter().find(|node| !able.contains(node)));
     }
-    let most = votes(miners.len()).min(able.len());
+    let most = votes(candidates.len()).min(able.len());
     able.truncate(if most.is_multiple_of(2) { most.saturating_sub(1) } else { most });
     able.into_iter().collect()
 }
@@ -93,7 +100,14 @@ impl Cluster {
         let away = lagging.iter().filter(|(_, since)| since.elapsed() > self.timing.away).map(|((node, _), _)| *node);
         let is_near = |index: Option<u64>| index.is_some_and(|index| index + CAUGHT_UP >= last);
         let caught_up = replicated.filter(|(_, index)| is_near(*index)).map(|(node, _)| node);
-        let wanted = voters(nodes, self.me, &voting, &caught_up.chain([self.me]).collect(), &away.collect());
+        let roaming = blocking(|| self.ledger.roaming()).map_err(|error| error.to_string())?;
+        let wanted = voters(
+            &candidates(nodes, &roaming),
+            self.me,
+            &voting,
+            &caught_up.chain([self.me]).collect(),
+            &away.collect(),
+        );
         let unlisted = known.iter().copied().filter(|node| nodes.get(*node).is_none());
         *leaving = unlisted.map(|node| (node, leaving.get(&node).copied().unwrap_or_else(Instant::now))).collect();
         let has_left = |node: &u64| leaving[node].elapsed() > FAREWELL + 2 * self.contacts.round_trip_to(*node);
@@ -132,10 +146,16 @@ mod tests {
     }
 
     #[test]
+    fn a_roaming_node_may_vote_only_if_all_are_roaming() {
+        let of = |roaming: &[u64]| candidates(&nodes(&[1, 2, 3]), &roaming.iter().copied().collect());
+        assert_eq!([of(&[]), of(&[1]), of(&[1, 3]), of(&[1, 2, 3])], [&[1, 2, 3][..], &[2, 3], &[2], &[1, 2, 3]]);
+    }
+
+    #[test]
     fn an_odd_number_of_nodes_votes_and_a_second_machine_never_makes_it_worse() {
         fn check(list: &[u64], master: u64, now: &[u64], caught_up: &[u64], expect: &[u64]) {
             let set = |numbers: &[u64]| numbers.iter().copied().collect::<BTreeSet<u64>>();
-            let found = voters(&nodes(list), master, &set(now), &set(caught_up), &set(&[]));
+            let found = voters(list, master, &set(now), &set(caught_up), &set(&[]));
             assert_eq!(found, set(expect), "{list:?} {master} {now:?} {caught_up:?}");
         }
         check(&[1], 1, &[1], &[1], &[1]);

@@ -27,6 +27,7 @@ mod costs;
 mod faulty_store;
 mod mishaps;
 mod power_cuts;
+mod roaming;
 mod stake;
 
 use faulty_store::{Faults, FaultyStore};
@@ -284,6 +285,16 @@ impl Trial {
         txid
     }
 
+    /// Let the node `on` say whether the node `number` is roaming.
+    fn mark(&mut self, on: u64, number: u64, is_roaming: bool) -> Option<TxId> {
+        let node = self.world.running.lock().get(&on).map(|running| Arc::clone(&running.node))?;
+        let key = wizefs_ledger::stake::records::roaming_key(wallet(number).public());
+        let pair = wizefs_ledger::Pair::setting(&key, is_roaming.then_some(b"laptop")).unwrap().remove(0);
+        let txid = self.state(&node.ledger, on, Statement::KeyValue(pair));
+        node.order(u64::MAX, Duration::ZERO);
+        txid
+    }
+
     /// Remember which transactions are final now, because they must stay so.
     fn look(&mut self, stated: &[TxId]) {
         let running: Vec<_> = self.world.running.lock().values().map(|running| Arc::clone(&running.node)).collect();
@@ -357,6 +368,9 @@ async fn life(seed: u64) {
     let mut stated = Vec::new();
     for _ in 0..40 {
         let number = chance.gen_range(1..=count);
+        if seed.is_multiple_of(2) && chance.gen_bool(0.2) {
+            stated.extend(trial.mark(chance.gen_range(1..=count), number, chance.gen_bool(0.6)));
+        }
         match chance.gen_range(0..12) {
             0..=5 => stated.extend(trial.create(number)),
             6 => trial.kill(number).await,

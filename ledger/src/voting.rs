@@ -53,6 +53,13 @@ pub mod records {
     pub const TIME: &[u8] = b"\xFFtime/";
     /// The main chain of a shard.
     pub const MAIN: &[u8] = b"\xFFmain";
+    /// The mark of a machine that comes and goes. Its wallet follows. It counts from rules 4 on.
+    pub const ROAMING: &[u8] = b"\xFFroaming/";
+
+    /// The key of that mark. A machine that joins again keeps its wallet, and so its mark.
+    pub fn roaming_key(wallet: &crate::wallet::PublicKey) -> Vec<u8> {
+        [ROAMING, &wallet.0].concat()
+    }
 
     /// The key of the hold of a bucket.
     pub fn hold_key(bucket: &crate::hash::BucketId) -> Vec<u8> {

@@ -173,6 +173,9 @@ fn fill_pair(line: &mut LogLine, pair: &Pair) {
         line.target = record.filter(|it: &super::ExclusionsRecord| it.sealed.is_none()).map(|it| it.patterns.join(" "));
     } else if key.starts_with(EXPORT_KEY) {
         "export".clone_into(&mut line.op);
+    } else if key.starts_with(records::ROAMING) {
+        if value.is_some() { "roaming" } else { "always-on" }.clone_into(&mut line.op);
+        line.target = value.as_ref().map(|name| String::from_utf8_lossy(&name.0).into_owned());
     } else if key == records::MAIN {
         if value.is_some() { "main" } else { "main-end" }.clone_into(&mut line.op);
     } else if key.starts_with(HOLD_KEY) {

@@ -122,6 +122,41 @@ pub struct InviteRequest {
     pub wallet: bool,
 }
 
+/// [`InviteRequest`], for a node.
+#[derive(Debug, Default, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(default)]
+pub(crate) struct InviteMachine {
+    #[serde(flatten)]
+    pub(crate) request: InviteRequest,
+    /// The machine comes and goes. It keeps copies, and has no vote while another one is always on.
+    pub(crate) roaming: bool,
+}
+
+/// [`NodeList`], with the mark of each node.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct MachineList {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    pub(crate) nodes: Vec<Machine>,
+}
+
+/// One node in [`MachineList`].
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct Machine {
+    #[serde(flatten)]
+    pub(crate) node: NodeLine,
+    /// Whether it comes and goes.
+    #[serde(default)]
+    pub(crate) roaming: bool,
+}
+
+/// Whether a machine comes and goes.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct RoamingRequest {
+    pub(crate) roaming: bool,
+}
+
 /// Where a node can be reached.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct AddressRequest {

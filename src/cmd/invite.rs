@@ -1,7 +1,7 @@
 //! `wizefs invite`.
 
 use super::Context;
-use crate::api::{InviteRequest, Invited};
+use crate::api::{InviteMachine, InviteRequest, Invited};
 use crate::config::ListenArgs;
 use crate::error::Result;
 use axum::http::Method;
@@ -15,6 +15,7 @@ listens for other nodes, by default on port 12000, and continues to run without 
 
 Examples:
   wizefs invite
+  wizefs invite --roaming                 for a laptop
   wizefs invite --shard                   the other machine keeps its own history, and this one vouches for it
   wizefs invite --at office.example       how the other machine reaches this one, when wizefs cannot know")]
 pub struct Args {
@@ -24,7 +25,10 @@ pub struct Args {
     /// Name of this machine on the chain [default: its host name]
     #[arg(long = "as", value_name = "NAME", value_parser = super::join::label)]
     name: Option<Label>,
-    /// The other machine never gets a vote: for a laptop that is often away
+    /// The other machine sleeps or travels: it keeps copies, but nothing waits for it
+    #[arg(long, conflicts_with = "shard")]
+    roaming: bool,
+    /// The other machine never gets a vote, and keeps no copies
     #[arg(long)]
     wallet: bool,
     /// The other machine keeps its buckets and its own history, and this chain records only how far that has grown
@@ -41,6 +45,7 @@ pub struct Args {
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     let request =
         InviteRequest { at: args.at.clone(), name: args.name.as_ref().map(Label::to_string), wallet: args.wallet };
+    let request = InviteMachine { request, roaming: args.roaming };
     let uri = if args.shard { "/v1/shards" } else { "/v1/nodes/invite" };
     let invited: Invited =
         context.with_lasting_node(&args.listen, |client| client.call(Method::POST, uri, Some(&request)))?;

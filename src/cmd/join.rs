@@ -127,7 +127,8 @@ fn join(context: &Context, args: &Args, config: &Config) -> Result<Joined> {
     })?;
     if lost_blocks > 0 {
         context.out.alert(&format!(
-            "the recovery has given up {} that this machine had. It records its own file changes, its readers and all holds again; repeat \
+            "the recovery has given up {} that this machine had. It records its own file changes, its readers and all holds again. \
+             Its saves in a bucket that another machine has taken over become versions when that bucket is handed back. Repeat \
              what the lost machines did in them, such as deletions and changes of readers or passphrases",
             count(lost_blocks, "block")
         ));
@@ -143,11 +144,11 @@ fn join(context: &Context, args: &Args, config: &Config) -> Result<Joined> {
 fn end_running_node(config: &Config, args: &Args) -> Result<bool> {
     let Some(client) = Client::running(config)? else { return Ok(false) };
     let buckets: Buckets = client.get("/v1/buckets")?;
-    peer::expect_no_store(&Root::new(&config.root))?;
     if args.again && !args.force {
         expect_admission(&client, config, args)?;
     }
     if !args.again {
+        peer::expect_no_store(&Root::new(&config.root))?;
         let names: Vec<String> = buckets.buckets.iter().map(|bucket| bucket.origin.to_string()).collect();
         peer::expect_no_buckets(&Root::new(&config.root), &names)?;
     }

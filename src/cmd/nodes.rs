@@ -1,7 +1,10 @@
 //! `wizefs nodes`.
 
 use super::{Context, stake};
-use crate::api::{AddressReply, AddressRequest, CopyList, CopyState, NodeLine, NodeList, NodePolicy};
+use crate::api::{
+    AddressReply, AddressRequest, CopyList, CopyState, Machine, MachineList, NodeLine, NodePolicy, NodeRole,
+    RoamingRequest,
+};
 use crate::client::segment;
 use crate::error::Result;
 use crate::terminal::Table;
@@ -18,14 +21,22 @@ Examples:
   wizefs nodes
   wizefs nodes --json                     for programs
   wizefs nodes lab --at lab.example       lab has a new address, or a name that outlasts its address
+  wizefs nodes laptop --roaming           it sleeps or travels, so nothing waits for it
   wizefs nodes --policy > keys            for verify --policy: proofs need a majority of these machines")]
+#[command(group = clap::ArgGroup::new("change").multiple(true).requires("node").conflicts_with("policy"))]
 pub struct Args {
-    /// The machine that --at is about
-    #[arg(value_name = "NODE", requires = "at")]
+    /// The machine that --at, --roaming or --always-on is about
+    #[arg(value_name = "NODE", requires = "change")]
     node: Option<String>,
     /// Tell all machines where they reach NODE: HOST or HOST:PORT
-    #[arg(long, value_name = "HOST", requires = "node", conflicts_with = "policy")]
+    #[arg(long, value_name = "HOST", group = "change")]
     at: Option<String>,
+    /// NODE comes and goes. It has no vote while another machine is always on, and may be away for 14 days
+    #[arg(long, group = "change")]
+    roaming: bool,
+    /// NODE is expected to answer at all times, which is the default
+    #[arg(long, group = "change", conflicts_with = "roaming")]
+    always_on: bool,
     /// Print the keys of the machines, for wizefs verify --policy
     #[arg(long)]
     policy: bool,
@@ -44,10 +55,16 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         let found: NodePolicy = context.with_node(|client| client.get(uri))?;
         return if context.out.json { context.out.document(&found) } else { context.out.raw(found.policy.as_bytes()) };
     }
-    let list: NodeList = match args.node.as_ref().zip(args.at.as_ref()) {
-        Some((name, at)) => add_address(context, name, at)?,
-        None => context.with_node(|client| client.get("/v1/nodes"))?,
-    };
+    if let Some((name, at)) = args.node.as_ref().zip(args.at.as_ref()) {
+        add_address(context, name, at)?;
+    }
+    let list: MachineList = context.with_node(|client| match &args.node {
+        Some(name) if args.roaming || args.always_on => {
+            let uri = format!("/v1/nodes/{}/roaming", segment(name.as_bytes()));
+            client.call(Method::PUT, &uri, Some(&RoamingRequest { roaming: args.roaming }))
+        }
+        _ => client.get("/v1/nodes"),
+    })?;
     let out = &context.out;
     if out.json {
         return out.document(&list);
@@ -61,11 +78,11 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let numbers = &["BLOCK", "BEHIND", "COPIES", "STAKE", "TODAY"][..if staked.is_some() { 5 } else { 3 }];
     let heads = [&["NODE", "ROLE", "STATE"], numbers, &["ADDRESS"]].concat();
     let mut table = Table::new(&heads, &[false, false, false, true, true, true, true, true][..heads.len() - 1]);
-    for node in &list.nodes {
+    for Machine { node, roaming } in &list.nodes {
         let number = |number: Option<u64>| number.map_or_else(|| out.dash().to_owned(), |number| number.to_string());
         let mut cells = vec![
             node.name.clone(),
-            node.role.as_str().to_owned(),
+            if *roaming && node.role == NodeRole::Follower { "roaming" } else { node.role.as_str() }.to_owned(),
             state(node).to_owned(),
             number(node.height),
             number(node.behind),
@@ -82,14 +99,14 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     stake::alert_about_cluster(context)
 }
 
-fn add_address(context: &Context, name: &str, at: &str) -> Result<NodeList> {
+fn add_address(context: &Context, name: &str, at: &str) -> Result<()> {
     let uri = format!("/v1/nodes/{}/addresses", segment(name.as_bytes()));
     let request = AddressRequest { at: at.to_owned() };
     let reply: AddressReply = context.with_node(|client| client.call(Method::POST, &uri, Some(&request)))?;
     if let Some(problem) = reply.problem {
         context.out.alert(&format!("{name} does not answer at {at} now, but the address is saved: {problem}"));
     }
-    Ok(reply.list)
+    Ok(())
 }
 
 /// Say how many of the copies that a node keeps for the others are complete. `None` if it keeps none, or is away.

@@ -4,6 +4,7 @@ pub(crate) mod cosign;
 mod health;
 pub(super) mod membership;
 mod recovery;
+pub(crate) mod roaming;
 pub(crate) mod roles;
 pub(super) mod rollback;
 mod rules;
@@ -317,7 +318,13 @@ impl<'a> Cluster<'a> {
                 );
                 Error::new(Kind::NotFinal, why).hint(rollback::HINT)
             }
-            None => Error { message: text, ..error },
+            None => match self.sleeping_voter() {
+                Some(name) => {
+                    let hints = Vec::from_iter(error.hint.into_iter().chain([roaming::if_it_sleeps(&name)]));
+                    Error::new(error.kind, text).hint(hints.join(". "))
+                }
+                None => Error { message: text, ..error },
+            },
         }
     }
 

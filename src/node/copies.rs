@@ -6,12 +6,14 @@ mod compare;
 mod deleted;
 pub(super) mod distrust;
 mod download;
+mod dropped;
 mod excluded;
 mod fetching;
 mod final_rights;
 mod first_history;
 mod flaws;
 mod former_home;
+mod given_up;
 mod health;
 mod holders;
 mod holdings;
@@ -223,11 +225,14 @@ impl<'a> Copies<'a> {
         }
         let wanted = self.holders(nodes, &bucket)?;
         let is_wanted = Cluster::of(self.node).own_number().is_some_and(|own| wanted.contains(&own));
+        if !is_wanted {
+            self.set_dropped(id, false)?;
+        }
         let follows = if self.node.ledger.has_strangers() {
             // No stranger makes this machine store anything.
             is_wanted && self.has_files_of(&bucket)
         } else {
-            is_wanted || is_here && !self.is_private(&bucket)?
+            is_wanted && !self.is_dropped(id)? || is_here && !self.is_private(&bucket)?
         };
         if !follows {
             return Ok(true);
@@ -348,6 +353,7 @@ impl<'a> Copies<'a> {
     pub(crate) fn keep_copy(&self, id: &BucketId) -> Result<()> {
         Cluster::of(self.node).have_newest()?;
         let (name, bucket) = self.bucket_by_id(id)?;
+        self.set_dropped(id, false)?;
         self.make_copy(&name, &bucket)?;
         self.wake_copying();
 
@@ -367,6 +373,9 @@ impl<'a> Copies<'a> {
         }
         // A copy that was just dropped may still be losing its versions.
         let _dropping = self.state.dropping.lock();
+        if self.is_dropped(&bucket.id)? && bucket.record.owner != *self.node.wallet.public() {
+            return Err(Error::new(Kind::BucketUnknown, format!("the copy of {name} has just been dropped")));
+        }
         self.make_folder(name, bucket)
     }
 
@@ -498,6 +507,7 @@ impl<'a> Copies<'a> {
             // A former reader keeps what it has.
             return if self.node.registry.lock().contains(name) { Ok(()) } else { Err(error) };
         }
+        self.set_dropped(&bucket.id, false)?;
         self.make_copy(name, &bucket)?;
         let size = self.node.ledger.size();
         if !self.wait_for_copying(STUCK, &|| Ok(self.copied(&bucket.id)? >= Some(size)))? {

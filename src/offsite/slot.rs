@@ -127,6 +127,15 @@ impl Slot {
         super::notes::has_any(ledger, &self.key(table, start))
     }
 
+    /// The end of the log was replaced. So the store gets a new base, and each bucket is compared with its packs again.
+    pub(crate) fn forget_log(self, ledger: &Ledger) -> Result<(), LedgerError> {
+        let sent = self.scan(ledger, Table::Sent, &[])?;
+        // The rows stay, because packs without one are those of an older version.
+        let mut rows: Vec<Row> = sent.iter().map(|(id, _)| (self.key(Table::Sent, id), Some(Vec::new()))).collect();
+        rows.push((self.key(Table::HasSpares, &[]), None));
+        ledger.write_local(&rows)
+    }
+
     pub(crate) fn clear_rows(self, ledger: &Ledger) -> Result<(), LedgerError> {
         TABLES.iter().try_for_each(|(table, _)| ledger.clear_local(&self.key(*table, &[])))
     }

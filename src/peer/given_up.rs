@@ -1,13 +1,15 @@
 //! Takes what a recovery has given up from the former ledger of a machine into its new one: its changes, readers and holds.
+//! Its private rows go along.
 //!
 //! The changes become pending again, so its own buckets go on as if it had only been away.
 
 use crate::api::now_us;
 use crate::notary::bucket_key;
+use crate::offsite::Slot;
 use crate::root::rows::{self, Base};
 use std::ops::ControlFlow;
 use wizefs_ledger::stake::{Action, records};
-use wizefs_ledger::{Body, BucketId, Draft, Ledger, LedgerError, Pair, Row, Statement, Transaction};
+use wizefs_ledger::{Body, BucketId, Draft, FileOp, Ledger, LedgerError, Pair, Row, Statement, Transaction};
 
 type Result<T> = std::result::Result<T, LedgerError>;
 
@@ -73,6 +75,7 @@ impl<'a> Fork<'a> {
             own.extend(transaction.filter(|transaction| transaction.author() == Some(signer.public())));
         }
         own.extend(self.former.pending_from(0).into_iter().map(|(_, _, transaction)| transaction));
+        self.note_late_saves(&own)?;
 
         let position = self.arrived.size() - 1;
         let mut serial: u64 = 0;
@@ -116,33 +119,57 @@ impl<'a> Fork<'a> {
         Ok(pairs.into_iter().map(Statement::KeyValue).collect())
     }
 
-    /// The private rows of a bucket for the new ledger. Call this after [`Fork::resume`].
-    pub(super) fn rows_of(&self, id: &BucketId) -> Result<Vec<Row>> {
+    /// Give the new ledger the private rows of the former one, except those that name its log.
+    pub(super) fn keep_private_rows(&self) -> Result<()> {
+        const ROWS_AT_ONCE: usize = 4096;
+
+        let mut page: Vec<Row> = Vec::new();
+        let mut written = Ok(());
+        self.former.local_scan(&[], &mut |key, value| {
+            page.extend((!rows::belongs_to_log(key)).then(|| (key.to_vec(), Some(value.to_vec()))));
+            if page.len() == ROWS_AT_ONCE {
+                written = self.arrived.write_local(&std::mem::take(&mut page));
+            }
+            if written.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+        })?;
+        written.and_then(|()| self.arrived.write_local(&page))?;
+
+        if self.lost_blocks() > 0 {
+            Slot::all().try_for_each(|slot| slot.forget_log(self.arrived))?;
+        }
+        Ok(())
+    }
+
+    /// Fit the rows of a bucket to the new log. Call this after [`Fork::keep_private_rows`] and [`Fork::resume`].
+    pub(super) fn adapt_rows(&self, id: &BucketId) -> Result<()> {
         let was_home = is_home(self.former, id)? || self.former.local(&bucket_key(id, b'#', &[]))?.is_some();
-        let mut carried: Vec<Row> = Vec::new();
-        let mut prefixes = vec![rows::forgotten(id)];
-        if self.goes_on(id)? {
-            prefixes.push(id.0.to_vec());
-        } else {
+        let mut changed: Vec<Row> = vec![(rows::namings(id), None), (rows::fetched(id), None)];
+        if !self.goes_on(id)? {
+            rows::FOLLOWED.iter().try_for_each(|tag| self.arrived.clear_local(&bucket_key(id, *tag, &[])))?;
             // A root that was set back fetches blocks first, so its files may be older than its ledger.
             let is_current = was_home && self.former.local(rows::SET_BACK)?.is_none();
-            carried.extend(to_compare(id, if is_current { Base::Home(self.size) } else { Base::Copy }));
-            prefixes.extend([Base::key(id), rows::copied(id)]);
+            changed.extend(to_compare(id, if is_current { Base::Home(self.size) } else { Base::Copy }));
+            changed.extend(self.former.local(&Base::key(id))?.map(|earlier| (Base::key(id), Some(earlier))));
         }
-
-        for prefix in prefixes {
-            self.former.local_scan(&prefix, &mut |key, value| {
-                carried.push((key.to_vec(), Some(value.to_vec())));
-                ControlFlow::Continue(())
-            })?;
-        }
-
-        // These have positions in the former log.
-        carried.extend([(rows::namings(id), None), (rows::fetched(id), None)]);
         if let Some(copied) = self.former.local(&rows::copied(id))? {
-            carried.push((rows::copied(id), Some(copied.min(self.size.to_be_bytes().to_vec()))));
+            changed.push((rows::copied(id), Some(copied.min(self.size.to_be_bytes().to_vec()))));
         }
-        Ok(carried)
+        self.arrived.write_local(&changed)
+    }
+
+    /// Note the saves that come too late, because their bucket has another home now.
+    fn note_late_saves(&self, own: &[Transaction]) -> Result<()> {
+        let first = now_us();
+        for (number, file) in (first..).zip(own.iter().filter_map(Transaction::file)) {
+            if let FileOp::Put(put) | FileOp::Accept(put) = &file.op
+                && self.arrived.bucket(&file.bucket)?.is_some()
+                && !is_home(self.arrived, &file.bucket)?
+            {
+                let key = [&rows::given_up(&file.bucket)[..], &number.to_be_bytes()].concat();
+                self.arrived.write_local(&[(key, borsh::to_vec(&(first, file.cause, put)).ok())])?;
+            }
+        }
+        Ok(())
     }
 
     /// Whether this machine has changed a bucket until now, and both ledgers have the same tree of it.

@@ -29,6 +29,8 @@ const SHARD_ROWS: &[u8] = b"peer/shard-invitation/";
 pub(crate) enum Guest {
     /// A machine that becomes a node of this chain.
     Node,
+    /// The same, for one that comes and goes.
+    RoamingNode,
     /// Another chain, whose checkpoints this one records.
     Shard,
 }
@@ -98,6 +100,9 @@ struct Kept {
     /// The machine never gets a vote.
     #[serde(default)]
     wallet: bool,
+    /// It comes and goes.
+    #[serde(default)]
+    roaming: bool,
 }
 
 /// The invitations that this node has made.
@@ -126,7 +131,9 @@ impl Invitations {
     ) -> Result<Invitation> {
         let secret =
             crate::random::bytes::<16>().map_err(|e| Error::io(Kind::Internal, "cannot make an invitation", &e))?;
-        self.keep(ledger, row(guest, &secret), &Kept { until: now() + GOOD_FOR.as_secs(), used_by: None, wallet })?;
+        let kept =
+            Kept { until: now() + GOOD_FOR.as_secs(), used_by: None, wallet, roaming: guest == Guest::RoamingNode };
+        self.keep(ledger, row(guest, &secret), &kept)?;
         Ok(Invitation { address, digest: digest(&keys.public()), secret, is_for_shard: guest == Guest::Shard })
     }
 
@@ -144,6 +151,10 @@ impl Invitations {
     /// Whether the invited machine never gets a vote.
     pub(crate) fn is_for_wallet(&self, ledger: &Ledger, secret: &[u8; 16]) -> Result<bool> {
         Ok(Invitations::kept(ledger, &row(Guest::Node, secret))?.is_some_and(|kept| kept.wallet))
+    }
+
+    pub(crate) fn is_for_roaming(&self, ledger: &Ledger, secret: &[u8; 16]) -> Result<bool> {
+        Ok(Invitations::kept(ledger, &row(Guest::Node, secret))?.is_some_and(|kept| kept.roaming))
     }
 
     /// Check whether the machine with this key may join. It may use the same invitation again, but no other machine

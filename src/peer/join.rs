@@ -15,6 +15,7 @@ use crate::wallets;
 use axum::http::Method;
 use http_body_util::BodyExt;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
+use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs::DirBuilder;
@@ -134,10 +135,10 @@ pub(crate) async fn join_forcing(
         return Err(Error::new(Kind::Usage, "this invitation is for a shard, which keeps its own history"));
     }
     let root = Root::new(&config.root);
-    expect_no_store(&root)?;
     let (mut wallet, keys) = if joining.again {
         rejoin::new_keys(&root)?
     } else {
+        expect_no_store(&root)?;
         refuse_buckets(&root)?;
         let wallet = wallet_at(&root.wallets().join(wallets::DEFAULT))?;
         refuse_anchors(&root)?;
@@ -214,8 +215,12 @@ fn is_beginning_of(own: &Ledger, arrived: &Ledger) -> bool {
     is_shared && has_same_epoch && own.standing() == Standing::Together && own.poisoned().is_none()
 }
 
-/// Refuse to take the chain of `block` while the buckets or the other machines of another one count on this root.
+/// Refuse to take the chain of `block` while the buckets, the stores or the other machines of another one count on this root.
 fn expect_free(root: &Root, block: &Block, force: bool) -> Result<()> {
+    // Only a sound ledger of this chain can pass on what the stores have.
+    if rejoin::sound_ledger(root).is_none_or(|own| own.chain_id() != block.header.chain) {
+        expect_no_store(root)?;
+    }
     let Some(own) = rejoin::open_as_before(root, &root.ledger()).filter(|own| own.chain_id() != block.header.chain)
     else {
         return Ok(());
@@ -385,6 +390,18 @@ async fn follow(sender: &mut Sender, folder: &Path, wallet: &Wallet, log_key: &L
     Ok(ledger)
 }
 
+/// Let two folders change places, in one step if the file system can. Otherwise a crash may leave neither at the second place.
+fn exchange(one: &Path, other: &Path) -> std::io::Result<()> {
+    match renameat_with(CWD, one, CWD, other, RenameFlags::EXCHANGE) {
+        Err(Errno::INVAL | Errno::NOSYS | Errno::OPNOTSUPP) => {}
+        exchanged => return Ok(exchanged?),
+    }
+    let between = other.with_extension(format!("before-joining-{}", std::process::id()));
+    std::fs::rename(other, &between)?;
+    std::fs::rename(one, other)?;
+    std::fs::rename(&between, one)
+}
+
 /// Replace the root's own chain with the received one. The old chain is kept in a folder beside it.
 fn take_over(root: &Root, arrived: &Path, log_key: &LogKey) -> Result<()> {
     let cannot = |e: std::io::Error| Error::io(Kind::Root, format!("cannot use {}", arrived.display()), &e);
@@ -404,10 +421,8 @@ fn take_over(root: &Root, arrived: &Path, log_key: &LogKey) -> Result<()> {
             .and_then(|()| std::fs::copy(root.log_key(), aside.join("log.key")))
             .map_err(cannot)?;
     }
-    // Exchange both folders in one step. Otherwise a node that starts in between would find no chain, and create a new
-    // one.
     root.note_arrival()?;
-    renameat_with(CWD, arrived, CWD, root.ledger(), RenameFlags::EXCHANGE).map_err(|e| cannot(e.into()))?;
+    exchange(arrived, &root.ledger()).map_err(cannot)?;
     std::fs::rename(&key, root.log_key()).map_err(cannot)?;
     match had_chain {
         true => {

@@ -29,6 +29,11 @@ pub(super) fn open_as_before(root: &Root, folder: &Path) -> Option<Ledger> {
     Ledger::open(folder, OpenOptions::new(wallet, LogKey::load(&root.log_key()).ok()?)).ok()
 }
 
+/// The ledger of this root, unless it is missing or damaged.
+pub(super) fn sound_ledger(root: &Root) -> Option<Ledger> {
+    open_as_before(root, &root.ledger()).filter(|ledger| ledger.poisoned().is_none())
+}
+
 /// The first key of the wallet that this root has had so far.
 pub(super) fn first_key(root: &Root) -> Option<PublicKey> {
     match open_as_before(root, &root.ledger()) {
@@ -58,25 +63,25 @@ pub(super) fn signer(root: &Root, arrived: &Path, first: &PublicKey) -> Result<W
 /// [`Kind::ConfigChange`] if its buckets are those of another chain.
 pub(super) fn carry_over(root: &Root, arrived: &Ledger, is_same_chain: bool) -> Result<u64> {
     // Without a sound former ledger, all that the chain has never recorded is set aside.
-    let former = open_as_before(root, &root.ledger()).filter(|former| former.poisoned().is_none());
+    let former = sound_ledger(root);
     let fork = match &former {
         Some(former) => Fork::of(former, arrived).map_err(failed)?,
         None => None,
     };
     if let Some(fork) = &fork {
-        fork.resume().map_err(failed)?;
+        fork.keep_private_rows().and_then(|()| fork.resume()).map_err(failed)?;
     }
 
     let registry = Registry::open(root.path())?;
     for name in registry.names() {
         let id: BucketId = registry.bucket(name)?.id.parse().map_err(|_| other_chain(root))?;
-        let rows = match (arrived.bucket(&id).map_err(failed)?, &fork) {
+        let adapted = match (arrived.bucket(&id).map_err(failed)?, &fork) {
             (None, _) if !is_same_chain => return Err(other_chain(root)),
-            (None, _) => vec![Base::Abandoned.row(&id)],
-            (Some(_), Some(fork)) => fork.rows_of(&id).map_err(failed)?,
-            (Some(_), None) => to_compare(&id, Base::Copy),
+            (None, _) => arrived.write_local(&[Base::Abandoned.row(&id)]),
+            (Some(_), Some(fork)) => fork.adapt_rows(&id),
+            (Some(_), None) => arrived.write_local(&to_compare(&id, Base::Copy)),
         };
-        arrived.write_local(&rows).map_err(failed)?;
+        adapted.map_err(failed)?;
     }
     arrived.sync().map_err(failed)?;
     Ok(fork.map_or(0, |fork| fork.lost_blocks()))

@@ -7,6 +7,7 @@ use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, bucket_at, json, segment};
 use crate::node::Node;
 use crate::node::cluster::Cluster;
+use crate::node::cluster::roaming::Presence;
 use crate::node::copies::Copies;
 use crate::peer::Guest;
 use axum::extract::State;
@@ -20,7 +21,7 @@ pub(super) const LOSSES: &str = "What is lost by this step, and what to do next.
 pub(super) fn routes() -> Routes {
     let invitation = about("Invite another machine to be a node of the chain");
     Routes::new()
-        .get("/v1/nodes", Need::Owner, list, about("The chain's nodes").reply::<api::NodeList>())
+        .get("/v1/nodes", Need::Owner, list, about("The chain's nodes").reply::<api::MachineList>())
         .get("/v1/nodes/copies", Need::Owner, copies, about("Which nodes have which bucket").reply::<api::CopyList>())
         .get(
             "/v1/nodes/policy",
@@ -33,7 +34,7 @@ pub(super) fn routes() -> Routes {
             Need::Owner,
             Changes::NoBucket,
             invite,
-            invitation.body::<api::InviteRequest>().reply::<api::Invited>(),
+            invitation.body::<api::InviteMachine>().reply::<api::Invited>(),
         )
         .post(
             "/v1/nodes/recover",
@@ -71,6 +72,13 @@ pub(super) fn routes() -> Routes {
             add_address,
             about("Say where a node can be reached").body::<api::AddressRequest>().reply::<api::AddressReply>(),
         )
+        .put(
+            "/v1/nodes/{name}/roaming",
+            Need::Owner,
+            Changes::NoBucket,
+            set_roaming,
+            about("Say whether a machine comes and goes").body::<api::RoamingRequest>().reply::<api::MachineList>(),
+        )
         .delete(
             "/v1/nodes/{name}",
             Need::Owner,
@@ -81,7 +89,7 @@ pub(super) fn routes() -> Routes {
 }
 
 async fn list(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Ok(Cluster::of(&node).nodes())).await
+    answer(move || Ok(Cluster::of(&node).machines())).await
 }
 
 async fn copies(State(node): State<Arc<Node>>) -> Response {
@@ -104,11 +112,11 @@ async fn policy(State(node): State<Arc<Node>>, QueryParams(form): QueryParams<Po
 }
 
 async fn invite(State(node): State<Arc<Node>>, sent: Sent) -> Response {
-    let request: api::InviteRequest = match sent.json() {
+    let api::InviteMachine { request, roaming } = match sent.json() {
         Ok(request) => request,
         Err(error) => return error.into_response(),
     };
-    match Cluster::of(&node).invite(&request, Guest::Node).await {
+    match Cluster::of(&node).invite(&request, if roaming { Guest::RoamingNode } else { Guest::Node }).await {
         Ok(invited) => json(&invited),
         Err(error) => error.into_response(),
     }
@@ -154,6 +162,12 @@ async fn add_address(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Res
     let name = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
     let added = async { Cluster::of(&node).add_address(&name, &sent.json::<api::AddressRequest>()?.at).await };
     added.await.map_or_else(IntoResponse::into_response, |reply| json(&reply))
+}
+
+async fn set_roaming(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
+    let name = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
+    answer(move || Cluster::of(&node).set_presence(&name, Presence::of(sent.json::<api::RoamingRequest>()?.roaming)))
+        .await
 }
 
 async fn remove(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<Forced>) -> Response {

@@ -56,6 +56,29 @@ pub(crate) fn forgotten(id: &BucketId) -> Vec<u8> {
     [b"vers", &id.0[..], b"f"].concat()
 }
 
+/// Begins the rows of the saves that a recovery has given up while another machine became the home. A rising
+/// number follows, and each has a time, a cause and a put.
+pub(crate) fn given_up(id: &BucketId) -> Vec<u8> {
+    [&id.0[..], b"g"].concat()
+}
+
+/// The tags of the rows about the versions of a bucket that count along the log. Without them, its history is counted again.
+const COUNTED_VERSIONS: &[u8] = b"CEKTUcdkprtu";
+
+/// The tags of a copy's rows about how far it has followed the log.
+pub(crate) const FOLLOWED: &[u8] = b"Xbhmnstw";
+
+/// What begins the other rows that name a position in the log, a transaction in it, or the place of this machine among its nodes.
+const OF_LOG: [&[u8]; 9] =
+    [b"erasing/", b"main/", b"past", b"peer/", b"raft/", b"refused/", b"stake/", b"who/", b"witness"];
+
+/// Whether a private row means nothing beside another log. All others stay when a machine joins again.
+pub(crate) fn belongs_to_log(key: &[u8]) -> bool {
+    let tag_of_versions = key.strip_prefix(b"vers").and_then(|rest| rest.get(size_of::<BucketId>()));
+    OF_LOG.iter().any(|prefix| key.starts_with(prefix))
+        || tag_of_versions.is_some_and(|tag| COUNTED_VERSIONS.contains(tag))
+}
+
 /// The row with the number below which pending transactions repeat what a recovery has given up. They may name other readers, so no
 /// file is served until they are final.
 pub(crate) const RESUMED: &[u8] = b"peer/resumed";

@@ -61,6 +61,7 @@ mod io_errors;
 mod journey;
 mod kernel_requests;
 mod key_history;
+mod laptops;
 mod large_tree;
 mod ledger_damage;
 mod log_monitor;

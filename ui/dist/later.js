@@ -4634,13 +4634,14 @@ var TakeOver = ({ bucket, own: own3, close, done }) => {
 var Missing = ({ taken, close }) => /* @__PURE__ */ a(Dialog, { title: t.takenWithout(labelOf(taken.bucket), taken.missing), close, children: /* @__PURE__ */ a("ul", { children: taken.lacking?.map(({ path }) => /* @__PURE__ */ a("li", { children: safe(path) }, path)) }) });
 
 // src/screens/invite.tsx
-var Invite = ({ url, texts, close }) => {
+var Invite = ({ url, texts, mayRoam, close }) => {
   const { busy, failure, run } = useWork();
   const [at, setAt] = s("");
+  const [roaming, setRoaming] = s(false);
   const [made, setMade] = s(null);
   const invite3 = (event) => {
     event.preventDefault();
-    run(async () => setMade(await post(url, at.trim() ? { at: at.trim() } : {})));
+    run(async () => setMade(await post(url, { at: at.trim() || void 0, roaming: roaming || void 0 })));
   };
   return /* @__PURE__ */ a(Dialog, { title: texts.title, close, children: made ? /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("p", { children: texts.line }),
@@ -4654,6 +4655,10 @@ var Invite = ({ url, texts, close }) => {
     /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: texts.sees }) })
   ] }) : /* @__PURE__ */ a("form", { onSubmit: invite3, children: [
     /* @__PURE__ */ a("p", { children: texts.text }),
+    mayRoam && /* @__PURE__ */ a("label", { class: "tick", children: [
+      /* @__PURE__ */ a("input", { type: "checkbox", checked: roaming, onChange: (event) => setRoaming(event.currentTarget.checked) }),
+      t.inviteRoaming
+    ] }),
     /* @__PURE__ */ a("details", { children: [
       /* @__PURE__ */ a("summary", { children: t.inviteAddress }),
       /* @__PURE__ */ a("label", { children: [
@@ -5407,7 +5412,7 @@ var Computers = () => {
     ] }),
     nodes.length > 1 && /* @__PURE__ */ a(Several, { nodes, loaded: stake3, pending: status?.ledger.pending ?? 0, done: reload }),
     data && status && /* @__PURE__ */ a(Shards, { status, isStaked, reload: reloadStatus }),
-    invites && /* @__PURE__ */ a(Invite, { url: "/v1/nodes/invite", texts, close: () => setInvites(false) })
+    invites && /* @__PURE__ */ a(Invite, { url: "/v1/nodes/invite", texts, mayRoam: !isStaked, close: () => setInvites(false) })
   ] });
 };
 var useStake = (nodes) => {
@@ -5428,7 +5433,7 @@ var Several = ({ nodes, loaded, pending, done }) => {
     isStaked && !moves && /* @__PURE__ */ a("p", { children: words4.stake.keptHere }),
     stake3?.abstains && /* @__PURE__ */ a(Abstains, { stake: stake3, reload }),
     /* @__PURE__ */ a(Requests, { own: nodes.find((node) => node.own)?.name ?? "" }),
-    /* @__PURE__ */ a("ul", { class: "cards", children: nodes.map((node) => /* @__PURE__ */ a(Card3, { node, done }, node.number)) }),
+    /* @__PURE__ */ a("ul", { class: "cards", children: nodes.map((node) => /* @__PURE__ */ a(Card3, { node, mayMark: !isStaked || node.own, done }, node.number)) }),
     /* @__PURE__ */ a(Copies, { nodes, isStaked }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     stake3 && /* @__PURE__ */ a(Stake, { stake: stake3, nodes, reload }),
@@ -5446,16 +5451,35 @@ var Finality = ({ pending }) => {
 };
 var StateOf2 = ({ node }) => {
   if (node.own) return /* @__PURE__ */ a(Mark, { state: "ok", children: t.thisComputer });
+  if (!node.reachable && node.roaming) return /* @__PURE__ */ a($, { children: t.isAway });
   if (!node.reachable) return /* @__PURE__ */ a(Mark, { state: "bad", children: t.isAway });
   if (node.behind) return /* @__PURE__ */ a(Mark, { state: "busy", children: t.isBehind(node.behind, number(node.behind)) });
   return /* @__PURE__ */ a(Mark, { state: "ok", children: t.hasHistory });
 };
-var Card3 = ({ node, done }) => {
+var Card3 = ({ node, mayMark, done }) => {
   const [leaves, setLeaves] = s(false);
+  const { busy, failure, run } = useWork();
+  const mark2 = (roaming) => run(async () => {
+    await ask(`/v1/nodes/${encodeURIComponent(node.name)}/roaming`, { method: "PUT", json: { roaming } });
+    done();
+  });
   return /* @__PURE__ */ a("li", { class: "card", children: [
     /* @__PURE__ */ a("h2", { children: node.name }),
     /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(StateOf2, { node }) }),
     /* @__PURE__ */ a("p", { class: "where", children: node.address ? /* @__PURE__ */ a("code", { children: node.address }) : t.noAddressYet }),
+    /* @__PURE__ */ a("label", { class: "tick", children: [
+      /* @__PURE__ */ a(
+        "input",
+        {
+          type: "checkbox",
+          checked: node.roaming,
+          disabled: busy || !mayMark,
+          onChange: (event) => mark2(event.currentTarget.checked)
+        }
+      ),
+      t.isRoaming
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure }),
     /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a(More, { label: t.moreOf(node.name), children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setLeaves(true), children: t.takeAway }) }) }),
     leaves && /* @__PURE__ */ a(TakeAway, { node, close: () => setLeaves(false), done })
   ] });

@@ -9,6 +9,20 @@ const TAG_OFFSET: usize = 130;
 const TAGS: [u8; 2] = [16, 23];
 
 impl Ledger {
+    /// The numbers of the nodes that are marked as roaming.
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    #[doc(hidden)]
+    pub fn roaming(&self) -> Result<std::collections::BTreeSet<u64>> {
+        let mut numbers = std::collections::BTreeSet::new();
+        for node in self.nodes().filter(crate::Nodes::has_rules_4).unwrap_or_default().list {
+            let mark = self.value(&crate::voting::records::roaming_key(&node.wallet))?;
+            numbers.extend(mark.map(|_| node.number));
+        }
+        Ok(numbers)
+    }
+
     /// All lists of nodes and all rotations of keys, oldest first, each with its index. They have no index rows, so this scans the log.
     ///
     /// # Errors

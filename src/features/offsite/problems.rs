@@ -1,10 +1,13 @@
 //! The problems of the offsite stores.
 
 use super::{Backup, Offsite, check};
-use crate::api::{ErrorBody, OffsiteStatus, StatusReply};
+use crate::api::{ErrorBody, OffsiteStatus, StatusReply, is_about};
 use crate::clock::{DAY, HOUR, MINUTE, age, timestamp};
 use crate::error::{Error, Kind, Result, listed};
-use crate::name::pasted;
+use crate::name::{BucketName, pasted};
+use crate::node::cluster::roaming::Presence;
+use crate::node::copies::Copies;
+use crate::node::errors;
 use crate::node::versions::COPY_IS_BEHIND;
 use crate::offsite::recovery::Recovery;
 use crate::offsite::settings::DEFAULT_AWAY;
@@ -90,7 +93,8 @@ impl Backup<'_> {
             let problem =
                 Problem::new(Code::BACKUP_INCOMPLETE, &subject, message, format!("remove the cause, and run: {SYNC}"));
             let is_copying = status.lacks.iter().all(|line| line.ends_with(COPY_IS_BEHIND));
-            found.push(if is_copying { problem.after(10 * MINUTE) } else { problem });
+            let presence = self.presence_of_homes(&status.lacks)?;
+            found.push(if is_copying { presence.excuse(problem.after(10 * MINUTE)) } else { problem });
         }
 
         let tested_us = health.tested_us.unwrap_or(health.since_us);
@@ -105,6 +109,18 @@ impl Backup<'_> {
         }
         found.extend(self.notice()?);
         Ok(found)
+    }
+
+    /// Whether all that a store lacks must come from machines that may be away.
+    fn presence_of_homes(&self, lacks: &[String]) -> Result<Presence> {
+        for bucket in self.node.ledger().buckets().map_err(errors::ledger)? {
+            let name = BucketName::new(bucket.record.name.as_str())?;
+            let is_lacked = lacks.iter().any(|line| is_about(line, &name));
+            if is_lacked && Copies::of(self.node).presence_of_home(&bucket) == Presence::AlwaysOn {
+                return Ok(Presence::AlwaysOn);
+            }
+        }
+        Ok(Presence::Roaming)
     }
 
     /// Announce the erasures that the store has missed.

@@ -66,6 +66,7 @@ impl Node {
         }
         let _paused = copies.pause_new_copies();
         let reply = self.delete_checked(name, Deletion { copy: is_copy, ..how })?;
+        copies.set_dropped(&id, is_copy)?;
         copies.forget_problems(&id);
         copies.wake_copying();
         Ok(api::Warned { reply, warning })

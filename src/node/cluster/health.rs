@@ -1,5 +1,6 @@
 //! The problems of this node in its cluster, and of the other machines.
 
+use super::roaming::{Presence, if_it_sleeps};
 use super::{Cluster, rollback};
 use crate::clock::MINUTE;
 use crate::error::{Result, listed};
@@ -74,7 +75,18 @@ impl Cluster<'_> {
         if !causes.is_empty() {
             message += &format!(": {}", listed(&causes));
         }
-        stalled(message)
+        let mut problem = stalled(message);
+        if let Some(name) = self.sleeping_voter() {
+            problem.remedy += &format!(". {}", if_it_sleeps(&name));
+        }
+        problem
+    }
+
+    /// The name of a machine that has a vote and does not answer. A roaming machine cannot tell that from its own absence.
+    pub(super) fn sleeping_voter(&self) -> Option<String> {
+        let voters = self.consensus().filter(|_| self.own_presence() == Presence::AlwaysOn)?.voters();
+        let is_sleeping = |other: &NodeRecord| voters.contains(&other.number) && !self.links().heard(other.number).0;
+        self.others().into_iter().find(is_sleeping).map(|other| other.name.to_string())
     }
 
     /// What the greetings of another machine show to be wrong with it, as a sentence.
@@ -108,14 +120,17 @@ impl Cluster<'_> {
         let links = self.links();
         let name = &other.name;
         let answers = links.heard(other.number).0;
+        let presence = self.presence_of(&other.wallet);
 
         let restart = format!("on {name}, start the node if it is stopped, and run wizefs doctor");
         let remedy = if answers && links.fitness(other.number).is_only_skewed() {
             "run date on both machines, and set the wrong clock: sudo timedatectl set-ntp true".to_owned()
         } else if answers {
             restart
+        } else if presence == Presence::Roaming {
+            format!("let the two machines reach each other. If {name} is gone for good: wizefs leave {name}")
         } else {
-            format!("{restart}. If it is gone for good: wizefs leave {name}")
+            format!("{restart}. If it is gone for good: wizefs leave {name}. {}", if_it_sleeps(name.as_str()))
         };
 
         // A node that has heard nobody since its start does not know that all is well.
@@ -126,7 +141,11 @@ impl Cluster<'_> {
         } else {
             RESTART
         };
-        Problem::new(Code::MACHINE_DOWN, name, message, remedy).after(tolerance)
+        let problem = Problem::new(Code::MACHINE_DOWN, name, message, remedy).after(tolerance);
+        // A machine that has just woken lacks blocks, and may not have set its clock yet.
+        let fitness = links.fitness(other.number);
+        let is_unfit = answers && fitness.describe(name.as_str()).is_some() && !fitness.is_only_skewed();
+        if is_unfit { problem } else { presence.excuse(problem) }
     }
 
     fn has_heard_nobody(&self) -> bool {
@@ -145,7 +164,7 @@ impl Cluster<'_> {
             return vec![Problem::new(Code::MACHINE_DOWN, "", message, format!("to return, {REJOIN}"))];
         }
 
-        let mut found = Vec::from_iter(self.stall());
+        let mut found = Vec::from_iter(self.stall().map(|stall| self.own_presence().excuse(stall)));
         // A stall from before a restart stays listed until a majority is seen.
         let is_starting = self.node.role != crate::node::Role::Command;
         let is_undecided = self.consensus().map_or(is_starting, |raft| !raft.has_seen_majority());

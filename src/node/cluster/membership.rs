@@ -1,5 +1,6 @@
 //! The chain's nodes: invite, add, remove and list them.
 
+use super::roaming::{Presence, ROAMING_RULES};
 use super::{Cluster, beside, rules};
 use crate::api;
 use crate::error::{Error, Kind, Result};
@@ -31,6 +32,9 @@ impl Cluster<'_> {
         }
         if self.is_wallet_node() {
             return Err(Error::new(Kind::Refused, "this node never gets a vote: another one has to invite"));
+        }
+        if guest == Guest::RoamingNode {
+            self.expect_markable(None)?;
         }
         let wanted = request.at.as_deref().map(host_and_port).transpose()?;
         let open = self.open_port(wanted.as_deref()).await?;
@@ -171,6 +175,18 @@ impl Cluster<'_> {
         let wanted = Label::new(&asking.name).map_err(|_| malformed())?;
         let is_wallet = self.state.invitations.is_for_wallet(&self.node.ledger, &asking.secret)?;
         let role = if is_wallet { Role::Wallet } else { Role::Miner };
+        // Raft's rows may still give the only vote to a machine that has left.
+        if self.node.ledger.standing() == Standing::Alone {
+            self.runtime()?.block_on(super::tending::part(&self.node.to_arc(), Standing::Alone));
+        }
+        // The mark comes first, so that the machine never has a vote.
+        if self.state.invitations.is_for_roaming(&self.node.ledger, &asking.secret)? {
+            if asking.rules < ROAMING_RULES {
+                let error = Error::new(Kind::Unsupported, "a roaming machine needs a newer wizefs");
+                return Err(error.hint("update wizefs on the joining machine"));
+            }
+            self.state_presence(&wallet, &wanted, Presence::Roaming)?;
+        }
         self.change_nodes(|nodes| {
             if nodes.list.iter().any(|node| node.peer_key == *key) {
                 return Ok(false);

@@ -150,7 +150,7 @@ async fn take_part(node: &Arc<Node>) -> Result<()> {
 }
 
 /// Leave the cluster, because this node is now the only one, or is no longer on the chain.
-async fn part(node: &Arc<Node>, standing: Standing) {
+pub(super) async fn part(node: &Arc<Node>, standing: Standing) {
     Cluster::of(node).end_sealing_together().await;
     *node.cluster.refused.lock() = None;
     node.cluster.ready.store(0, Ordering::Release);

@@ -110,6 +110,9 @@ impl Copies<'_> {
             let left = if is_whole { Default::default() } else { self.own_lacking(&bucket.id, true)? };
             self.state.left_lacking.lock().insert(bucket.id, left);
         }
+        if self.restate_given_up(name, bucket)? {
+            is_whole = self.follow_home(name, bucket)?;
+        }
         self.note_warnings(name, self.give_final_rights(name, bucket, true)?)?;
         if !is_whole {
             self.note_unchecked(&bucket.id)?;

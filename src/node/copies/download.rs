@@ -14,17 +14,20 @@ use std::ops::Range;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
+use wizefs_fs::packs::Packs;
 use wizefs_fs::{FsError, sparse};
 use wizefs_ledger::{Bucket, NodeRecord, TreePath};
 
 /// A content below this size is fetched whole, into memory.
 pub(super) const SMALL_BYTES: u64 = 256 << 10;
-/// Copies leave this much of their disk free. With half of it, the ledger would accept only removals.
-const MARGIN_BYTES: u64 = 32 << 20;
+/// Even a home that gets its files back leaves this much of its disk free. With half of it, the ledger would accept only removals.
+const LEAST_MARGIN_BYTES: u64 = 32 << 20;
 
 /// The free space of the disk of a copy.
 pub(super) struct Room<'a> {
     folder: &'a Path,
+    /// Whether the files are those of another machine. Then they leave the usual margin.
+    is_guest: bool,
     /// What the files that are on their way need.
     taken: AtomicU64,
 }
@@ -39,8 +42,8 @@ impl Drop for Taken<'_> {
 }
 
 impl<'a> Room<'a> {
-    pub(super) fn new(folder: &'a Path) -> Room<'a> {
-        Room { folder, taken: AtomicU64::new(0) }
+    pub(super) fn new(copies: &Copies<'_>, bucket: &Bucket, folder: &'a Path) -> Room<'a> {
+        Room { folder, is_guest: bucket.record.owner != *copies.node.wallet.public(), taken: AtomicU64::new(0) }
     }
 
     /// # Errors
@@ -54,11 +57,16 @@ impl<'a> Room<'a> {
     fn check(&self, all_bytes: u64, own_bytes: u64) -> Result<()> {
         let disk = rustix::fs::statvfs(self.folder).map_err(|errno| errors::fs(errno.into()))?;
         let free = disk.f_bavail.saturating_mul(disk.f_frsize);
+        let disk_bytes = disk.f_blocks.saturating_mul(disk.f_frsize);
+        // The usual margin would be all of a very small disk.
+        let usual = if self.is_guest { Packs::margin_of(disk_bytes).min(disk_bytes / 2) } else { 0 };
+        let margin = usual.max(LEAST_MARGIN_BYTES);
         // The inner hashes need space, too. Some file systems do not count their blocks.
-        if disk.f_blocks == 0 || free >= all_bytes.saturating_add(all_bytes / 128 + MARGIN_BYTES) {
+        if disk.f_blocks == 0 || free >= all_bytes.saturating_add(all_bytes / 128 + margin) {
             return Ok(());
         }
-        let text = format!("there is no room for its {} on the disk", size(own_bytes));
+        let text =
+            format!("there is no room for its {} on the disk, of which {} stay free", size(own_bytes), size(margin));
         Err(Error::new(Kind::NoSpace, text).without_hint())
     }
 }

@@ -5,12 +5,13 @@ use crate::api::{CopyState, StatusReply};
 use crate::clock::MINUTE;
 use crate::error::{Kind, Result};
 use crate::node::cluster::Cluster;
+use crate::node::cluster::roaming::{Presence, if_it_sleeps};
 use crate::node::{Node, errors};
 use crate::offsite;
 use crate::problem::{Code, Problem};
 use crate::runner::{Pace, Worker, only_if};
 use std::time::Duration;
-use wizefs_ledger::{BucketId, Nodes};
+use wizefs_ledger::{Bucket, BucketId, Nodes};
 
 const INTERVAL: Duration = Duration::from_secs(15);
 /// A copy may be behind for this long, as while a large file arrives.
@@ -66,13 +67,16 @@ impl Copies<'_> {
         for bucket in self.node.ledger.buckets().map_err(errors::ledger)? {
             let name = bucket.record.name.as_str();
             if let Some(why) = self.failure_of(&bucket.id) {
-                found.push(
-                    incomplete(name, format!("the copy of {name} on this machine is out of date: {why}")).after(MINUTE),
-                );
+                let problem = incomplete(name, format!("the copy of {name} on this machine is out of date: {why}"));
+                found.push(self.presence_of_home(&bucket).excuse(problem.after(MINUTE)));
             }
         }
 
         let is_reachable = |name: &str| status.nodes.iter().any(|node| node.name == name && node.reachable);
+        let presence_of = |name: &str| {
+            let node = nodes.list.iter().find(|node| node.name.as_str() == name);
+            node.map_or(Presence::AlwaysOn, |node| Cluster::of(self.node).presence_of(&node.wallet))
+        };
         let time_for_first_start = Cluster::of(self.node).time_for_first_start();
         let survey = self.state.survey.lock();
         for surveyed in survey.buckets.iter().filter(|surveyed| !surveyed.copies.is_empty()) {
@@ -85,10 +89,24 @@ impl Copies<'_> {
 
             let name = surveyed.bucket.as_str();
             let home = surveyed.home.as_deref().unwrap_or("its home");
-            let problem = incomplete(name, format!("no reachable machine besides {home} has all files of {name}"));
-            found.push(problem.after(if reachable.is_empty() { time_for_first_start } else { COPYING }));
+            let mut problem = incomplete(name, format!("no reachable machine besides {home} has all files of {name}"));
+            let always_on = surveyed.copies.iter().find(|copy| presence_of(&copy.node) == Presence::AlwaysOn);
+            if let Some(copy) = always_on.filter(|_| reachable.is_empty()) {
+                problem.remedy += &format!(". {} does not answer. {}", copy.node, if_it_sleeps(&copy.node));
+            }
+            let presence = always_on.map_or(Presence::Roaming, |_| presence_of(home));
+            found.push(presence.excuse(problem.after(if reachable.is_empty() {
+                time_for_first_start
+            } else {
+                COPYING
+            })));
         }
         Ok(found)
+    }
+
+    /// Whether the home of a bucket may be away.
+    pub(crate) fn presence_of_home(&self, bucket: &Bucket) -> Presence {
+        Cluster::of(self.node).presence_of(&bucket.record.owner)
     }
 
     /// The problems of the buckets here whose first home has left the cluster, and has taken its backup with it.

@@ -25,8 +25,9 @@ impl Copies<'_> {
     pub(super) fn chosen(&self, nodes: &Nodes, bucket: &Bucket) -> Result<Vec<u64>> {
         let others = nodes.list.iter().filter(|node| node.role == Role::Miner && node.wallet != bucket.record.owner);
         let mut others: Vec<u64> = others.map(|node| node.number).collect();
+        let roaming = self.node.ledger.roaming().map_err(errors::ledger)?;
         // The order differs between buckets, but is the same on all nodes.
-        others.sort_by_key(|number| Hash::of(&[&bucket.id.0, &number.to_be_bytes()]));
+        others.sort_by_key(|number| (roaming.contains(number), Hash::of(&[&bucket.id.0, &number.to_be_bytes()])));
         others.truncate(usize::from(self.stated_copies(bucket)?.saturating_sub(1)));
         Ok(others)
     }

@@ -42,8 +42,14 @@ impl Copies<'_> {
         if contents_only {
             paths.retain(|lack| !self.has_content(id, lack).unwrap_or(false));
         }
-        let is_unwanted = self.node.ledger.has_strangers() && !self.has_files_of(&bucket);
-        let unwanted = is_unwanted.then(|| "it copies the bucket only after it has mounted it once".to_owned());
+        let unwanted = if self.has_files_of(&bucket) {
+            None
+        } else if self.node.ledger.has_strangers() {
+            Some("it copies the bucket only after it has mounted it once".to_owned())
+        } else {
+            let name = &bucket.record.name;
+            self.is_dropped(id)?.then(|| format!("its copy was dropped; wizefs mount {name} there fetches it again"))
+        };
         let is_home = bucket.record.owner == *self.node.wallet.public() && !self.is_behind(id)?;
         let lasting = if is_home { self.flaw_of_home(&bucket)? } else { unwanted };
         if lasting.is_some() {

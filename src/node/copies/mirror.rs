@@ -13,6 +13,7 @@ mod replay;
 mod tree;
 
 use super::Copies;
+use super::download::Room;
 use super::sink::{self, ToDo};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -47,8 +48,9 @@ struct Mirror<'a> {
     index: Index<'a>,
     /// The bucket's own folder.
     folder: &'a Path,
-    /// For an adopted folder, in which people may have left files of their own.
-    replaced: Option<&'a Replaced>,
+    /// For the files that people have changed in its folder.
+    replaced: &'a Replaced,
+    is_adopted: bool,
     exclusions: &'a Exclusions,
     /// Whether the home is not trusted with owners and rights.
     has_strangers: bool,
@@ -60,24 +62,25 @@ pub(super) struct Pass<'a> {
     name: &'a BucketName,
     bucket: &'a Bucket,
     folder: PathBuf,
-    replaced: Option<Replaced>,
+    replaced: Replaced,
+    is_adopted: bool,
 }
 
 impl<'a> Pass<'a> {
     pub(super) fn new(copies: &'a Copies<'a>, name: &'a BucketName, bucket: &'a Bucket) -> Result<Pass<'a>> {
         let folder = copies.node.registry.lock().state_dir(name);
-        let replaced = copies.node.conf(name)?.adopted.then(|| Replaced::new(copies.node, name)).transpose()?;
-        Ok(Pass { copies, name, bucket, folder, replaced })
+        let (replaced, is_adopted) = (Replaced::new(copies.node, name)?, copies.node.conf(name)?.adopted);
+        Ok(Pass { copies, name, bucket, folder, replaced, is_adopted })
     }
 
     /// Try each marked path once. Returns whether none is left.
     pub(super) fn run(&self) -> Result<bool> {
         let is_done = self.run_for(&|_| true);
 
-        if let Some(replaced) = self.replaced.as_ref().filter(|replaced| replaced.folder().is_some()) {
+        if self.replaced.folder().is_some() {
             self.copies.report_aside(
                 self.name,
-                replaced,
+                &self.replaced,
                 &format!("files that were changed in this copy of {}", self.name),
             )?;
         }
@@ -86,7 +89,7 @@ impl<'a> Pass<'a> {
 
     /// Where this pass has saved files that people had changed.
     pub(super) fn replaced_folder(&self) -> Option<String> {
-        self.replaced.as_ref().and_then(Replaced::folder)
+        self.replaced.folder()
     }
 
     /// As [`Pass::run`], for some of the paths.
@@ -123,14 +126,14 @@ impl<'a> Pass<'a> {
 
     /// The bucket is held only for one step, so that it can be mounted or closed in between.
     fn with<T>(&self, step: impl FnOnce(&Mirror<'_>) -> Result<T>) -> Result<T> {
-        let Pass { copies, name, bucket, folder, replaced } = self;
+        let Pass { copies, name, bucket, folder, replaced, is_adopted } = self;
         let open = copies.node.stored_bucket(name)?;
         let used = open.fs()?;
         let fs = used.stored();
         let AnyBucket::Loopback(copy) = &fs else {
             return Err(Error::new(Kind::Unsupported, format!("the copy of {name} is not a folder")));
         };
-        let (ledger, replaced) = (&*copies.node.ledger, replaced.as_ref());
+        let ledger = &*copies.node.ledger;
         let (index, has_strangers) = (Index::new(ledger, bucket.id), ledger.has_strangers());
         step(&Mirror {
             copies,
@@ -142,6 +145,7 @@ impl<'a> Pass<'a> {
             index,
             folder,
             replaced,
+            is_adopted: *is_adopted,
             exclusions: &Exclusions::of(copies.node, &bucket.id)?,
             has_strangers,
         })
@@ -151,6 +155,10 @@ impl<'a> Pass<'a> {
 impl Mirror<'_> {
     fn entry(&self, path: &TreePath) -> Result<Option<Entry>> {
         self.ledger.entry(&self.bucket.id, path).map_err(errors::ledger)
+    }
+
+    fn room(&self) -> Room<'_> {
+        Room::new(self.copies, self.bucket, self.folder)
     }
 
     fn write(&self, path: &BucketPath, source: Source<'_>, metadata: &Metadata) -> Result<Applied> {

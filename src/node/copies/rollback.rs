@@ -124,6 +124,17 @@ impl Copies<'_> {
         })
     }
 
+    /// State that the present tree is that of a snapshot, with its manifest.
+    pub(super) fn repeat(&self, bucket: &Bucket, snapshot: &Snapshot) -> Result<()> {
+        let change = self.last_number(&bucket.id)?;
+        let origin = Some(Snapshots::of(self.node, &bucket.id).origin_of(snapshot));
+        let (gaps, quiet, long) = Default::default();
+        let record = Record { change, since: change, gaps, quiet, long, partial: 0, origin, ..snapshot.record.clone() };
+
+        record.state(&self.node.ledger, &bucket.id, api::now_us(), &[]).map_err(errors::ledger)?;
+        self.node.seal()
+    }
+
     /// The change that makes a path what an entry says, with this mode.
     pub(super) fn change_to(&self, path: &TreePath, entry: &Entry, mode: u32) -> (Cause, FileOp) {
         let path = path.clone();
@@ -326,7 +337,7 @@ impl Rollback<'_> {
         );
 
         self.undo(name, snapshot, differences, &warning)?;
-        self.repeat(snapshot)?;
+        self.copies.repeat(self.bucket, snapshot)?;
         Ok(warning)
     }
 
@@ -360,17 +371,5 @@ impl Rollback<'_> {
 
         self.copies.restate(name, self.bucket, changes)?;
         Versions::of(node).keep_undone(&self.bucket.id, snapshot.index..node.ledger.size())
-    }
-
-    /// State that the present tree is that of a snapshot, with its manifest.
-    fn repeat(&self, snapshot: &Snapshot) -> Result<()> {
-        let node = self.copies.node;
-        let change = self.copies.last_number(&self.bucket.id)?;
-        let origin = Some(self.snapshots.origin_of(snapshot));
-        let (gaps, quiet, long) = Default::default();
-        let record = Record { change, since: change, gaps, quiet, long, partial: 0, origin, ..snapshot.record.clone() };
-
-        record.state(&node.ledger, &self.bucket.id, api::now_us(), &[]).map_err(errors::ledger)?;
-        node.seal()
     }
 }

@@ -72,7 +72,7 @@ impl Copies<'_> {
     ) -> Result<Box<dyn Read>> {
         let download = Download { copies: self, bucket, path, wanted };
         let folder = self.node.root.path();
-        let room = Room::new(folder);
+        let room = Room::new(self, bucket, folder);
         if wanted.size < SMALL_BYTES {
             return Ok(Box::new(Cursor::new(download.small(&room)?)));
         }

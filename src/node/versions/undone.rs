@@ -1,12 +1,13 @@
 //! Keeps the saves that a rescue or a takeover has undone, also in a bucket that keeps only present contents. No user has replaced them.
 
+use super::days::days_before;
 use super::job::Job;
 use super::{Versions, rows};
 use crate::api::now_us;
 use crate::error::Result;
 use crate::node::errors;
 use std::ops::Range;
-use wizefs_ledger::{BucketId, Past};
+use wizefs_ledger::{BucketId, Cause, Past, Put};
 
 /// For each rollback: its time, and the indexes of the changes that have replaced those contents.
 type Rollbacks = Vec<(u64, Range<u64>)>;
@@ -17,6 +18,12 @@ impl Versions<'_> {
         let mut all: Rollbacks = rows::get(&self.node.ledger, &key)?.unwrap_or_default();
         all.push((now_us(), indexes));
         self.node.ledger.write_local(&[rows::set(key, &all)?]).map_err(errors::ledger)
+    }
+
+    /// The saves that a recovery has given up, oldest first, each with the time of the return of this machine.
+    pub(in crate::node) fn given_up_saves(&self, id: &BucketId) -> Result<Vec<(u64, Cause, Put)>> {
+        let rows = crate::offsite::notes::scan(&self.node.ledger, &crate::root::rows::given_up(id));
+        Ok(rows.map_err(errors::ledger)?.iter().filter_map(|(_, row)| borsh::from_slice(row).ok()).collect())
     }
 }
 
@@ -29,8 +36,18 @@ impl Job<'_> {
         Ok(all)
     }
 
+    /// The contents of the given-up saves that are within the bucket's days.
+    fn given_up(&self) -> Result<Vec<(u64, [u8; 32])>> {
+        let first_us = days_before(now_us(), self.repository.settings().days);
+        let saves = self.versions.given_up_saves(&self.bucket.id)?;
+        let recent = saves.iter().filter(|(time_us, ..)| *time_us >= first_us);
+        Ok(recent
+            .filter_map(|(_, _, put)| put.content.file().and_then(|(size, blake3)| Some((size, blake3?))))
+            .collect())
+    }
+
     pub(super) fn has_undone(&self) -> Result<bool> {
-        Ok(!self.undone()?.is_empty())
+        Ok(!self.undone()?.is_empty() || !self.given_up()?.is_empty())
     }
 
     pub(super) fn mark_undone(&self, past: &Past, mark: &mut dyn FnMut(u64, &[u8; 32]) -> Result<()>) -> Result<()> {
@@ -39,6 +56,6 @@ impl Job<'_> {
                 if self.is_forgotten(&row)? { Ok(()) } else { mark(row.size, &row.blake3) }
             })?;
         }
-        Ok(())
+        self.given_up()?.iter().try_for_each(|(size, blake3)| mark(*size, blake3))
     }
 }

@@ -484,7 +484,8 @@ rows! {
     stopped_machine {
         code: "machine-down",
         subject: "lab",
-        cause: "join_other; wizefs sync --copies 2; other stop",
+        // Its remedy changes when lab counts as silent.
+        cause: r#"join_other; wizefs sync --copies 2; other stop; is_silent() { wizefs nodes --json | grep '"reachable":false'; }; eventually is_silent"#,
         repair: "advises 'on lab, start the node'; other node",
     }
     machine_gone_for_good {

@@ -1,7 +1,7 @@
 // The computers that keep one history together: which there are, whether they can be reached, and how one is added.
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { NodeLine, NodeList, StakeReply, StatusReply } from '../api-types.ts';
+import type { Machine, MachineList, NodeLine, StakeReply, StatusReply } from '../api-types.ts';
 import { ask, post } from '../api.ts';
 import { number } from '../format.ts';
 import { type Loaded, useData, useProgress } from '../live.ts';
@@ -17,7 +17,7 @@ import { Abstains, Stake, StandsStill } from './stake.tsx';
 import { type Warned, showWarning } from '../warning.tsx';
 
 export const Computers = (): JSX.Element => {
-  const { data, failure, reload } = useData(() => ask<NodeList>('/v1/nodes'), []);
+  const { data, failure, reload } = useData(() => ask<MachineList>('/v1/nodes'), []);
   const { data: status, reload: reloadStatus } = useData(() => ask<StatusReply>('/v1/status'), []);
   const [invites, setInvites] = useState(false);
   // Nothing tells the page that a computer was switched off.
@@ -44,7 +44,7 @@ export const Computers = (): JSX.Element => {
       )}
       {nodes.length > 1 && <Several nodes={nodes} loaded={stake} pending={status?.ledger.pending ?? 0} done={reload} />}
       {data && status && <Shards status={status} isStaked={isStaked} reload={reloadStatus} />}
-      {invites && <Invite url="/v1/nodes/invite" texts={texts} close={() => setInvites(false)} />}
+      {invites && <Invite url="/v1/nodes/invite" texts={texts} mayRoam={!isStaked} close={() => setInvites(false)} />}
     </>
   );
 };
@@ -59,7 +59,7 @@ const useStake = (nodes: NodeLine[]): Loaded<StakeReply | null> => {
   return loaded;
 };
 
-type SeveralProps = { nodes: NodeLine[]; loaded: Loaded<StakeReply | null>; pending: number; done: () => void };
+type SeveralProps = { nodes: Machine[]; loaded: Loaded<StakeReply | null>; pending: number; done: () => void };
 
 const Several = ({ nodes, loaded, pending, done }: SeveralProps): JSX.Element | null => {
   const { data: stake, failure, reload } = loaded;
@@ -74,7 +74,7 @@ const Several = ({ nodes, loaded, pending, done }: SeveralProps): JSX.Element | 
       <Requests own={nodes.find((node) => node.own)?.name ?? ''} />
       <ul class="cards">
         {nodes.map((node) => (
-          <Card key={node.number} node={node} done={done} />
+          <Card key={node.number} node={node} mayMark={!isStaked || node.own} done={done} />
         ))}
       </ul>
       <Copies nodes={nodes} isStaked={isStaked} />
@@ -99,15 +99,22 @@ const Finality = ({ pending }: { pending: number }): JSX.Element => {
   return <Mark state="ok">{t.allFinal}</Mark>;
 };
 
-const StateOf = ({ node }: { node: NodeLine }): JSX.Element => {
+const StateOf = ({ node }: { node: Machine }): JSX.Element => {
   if (node.own) return <Mark state="ok">{t.thisComputer}</Mark>;
+  if (!node.reachable && node.roaming) return <>{t.isAway}</>;
   if (!node.reachable) return <Mark state="bad">{t.isAway}</Mark>;
   if (node.behind) return <Mark state="busy">{t.isBehind(node.behind, number(node.behind))}</Mark>;
   return <Mark state="ok">{t.hasHistory}</Mark>;
 };
 
-const Card = ({ node, done }: { node: NodeLine; done: () => void }): JSX.Element => {
+const Card = ({ node, mayMark, done }: { node: Machine; mayMark: boolean; done: () => void }): JSX.Element => {
   const [leaves, setLeaves] = useState(false);
+  const { busy, failure, run } = useWork();
+  const mark = (roaming: boolean): void =>
+    run(async () => {
+      await ask(`/v1/nodes/${encodeURIComponent(node.name)}/roaming`, { method: 'PUT', json: { roaming } });
+      done();
+    });
   return (
     <li class="card">
       <h2>{node.name}</h2>
@@ -115,6 +122,16 @@ const Card = ({ node, done }: { node: NodeLine; done: () => void }): JSX.Element
         <StateOf node={node} />
       </p>
       <p class="where">{node.address ? <code>{node.address}</code> : t.noAddressYet}</p>
+      <label class="tick">
+        <input
+          type="checkbox"
+          checked={node.roaming}
+          disabled={busy || !mayMark}
+          onChange={(event) => mark(event.currentTarget.checked)}
+        />
+        {t.isRoaming}
+      </label>
+      <Trouble failure={failure} />
       <div class="row">
         <More label={t.moreOf(node.name)}>
           <button type="button" onClick={() => setLeaves(true)}>

@@ -6,16 +6,22 @@ import { post } from '../api.ts';
 import { Command, Dialog, Time, Trouble, useWork } from '../parts.tsx';
 import { t } from '../texts.ts';
 
-type Props = { url: string; texts: Record<'title' | 'text' | 'line' | 'sees', string>; close: () => void };
+type Props = {
+  url: string;
+  texts: Record<'title' | 'text' | 'line' | 'sees', string>;
+  mayRoam?: boolean;
+  close: () => void;
+};
 
 /** The line that the other computer needs. Each is for one computer. */
-export const Invite = ({ url, texts, close }: Props): JSX.Element => {
+export const Invite = ({ url, texts, mayRoam, close }: Props): JSX.Element => {
   const { busy, failure, run } = useWork();
   const [at, setAt] = useState('');
+  const [roaming, setRoaming] = useState(false);
   const [made, setMade] = useState<Invited | null>(null);
   const invite = (event: Event): void => {
     event.preventDefault();
-    run(async () => setMade(await post<Invited>(url, at.trim() ? { at: at.trim() } : {})));
+    run(async () => setMade(await post<Invited>(url, { at: at.trim() || undefined, roaming: roaming || undefined })));
   };
   return (
     <Dialog title={texts.title} close={close}>
@@ -33,6 +39,12 @@ export const Invite = ({ url, texts, close }: Props): JSX.Element => {
       ) : (
         <form onSubmit={invite}>
           <p>{texts.text}</p>
+          {mayRoam && (
+            <label class="tick">
+              <input type="checkbox" checked={roaming} onChange={(event) => setRoaming(event.currentTarget.checked)} />
+              {t.inviteRoaming}
+            </label>
+          )}
           <details>
             <summary>{t.inviteAddress}</summary>
             <label>

@@ -42,6 +42,9 @@ impl Step<'_> {
         if key.starts_with(records::EXCLUDE) && !nodes.has_rules_4() {
             return Ok(false);
         }
+        if key.starts_with(records::ROAMING) {
+            return Ok(nodes.has_rules_4() && key == records::roaming_key(&node.wallet));
+        }
         if let Some(bucket) = records::bucket_in(key) {
             // Only the log of exports is read, so a reader takes nobody's place.
             let may_export = key.starts_with(records::EXPORT) && self.look().readers(&bucket)?.contains(&node.wallet);

@@ -5,7 +5,7 @@ use crate::api::{BucketCopies, CopyState};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::node::cluster::Cluster;
-use crate::node::copies::{Copies, STUCK};
+use crate::node::copies::{Copies, Readers, STUCK};
 use crate::node::errors;
 use crate::node::files::foreign::Foreign;
 use crate::node::versions::{Holds, Versions};
@@ -130,7 +130,8 @@ impl Roles<'_> {
                 });
             }
             // A stranger's own files must not protect it from its removal.
-            found.warnings.extend(self.stranded_there(node)?.into_iter().map(|risk| risk.what));
+            let risks = self.stranded_there(node, &mut found.warnings)?;
+            found.warnings.extend(risks.into_iter().map(|risk| risk.what));
         } else if cluster.reachable_others().contains(node) {
             match cluster.runtime()?.block_on(cluster.links().stranded::<Vec<Risk>>(node.number)) {
                 Ok(risks) => found.risks.extend(risks),
@@ -141,7 +142,7 @@ impl Roles<'_> {
                 }),
             }
         } else {
-            found.risks.extend(self.stranded_there(node)?);
+            found.risks.extend(self.stranded_there(node, &mut found.warnings)?);
             found.warnings.push(format!("{} could not be asked for old versions that only it has", node.name));
         }
 
@@ -149,12 +150,13 @@ impl Roles<'_> {
     }
 
     /// The buckets of which a machine that cannot be asked may have the only complete files.
-    fn stranded_there(&self, node: &NodeRecord) -> Result<Vec<Risk>> {
+    fn stranded_there(&self, node: &NodeRecord, warnings: &mut Vec<String>) -> Result<Vec<Risk>> {
         let copies = Copies::of(self.node);
         let mut remaining = copies.heard_others();
         remaining.extend(self.node.ledger.nodes().unwrap_or_default().of(self.node.wallet.public()).cloned());
         remaining.retain(|other| other != node);
 
+        let own = Cluster::of(self.node).own_number().unwrap_or_default();
         let mut risks: Vec<Risk> = Vec::new();
         for bucket in self.node.ledger.buckets().map_err(errors::ledger)? {
             let mut machines = copies.machines_with_files(&bucket)?;
@@ -162,8 +164,15 @@ impl Roles<'_> {
                 continue;
             }
             machines.retain(|machine| remaining.contains(machine));
-            if !copies.wait_for_any(&bucket, &machines) {
-                let name = &bucket.record.name;
+            let name = &bucket.record.name;
+            if let Some(reader) = machines.first()
+                && !Readers::of(self.node).includes(&bucket.id, own)?
+            {
+                warnings.push(format!(
+                    "this machine may not ask whether {} has all files of the private {name}",
+                    reader.name
+                ));
+            } else if !copies.wait_for_any(&bucket, &machines) {
                 risks.push(Risk {
                     what: format!("no reachable machine besides {} has all files of {name}", node.name),
                     remedy: format!(

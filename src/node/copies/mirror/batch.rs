@@ -7,7 +7,6 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::chain::marks;
 use crate::node::copies::distrust::without_set_id;
-use crate::node::copies::download::Room;
 use crate::node::copies::sink::{self, Marks, ToDo};
 use crate::node::files::foreign::is_of_fsck;
 use crate::node::past::FOLDER_MODE;
@@ -101,7 +100,7 @@ impl Mirror<'_> {
 
     /// Whether this is the `lost+found` of an adopted disk, which only root may enter.
     fn is_closed_to_node(&self, item: &Item) -> bool {
-        self.replaced.is_some()
+        self.is_adopted
             && is_of_fsck(&item.at)
             && self.copy.list(&item.at).is_err_and(|error| error.errno() == rustix::io::Errno::ACCESS)
     }
@@ -204,7 +203,7 @@ impl Mirror<'_> {
         if self.copies.state.saved.lock().contains(&(inode, blake3)) {
             return Ok(());
         }
-        drop(Room::new(self.folder).take(size)?);
+        drop(self.room().take(size)?);
         let name = BucketName::new(self.bucket.record.name.as_str())?;
         let replaced = Replaced::new(self.copies.node, &name)?;
         replaced.save(self.fs, &item.at)?;

@@ -41,7 +41,7 @@ impl Mirror<'_> {
     /// Give these files their contents. Each content is fetched once.
     pub(super) fn make_contents(&self, files: &[(&Item, Wanted)]) -> Problems {
         let mut problems = Problems::new();
-        let room = Room::new(self.folder);
+        let room = self.room();
         // The index lacks what a file has now in a copy of an earlier version, and at a former home.
         for (item, _) in files {
             if let (Ok(Some(known)), Ok((inode, _))) = (self.copy.known_content(&item.at), self.copy.inode_at(&item.at))

@@ -2,7 +2,6 @@
 
 use super::{Mirror, SPARE, bucket_path};
 use crate::error::{Error, Kind, Result};
-use crate::node::copies::download::Room;
 use crate::node::errors;
 use crate::node::past::FOLDER_MODE;
 use std::collections::BTreeSet;
@@ -71,15 +70,17 @@ impl Mirror<'_> {
     pub(super) fn replacing(&self, path: &BucketPath, act: impl FnOnce() -> Result<()>) -> Result<()> {
         let found = self.copy.inspect(path).map_err(errors::fs)?;
         let Some(found) = found.filter(|found| found.kind == FoundKind::File) else { return act() };
-        if self.replaced.is_some() && self.copy.has_writer(path) {
+        if self.is_adopted && self.copy.has_writer(path) {
             return Err(Error::new(Kind::Busy, "a program writes this file in the adopted folder, and must close it"));
         }
         let known = self.copy.known_content(path).map_err(errors::fs)?;
-        if let (None, Some(replaced)) = (known, self.replaced) {
-            replaced.save(self.fs, path)?;
-        }
         // A file that the disk cannot read has no content to keep.
         let hashes = known.or_else(|| Some(self.copy.check_content(path, &[0; 32]).ok()?.hashes));
+        let is_edit =
+            known.is_none() && (self.is_adopted || hashes.map_or(Ok(false), |it| self.is_unrecorded(&it.blake3))?);
+        if is_edit {
+            self.replaced.save(self.fs, path)?;
+        }
         let (inode, _) = self.copy.inode_at(path).map_err(errors::fs)?;
         let is_last = self.copy.paths_of(inode, 2).map_err(errors::fs)?.iter().all(|other| other == path);
         match hashes {
@@ -88,10 +89,8 @@ impl Mirror<'_> {
             None => {}
         }
         if let Err(error) = act() {
-            if let (None, Some(replaced)) = (known, self.replaced)
-                && self.copy.inode_at(path).is_ok_and(|(now, _)| now == inode)
-            {
-                replaced.unsave(path);
+            if is_edit && self.copy.inode_at(path).is_ok_and(|(now, _)| now == inode) {
+                self.replaced.unsave(path);
             }
             return Err(error);
         }
@@ -102,10 +101,16 @@ impl Mirror<'_> {
         Ok(())
     }
 
+    /// Whether the bucket has never had this content, so that somebody has made it here.
+    fn is_unrecorded(&self, blake3: &[u8; 32]) -> Result<bool> {
+        let past = self.copies.past_of(&self.bucket.id)?;
+        Ok(past.puts_with_hash(self.ledger, &crate::api::hex(blake3)).map_err(errors::ledger)?.is_empty())
+    }
+
     fn keep_spare(&self, file: &Found, blake3: &[u8; 32]) -> Result<()> {
         // An adopted folder may be on another disk, from which the file must be copied.
-        if self.replaced.is_some()
-            && let Err(error) = Room::new(self.folder).take(file.size)
+        if self.is_adopted
+            && let Err(error) = self.room().take(file.size)
         {
             return if self.needed()?.contains(&crate::api::hex(blake3)) { Err(error) } else { Ok(()) };
         }

@@ -1,0 +1,25 @@
+//! A copy that the owner of this machine has dropped stays away, although the chain wants it here.
+
+use super::Copies;
+use crate::error::Result;
+use crate::node::errors;
+use wizefs_ledger::BucketId;
+
+/// It does not begin with the id, because those rows go with the copy.
+fn key(id: &BucketId) -> Vec<u8> {
+    [b"dropped-copy/", &id.0[..]].concat()
+}
+
+impl Copies<'_> {
+    pub(super) fn is_dropped(&self, id: &BucketId) -> Result<bool> {
+        Ok(self.node.ledger.local(&key(id)).map_err(errors::ledger)?.is_some())
+    }
+
+    /// The mark ends when a person asks for the copy again, or when the chain no longer wants it.
+    pub(in crate::node) fn set_dropped(&self, id: &BucketId, is_dropped: bool) -> Result<()> {
+        if self.is_dropped(id)? == is_dropped {
+            return Ok(());
+        }
+        self.node.ledger.write_local(&[(key(id), is_dropped.then(Vec::new))]).map_err(errors::ledger)
+    }
+}

@@ -1,0 +1,127 @@
+//! A server, and laptops that sleep.
+
+use crate::cluster::{expect_votes, invite, nodes, put};
+use crate::role_changes::named;
+use crate::root::TestRoot;
+
+/// Let a machine join with the line that `invite` prints for these options.
+fn join(host: &TestRoot, guest: &TestRoot, invite_options: &str, join_options: &str) {
+    let line = host.run(&format!("invite --at 127.0.0.1:0 {invite_options}")).expect(0).stdout;
+    guest.run_long(&format!("{} {join_options}", line.trim().strip_prefix("wizefs ").unwrap())).expect(0);
+}
+
+#[track_caller]
+fn expect_master(root: &TestRoot, name: &str) {
+    root.wait_for("the master", || nodes(root).iter().any(|node| node["name"] == name && node["role"] == "master"));
+}
+
+// docs: CLUSTER#a-server-and-a-laptop
+#[test]
+fn a_server_works_and_is_quiet_while_its_laptops_sleep_for_less_than_two_weeks() {
+    let (office, laptop, tablet) = (TestRoot::new().with_clock(), TestRoot::new(), TestRoot::new());
+    office.shell("wizefs create docs; wizefs offsite add store --recovery rescue");
+    join(&office, &laptop, "--roaming --as office", "--as laptop");
+    join(&office, &tablet, "", "--as tablet");
+    let marked = tablet.run_long("nodes tablet --roaming --json").expect(0).json();
+    assert_eq!(
+        Vec::from_iter(marked["nodes"].as_array().unwrap().iter().map(|it| &it["roaming"])),
+        [false, true, true]
+    );
+    put(&office, "docs", "a").expect(0);
+    office.shell("wizefs sync docs --copies 3; wizefs log | grep 'roaming .*laptop'");
+    expect_votes(&office, 1);
+
+    laptop.kill_node();
+    tablet.kill_node();
+    assert_eq!(put(&office, "docs", "night").expect(0).json()["status"], "final");
+    office.shell(
+        "wizefs sync --offsite; wizefs offsite rescue rescue docs/night --to back; cmp night back/night
+        is_away() { wizefs nodes | grep -c 'roaming *away' | grep -x 2; }; eventually is_away
+        advance 60 seconds; advance 13 days; wizefs problems
+        advance 2 days; never 1 wizefs problems > said; grep 'laptop does not answer' said",
+    );
+}
+
+#[test]
+fn a_stall_names_the_mark_and_the_mark_moves_the_vote() {
+    let [laptop, office] = named(["laptop", "office"]);
+    laptop.run("create docs").expect(0);
+    expect_master(&office, "laptop");
+    laptop.kill_node();
+    let stalled = office.run_long("create other").expect(62);
+    assert!(stalled.stderr.contains("wizefs nodes laptop --roaming"), "{stalled:?}");
+
+    laptop.shell("wizefs node; eventually wizefs nodes laptop --roaming");
+    expect_master(&office, "office");
+    laptop.kill_node();
+    office.run_long("create third").expect(0);
+
+    laptop.shell("wizefs node; wizefs nodes laptop --always-on; wizefs nodes office --roaming");
+    expect_master(&laptop, "laptop");
+    laptop.shell("never 2 wizefs nodes --roaming; never 2 wizefs nodes office --roaming --always-on");
+}
+
+#[test]
+fn a_server_that_returns_keeps_its_rights_its_backup_and_its_last_saves_and_gets_its_vote_back() {
+    let Some(office) = TestRoot::with_fuse() else { return };
+    let laptop = TestRoot::new();
+    office.shell(
+        "wizefs create docs --at-start; cd root/mnt/docs; mkdir hr; echo pay > hr/pay; setfacl -m u:1503:rx hr
+        echo thursday > plan; echo one > journal; cd -; wizefs offsite add store --recovery rescue",
+    );
+    join(&office, &laptop, "--roaming --as office", "--as laptop");
+    office.shell("wizefs sync docs --copies 2 --offsite");
+    laptop.run("stop").expect(0);
+    office.shell(
+        "for time in morning evening; do echo friday $time > root/mnt/docs/plan; wizefs sync; done
+        mkdir -p root/mnt/docs/new/deep; echo fresh > root/mnt/docs/new/deep/file; wizefs sync --offsite; wizefs stop",
+    );
+
+    laptop.shell("wizefs node; eventually wizefs recover --yes; wizefs hand docs laptop --force");
+    office.run_long(&format!("{} --again --as office", invite(&laptop))).expect(0);
+    laptop.run_long("hand docs office").expect(0);
+    expect_master(&office, "office");
+    laptop.kill_node();
+
+    office.shell(
+        "save() { echo two >> root/mnt/docs/journal; }; eventually save; wizefs sync --strict --offsite; wizefs verify docs
+        wizefs log docs > log; never 1 grep foreign log; grep -x thursday root/mnt/docs/plan; test ! -e root/mnt/docs/new
+        contents() { for id in $(wizefs versions docs/$1 | awk 'NR > 1 { print $1 }'); do wizefs get $1 docs - --at $id || true; done; }
+        contents plan > found; grep 'friday morning' found; grep 'friday evening' found; contents new/deep/file | grep fresh
+        wizefs offsite check --read; wizefs offsite rescue rescue docs --to back
+        diff -r back root/mnt/docs; getfacl -n back/hr | grep user:1503",
+    );
+}
+
+#[test]
+fn a_machine_can_join_at_once_after_the_only_other_one_has_left() {
+    let [office, new] = named(["office", "new"]);
+    office.shell("wizefs create docs; wizefs hand docs new; wizefs leave --yes; wizefs stop");
+    let laptop = TestRoot::new();
+    join(&new, &laptop, "", "--as laptop");
+    put(&new, "docs", "a").expect(0);
+    new.shell("wizefs sync docs --copies 2");
+}
+
+#[test]
+fn a_machine_that_may_not_read_a_bucket_does_not_say_that_nobody_has_it() {
+    let [office, lab, vault] = named(["office", "lab", "vault"]);
+    expect_votes(&office, 3);
+    vault.shell("wizefs create pay --copies 1; echo p > p; wizefs put p pay; wizefs bucket readers pay lab; wizefs sync pay --copies 2");
+    vault.kill_node();
+    lab.shell("eventually wizefs hand pay lab --force");
+    office.shell("wizefs leave vault --yes");
+}
+
+#[test]
+fn a_dropped_copy_stays_away_and_an_edit_in_a_copy_is_set_aside() {
+    let Some(_) = TestRoot::with_fuse() else { return };
+    let [office, laptop] = named(["office", "laptop"]);
+    office.shell("wizefs create docs; echo one > a; wizefs put a docs; wizefs sync docs --copies 2");
+    laptop.shell("echo my work > root/buckets/docs/data/a");
+    office.shell("echo two > a; wizefs put a docs; wizefs sync docs --copies 2");
+    laptop.shell("grep -r 'my work' root/replaced/docs; wizefs problems --ack files-set-aside docs; wizefs delete docs --copy --yes");
+
+    office.shell("echo three > a; wizefs put a docs; never 62 wizefs sync docs --copies 2 2> said; grep 'its copy was dropped' said");
+    laptop.shell("test ! -e root/buckets/docs; wizefs mount docs; grep three root/mnt/docs/a");
+}
