@@ -244,7 +244,7 @@ pub(crate) enum TreeLine {
     Start {
         moment: Moment,
         bytes: u64,
-        /// In a dry run, the least room that the files from a backup take: without holes, and each content once.
+        /// In a dry run, the least room that the files from a backup take: without holes and further names.
         #[serde(default)]
         room: u64,
         /// The permission bits of the first entry that the folders above it have made useless.

@@ -539,8 +539,8 @@ pub(crate) enum WhyKept {
     Present,
     /// With `since`: the content that it has replaced is not kept.
     NoPredecessor,
-    /// With `by`: the same accounts have replaced it, and not by a restore.
-    OwnWork,
+    /// With `by`: no restore has replaced it.
+    NotUndone,
 }
 
 /// `wizefs verify --versions`, for one bucket.

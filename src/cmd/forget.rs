@@ -123,8 +123,10 @@ fn show_files(out: &Terminal, reply: &ContentsErased) -> Result<()> {
             Some(WhyKept::SameContent) => format!("stays  {what}, with the same content as {other}"),
             Some(WhyKept::Present) => format!("stays  {what}, because this file still exists"),
             Some(WhyKept::NoPredecessor) => format!("stays  {what}, because the content before it is not kept"),
-            Some(WhyKept::OwnWork) => {
-                format!("stays  {what}, which the same account has replaced, so it may be real work")
+            Some(WhyKept::NotUndone) => {
+                format!(
+                    "stays  {what}, which may be real work, because no restore has undone it; without --by, it goes too"
+                )
             }
             Some(WhyKept::Repair) => format!("stays  {what}, needed to repair {other}"),
         })?;

@@ -5,6 +5,7 @@
 //! root from it. This file does things with all stores.
 
 mod backup;
+mod carrying;
 mod check;
 mod deletion;
 mod erasing;

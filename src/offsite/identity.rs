@@ -16,13 +16,13 @@ fn unreadable(error: LedgerError) -> Error {
     Error::new(Kind::Failed, format!("cannot read the ledger: {error}"))
 }
 
-/// The row which says that a writer is that of a removed store, or is so no more.
-pub(crate) fn removed_row(writer: Writer, is_removed: bool) -> Row {
-    ([notes::REMOVED_WRITERS, &writer].concat(), is_removed.then(Vec::new))
+/// The row which says that a writer is that of a removed store, unless a store has it again.
+pub(crate) fn removed_row(writer: Writer) -> Row {
+    ([notes::REMOVED_WRITERS, &writer].concat(), Some(Vec::new()))
 }
 
 fn is_removed(ledger: &Ledger, writer: Writer) -> Result<bool> {
-    Ok(ledger.local(&removed_row(writer, true).0).map_err(unreadable)?.is_some())
+    Ok(ledger.local(&removed_row(writer).0).map_err(unreadable)?.is_some())
 }
 
 /// Whether the place of a store may show another one with the same key. A removed disk still exists.
@@ -30,7 +30,7 @@ pub(crate) fn has_lookalikes(root: &Root, ledger: &Ledger) -> Result<bool> {
     Ok(Slot::used(root).len() > 1 || notes::has_any(ledger, notes::REMOVED_WRITERS).map_err(unreadable)?)
 }
 
-/// The writers that a store had before this root was rescued.
+/// The writers that a store had before this root was rescued, or has taken it over.
 pub(crate) fn former_writers(ledger: &Ledger, slot: Slot) -> Result<Vec<Writer>> {
     Ok(read(ledger, slot, Table::FormerWriters)?.as_chunks().0.to_vec())
 }
@@ -56,6 +56,15 @@ pub(crate) fn store_of(root: &Root, ledger: &Ledger, writer: Writer) -> Result<O
     Ok(None)
 }
 
+/// It may be any store of this root, or none of them. So this error ends when it leaves.
+fn unknown_disk(own: &Settings) -> Error {
+    let text = format!("{} has a backup of this root that it has not written, and that may be newer", own.store);
+    Error::new(Kind::Busy, text).hint(format!(
+        "to get it, rescue into an empty root folder with --from {0}. If this root counts: wizefs offsite add {0} --as NAME --take-over",
+        crate::name::pasted(&own.store)
+    ))
+}
+
 /// If a root has several stores, one is away while its place has another of them, or none at all.
 pub(crate) fn expect_no_other(root: &Root, ledger: &Ledger, slot: Slot, store: &Store) -> Result<()> {
     if !has_lookalikes(root, ledger)? {
@@ -66,7 +75,8 @@ pub(crate) fn expect_no_other(root: &Root, ledger: &Ledger, slot: Slot, store: &
         Some(writer) => match store_of(root, ledger, writer)? {
             Some(other) if other.slot != slot => format!("the store {} now", other.name),
             None if is_removed(ledger, writer)? => "a store that was removed".to_owned(),
-            _ => return Ok(()),
+            Some(_) => return Ok(()),
+            None => return Err(unknown_disk(&Settings::expect(root, slot)?)),
         },
     };
     let own = Settings::expect(root, slot)?;

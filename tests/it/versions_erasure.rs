@@ -200,13 +200,15 @@ fn since_erases_only_what_an_attack_has_written_and_spares_what_has_no_kept_orig
         wizefs stop; rm root/buckets/docs/data/lost; for pack in root/versions/*/0*; do sed -i s/original-lost/original-LOST/ $pack; done
         wizefs node --listen $address; wizefs verify --versions || true
         attack offer real-work; attack offer locked-offer; attack a locked-a; attack b draft-a; attack lost locked-lost; attack note ransom-note; save c colleague
-        for name in a b c lost note offer; do save $name restored; done
+        attack plan real-draft; save plan answer; save c restored
+        wizefs restore docs --at $good --by bob --delete --force || true; save lost restored
 
         never 2 wizefs forget --yes --content docs --by bob
         wizefs forget --content docs --since $good --by bob --yes > said
-        grep 'stays  docs/lost.*the content before it is not kept' said
+        grep 'stays  docs/offer.*no restore has undone it' said
         never 1 is_kept locked-a; never 1 is_kept ransom-note; never 1 is_kept locked-offer
-        for content in draft-a final-a final-b locked-lost colleague real-work; do is_kept $content; done
-        wizefs forget --content docs --since $good --yes; never 1 is_kept colleague; is_kept locked-lost"#,
+        for content in draft-a final-a final-b locked-lost colleague real-work real-draft; do is_kept $content; done
+        wizefs forget --content docs --since $good --yes > said; grep 'stays  docs/lost.*the content before it is not kept' said
+        never 1 is_kept colleague; is_kept locked-lost"#,
     );
 }

@@ -71,7 +71,7 @@ pub(super) fn into_folder(
     if result.decrypted && destination.is_exposed {
         out.alert(&format!("these files are decrypted, and {} cannot keep other accounts out", folder.display()));
     } else if result.decrypted {
-        out.warn("these files are decrypted, so only you can read them");
+        out.warn("these files are decrypted, so only their owner can read them");
     } else if destination.is_narrowed {
         out.warn("the copy has fewer permissions, because the original was below a private folder");
     }

@@ -46,6 +46,8 @@ pub(super) struct State {
     times: Mutex<Times>,
     /// When the store was last probed.
     probed_us: AtomicU64,
+    /// When its outbox was last filled from the other stores.
+    pub(super) carried_us: AtomicU64,
     /// The bytes that were sent or checked since the node started.
     pub(super) moved: AtomicU64,
 }
@@ -286,7 +288,9 @@ impl<'a> Backup<'a> {
         // After a failure, only a request shows whether the store is back.
         let has_failed = self.health()?.failure.is_some();
         // The round reports why a probe has failed.
-        self.unless_on_leave(self.round(&self.until_stopping(), has_failed || self.probe() != Ok(true)))
+        let done = self.round(&self.until_stopping(), has_failed || self.probe() != Ok(true));
+        self.carry();
+        self.unless_on_leave(done)
     }
 
     /// Whether the store still ends with the last step of this root. Without this, a node with nothing to upload would notice neither a

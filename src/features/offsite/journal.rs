@@ -254,6 +254,10 @@ impl<'a> Journal<'a> {
         let Some(last) = self.position.next.checked_sub(1).filter(|_| self.may_be_swapped) else { return Ok(()) };
         match self.store.get_either(&step_name(last), &self.position.previous) {
             Err(error) if error.kind == Kind::Damaged => {
+                // The step with which another machine has taken this very store over outlasts its bases.
+                if self.store.step(last + 1).is_ok_and(|(claim, _)| claim.previous == self.position.previous) {
+                    return Ok(());
+                }
                 identity::expect_no_other(self.backup.node.root(), self.ledger(), self.backup.slot, &self.store)
             }
             read => read.map(drop),

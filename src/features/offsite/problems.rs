@@ -16,6 +16,8 @@ use crate::terminal::{count, size};
 use std::time::Duration;
 
 const SYNC: &str = "wizefs sync --offsite";
+/// The time in which a new disk should have got the versions of the others. That is two turns of each.
+const CARRYING: Duration = DAY.saturating_mul(30);
 
 /// A store with a name has had its leave already.
 pub(super) fn failed(subject: &str, error: &Error) -> Problem {
@@ -97,6 +99,16 @@ impl Backup<'_> {
             found.push(if is_copying { presence.excuse(problem.after(10 * MINUTE)) } else { problem });
         }
 
+        let elsewhere: u64 = status.stores.iter().map(|store| store.elsewhere).sum();
+        if elsewhere > 0 {
+            let message = format!("{title} lacks {} of versions that another store has", size(elsewhere));
+            let remedy =
+                "connect both at once, or free some space on this machine, which carries them from one to the other";
+            found.push(
+                Problem::new(Code::BACKUP_INCOMPLETE, format!("{subject}/versions"), message, remedy).after(CARRYING),
+            );
+        }
+
         let tested_us = health.tested_us.unwrap_or(health.since_us);
         if age(self.node.runner().now_us(), tested_us) > check::INTERVAL + 3 * DAY + self.leave().unwrap_or_default() {
             let message = format!("{title} has passed no check since {}", timestamp(tested_us));
@@ -142,7 +154,7 @@ impl Backup<'_> {
         let step = self.step_before_erasure()?.map(|step| format!(" --step {step}")).unwrap_or_default();
         let remedy = format!(
             "to delete them now: wizefs offsite prune. If nobody has ordered that, keep them with wizefs bucket hold ORIGIN REASON, \
-            and get them back with wizefs offsite rescue FILE --from {}{step}",
+            and get them back with wizefs --root NEW-DIR offsite rescue FILE --from {}{step}",
             pasted(self.settings()?.store)
         );
         Ok(Some(Problem::new(Code::BACKUP_ERASING, self.subject(), message, remedy)))

@@ -10,7 +10,7 @@ use crate::node::chain::second_history;
 use crate::node::errors;
 use crate::node::versions::{Holds, Remote};
 use crate::offsite::format::{Changes, PackName, StoredPack, Writer, step_name};
-use crate::offsite::notes::{self, Erased};
+use crate::offsite::notes::Erased;
 use crate::offsite::rebuild::Contents;
 use crate::offsite::settings::{Address, Settings};
 use crate::offsite::waiting::{DAYS, Reason, Waiting};
@@ -80,8 +80,8 @@ impl Backup<'_> {
             // No test of another place says anything about this one.
             let unfinished = Error::new(Kind::Busy, "the change of the store is not finished").hint(journal::TAKE_OVER);
             let stopped = Some(api::ErrorBody::from(&unfinished).error);
-            let away_since_us = self.health()?.away_since_us;
-            let health = Health { stopped, away_since_us, since_us: api::now_us(), ..Health::default() };
+            let Health { away_since_us, returned_at, .. } = self.health()?;
+            let health = Health { stopped, away_since_us, returned_at, since_us: api::now_us(), ..Health::default() };
             journal::write(self.node.ledger(), &[position.row(self.slot), health.row(self.slot)])?;
             save()
         })
@@ -169,8 +169,10 @@ impl Backup<'_> {
             second_history::note(self.node)?;
         }
         begin(&position)?;
-        if let Some(writer) = store.last_writer()? {
-            journal::write(ledger, &notes::backed_up(identity::removed_row(writer, false)))?;
+        let mut writers = identity::former_writers(ledger, self.slot)?;
+        if let Some(writer) = store.last_writer()?.filter(|it| *it != position.writer && !writers.contains(it)) {
+            writers.push(writer);
+            journal::write(ledger, &[identity::former_writers_row(self.slot, &writers)])?;
         }
         self.state.is_listed.store(false, Ordering::Relaxed);
         if position.next == 0 {

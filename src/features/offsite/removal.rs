@@ -64,7 +64,7 @@ impl Backup<'_> {
 
         let ledger = self.node.ledger();
         for writer in identity::writers(ledger, self.slot)? {
-            journal::write(ledger, &notes::backed_up(identity::removed_row(writer, true)))?;
+            journal::write(ledger, &notes::backed_up(identity::removed_row(writer)))?;
         }
         self.forget()?;
         if left > 0 {

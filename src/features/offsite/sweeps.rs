@@ -39,29 +39,27 @@ impl Journal<'_> {
 
     /// If the store was away: ask whether it is back, and note which erasures it has missed.
     fn note_return(&mut self) -> Result<()> {
-        if self.backup.health()?.away_since_us.is_none() {
-            return Ok(());
-        }
+        let Some(since_us) = self.backup.health()?.away_since_us else { return Ok(()) };
         if let Err(error) = self.expect_there() {
             if error.kind == Kind::Unreachable {
                 return Err(error);
             }
             // It is there, so this error must not pass for its absence.
-            self.end_absence()?;
+            self.end_absence(since_us)?;
             return Err(error);
         }
-        self.end_absence()
+        self.end_absence(since_us)
     }
 
-    fn end_absence(&self) -> Result<()> {
+    fn end_absence(&self, since_us: u64) -> Result<()> {
         if self.backup.leave().is_some() {
-            // A notice covers only the erasures that it has announced.
+            let remote = self.backup.remote();
+            if remote.leaving(true)?.is_empty() {
+                self.backup.change_health(|health| health.returned_at = self.position.next.checked_sub(1))?;
+            }
             for id in Erased::buckets(self.ledger(), self.backup.slot).map_err(errors::ledger)? {
                 let of_bucket = Erased::all(self.ledger(), self.backup.slot, Some(&id)).map_err(errors::ledger)?;
-                if of_bucket.iter().any(|(_, note)| !note.was_away) {
-                    self.backup.remote().withdraw_notice(&id)?;
-                    self.backup.change_health(|health| health.returned_at = self.position.next.checked_sub(1))?;
-                }
+                remote.resume_notice(&id, since_us, of_bucket.iter().any(|(_, note)| !note.was_away))?;
             }
 
             let notes = Erased::all(self.ledger(), self.backup.slot, None).map_err(errors::ledger)?;
@@ -88,7 +86,7 @@ impl Journal<'_> {
                     // Its 30 days begin only now.
                     self.expect_there()?;
                 }
-                remote.give_up(&id)?;
+                self.follow_deletion(&id, consent(&id))?;
             } else if !remote.has_suspects(Some(&id))? {
                 let erased = self.follow_erasures(&id, consent(&id))?;
                 let expired = self.expire(&id)?;
@@ -99,10 +97,22 @@ impl Journal<'_> {
         backup.change_health(|health| health.unswept = failure.map(|error| ErrorBody::from(&error).error))
     }
 
+    /// Erasures before the deletion of a bucket get their notice too, because they may have taken the names of its files.
+    fn follow_deletion(&self, id: &BucketId, consent: Consent) -> Result<()> {
+        let remote = self.backup.remote();
+        let notes = Erased::all(self.ledger(), self.backup.slot, Some(id)).map_err(errors::ledger)?;
+        let must_wait = notes.iter().any(|(_, note)| note.was_away) && remote.keeps_deleted(id, consent)?;
+        if must_wait { Ok(()) } else { remote.give_up(id) }
+    }
+
     /// The erasure of one file must not take the backup of a whole deleted bucket.
     fn forget_erasures_of_deleted(&self) -> Result<()> {
         let notes = Erased::buckets(self.ledger(), self.backup.slot).map_err(errors::ledger)?;
-        for id in notes.iter().filter(|id| !Versions::of(self.backup.node).has_versions(id)) {
+        let announced = self.backup.remote().leaving(true)?;
+        let is_done = |id: &&BucketId| {
+            !Versions::of(self.backup.node).has_versions(id) && announced.iter().all(|(waiting, _)| waiting != *id)
+        };
+        for id in notes.iter().filter(is_done) {
             let notes = Erased::all(self.ledger(), self.backup.slot, Some(id)).map_err(errors::ledger)?;
             write(self.ledger(), &Vec::from_iter(notes.into_iter().map(|(key, _)| (key, None))))?;
         }

@@ -171,7 +171,7 @@ impl Job<'_> {
             match stays {
                 None => reply.erased += versions,
                 Some(WhyKept::OtherFile | WhyKept::EarlierFolder | WhyKept::Present) => {}
-                Some(WhyKept::NoPredecessor | WhyKept::OwnWork) => {}
+                Some(WhyKept::NoPredecessor | WhyKept::NotUndone) => {}
                 Some(WhyKept::SameContent | WhyKept::Repair) => {
                     reply.staying += versions;
                     reply.content_stays = reply.content_stays.or_else(|| because.clone());

@@ -6,7 +6,7 @@ use super::replica::{self, Content, Leaving, Replica, Sent};
 use super::rows::{self, Index};
 use super::sender::{Intake, Sender};
 use super::settings::{Settings, Source};
-use super::store_sweep::Consent;
+use super::store_sweep::{Consent, Course, course, notice_of};
 use super::tally::Tally;
 use super::{Archives, Protection, Versions};
 use crate::api::{self, VersionsMode, now_us};
@@ -251,6 +251,21 @@ impl Remote<'_> {
         Ok(())
     }
 
+    /// While it is away: put the versions that only other stores have into its outbox.
+    pub(crate) fn carry(&self, keep: Option<u32>, outflow: &mut Outflow<'_>) -> Result<()> {
+        for id in self.versions.all() {
+            self.with_job(&id, &Stop::clone(&outflow.stop), |job, replica| {
+                if replica.sent().elsewhere == 0 || job.repository.settings().mode == VersionsMode::Off {
+                    return Ok(());
+                }
+                replica.request_survey()?;
+                let carried = Sender::carry(Intake::new(job, replica, outflow), keep);
+                replica.packs.sync().map_err(errors::fs).and(carried)
+            })?;
+        }
+        Ok(())
+    }
+
     /// Let the next round compare all buckets with the index, or those of which it lacks something.
     pub(crate) fn request_surveys(&self, only_lacking: bool) -> Result<()> {
         for id in self.all()?.keys() {
@@ -275,14 +290,14 @@ impl Remote<'_> {
         Ok(self.with_job(id, &stop, erase)?.unwrap_or(false))
     }
 
-    /// Once a day: bring the versions here that this machine or another store lacks, and remove the expired ones. Returns whether any were.
+    /// Once a day: bring the recent versions here that this machine lacks, and remove the expired ones. Returns whether any were.
     pub(crate) fn tend(&self, id: &BucketId, keep: Option<u32>, outflow: &mut Outflow<'_>) -> Result<bool> {
         if age(now_us(), self.replica(id)?.sent().tended_us) < DAY {
             return Ok(false);
         }
         let has_expired = self.with_job(id, &Stop::clone(&outflow.stop), |job, replica| {
             let has_expired = job.expire_in_store(replica, keep, outflow)?;
-            if let Err(error) = job.retrieve_missed(replica) {
+            if let Err(error) = job.retrieve_recent(replica) {
                 job.advance(0, 0)?;
                 // The store still has them, and the next day brings another try.
                 tracing::info!(bucket = %job.name, %error, "versions are not fetched from an offsite store");
@@ -310,13 +325,26 @@ impl Remote<'_> {
         Ok(())
     }
 
-    /// Let the next sweep announce the erasures of a bucket anew.
-    pub(crate) fn withdraw_notice(&self, id: &BucketId) -> Result<()> {
+    /// After an absence, whose time does not count for a notice. New erasures need a new one.
+    pub(crate) fn resume_notice(&self, id: &BucketId, away_since_us: u64, has_new_erasures: bool) -> Result<()> {
         if !self.all()?.contains_key(id) {
             return Ok(());
         }
         let replica = self.replica(id)?;
-        replica.save(&Sent { notice: None, ..replica.sent() })
+        let later =
+            |notice: Leaving| Leaving { until_us: notice.until_us + now_us().saturating_sub(away_since_us), ..notice };
+        let notice = replica.sent().notice.filter(|_| !has_new_erasures).map(later);
+        replica.save(&Sent { notice, ..replica.sent() })
+    }
+
+    /// Announce the erasures that it has missed in a bucket which is deleted now. Returns whether their notice still runs.
+    pub(crate) fn keeps_deleted(&self, id: &BucketId, consent: Consent) -> Result<bool> {
+        let replica = self.replica(id)?;
+        let (sent, bytes) = (replica.sent(), replica.packs.bytes());
+        match course(bytes > 0, sent.notice, consent, now_us()) {
+            Course::Announce => replica.save(&Sent { notice: Some(notice_of(bytes, now_us())), ..sent }).map(|()| true),
+            course => Ok(course == Course::Wait && bytes > 0),
+        }
     }
 
     /// For each bucket: the erased contents under a notice, or else the replaced ones of the mode `present`.

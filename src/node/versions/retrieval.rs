@@ -1,5 +1,5 @@
 //! Brings versions from a store to this machine. Before its removal, these are all that only it has. Otherwise they are those within
-//! their days, which are missing after a rescue, and those that another store lacks, because two disks may never be there together.
+//! their days, which are missing after a rescue, or after damage.
 
 use super::job::Job;
 use super::replica::{Content, Replica};
@@ -98,7 +98,8 @@ impl Job<'_> {
         is_wanted: impl Fn(Content) -> Result<bool>,
     ) -> Result<()> {
         let seen: RefCell<HashSet<Part>> = RefCell::default();
-        let is_new = |part: Part| Ok(seen.borrow_mut().insert(part));
+        let is_new =
+            |part: Part| Ok(seen.borrow_mut().insert(part) && !self.repository.packs.is_kept(part.size, &part.blake3)?);
 
         while let Some(snapshot) = self.snapshots().from(next)? {
             next = snapshot.index + 1;
@@ -112,21 +113,10 @@ impl Job<'_> {
         self.repository.packs.sync().map_err(errors::fs)
     }
 
-    /// Bring the versions here that are within their days, or that another store lacks. The newest come first, as far as no sweep
-    /// would drop them again.
-    pub(super) fn retrieve_missed(&self, replica: &Replica) -> Result<()> {
+    /// Bring the versions here that are within their days, the newest first, as far as no sweep would drop them again.
+    pub(super) fn retrieve_recent(&self, replica: &Replica) -> Result<()> {
         let recent_from = self.recent_from(&self.past()?)?;
-        let mut waiting = self.versions.replicas(&replica.id)?;
-        waiting.retain(|other| other.slot != replica.slot && other.sent().elsewhere > 0);
-        let awaited_from = waiting.iter().map(|other| other.sent().swept_before).min().unwrap_or(u64::MAX);
-        let is_awaited = |content: Content| -> Result<bool> {
-            waiting.iter().try_fold(false, |is_lacked, other| Ok(is_lacked || !other.has(content)?))
-        };
-
-        let mut contents = self.versions_from(recent_from.min(awaited_from), |row| {
-            let content = (row.size, row.blake3);
-            Ok(self.is_missed(replica, content)? && (row.index >= recent_from || is_awaited(content)?))
-        })?;
+        let mut contents = self.versions_from(recent_from, |row| self.is_missed(replica, (row.size, row.blake3)))?;
         let budget = self.repository.budget();
         let usage = self.repository.usage();
         let mut room = budget.target(usage.exempt()).saturating_sub(usage.versions);
@@ -135,9 +125,7 @@ impl Job<'_> {
         contents.retain(|(size, _)| room.checked_sub(*size).map(|left| room = left).is_some());
         self.retrieve(replica, &contents)?;
 
-        if contents.is_empty() || waiting.is_empty() {
-            return Ok(());
-        }
-        self.retrieve_manifests(replica, awaited_from, |part| Ok(self.is_missed(replica, part)? && is_awaited(part)?))
+        let first = self.snapshots().before(recent_from)?.map_or(0, |snapshot| snapshot.index);
+        self.retrieve_manifests(replica, first, |part| self.is_missed(replica, part))
     }
 }

@@ -104,6 +104,12 @@ impl<'a, 'o> Intake<'a, 'o> {
         Ok(self.take_kept(content)? || self.take_file(content, path)? || self.take_version(content)?)
     }
 
+    /// The size of a content if only other stores have it, and else 0.
+    fn bytes_elsewhere(&self, content: Content) -> Result<u64> {
+        let is_elsewhere = !self.replica.has(content)? && self.job.versions.is_backed_up(&self.replica.id, content)?;
+        Ok(if is_elsewhere { content.0 } else { 0 })
+    }
+
     fn take_manifest(&mut self, head: Part) -> Result<()> {
         let replica = self.replica;
         let is_missing = |part: Part| Ok(!replica.packs.is_kept(part.size, &part.blake3)?);
@@ -157,6 +163,19 @@ impl<'a, 'o> Sender<'a, 'o> {
         replica.save(&Sent { until: end, ..sender.sent })
     }
 
+    /// Add the versions that it has missed in the part of the log that it has followed.
+    pub(super) fn carry(intake: Intake<'a, 'o>, keep: Option<u32>) -> Result<()> {
+        let job = intake.job;
+        let (past, sent) = (job.past()?, intake.replica.sent());
+        let (first, end) = (job.first_in_store(&past, &sent, keep)?, sent.until);
+        Sender { intake, job, past, sent, end, first, has_come_early: false }.send_history()
+    }
+
+    fn send_history(&mut self) -> Result<()> {
+        self.send_manifests(self.first..self.end)?;
+        self.send_replaced(0..self.end).map(drop)
+    }
+
     /// Compare all that the store should have with its index.
     fn survey(&mut self) -> Result<()> {
         let Sender { intake, job, past, sent, .. } = self;
@@ -175,9 +194,7 @@ impl<'a, 'o> Sender<'a, 'o> {
             }
             Ok(())
         })?;
-
-        self.send_manifests(self.first..self.end)?;
-        self.send_replaced(0..self.end).map(drop)
+        self.send_history()
     }
 
     /// Send what the new transactions have brought. Returns false if only a survey can say what is lacking.
@@ -262,9 +279,7 @@ impl<'a, 'o> Sender<'a, 'o> {
             }
             if !intake.take_version((row.size, row.blake3))? {
                 self.has_come_early |= is_receiving;
-                if job.versions.is_backed_up(&job.bucket.id, (row.size, row.blake3))? {
-                    sent.elsewhere = sent.elsewhere.saturating_add(row.size);
-                }
+                sent.elsewhere = sent.elsewhere.saturating_add(intake.bytes_elsewhere((row.size, row.blake3))?);
             } else if is_present_mode && row.size > 0 && job.repeated_by(&row)?.is_none() {
                 sent.note_replaced(&row);
             }
@@ -280,7 +295,10 @@ impl<'a, 'o> Sender<'a, 'o> {
         while let Some(snapshot) = snapshots.from(next)?.filter(|snapshot| snapshot.index < positions.end) {
             self.job.advance(0, 0)?;
             next = snapshot.index + 1;
-            snapshot.record.head().map_or(Ok(()), |head| self.intake.take_manifest(head))?;
+            if let Some(head) = snapshot.record.head() {
+                self.intake.take_manifest(head)?;
+                self.sent.elsewhere += self.intake.bytes_elsewhere((head.size, head.blake3))?;
+            }
         }
         Ok(())
     }

@@ -1,11 +1,11 @@
 //! `forget --content --since`: narrows a choice to what an attack has written.
 //!
 //! The output of ransomware may be all that is left of a file, and a key may turn up. So it stays while its original is not kept.
-//! What the attacked account has replaced itself stays too, because that may be its work from just before the attack.
+//! With `--by`, only what a restore has undone counts as output. The rest may be real work from just before the attack.
 
 use super::choice::Choice;
 use super::job::Job;
-use crate::api::WhyKept;
+use crate::api::{Actor, WhyKept};
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
 use crate::node::exclusions::Exclusions;
@@ -45,18 +45,20 @@ struct Suspects<'a> {
 }
 
 impl Suspects<'_> {
-    /// Whether only they have made a change, and not by a restore. It may also have the work of others.
-    fn have_made(&mut self, change: &Logged) -> Result<bool> {
+    fn actors_of(&mut self, change: &Logged) -> Result<&[Actor]> {
         let record = self.records.of(&self.job.node.attribution, change).map_err(errors::ledger)?;
-        let actors = record.map_or(&[][..], |record| &record.by);
-        let accounts: Vec<String> = actors.iter().filter_map(|actor| actor.account()).collect();
-        let is_restore = actors.iter().any(|actor| actor.restore.is_some());
-        Ok(!is_restore && !accounts.is_empty() && accounts.iter().all(|account| self.names.contains(account)))
+        Ok(record.map_or(&[][..], |record| &record.by))
     }
 
-    fn have_replaced(&mut self, row: &Replaced) -> Result<bool> {
-        let change = self.job.ledger.transaction_at(row.index).map_err(errors::ledger)?;
-        change.map_or(Ok(false), |change| self.have_made(&change))
+    /// Whether only they have made a put. It may also have the work of others.
+    fn have_made(&mut self, put: &Logged) -> Result<bool> {
+        let accounts: Vec<String> = self.actors_of(put)?.iter().filter_map(Actor::account).collect();
+        Ok(!accounts.is_empty() && accounts.iter().all(|account| self.names.contains(account)))
+    }
+
+    fn is_undone_by_restore(&mut self, row: &Replaced) -> Result<bool> {
+        let Some(change) = self.job.ledger.transaction_at(row.index).map_err(errors::ledger)? else { return Ok(false) };
+        Ok(self.actors_of(&change)?.iter().any(|actor| actor.restore.is_some()))
     }
 }
 
@@ -84,8 +86,8 @@ impl Job<'_> {
                 if !suspects.have_made(&put)? {
                     return Ok(Verdict::OfOthers);
                 }
-                if suspects.have_replaced(row)? {
-                    return Ok(Verdict::Spared(WhyKept::OwnWork));
+                if !suspects.is_undone_by_restore(row)? {
+                    return Ok(Verdict::Spared(WhyKept::NotUndone));
                 }
             }
             Ok(if lineage.may_follow_lost(index, since) {

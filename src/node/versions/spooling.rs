@@ -7,7 +7,7 @@ use crate::error::Result;
 use crate::node::errors;
 use crate::node::snapshots::Snapshots;
 use crate::offsite::Slot;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use wizefs_fs::manifest::{self, Manifest, Part};
 use wizefs_fs::packs::{Spool, Wanted};
@@ -63,7 +63,7 @@ impl Versions<'_> {
 
     /// The least room for those of these contents that come from a store.
     pub(in crate::node) fn room_from_stores(&self, id: &BucketId, contents: Vec<Content>) -> Result<u64> {
-        Ok(self.wanted(id, BTreeSet::from_iter(contents))?.1)
+        Ok(self.wanted(id, contents)?.1)
     }
 
     /// Put the manifest of the last snapshot into a spool, and visit its entries. Lost parts are skipped.

@@ -31,14 +31,14 @@ pub(crate) enum Consent {
 
 /// What a store does about the erasures of a bucket.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Course {
+pub(super) enum Course {
     Follow,
     /// Follow them if that takes nothing which could be restored.
     Announce,
     Wait,
 }
 
-fn course(was_away: bool, notice: Option<Leaving>, consent: Consent, now_us: u64) -> Course {
+pub(super) fn course(was_away: bool, notice: Option<Leaving>, consent: Consent, now_us: u64) -> Course {
     match (consent, notice) {
         (Consent::Given, _) => Course::Follow,
         (_, Some(notice)) if now_us < notice.until_us => Course::Wait,
@@ -47,10 +47,12 @@ fn course(was_away: bool, notice: Option<Leaving>, consent: Consent, now_us: u64
     }
 }
 
-/// The days of a hold do not count for a notice. It moves a day at a time.
-fn suspended(notice: Leaving, now_us: u64) -> Leaving {
-    let is_short = notice.until_us < days_after(now_us, NOTICE_DAYS);
-    if is_short { Leaving { until_us: days_after(now_us, NOTICE_DAYS + 1), ..notice } } else { notice }
+/// A notice ends when the same day of the next week begins. So it is over before a weekly swap, whatever the hour of that is.
+pub(super) fn notice_of(bytes: u64, now_us: u64) -> Leaving {
+    let end_us = days_after(now_us, NOTICE_DAYS);
+    let end = jiff::Timestamp::from_microsecond(end_us as i64).map(|end| end.to_zoned(jiff::tz::TimeZone::system()));
+    let midnight = end.and_then(|end| end.start_of_day());
+    Leaving { bytes, until_us: midnight.map_or(end_us, |midnight| midnight.timestamp().as_microsecond() as u64) }
 }
 
 /// The days for which a store keeps the replaced contents of a bucket. `None` is for ever.
@@ -119,7 +121,8 @@ impl Job<'_> {
         let mut sent = replica.sent();
         let is_held = self.repository.dropping()? == Dropping::Nothing;
         if let Some(notice) = sent.notice.filter(|_| is_held) {
-            return replica.save(&Sent { notice: Some(suspended(notice, now_us())), ..sent }).map(|()| false);
+            // It begins when the hold ends.
+            return replica.save(&Sent { notice: Some(notice_of(notice.bytes, now_us())), ..sent }).map(|()| false);
         }
 
         let notice = sent.notice.filter(|notice| notice.bytes > 0);
@@ -142,8 +145,7 @@ impl Job<'_> {
             // A notice of no bytes is not shown. It only keeps each round under a hold from asking again.
             let bytes =
                 if has_unmarked { replica.packs.bytes().saturating_sub(sweep.marked_bytes()).max(1) } else { 0 };
-            let notice = Some(Leaving { bytes, until_us: days_after(now_us(), NOTICE_DAYS) });
-            return replica.save(&Sent { notice, ..replica.sent() }).map(|()| false);
+            return replica.save(&Sent { notice: Some(notice_of(bytes, now_us())), ..replica.sent() }).map(|()| false);
         }
 
         self.finish_in_store(replica, sweep, outflow)?;

@@ -73,7 +73,8 @@ fn a_bucket_that_does_not_fit_is_refused_before_its_first_file_and_the_others_co
 
         leave() { rm -f small/other; fallocate -l $(($(df -m --output=avail small | tail -n 1) - $1))M small/other; }
         leave 10; never 1 wizefs offsite rescue rescue thin --to small/back 2> said; grep 'need 20' said; test ! -e small/back
-        leave 30; wizefs offsite rescue rescue thin --to small/back; rm -r small/back small/other
+        leave 30; never 1 wizefs offsite rescue rescue scans --to small/back 2> said; grep 'need 90' said
+        wizefs offsite rescue rescue thin --to small/back; rm -r small/back small/other
 
         never 1 wizefs --root small/trial offsite rescue rescue --trial 2> said; grep 'scans .* need 90' said
         never 1 grep thin said; test -z \"$(ls small/trial/buckets/scans/data)\"; diff -r thin small/trial/buckets/thin/data

@@ -149,8 +149,51 @@ fn a_disk_that_returns_keeps_its_ledger_from_before_the_erasure_of_transactions(
         never 11 wizefs offsite rescue rescue docs/a --to none
         wizefs offsite rescue rescue docs --from store --step $step --to back; cmp original back/a
         wizefs stop; wizefs --root new offsite rescue rescue --from store --step $step; wizefs --root new get a docs - | cmp - original
+        never 13 wizefs --root new sync --offsite 2> said; grep 'is from the step' said
         wizefs --root new offsite add store --take-over --force; wizefs --root new sync --offsite; wizefs --root new stop
         never 14 wizefs offsite rescue rescue docs --from store --step 999 --to none"#,
+    );
+}
+
+#[test]
+fn the_days_in_the_drawer_do_not_count_for_a_notice_and_its_step_stays() {
+    run(
+        &with_two_disks(),
+        "for name in x y; do echo secret-$name > $name; wizefs put $name docs; wizefs put a docs/$name; done
+        wizefs node; wizefs sync --offsite; swap; wizefs sync --offsite
+        step() { never 1 wizefs problems 2>&1 | grep -o -- '--step [0-9]*'; }
+        wizefs forget --yes --content docs/x; swap; wizefs sync --offsite; step > first
+
+        swap; wizefs sync --offsite; advance 10 days; swap; wizefs sync --offsite; decrypted > all; grep -qa secret-x all
+        swap; wizefs sync --offsite; wizefs forget --yes --content docs/y; swap; wizefs sync --offsite; step | cmp - first
+        mv store moved; wizefs offsite add moved --as two; step | cmp - first; mv moved store; wizefs offsite add store --as two
+
+        advance 604200 seconds; wizefs sync --offsite; decrypted > all; never 1 grep -qa secret- all",
+    );
+}
+
+#[test]
+fn the_deletion_of_a_bucket_does_not_bypass_the_notice() {
+    run(
+        &with_two_disks(),
+        r#"wizefs sync --offsite; cp a original; wizefs remove a docs; wizefs sync --offsite
+        for txid in $(wizefs log docs/a --json | grep -o '"txid":"[0-9a-f]*' | cut -d'"' -f4); do wizefs forget --yes $txid; done
+        wizefs delete docs --yes; swap; wizefs node; wizefs sync --offsite; wizefs sync --offsite
+        step=$(never 1 wizefs problems 2>&1 | grep -o -- '--step [0-9]*')
+        wizefs offsite rescue rescue docs --from store $step --to back; cmp original back/a
+        advance 8 days; wizefs sync --offsite; wizefs problems; never 14 wizefs offsite rescue rescue docs --from store $step --to none"#,
+    );
+}
+
+#[test]
+fn an_unknown_disk_stops_none_of_the_known_ones() {
+    run(
+        &with_two_disks(),
+        "swap; wizefs sync --offsite; mv store old; wizefs offsite add store --as three --away 14d
+        for name in b c d e; do save $name; wizefs sync --offsite; done; wizefs stop; rm -r root; mv store stranger; mv old store
+
+        wizefs offsite rescue rescue; mv store old; mv stranger store; never 13 wizefs sync --offsite 2> said; grep 'may be newer' said
+        mv store stranger; mv old store; wizefs sync --offsite; swap; wizefs sync --offsite; wizefs problems",
     );
 }
 
@@ -189,9 +232,9 @@ fn a_new_disk_gets_the_old_versions_of_one_that_is_never_there_with_it() {
         wizefs stop; rm -r root; wizefs offsite rescue rescue
 
         wizefs offsite remove one --force; mv drawer lost; mv store drawer; wizefs offsite add store --as three --away 14d
-        wizefs sync --offsite; wizefs offsite | grep 'lacks    20.0 KiB of versions'
+        wizefs sync --offsite; wizefs offsite | grep 'lacks    20.. KiB of versions'
         swap; advance 2 days; swap; advance 2 days; wizefs offsite > said; never 1 grep lacks said
-        wizefs offsite rescue rescue docs/a --at $then --to back; cmp original back/a",
+        wizefs offsite rescue rescue docs --at $then --to back; cmp original back/a",
     );
 }
 
@@ -201,7 +244,7 @@ fn a_rescued_root_fetches_the_recent_versions_also_if_two_stores_have_them() {
         &with_two_disks(),
         "wizefs sync --offsite; then=$(date +%FT%T.%N); cp a original; save a; wizefs sync --offsite; swap; wizefs sync --offsite
         rm -r root; wizefs offsite rescue rescue; wizefs problems; wizefs status | grep 'two (away)   has nothing that this root has seen'
-        swap; wizefs sync --offsite; advance 2 days; mv store shelf; wizefs get a docs - --at $then | cmp - original",
+        swap; wizefs sync --offsite; advance 2 days; mv store shelf; wizefs restore docs --at $then --to back; cmp original back/a",
     );
 }
 

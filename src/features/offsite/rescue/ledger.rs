@@ -112,6 +112,7 @@ impl Source<'_> {
 
         let position = self.position(&ledger, &contents, &steps, plan)?;
         let mut rows = journal_rows(&ledger, &contents, &position, &listing, plan)?;
+        rows.extend(self.row_of_earlier_step(&listing));
         let peers = contents.files.remove(PEERS).and_then(|it| borsh::from_slice::<Vec<Row>>(&it.bytes).ok());
         rows.extend(peers.unwrap_or_default());
         // It may have voted after the last step, so it counts as a root from a backup.
@@ -128,6 +129,18 @@ impl Source<'_> {
         self.root.note_arrival()?;
         plan.gap = contents.gap;
         Ok(())
+    }
+
+    /// A root from before the last step of its store writes nothing there until a person has given up the later ones.
+    fn row_of_earlier_step(&self, listing: &Listing) -> Option<Row> {
+        let last = self.from.last_step.filter(|last| listing.keys().any(|name| step_number(name) > Some(*last)))?;
+        let store = crate::name::pasted(&self.from.settings.store);
+        let error = Error::new(Kind::Busy, format!("this root is from the step {last} of its store, which has later ones")).hint(format!(
+            "get the later files that you need with wizefs offsite rescue --to. Then stop the old machine, and discard those steps: \
+            wizefs offsite add {store} --take-over --force"
+        ));
+        let stopped = Some(ErrorBody::from(&error).error);
+        Some(Health { stopped, since_us: api::now_us(), ..Health::default() }.row(Slot::FIRST))
     }
 
     /// Doubt the packs that the store does not list, so that a snapshot is chosen which does not need them.

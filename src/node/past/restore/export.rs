@@ -14,7 +14,7 @@ use crate::node::past::{PastFound, PastTree, join, record};
 use crate::node::snapshots::{self, Rights, RightsAt, Snapshots};
 use crate::node::versions::{Versions, fetching_ahead};
 use crate::node::{Node, errors};
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::io::Write;
 use std::ops::ControlFlow;
 use wizefs_fs::{BucketPath, Metadata, Restoring};
@@ -77,7 +77,8 @@ impl<'a> Export<'a> {
         let (bytes, mut contents) = export.check(lines)?;
         let mut room = 0;
         if request.query.dry_run {
-            room = Versions::of(node).room_from_stores(&export.then.id, std::mem::take(&mut contents))?;
+            room = Versions::of(node).room_from_stores(&export.then.id, export.distinct_files()?)?;
+            contents.clear();
         }
         send(
             lines,
@@ -210,6 +211,16 @@ impl<'a> Export<'a> {
             if lines.are_read().is_break() { Err(stopped()) } else { Ok(()) }
         })?;
         refuse(problems).map(|()| (bytes, contents))
+    }
+
+    /// The content of each file. The names of one file have the same content and time.
+    fn distinct_files(&self) -> Result<Vec<Stored>> {
+        let mut files: HashSet<(Stored, i64)> = HashSet::new();
+        self.walk(&mut |_, found| {
+            files.extend(found.entry.hashed().zip(found.entry.leaf().map(|leaf| leaf.mtime_ns)));
+            Ok(())
+        })?;
+        Ok(files.into_iter().map(|(content, _)| content).collect())
     }
 
     /// The inner error says why this entry is left out.
