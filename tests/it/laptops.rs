@@ -45,7 +45,7 @@ fn a_server_works_and_is_quiet_while_its_laptops_sleep_for_less_than_two_weeks()
 #[test]
 fn a_stall_names_the_mark_and_the_mark_moves_the_vote() {
     let [laptop, office] = named(["laptop", "office"]);
-    laptop.run("create docs").expect(0);
+    office.run_long("create docs").expect(0);
     expect_master(&office, "laptop");
     laptop.kill_node();
     let stalled = office.run_long("create other").expect(62);
