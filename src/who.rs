@@ -54,10 +54,10 @@ pub(crate) fn limits(client: &Actors) -> Option<api::Permissions> {
     as_client(client)?.limits
 }
 
-/// The client of this thread, in a restore that has begun after a block. An undo finds its changes by that.
-pub(crate) fn restoring_after(block: u64) -> Actors {
+/// The client of this thread, in a restore with this [`api::Beginning::mark`]. An undo finds its changes by that.
+pub(crate) fn restoring_after(mark: u64) -> Actors {
     let actor = as_client(&crate::acting::client()).unwrap_or_else(|| api::Actor::via("command"));
-    client(&api::Actor { restore: Some(block), ..actor })
+    client(&api::Actor { restore: Some(mark), ..actor })
 }
 
 /// What is recorded about actors if accounts are not: only that a restore has made the change.

@@ -42,6 +42,7 @@ mod merge;
 mod open;
 mod past;
 mod pieces;
+mod preview;
 mod prove;
 mod query;
 mod restate;
@@ -210,6 +211,9 @@ pub struct Ledger {
     /// Used only under the sealer's lock.
     node_cache: Mutex<NodeCache>,
     pasts: past::Indexes,
+    previews: Mutex<preview::Previews>,
+    /// Present if this is the preview of another ledger.
+    preview: Option<preview::Preview>,
     /// Height of the last block that is known to be on the disk.
     synced: AtomicU64,
     /// Held while the tip file is written or compared, because a sync writes it without the sealer's lock.
@@ -416,6 +420,9 @@ impl Ledger {
 
     /// Classify a failed read. Damage poisons the ledger, because the next write would build on it.
     fn unread(&self, error: StoreError) -> LedgerError {
+        if self.is_outdated_preview() {
+            return LedgerError::Refused("pending changes became final while they were read: try again".into());
+        }
         if let StoreError::Corrupt(reason) = &error {
             self.poison(reason.clone());
         }

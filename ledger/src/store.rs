@@ -11,6 +11,7 @@ use std::ops::ControlFlow;
 pub(crate) mod conformance;
 #[cfg(test)]
 pub(crate) mod crash;
+pub(crate) mod layer;
 pub mod memory;
 pub mod rocks;
 mod unsynced;

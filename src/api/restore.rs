@@ -3,6 +3,7 @@
 use super::{Inexact, Moment, Progress, WirePath};
 use crate::error::{Error, Kind};
 use crate::name::{BucketName, escape, pasted};
+use crate::when::When;
 use serde::{Deserialize, Serialize};
 use wizefs_fs::BucketPath;
 
@@ -158,7 +159,11 @@ pub(crate) struct Restored {
     /// If the path was that of another file or folder then: where the present one was. Absent if not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) other_path: Option<WirePath>,
+    /// Whether the changes are not final yet. Absent if they are.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_pending: bool,
     /// The block before the restore. As `undo`, it reverts this one; as `at` with `delete`, all changes since. Null if nothing was changed.
+    /// If earlier changes were pending, it is a time in milliseconds, and only for `undo`.
     pub(crate) undo: Option<u64>,
     /// The path to restore for that. It is a folder above the restored path, if that had to be made.
     pub(crate) undo_path: WirePath,
@@ -169,6 +174,62 @@ pub(crate) struct Restored {
     /// Of a dry run: a hash of the paths that would be changed or given up.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) plan_id: Option<String>,
+}
+
+/// Where a restore has begun. Its changes are recorded with that, as one number.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Beginning {
+    Block(u64),
+    /// Several restores may follow one block while nothing becomes final.
+    Time(jiff::Timestamp),
+}
+
+impl Beginning {
+    /// As in a WHEN, a number with twelve digits is no block.
+    const FIRST_TIME: u64 = 100_000_000_000;
+
+    pub(crate) fn of(mark: u64) -> Beginning {
+        match jiff::Timestamp::from_millisecond(mark.cast_signed()) {
+            Ok(time) if mark >= Beginning::FIRST_TIME => Beginning::Time(time),
+            _ => Beginning::Block(mark),
+        }
+    }
+
+    /// Of a restore that begins now.
+    pub(crate) fn after(present: &Moment) -> Beginning {
+        if present.is_pending { Beginning::of(super::now_us() / 1000) } else { Beginning::Block(present.block) }
+    }
+
+    pub(crate) fn mark(self) -> u64 {
+        match self {
+            Beginning::Block(height) => height,
+            Beginning::Time(time) => time.as_millisecond().cast_unsigned(),
+        }
+    }
+
+    pub(crate) fn when(self) -> When {
+        match self {
+            Beginning::Block(height) => When::Block(height),
+            Beginning::Time(time) => When::Time(time),
+        }
+    }
+
+    /// Whether an undo with this beginning may mean the restore with a mark. A block means any later one.
+    pub(crate) fn means(self, mark: u64) -> bool {
+        match self {
+            Beginning::Block(height) => mark >= height,
+            Beginning::Time(_) => mark == self.mark(),
+        }
+    }
+}
+
+impl std::fmt::Display for Beginning {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Beginning::Block(height) => write!(f, "after block {height}"),
+            Beginning::Time(time) => write!(f, "at {time:.0}"),
+        }
+    }
 }
 
 impl Restored {

@@ -208,6 +208,9 @@ pub(crate) struct Moment {
     pub(crate) block: u64,
     /// Whether the bucket has further transactions in that block, which came later.
     pub(crate) is_within_block: bool,
+    /// Whether it has changes that are not final yet. They follow `block`. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_pending: bool,
     /// The time of that block or transaction.
     pub(crate) time: String,
     /// A WHEN that always means this moment.
@@ -268,6 +271,9 @@ pub(crate) struct ClockJump {
 /// `after block 815`, for sentences.
 impl std::fmt::Display for Moment {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        if self.is_pending {
+            return write!(f, "with pending changes after block {}", self.block);
+        }
         write!(f, "{} block {}", if self.is_within_block { "within" } else { "after" }, self.block)
     }
 }

@@ -57,7 +57,7 @@ pub(crate) struct Actor {
     /// The machine that has passed the request on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) node: Option<String>,
-    /// If the change is a step of a restore: the block after which that began.
+    /// If the change is a step of a restore: the block after which that began, or its time in milliseconds if earlier changes were pending.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) restore: Option<u64>,
     /// If the change puts an excluded file of an encrypted bucket: the round of the exclusions.

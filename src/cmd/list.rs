@@ -113,11 +113,13 @@ fn list_past(context: &Context, args: &Args, target: &Target, uri: &str) -> Resu
         client.get(&format!("{uri}?{query}"))
     })?;
     moment::alert_if_erased(out, bucket, found.moment.may_hide_files);
+    moment::warn_if_pending(out, found.moment.is_pending);
     if out.json {
         return out.document(&found);
     }
     out.caption(&match args.deleted {
         true if found.entries.is_empty() => "nothing was deleted from this folder".to_owned(),
+        true if found.moment.is_pending => format!("deleted from {bucket} until now"),
         true => format!("deleted from {bucket} until block {}", found.moment.block),
         false => format!("{bucket} as it was {}", moment::describe(&found.moment)),
     });

@@ -135,6 +135,13 @@ pub(super) fn time_cell(out: &Terminal, time: &str, block_time: Option<&str>) ->
     }
 }
 
+/// Say that the newest changes are not final, if that is so.
+pub(super) fn warn_if_pending(out: &Terminal, is_pending: bool) {
+    if is_pending {
+        out.warn("the newest changes are stored here, and are not final yet");
+    }
+}
+
 /// Say that a tree may be incomplete, if that is so.
 pub(super) fn alert_if_erased(out: &Terminal, bucket: &BucketName, may_hide_files: bool) {
     if may_hide_files {

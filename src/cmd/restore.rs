@@ -250,8 +250,8 @@ fn intention(args: &Args, planned: &Restored) -> String {
     if args.deleted {
         return format!("{}, each as it was last", parts.join(" and "));
     }
-    if let Some(block) = args.undo {
-        return format!("{}, as before the restore after block {block}", parts.join(" and "));
+    if let Some(mark) = args.undo {
+        return format!("{}, as before the restore {}", parts.join(" and "), crate::api::Beginning::of(mark));
     }
     format!("{}, as {}", parts.join(" and "), moment::describe(&planned.moment))
 }
@@ -382,6 +382,7 @@ fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Res
     } else {
         out.warn(&text);
     }
+    moment::warn_if_pending(out, result.is_pending);
     if result.skipped.is_empty() {
         result.undo_hint().inspect(|undo| out.hint(undo));
     }

@@ -87,8 +87,9 @@ impl Export {
         if !is_present {
             past::record(&node, name)?;
         }
-        let then = PastTree::at(&node, (name, past::Scope::Snapshot), when, &mut |_| ControlFlow::Continue(()))?;
-        let then = then.choose(&node, past::Asked::of(when)?, path)?;
+        let moment = (when, past::Pending::LeftOut);
+        let then = PastTree::final_at(&node, (name, past::Scope::Snapshot), moment, &mut |_| ControlFlow::Continue(()))?;
+        let then = then.unlocked(&node)?.choose(&node, past::Asked::of(when)?, path)?;
 
         // Under stake, only the home and the readers may record an export. A former one still has its files.
         match Readers::of(&node).expect_reader(&then.id, Cluster::of(&node).own_number().unwrap_or_default()) {

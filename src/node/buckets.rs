@@ -298,7 +298,7 @@ impl Node {
         };
         super::versions::Versions::of(self).keep_losses_of(&bucket_id(conf)?, &fs);
         let keys = || Ok(if let AnyBucket::Sealed(fs) = &fs { Some(Arc::clone(fs.keys())) } else { None });
-        super::exclusions::Exclusions::read(self, &bucket_id(conf)?, keys)?.apply(&fs);
+        super::exclusions::Exclusions::read(&self.ledger, &bucket_id(conf)?, keys)?.apply(&fs);
         *recovered.lock() += recovery.recovered + recovery.foreign;
         Ok(fs)
     }

@@ -73,7 +73,7 @@ fn known(record: ExclusionsRecord, keys: Option<&Arc<BucketKeys>>) -> Option<(Ve
 impl Exclusions {
     /// With the keys of the bucket, if it is unlocked.
     pub(crate) fn of(node: &Node, id: &BucketId) -> Result<Exclusions> {
-        Exclusions::read(node, id, || {
+        Exclusions::read(&node.ledger, id, || {
             let bucket = node.ledger.bucket(id).map_err(errors::ledger)?;
             let name = bucket.map(|bucket| BucketName::new(bucket.record.name.as_str())).transpose()?;
             // A bucket that was just locked has its keys until it is closed.
@@ -87,17 +87,18 @@ impl Exclusions {
 
     /// `keys` is called only if the bucket has a record.
     pub(crate) fn read(
-        node: &Node,
+        ledger: &wizefs_ledger::Ledger,
         id: &BucketId,
         keys: impl FnOnce() -> Result<Option<Arc<BucketKeys>>>,
     ) -> Result<Exclusions> {
         let prefix = key_prefix(id);
         let mut records: Vec<(u64, u64, ExclusionsRecord)> = Vec::new();
         let mut from = prefix.clone();
-        while let Some((key, stored)) = node.ledger.nearest_value(&from, Direction::Forward).map_err(errors::ledger)?
+        while let Some((key, stored)) = ledger.nearest_value(&from, Direction::Forward).map_err(errors::ledger)?
             && key.starts_with(&prefix)
         {
-            if let Some(wizefs_ledger::Logged { index: Some(index), time_us, .. }) = node.logged(&stored.txid)? {
+            let logged = ledger.transaction(&stored.txid).map_err(errors::ledger)?;
+            if let Some(wizefs_ledger::Logged { index: Some(index), time_us, .. }) = logged {
                 records.push((index, time_us, serde_json::from_slice(&stored.value).unwrap_or_default()));
             }
             from = [&key[..], &[0]].concat();

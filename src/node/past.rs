@@ -21,7 +21,7 @@ pub(crate) use choice::Asked;
 pub(crate) use diff::Diff;
 pub(in crate::node) use file_system::{PastFs, Pause, Top};
 pub(crate) use file_versions::{Version, versions_of};
-pub(crate) use moment::{Scope, has_pending, has_pending_snapshot, record};
+pub(crate) use moment::{Pending, Scope, has_pending, has_pending_snapshot, record};
 pub(crate) use proofs::PastProof;
 
 use super::files::ledger_paths::tree_path;
@@ -38,7 +38,7 @@ use wizefs_fs::BucketPath;
 use wizefs_fs::cipher::{BucketKeys, opened_size};
 use wizefs_ledger::state::EntryVersion;
 use wizefs_ledger::{
-    BucketId, Content, Entry, EntryNode, FileOp, History, Logged, Order, Past, Put, Transaction, TreePath,
+    BucketId, Content, Entry, EntryNode, FileOp, History, Ledger, Logged, Order, Past, Put, Transaction, TreePath, TxId,
 };
 
 /// The mode of a folder that is only implied by its files.
@@ -86,7 +86,7 @@ impl PastFound {
 
 impl PastTree {
     /// The bucket that had this name at WHEN, as it was then. If that may be now, the changes in `scope` are made final first.
-    /// `progress` gets the number of transactions while the history is indexed.
+    /// Those that cannot become final belong to its past anyway. `progress` gets the number of transactions while the history is indexed.
     ///
     /// # Errors
     /// [`Kind::Usage`] for a WHEN that means no moment of the bucket; [`Kind::BucketUnknown`]; [`Kind::Passphrase`] if it is locked.
@@ -96,9 +96,47 @@ impl PastTree {
         when: &str,
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<PastTree> {
-        let tree = moment::locate(node, (name, scope), when, progress)?;
-        let keys = keys_of(node, name, &tree.id)?;
-        Ok(tree.with_keys(keys))
+        moment::locate(node, (name, scope), (when, Pending::Included), progress)?.unlocked(node)
+    }
+
+    /// As [`PastTree::stored_at`], for a caller that needs final changes.
+    ///
+    /// # Errors
+    /// As there; [`Kind::NotFinal`].
+    pub(crate) fn final_at(
+        node: &Node,
+        (name, scope): (&BucketName, Scope<'_>),
+        (when, pending): (&str, Pending),
+        progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
+    ) -> Result<PastTree> {
+        moment::locate(node, (name, scope), (when, pending), progress)
+    }
+
+    /// The same tree with its keys.
+    ///
+    /// # Errors
+    /// [`Kind::Passphrase`] if the bucket is locked.
+    pub(crate) fn unlocked(self, node: &Node) -> Result<PastTree> {
+        let keys = keys_of(node, &self.name, &self.id)?;
+        Ok(self.with_keys(keys))
+    }
+
+    /// The ledger in which its positions are valid.
+    fn ledger<'a>(&'a self, node: &'a Node) -> &'a Ledger {
+        self.past.ledger(&node.ledger)
+    }
+
+    /// A transaction with its position. Its block need not be final.
+    fn logged(&self, node: &Node, txid: &TxId) -> Result<Option<Logged>> {
+        self.ledger(node).transaction(txid).map_err(errors::ledger)
+    }
+
+    fn transaction_at(&self, node: &Node, index: u64) -> Result<Option<Logged>> {
+        self.ledger(node).transaction_at(index).map_err(errors::ledger)
+    }
+
+    fn snapshots<'a>(&'a self, node: &'a Node) -> Snapshots<'a> {
+        Snapshots::in_past(node, &self.past)
     }
 
     /// As [`PastTree::at`], but an encrypted bucket gets no keys, so its paths and contents are the stored ones.
@@ -111,7 +149,7 @@ impl PastTree {
         when: &str,
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<PastTree> {
-        moment::locate(node, (name, scope), when, progress)
+        moment::locate(node, (name, scope), (when, Pending::Included), progress)
     }
 
     /// As [`PastTree::stored_at`], but a time before the bucket means its creation.
@@ -124,10 +162,10 @@ impl PastTree {
         when: &str,
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<PastTree> {
-        match moment::locate(node, (name, scope), when, progress) {
+        match PastTree::stored_at(node, (name, scope), when, progress) {
             Err(error) if error.kind == Kind::Usage && matches!(When::parse(when), Ok(When::Time(_))) => {
-                let first = moment::lifetimes(node, name)?.first().map(|bucket| bucket.id.to_string());
-                moment::locate(node, (name, scope), &first.ok_or(error)?, progress)
+                let first = moment::lifetimes(&node.ledger, name)?.first().map(|bucket| bucket.id.to_string());
+                PastTree::stored_at(node, (name, scope), &first.ok_or(error)?, progress)
             }
             located => located,
         }
@@ -140,8 +178,8 @@ impl PastTree {
 
     /// Whether a snapshot has taken this version while its program was in the middle of writing it.
     pub(crate) fn is_partial(&self, node: &Node, found: &PastFound) -> Result<bool> {
-        match node.logged(&found.entry.content_txid())? {
-            Some(put) if !found.entry.is_directory() => Snapshots::of(node, &self.id).is_partial(&put),
+        match self.logged(node, &found.entry.content_txid())? {
+            Some(put) if !found.entry.is_directory() => self.snapshots(node).is_partial(&put),
             _ => Ok(false),
         }
     }
@@ -152,7 +190,7 @@ impl PastTree {
 
     /// The WHEN of the last files of a bucket: before its deletion, or at the snapshot to which a rescue would return.
     pub(crate) fn last_sound_moment(node: &Node, name: &BucketName) -> Result<Option<String>> {
-        let Some(last) = moment::lifetimes(node, name)?.pop() else { return Ok(None) };
+        let Some(last) = moment::lifetimes(&node.ledger, name)?.pop() else { return Ok(None) };
         if let Some(index) = last.deleted {
             let deletion = node.ledger.transaction_at(index).map_err(errors::ledger)?;
             return Ok(deletion.map(|logged| When::Before(logged.txid.to_string()).to_string()));
@@ -165,19 +203,19 @@ impl PastTree {
 
     /// The same bucket with its last files. It keeps the description of this moment.
     pub(in crate::node) fn latest(&self, node: &Node) -> Result<PastTree> {
-        let lifetime = moment::lifetimes(node, &self.name)?.into_iter().find(|lifetime| lifetime.id == self.id);
+        let lifetime = moment::lifetimes(self.ledger(node), &self.name)?.into_iter().find(|lifetime| lifetime.id == self.id);
         let end = lifetime.and_then(|lifetime| lifetime.deleted).unwrap_or(self.past.end());
         Ok(PastTree { end, put_path: None, former: None, ..self.clone() })
     }
 
     /// The index up to the last block. A mount of the past outlives the one that it began with.
     fn newest_past(&self, node: &Node) -> Result<Past> {
-        let newest = node.ledger.past(&self.id, &mut |_| ControlFlow::Continue(())).map_err(errors::ledger)?;
+        let newest = self.ledger(node).past(&self.id, &mut |_| ControlFlow::Continue(())).map_err(errors::ledger)?;
         Ok(newest.unwrap_or_else(|| self.past.clone()))
     }
 
     pub(crate) fn exclusions(&self, node: &Node) -> Result<super::exclusions::Exclusions> {
-        super::exclusions::Exclusions::read(node, &self.id, || Ok(self.keys.clone()))
+        super::exclusions::Exclusions::read(self.ledger(node), &self.id, || Ok(self.keys.clone()))
     }
 
     /// Whether this is the bucket that has this name on this machine now.
@@ -282,7 +320,7 @@ impl PastTree {
         let mut end = self.past.end();
         // The removals of the folders above it count as its changes, too.
         while let Some(Logged { index: Some(index), .. }) =
-            node.ledger.last_change_before(&self.id, stored, end).map_err(errors::ledger)?
+            self.ledger(node).last_change_before(&self.id, stored, end).map_err(errors::ledger)?
         {
             end = index;
             if let Some(entry) = self.past.entry(&node.ledger, end, stored).map_err(errors::ledger)? {
@@ -331,7 +369,7 @@ impl PastTree {
         }
         // Editors rename a new file at once. That is found without reading all later versions.
         let next =
-            node.ledger.history(&History::Bucket(self.id), Order::OldestFirst, Some(self.end - 1), NEAR_TRANSACTIONS);
+            self.ledger(node).history(&History::Bucket(self.id), Order::OldestFirst, Some(self.end - 1), NEAR_TRANSACTIONS);
         let next = next.map_err(errors::ledger)?;
         let is_its_rename = |logged: &Logged| {
             let change = logged.transaction.as_ref().and_then(Transaction::file);
@@ -342,7 +380,7 @@ impl PastTree {
             return Ok(true);
         }
         let mut newest = None;
-        let visited = node.ledger.visit_saves(&self.id, stored, Some(self.end - 1), &mut |logged| {
+        let visited = self.ledger(node).visit_saves(&self.id, stored, Some(self.end - 1), &mut |logged| {
             newest = logged.and_then(|logged| logged.index);
             if newest.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });

@@ -19,7 +19,7 @@ use crate::error::Result;
 use std::ops::ControlFlow;
 use wizefs_ledger::stake::records::snapshot_key;
 use wizefs_ledger::store::Direction;
-use wizefs_ledger::{Body, BucketId, Cause, FileBody, History, Logged, Order, PublicKey, TxId};
+use wizefs_ledger::{Body, BucketId, Cause, FileBody, History, Ledger, Logged, Order, Past, PublicKey, TxId};
 
 /// A final record of a snapshot.
 #[derive(Debug, Clone)]
@@ -37,6 +37,7 @@ pub(crate) struct Snapshot {
 #[derive(Clone, Copy)]
 pub(crate) struct Snapshots<'n> {
     node: &'n Node,
+    ledger: &'n Ledger,
     bucket: BucketId,
 }
 
@@ -45,7 +46,17 @@ type ChangeVisitor<'a> = &'a mut dyn FnMut(&FileBody, &Logged, u64) -> Result<Co
 
 impl<'n> Snapshots<'n> {
     pub(crate) fn of(node: &'n Node, bucket: &BucketId) -> Snapshots<'n> {
-        Snapshots { node, bucket: *bucket }
+        Snapshots::in_ledger(node, &node.ledger, bucket)
+    }
+
+    /// `ledger` is that of the node, or its preview.
+    pub(in crate::node) fn in_ledger(node: &'n Node, ledger: &'n Ledger, bucket: &BucketId) -> Snapshots<'n> {
+        Snapshots { node, ledger, bucket: *bucket }
+    }
+
+    /// With the pending ones, if the past has positions for them.
+    pub(crate) fn in_past(node: &'n Node, past: &'n Past) -> Snapshots<'n> {
+        Snapshots::in_ledger(node, past.ledger(&node.ledger), &past.bucket())
     }
 
     pub(crate) fn latest(&self) -> Result<Option<Snapshot>> {
@@ -72,16 +83,16 @@ impl<'n> Snapshots<'n> {
     }
 
     fn search(&self, mut from: Vec<u8>, direction: Direction, fits: &dyn Fn(u64) -> bool) -> Result<Option<Snapshot>> {
-        while let Some((key, stored)) = self.node.ledger.nearest_value(&from, direction).map_err(errors::ledger)? {
+        while let Some((key, stored)) = self.ledger.nearest_value(&from, direction).map_err(errors::ledger)? {
             let Some(next) = record::neighbour(&self.bucket, &key, direction) else { break };
             from = next;
 
-            let Some(logged) = self.node.logged(&stored.txid)? else { continue };
+            let Some(logged) = self.ledger.transaction(&stored.txid).map_err(errors::ledger)? else { continue };
             let author = logged.transaction.as_ref().and_then(|transaction| transaction.author());
             if let (Some(index), Some(author), Some(record)) = (logged.index, author, Record::parse(&stored.value))
                 && fits(index)
             {
-                let author = self.node.ledger.first_key(author).map_err(errors::ledger)?;
+                let author = self.ledger.first_key(author).map_err(errors::ledger)?;
                 if self.was_home(&author, index)? {
                     return Ok(Some(Snapshot {
                         key,
@@ -99,7 +110,7 @@ impl<'n> Snapshots<'n> {
 
     /// After a takeover, the last changes of the former home are dropped, but its record may still become final.
     fn was_home(&self, wallet: &PublicKey, index: u64) -> Result<bool> {
-        let ledger = &self.node.ledger;
+        let ledger = self.ledger;
         if ledger.nodes().is_none() {
             return Ok(true);
         }
@@ -127,7 +138,7 @@ impl<'n> Snapshots<'n> {
     pub(in crate::node) fn ends_with_handover(&self) -> Result<bool> {
         let mut hand: Option<(PublicKey, u64)> = None;
         let visited =
-            self.node.ledger.visit_history(&History::Bucket(self.bucket), Order::NewestFirst, None, &mut |it| {
+            self.ledger.visit_history(&History::Bucket(self.bucket), Order::NewestFirst, None, &mut |it| {
                 let Some(Logged { transaction: Some(transaction), index, .. }) = it else {
                     return ControlFlow::Continue(());
                 };
@@ -141,7 +152,7 @@ impl<'n> Snapshots<'n> {
         visited.map_err(errors::ledger)?;
 
         let Some((author, index)) = hand else { return Ok(false) };
-        self.was_home(&self.node.ledger.first_key(&author).map_err(errors::ledger)?, index - 1)
+        self.was_home(&self.ledger.first_key(&author).map_err(errors::ledger)?, index - 1)
     }
 
     /// Whether a later home has changed the bucket since a snapshot. That home may take none.
@@ -164,7 +175,7 @@ impl<'n> Snapshots<'n> {
         order: Order,
         visit: ChangeVisitor<'_>,
     ) -> Result<()> {
-        let indexes = indexes.start..indexes.end.min(self.node.ledger.size());
+        let indexes = indexes.start..indexes.end.min(self.ledger.size());
         if indexes.is_empty() {
             return Ok(());
         }
@@ -172,7 +183,7 @@ impl<'n> Snapshots<'n> {
 
         let mut result = Ok(ControlFlow::Continue(()));
         let visited =
-            self.node.ledger.visit_history(&History::Bucket(self.bucket), order, Some(first), &mut |logged| {
+            self.ledger.visit_history(&History::Bucket(self.bucket), order, Some(first), &mut |logged| {
                 let Some(logged) = logged else { return ControlFlow::Continue(()) };
                 let Some(index) = logged.index.filter(|index| indexes.contains(index)) else {
                     return ControlFlow::Break(());
@@ -195,7 +206,7 @@ impl<'n> Snapshots<'n> {
 
     /// The number of the node whose inodes the manifest of a snapshot has.
     pub(in crate::node) fn origin_of(&self, snapshot: &Snapshot) -> u64 {
-        let nodes = self.node.ledger.nodes().unwrap_or_default();
+        let nodes = self.ledger.nodes().unwrap_or_default();
         snapshot.record.origin.or(nodes.of(&snapshot.author).map(|node| node.number)).unwrap_or(0)
     }
 }

@@ -1,6 +1,5 @@
 //! Routes for proofs, and the log as C2SP `tlog-tiles`: `/log/checkpoint`, `/log/tile/L/N[.p/W]`, `/log/tile/entries/N`.
 
-use super::past::tree_at;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::features::evidence::{self, Anchor};
@@ -9,9 +8,10 @@ use crate::http::access::Need;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, segment, target};
+use crate::name::BucketName;
 use crate::node::chain::proofs::ProofRequest;
-use crate::node::past::PastProof;
-use crate::node::past::Scope;
+use crate::node::past::{PastProof, PastTree, Pending, Scope};
+use crate::node::versions::unwatched;
 use crate::node::{Node, errors};
 use crate::proof_check::dated_part;
 use crate::text_file;
@@ -21,6 +21,7 @@ use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use std::sync::Arc;
 use utoipa::IntoParams;
+use wizefs_fs::BucketPath;
 use wizefs_ledger::{Bundle, Checkpoint};
 
 /// The number of hashes in a full tile.
@@ -78,6 +79,10 @@ struct ProofQuery {
     anchor: Option<bool>,
 }
 
+fn final_tree(node: &Node, name: &BucketName, path: &BucketPath, when: &str) -> Result<PastTree> {
+    PastTree::final_at(node, (name, Scope::of(path)), (when, Pending::Refused), &mut unwatched)?.unlocked(node)
+}
+
 async fn prove(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<ProofQuery>) -> Response {
     let ProofQuery { state, open, first, at, anchor } = query;
     answer(move || {
@@ -85,7 +90,7 @@ async fn prove(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Quer
         let (name, path) = target(&uri)?;
         let mut dated = match at {
             Some(when) => {
-                PastProof::of(&node, &tree_at(&node, (&name, Scope::of(&path)), &when)?, &path).answer(request)
+                PastProof::of(&node, &final_tree(&node, &name, &path, &when)?, &path).answer(request)
             }
             None => request.answer(&node, &name, &path),
         }?;
@@ -114,7 +119,7 @@ async fn slice(State(node): State<Arc<Node>>, uri: Uri, QueryParams(range): Quer
     let made = blocking(move || {
         let (name, path) = target(&uri)?;
         match range.at {
-            Some(when) => PastProof::of(&node, &tree_at(&node, (&name, Scope::of(&path)), &when)?, &path)
+            Some(when) => PastProof::of(&node, &final_tree(&node, &name, &path, &when)?, &path)
                 .slice(range.first, range.last),
             None => node.slice(&name, &path, range.first, range.last),
         }

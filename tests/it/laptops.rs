@@ -94,6 +94,37 @@ fn a_server_that_returns_keeps_its_rights_its_backup_and_its_last_saves_and_gets
 }
 
 #[test]
+fn a_laptop_that_is_away_has_a_past_with_its_pending_changes() {
+    let Some(laptop) = TestRoot::with_fuse() else { return };
+    let office = TestRoot::new();
+    join(&office, &laptop, "--roaming --as office", "--as laptop");
+    laptop.shell("wizefs create notes --mount; cd root/mnt/notes; mkdir d; echo one > d/plan; echo old > gone; wizefs sync");
+    office.run("stop").expect(0);
+
+    laptop.shell(
+        "N=root/mnt/notes; block=$(wizefs log notes --json | tail -n 1 | grep -o '\"block\":[0-9]*' | cut -d: -f2)
+        save() { echo $1 > $N/d/plan; wizefs versions notes/d/plan > /dev/null; }
+        undo_of() { wizefs restore \"$@\" --json | grep -oE '\"undo\": ?[0-9]+' | tr -dc 0-9; }
+        save two; rm $N/gone; echo new > $N/fresh; wizefs versions notes/fresh; rm $N/fresh
+        wizefs list notes --deleted > said 2>&1; grep gone said; grep fresh said; grep 'not final' said
+        wizefs diff notes $block > said 2>&1; grep 'removed .*gone' said; grep 'changed .*d/plan' said; grep 'not final' said
+        wizefs restore notes --deleted --yes 2> said; grep 'not final' said; grep old $N/gone; grep new $N/fresh
+
+        save three; first=$(undo_of notes/d/plan --yes); grep two $N/d/plan
+        save four; second=$(undo_of notes/d --at $block --yes); grep one $N/d/plan; test $first != $second
+        wizefs restore notes/d --undo $second --yes; grep four $N/d/plan
+        undo_of notes/d/plan --at $block --yes > third; wizefs get d/plan notes - --at now | grep one
+        never 62 wizefs proof notes/d/plan --at now; never 62 wizefs mount notes --at now; wizefs list notes --at $block",
+    );
+
+    office.run("node").expect(0);
+    laptop.shell(
+        "eventually wizefs sync; wizefs verify notes; wizefs list notes --deleted > said 2>&1; never 1 grep 'not final' said
+        wizefs restore notes/d/plan --undo $(cat third) --yes; grep four root/mnt/notes/d/plan",
+    );
+}
+
+#[test]
 fn a_machine_can_join_at_once_after_the_only_other_one_has_left() {
     let [office, new] = named(["office", "new"]);
     office.shell("wizefs create docs; wizefs hand docs new; wizefs leave --yes; wizefs stop");

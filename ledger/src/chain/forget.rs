@@ -99,6 +99,7 @@ impl Ledger {
             }
         });
         past.discard(&mut batch);
+        self.outdate_previews();
         let written = self.store.write(batch, SyncMode::Synced).map_err(|error| self.failed(error));
         // Removing its bytes from the disk may take long, so others may write during that time.
         drop(locks);

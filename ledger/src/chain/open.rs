@@ -137,12 +137,22 @@ impl Ledger {
         if let (None, Some(nodes)) = (&live.poisoned, &live.nodes) {
             rules::renew_marker(&*store, nodes);
         }
-        Ok(Ledger {
+        Ok(Ledger::assemble(store, genesis, Owner(first_key), options, live))
+    }
+
+    pub(super) fn assemble(
+        store: Arc<dyn Store>,
+        genesis: Genesis,
+        wallet: Owner,
+        options: OpenOptions,
+        live: Live,
+    ) -> Ledger {
+        Ledger {
             chain: genesis.chain_id(),
             store,
             dir: None,
             reserve: None,
-            wallet: Owner(first_key),
+            wallet,
             keys: Mutex::new(vec![options.wallet]),
             log_key: options.log_key,
             genesis,
@@ -155,6 +165,8 @@ impl Ledger {
             checked: Mutex::new(None),
             node_cache: Mutex::default(),
             pasts: past::Indexes::default(),
+            previews: Mutex::default(),
+            preview: None,
             live: Mutex::new(live),
             arrived: Condvar::new(),
             room: Condvar::new(),
@@ -163,7 +175,7 @@ impl Ledger {
             revision: AtomicU64::new(0),
             plenty_at: AtomicU64::new(0),
             began: Instant::now(),
-        })
+        }
     }
 }
 

@@ -46,6 +46,8 @@ pub struct Past {
     runs: calendar::Runs,
     longest_hex: u32,
     is_dropped: Arc<AtomicBool>,
+    /// The preview that it comes from. That is read instead of the ledger that a method gets.
+    preview: Option<Arc<Ledger>>,
 }
 
 /// A name whose entry was removed.
@@ -91,6 +93,12 @@ impl Past {
         self.bucket
     }
 
+    /// The ledger in which its positions are valid: that which has made it, or else `original`.
+    #[doc(hidden)]
+    pub fn ledger<'a>(&'a self, original: &'a Ledger) -> &'a Ledger {
+        self.preview.as_deref().unwrap_or(original)
+    }
+
     /// The position up to which it is complete.
     pub fn end(&self) -> u64 {
         self.end
@@ -115,7 +123,7 @@ impl Past {
             let prefix = bucket_prefix(&self.bucket);
             let from = [&prefix[..], &last.to_be_bytes()].concat();
             let mut indexed = None;
-            ledger.store.scan(Column::Index, &from, Direction::Backward, &mut |key, _| {
+            rows.store.scan(Column::Index, &from, Direction::Backward, &mut |key, _| {
                 indexed = index_in(key).filter(|_| key.starts_with(&prefix));
                 ControlFlow::Break(())
             })?;
@@ -218,6 +226,7 @@ impl Past {
 
     /// Read rows. The index is marked as dropped before its first row is removed, so the mark is checked afterwards.
     fn read<T>(&self, ledger: &Ledger, work: impl FnOnce(&Rows<'_>) -> StoreResult<T>) -> Result<T> {
+        let ledger = self.ledger(ledger);
         let result = work(&Rows { store: &*ledger.store, bucket: self.bucket, unwritten: self.unwritten.clone() });
         if self.is_dropped.load(Ordering::SeqCst) {
             return Err(LedgerError::Refused("the history of the bucket changed while it was read: try again".into()));

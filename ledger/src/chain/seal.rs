@@ -28,13 +28,13 @@ pub(super) struct Parent<'a> {
 
 /// A block and everything that is written with it.
 pub(super) struct Sealing {
-    block: Block,
-    checkpoint: String,
-    edge: Edge,
+    pub(super) block: Block,
+    pub(super) checkpoint: String,
+    pub(super) edge: Edge,
     /// The nodes, if this block states them.
-    nodes: Option<Nodes>,
+    pub(super) nodes: Option<Nodes>,
     /// The voters after it.
-    voters: Option<Voters>,
+    pub(super) voters: Option<Voters>,
     pub(super) batch: Batch,
 }
 
@@ -118,6 +118,7 @@ impl Ledger {
         }
         made.batch.put(Column::Meta, FIRST_PENDING, first_pending.to_be_bytes());
         self.node_cache.lock().follow(&made.block.header, &made.batch);
+        self.outdate_previews();
         self.store.write(made.batch, mode).map_err(|error| self.failed(error))?;
         if mode == SyncMode::Synced {
             self.note_synced(&made.block);

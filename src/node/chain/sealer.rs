@@ -43,6 +43,8 @@ pub(in crate::node) struct Sealer {
     thread: Mutex<Option<JoinHandle<()>>>,
     /// One block at a time; holds how long the last one took.
     sealing: Mutex<Duration>,
+    /// The height after which a command has waited for a block in vain.
+    pub(super) stuck_after: Mutex<Option<u64>>,
 }
 
 #[derive(Default)]
@@ -65,7 +67,7 @@ struct Wanted {
 
 impl Sealer {
     pub(in crate::node) fn new(node: Weak<Node>) -> Sealer {
-        Sealer { node, shared: Arc::default(), thread: Mutex::default(), sealing: Mutex::default() }
+        Sealer { node, shared: Arc::default(), thread: Mutex::default(), sealing: Mutex::default(), stuck_after: Mutex::default() }
     }
 
     pub(in crate::node) fn failure(&self) -> Option<Error> {

@@ -2,6 +2,7 @@
 
 use crate::error::Result;
 use crate::name::BucketName;
+use crate::node::cluster::{self, Cluster};
 use crate::node::past::{has_pending, has_pending_snapshot};
 use crate::node::{Node, errors};
 use std::time::{Duration, Instant};
@@ -49,8 +50,8 @@ impl Node {
         }))
     }
 
-    /// Make the last changes at or below a path final. The bucket may be locked or have lost its backing, because its past does not
-    /// need that.
+    /// Make the last changes at or below a path final, or else durable. The bucket may be locked or have lost its backing, because
+    /// its past does not need that.
     pub(crate) fn make_final(&self, name: &BucketName, scope: &BucketPath, level: Level) -> Result<()> {
         if let Err(error) = self.bucket(name).and_then(|bucket| bucket.fs()?.wait_for(scope, level).map_err(errors::fs))
         {
@@ -58,10 +59,22 @@ impl Node {
         }
         match self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? {
             Some(bucket) if has_pending(self, &bucket.id) || has_pending_snapshot(self, &bucket.id) => {
-                self.seal_or_keep()
+                self.seal_unless_stalled()
             }
             _ => Ok(()),
         }
+    }
+
+    /// Whether it is no use to wait for a block.
+    pub(in crate::node) fn is_stalled(&self) -> bool {
+        *self.sealer.stuck_after.lock() == Some(self.ledger.tip().header.height) || Cluster::of(self).stall().is_some()
+    }
+
+    pub(in crate::node) fn seal_unless_stalled(&self) -> Result<()> {
+        let (height, cut) = (self.ledger.tip().header.height, self.ledger.pending().next);
+        self.seal_or_keep_within(if self.is_stalled() { Duration::ZERO } else { cluster::PATIENCE })?;
+        *self.sealer.stuck_after.lock() = (self.ledger.pending().first < cut).then_some(height);
+        Ok(())
     }
 
     /// Wait for the saves at or below a path. One may have replaced what is about to be erased, or have the same content. A failure

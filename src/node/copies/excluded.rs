@@ -14,7 +14,7 @@ const ROUND: u8 = b'X';
 impl Copies<'_> {
     /// The row for the present round, unless the copy has it.
     pub(super) fn unseen_round(&self, id: &BucketId) -> Result<Option<Row>> {
-        let round = Exclusions::read(self.node, id, || Ok(None))?.round();
+        let round = Exclusions::read(&self.node.ledger, id, || Ok(None))?.round();
         let (key, value) = (bucket_key(id, ROUND, &[]), Some(round.to_be_bytes().to_vec()));
         let is_seen = round == 0 || self.node.ledger.local(&key).map_err(errors::ledger)? == value;
         Ok((!is_seen).then_some((key, value)))

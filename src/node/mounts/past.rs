@@ -10,7 +10,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::buckets::encryption::open_key;
 use crate::node::copies::Copies;
-use crate::node::past::{Asked, PastFs, PastTree, Pause, Scope, Top};
+use crate::node::past::{Asked, PastFs, PastTree, Pending, Pause, Scope, Top};
 use crate::node::versions::{Versions, unwatched};
 use crate::node::{Node, errors};
 use crate::registry::text_of;
@@ -160,7 +160,7 @@ impl<'n> PastMounts<'n> {
             return Err(Error::new(Kind::Usage, text)
                 .hint("omit --allow-other, and unset WIZEFS_ALLOW_OTHER; --history checks both"));
         }
-        let tree = PastTree::stored_at(self.node, (name, Scope::Snapshot), when, &mut unwatched)?;
+        let tree = PastTree::final_at(self.node, (name, Scope::Snapshot), (when, Pending::Refused), &mut unwatched)?;
         self.unlock_and_show(tree, request, |tree| {
             Ok((tree.choose(self.node, Asked::of(when)?, &BucketPath::ROOT)?, Top::Files))
         })
@@ -180,7 +180,7 @@ impl<'n> PastMounts<'n> {
         }
 
         let newest = node.ledger.tip().header.height.to_string();
-        let tree = PastTree::stored_at(node, (name, Scope::Snapshot), &newest, &mut unwatched)?;
+        let tree = PastTree::final_at(node, (name, Scope::Snapshot), (&newest, Pending::LeftOut), &mut unwatched)?;
         if !tree.is_here(node) || Versions::of(node).mode(&tree.id) == api::VersionsMode::Off {
             let error = Error::new(Kind::NOT_KEPT, format!("this machine keeps no versions of {name}"));
             return Err(error.hint(format!("to keep them from now on: wizefs bucket versions {name} on")));

@@ -6,8 +6,7 @@ use super::{PastTree, put_in};
 use crate::api::{self, VersionsMode};
 use crate::error::Result;
 use crate::name::BucketName;
-use crate::node::snapshots::Snapshots;
-use crate::node::versions::{Versions, unwatched};
+use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use crate::when::When;
 use std::collections::BTreeSet;
@@ -89,7 +88,7 @@ impl PastTree {
 
         // The log gets a save a moment after the program has finished it.
         let late = match asked {
-            Asked::Time(time_us) => Snapshots::of(node, &self.id).late_saves(self.end, time_us)?,
+            Asked::Time(time_us) => self.snapshots(node).late_saves(self.end, time_us)?,
             _ => None,
         };
         let saved_until = late.map_or(self.end, |late| late.last + 1);
@@ -98,12 +97,12 @@ impl PastTree {
             _ => self,
         };
 
-        let snapshots = Snapshots::of(node, &tree.id);
+        let snapshots = tree.snapshots(node);
         tree.moment.has_existed = snapshots.has_existed_below(&snapshots.position(tree.end)?, &top)?;
 
         for rule in rules(asked, Versions::of(node).mode(&tree.id)) {
             let Some(snapshot) = tree.snapshot_by(node, *rule, &top)? else { continue };
-            let located = moment::locate(node, (&tree.name, Scope::Snapshot), &snapshot.to_string(), &mut unwatched)?;
+            let located = moment::after_transaction(node, &tree, &snapshot)?;
             let earlier = tree.moved_to(node, located, path)?;
             // The folder may be newer than the snapshot.
             if earlier.folder(node, path)?.is_some() {
@@ -118,7 +117,7 @@ impl PastTree {
     }
 
     fn snapshot_by(&self, node: &Node, rule: Rule, top: &TreePath) -> Result<Option<TxId>> {
-        let snapshots = Snapshots::of(node, &self.id);
+        let snapshots = self.snapshots(node);
         let snapshot = match rule {
             Rule::LostVersion => Versions::of(node).complete_snapshot(&self.past, self.end, top)?,
             Rule::OpenFiles if self.moment.has_existed => None,
@@ -142,7 +141,7 @@ impl PastTree {
     /// The documents that were saved between this tree and the position `end`, and were below `top` then.
     fn lacked_saves(&self, node: &Node, top: &TreePath, end: u64) -> Result<Option<api::LackedSaves>> {
         let (ledger, documents) = (&node.ledger, self.documents(node));
-        let snapshots = Snapshots::of(node, &self.id);
+        let snapshots = self.snapshots(node);
         let exclusions = self.exclusions(node)?;
         let mut paths: BTreeSet<BucketPath> = BTreeSet::new();
         let mut last: Option<TxId> = None;

@@ -84,11 +84,13 @@ impl PastTree {
         let (size, blake3) = self.expect_content(found)?;
         let leaf = found.entry.leaf().expect("invariant: an entry with a content is a leaf");
         let txid = found.entry.content_txid();
+        let block = node.logged(&txid)?.and_then(|logged| logged.block);
+        let is_pending = self.moment.is_pending && block.is_none();
         let stored = api::Stored {
             v: api::V,
             txid: Some(txid.to_string()),
-            status: TxStatus::Final,
-            block: node.logged(&txid)?.and_then(|logged| logged.block),
+            status: if is_pending { TxStatus::Pending } else { TxStatus::Final },
+            block,
             bucket: self.name.clone(),
             path: path.into(),
             size: self.size_of(&found.entry),
@@ -206,7 +208,7 @@ impl PastTree {
         }
 
         let now = self.newest_past(node)?;
-        let own = node.logged(&found.entry.content_txid())?.and_then(|put| put.index);
+        let own = self.logged(node, &found.entry.content_txid())?.and_then(|put| put.index);
         let puts = now.puts_with_hash(ledger, &api::hex(&blake3)).map_err(errors::ledger)?;
 
         for index in own.into_iter().chain(puts.into_iter().rev().take(MOST_PUTS)) {
@@ -222,9 +224,9 @@ impl PastTree {
         Ok(None)
     }
 
-    /// The index has only the final changes.
+    /// Follow the moves that the index lacks.
     pub(super) fn after_pending_moves(&self, node: &Node, mut path: TreePath) -> TreePath {
-        for (_, _, transaction) in node.ledger.pending_from(0) {
+        for (_, _, transaction) in self.ledger(node).pending_from(0) {
             let Some(change) = transaction.file().filter(|change| change.bucket == self.id) else { continue };
             if let Some(moved) = change.op.moves().into_iter().find_map(|(to, from)| path.rebased(from, to)) {
                 path = moved;

@@ -5,7 +5,7 @@
 
 use super::{PastFound, PastTree, is_unhashed};
 use crate::error::Result;
-use crate::node::snapshots::{Snapshot, Snapshots};
+use crate::node::snapshots::Snapshot;
 use crate::node::{Node, errors};
 use std::ops::ControlFlow;
 use wizefs_fs::BucketPath;
@@ -55,7 +55,7 @@ impl PastTree {
         let has_seen = |snapshot: &Snapshot| is_read || snapshot.record.since < snapshot.record.change;
         let is_hashed = |files: &Files| !files.iter().flatten().any(is_unhashed);
 
-        let snapshots = Snapshots::of(node, &self.id);
+        let snapshots = self.snapshots(node);
         let position = snapshots.position(end)?;
         if is_hashed(&files) && position.snapshot().is_none_or(has_seen) && snapshots.has_existed(&position)? {
             return Ok(Fit::Yes);

@@ -172,7 +172,7 @@ impl Search<'_> {
 
     /// A journal that was deleted together with its database has the last commits. Any other one would corrupt it.
     fn add_journals(&mut self) -> Result<()> {
-        let ledger = &self.node.ledger;
+        let ledger = self.tree.ledger(self.node);
         let time_at = |index: u64| -> Result<u64> {
             Ok(ledger.transaction_at(index).map_err(errors::ledger)?.map_or(0, |logged| logged.time_us))
         };
@@ -186,7 +186,7 @@ impl Search<'_> {
         for (path, journal) in std::mem::take(&mut self.journals) {
             let mut own: Option<&Deleted> = None;
             for database in databases.get(&path).into_iter().flatten() {
-                let put = self.node.logged(&database.found.entry.content_txid())?.and_then(|put| put.index);
+                let put = self.tree.logged(self.node, &database.found.entry.content_txid())?.and_then(|put| put.index);
                 let is_soon = age(time_at(database.index)?, time_at(journal.index)?) <= MINUTE;
                 let is_nearer =
                     |other: &Deleted| database.index.abs_diff(journal.index) < other.index.abs_diff(journal.index);
@@ -233,11 +233,11 @@ impl Search<'_> {
             Ok(record.and_then(|record| record.by.first()?.program.clone()))
         };
 
-        let remover = program_of(node.ledger.transaction_at(index).map_err(errors::ledger)?)?;
+        let remover = program_of(tree.transaction_at(node, index)?)?;
         let is_own = |name: &str| is_of_program(format!(".{}", name.split('-').next().unwrap_or(name)).as_bytes());
         let Some(remover) = remover.filter(|name| !is_own(name)) else { return Ok(false) };
         let Some(entry) = tree.past.entry(&node.ledger, index, path).map_err(errors::ledger)? else { return Ok(false) };
-        Ok(program_of(node.logged(&entry.content_txid())?)? != Some(remover))
+        Ok(program_of(tree.logged(node, &entry.content_txid())?)? != Some(remover))
     }
 
     /// For a file that is at `now` in such a folder, and was at `then` at the position `end`.
@@ -369,11 +369,11 @@ impl PastTree {
         folder: &TreePath,
         until: u64,
     ) -> Result<Option<(u64, TxId)>> {
-        let Some(mut first) = node.ledger.transaction_at(until).map_err(errors::ledger)? else { return Ok(None) };
+        let Some(mut first) = self.transaction_at(node, until)? else { return Ok(None) };
 
         let earlier = self.past.transactions_near(&node.ledger, folder).map_err(errors::ledger)?;
         for index in earlier.range(..until).rev() {
-            let Some(logged) = node.ledger.transaction_at(*index).map_err(errors::ledger)? else { break };
+            let Some(logged) = self.transaction_at(node, *index)? else { break };
             let op = logged.transaction.as_ref().and_then(|transaction| Some(&transaction.file()?.op));
             let is_removal = match op {
                 Some(FileOp::Remove { path } | FileOp::Rmdir { path }) => path != folder,

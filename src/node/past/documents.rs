@@ -33,7 +33,7 @@ pub(crate) struct Documents<'a> {
 
 impl<'a> Documents<'a> {
     pub(crate) fn new(ledger: &'a Ledger, past: &'a Past, keys: Option<&'a BucketKeys>) -> Documents<'a> {
-        Documents { ledger, past, keys }
+        Documents { ledger: past.ledger(ledger), past, keys }
     }
 
     pub(super) fn opened(&self, stored: &TreePath) -> TreePath {

@@ -11,7 +11,7 @@ use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use std::ops::ControlFlow;
 use wizefs_fs::BucketPath;
-use wizefs_ledger::{BucketId, Cause, Content, Entry, Logged, Past, Put, TreePath, TxId};
+use wizefs_ledger::{BucketId, Cause, Content, Entry, Ledger, Logged, Past, Put, TreePath, TxId};
 
 /// One put of a file or link.
 pub(crate) struct Version {
@@ -55,7 +55,7 @@ pub(super) fn visit_versions(
     let has_unkept_edit =
         Foreign::of(node, name).and_then(|foreign| foreign.keep_edit(path)).is_ok_and(|is_kept| !is_kept);
     node.make_final(name, path, wizefs_fs::Level::Saves)?;
-    let id = moment::lifetimes(node, name)?.pop().expect("invariant: a name has at least one bucket").id;
+    let id = moment::lifetimes(&node.ledger, name)?.pop().expect("invariant: a name has at least one bucket").id;
     let stored = stored_path(keys_of(node, name, &id)?.as_deref(), path)?;
     let present = if path.is_root() { None } else { node.ledger.entry(&id, &stored).map_err(errors::ledger)? };
     if path.is_root() || present.as_ref().is_some_and(Entry::is_directory) {
@@ -69,8 +69,9 @@ pub(super) fn visit_versions(
     let text = format!("no version of {name}/{path} is recorded");
     let mut outcome =
         Err(Error::new(Kind::FileMissing, text).hint(format!("wizefs list {name} --deleted shows the deleted files")));
+    let ledger = moment::ledger_with_pending(node)?;
     let mut step = |logged: Option<Logged>, left_at: Option<TxId>| {
-        let Some(version) = logged.and_then(|logged| version_in(node, &id, logged, present).transpose()) else {
+        let Some(version) = logged.and_then(|logged| version_in(node, (&ledger, &id), logged, present).transpose()) else {
             return ControlFlow::Continue(());
         };
         outcome = version.and_then(|version| visit(Version { left_at, ..version }));
@@ -78,7 +79,7 @@ pub(super) fn visit_versions(
     };
 
     // Without room for the index, the versions come in the order of the log.
-    if is_by_name && let Ok(Some(past)) = node.ledger.past(&id, &mut |_| ControlFlow::Continue(())) {
+    if is_by_name && let Ok(Some(past)) = ledger.past(&id, &mut |_| ControlFlow::Continue(())) {
         for (put, left_at) in puts_by_name(node, &past, &stored)? {
             if step(node.logged(&put)?, left_at).is_break() {
                 return outcome.map(drop);
@@ -95,7 +96,7 @@ fn puts_by_name(node: &Node, past: &Past, stored: &TreePath) -> Result<Vec<(TxId
     /// A file may have been touched very often since its last save.
     const MOST: usize = 1000;
 
-    let ledger = &node.ledger;
+    let ledger = past.ledger(&node.ledger);
     let mut entries: Vec<(Entry, Option<TxId>)> = Vec::new();
     let (mut end, mut left_at) = (past.end(), None);
     for _ in 0..MOST {
@@ -116,7 +117,7 @@ fn puts_by_name(node: &Node, past: &Past, stored: &TreePath) -> Result<Vec<(TxId
     Ok(files.map(|(entry, left_at)| (entry.content_txid(), left_at)).collect())
 }
 
-fn version_in(node: &Node, id: &BucketId, logged: Logged, present: Option<TxId>) -> Result<Option<Version>> {
+fn version_in(node: &Node, (ledger, id): (&Ledger, &BucketId), logged: Logged, present: Option<TxId>) -> Result<Option<Version>> {
     let Some(put) = put_in(id, &logged).cloned() else { return Ok(None) };
     let is_present = present == Some(logged.txid);
     let is_kept = match &put.content {
@@ -129,9 +130,10 @@ fn version_in(node: &Node, id: &BucketId, logged: Logged, present: Option<TxId>)
         logged.transaction.as_ref().and_then(|it| it.file()).is_some_and(|file| file.cause == Cause::Foreign);
     let is_damaged =
         is_foreign && Marks::of(&node.ledger, id).provenance(put.content.file().and_then(|file| file.1))?.is_damaged;
+    let positioned = if logged.index.is_none() { ledger.transaction(&logged.txid).map_err(errors::ledger)? } else { None };
     Ok(Some(Version {
         is_damaged,
-        is_partial: Snapshots::of(node, id).is_partial(&logged)?,
+        is_partial: Snapshots::in_ledger(node, ledger, id).is_partial(positioned.as_ref().unwrap_or(&logged))?,
         logged,
         put,
         is_kept,

@@ -84,7 +84,7 @@ impl PastTree {
         for (_, (Child { name, stored_name, entry }, index)) in deleted {
             page.add(&name, || {
                 let stored_path = join(&top.stored_path, &stored_name)?;
-                let removal = node.ledger.transaction_at(index).map_err(errors::ledger)?;
+                let removal = self.transaction_at(node, index)?;
                 // A folder above it may have had another name then.
                 let path_then = removal.as_ref().and_then(removed_path).unwrap_or(&stored_path).clone();
                 let found = PastFound { stored_path, ..self.found_at(node, index, path_then, entry)? };
@@ -118,7 +118,7 @@ impl PastTree {
             self.deleted_files(node, fs.as_ref().map(|fs| fs.stored()).as_ref(), &top)?;
         drop(fs);
 
-        let groups = Group::all_of(node, files)?;
+        let groups = Group::all_of(node, self, files)?;
         let mut sorted: Vec<(Key, (BucketPath, &Group, &Deleted))> = Vec::new();
         for (group, file) in groups.iter().flat_map(|group| group.files.iter().map(move |(_, file)| (group, file))) {
             let path = self.opened_path(&file.path);
@@ -150,7 +150,7 @@ impl PastTree {
         listed.name_in_use = file.is_name_in_use;
         listed.group = Some(group.id());
         if !listed.missing {
-            let removal = node.ledger.transaction_at(file.index).map_err(errors::ledger)?;
+            let removal = self.transaction_at(node, file.index)?;
             listed.deleted = removal.map(|removal| time_of(removal.time_us));
         }
         Ok(listed)
@@ -163,7 +163,7 @@ impl PastTree {
         for _ in 0..if is_carrier(&name) { CARRIER_DISTANCE } else { 1 } {
             if let Some(child) = self.opened_child(node, keys, index, (name.clone(), entry.clone()))? {
                 // The folder of a long name is also removed after a rename.
-                let logged = node.ledger.transaction_at(index).map_err(errors::ledger)?;
+                let logged = self.transaction_at(node, index)?;
                 let was_moved = is_carrier(&name) && logged.as_ref().and_then(removed_path).is_none();
                 return Ok((!was_moved).then_some((child, index)));
             }

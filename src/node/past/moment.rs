@@ -8,12 +8,13 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::snapshots::{Record, Snapshots};
-use crate::node::versions::Versions;
+use crate::node::versions::{Versions, unwatched};
 use crate::node::{Node, errors};
 use crate::when::When;
 use std::ops::ControlFlow;
+use std::sync::Arc;
 use wizefs_fs::{BucketPath, Level};
-use wizefs_ledger::{Block, BucketId, Lifetime, Logged, Past};
+use wizefs_ledger::{Block, BucketId, Ledger, Lifetime, Logged, Past, TxId};
 
 pub(super) type Progress<'a> = dyn FnMut(api::Progress) -> ControlFlow<()> + 'a;
 
@@ -40,47 +41,100 @@ impl<'a> Scope<'a> {
     }
 }
 
+/// What happens to the changes that cannot become final for now.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Pending {
+    /// They are part of the past.
+    Included,
+    /// The history ends before them.
+    LeftOut,
+    /// A moment that has any is refused, because the tree is proved, or outlives the next block.
+    Refused,
+}
+
 /// The bucket that had this name at WHEN, without keys.
 pub(super) fn locate(
     node: &Node,
     (name, scope): (&BucketName, Scope<'_>),
-    when: &str,
+    (when, pending): (&str, Pending),
     progress: &mut Progress<'_>,
 ) -> Result<PastTree> {
-    let mut search = Search { node, name, progress };
-    match When::parse(when)? {
-        When::Now => {
-            scope.make_final(node, name)?;
-            search.now()
-        }
-        When::Block(height) => search.after_block(height),
-        When::Transaction(digits) => search.after_transaction(&digits),
-        When::Before(digits) => search.before_transaction(&digits),
-        When::Time(time) => {
-            let time_us = u64::try_from(time.as_microsecond()).unwrap_or(0);
-            let tree = search.at_time(time_us)?;
-            // Changes that are not final yet can only follow the last one.
-            let is_newest = search.last_before(&tree.past, tree.past.end())? < tree.end;
-            // Only the next snapshot knows which files were being written then.
-            let is_unknown = match Snapshots::of(node, &tree.id).latest()? {
-                Some(latest) => latest.index < tree.end || latest.time_us <= time_us,
-                None => Versions::of(node).mode(&tree.id) != api::VersionsMode::Off,
-            };
-            let may_have_changes = node.open_bucket(&tree.id).is_some() || has_pending(node, &tree.id);
-            if (is_newest || is_unknown) && may_have_changes {
-                scope.make_final(node, name)?;
-                return search.at_time(time_us);
+    let when = When::parse(when)?;
+    let mut find = |pending: Pending| {
+        let ledger = if pending == Pending::LeftOut { Arc::clone(&node.ledger) } else { ledger_with_pending(node)? };
+        Search { node, ledger: &ledger, name, progress }.find(&when)
+    };
+
+    let tree = match &when {
+        When::Now => scope.make_final(node, name).and_then(|()| find(pending))?,
+        When::Block(_) => find(pending)?,
+        When::Transaction(digits) | When::Before(digits) => {
+            if is_pending(node, digits)? {
+                node.seal_unless_stalled()?;
             }
-            Ok(tree)
+            find(pending)?
         }
+        When::Time(time) => match find(pending)? {
+            tree if may_lack_changes(node, &tree, microseconds(*time))? => {
+                scope.make_final(node, name).and_then(|()| find(pending))?
+            }
+            tree => tree,
+        },
+    };
+
+    match pending {
+        Pending::Refused if tree.moment.is_pending => Err(not_final(node)),
+        Pending::Refused if tree.past.end() > node.ledger.size() => find(Pending::LeftOut),
+        _ => Ok(tree),
     }
+}
+
+/// The ledger, with positions for its pending transactions if those cannot become final.
+pub(super) fn ledger_with_pending(node: &Node) -> Result<Arc<Ledger>> {
+    let preview = if node.is_stalled() { node.ledger.preview().map_err(errors::ledger)? } else { None };
+    Ok(preview.unwrap_or_else(|| Arc::clone(&node.ledger)))
+}
+
+fn is_pending(node: &Node, digits: &str) -> Result<bool> {
+    let found = node.ledger.transactions_beginning(digits).map_err(errors::ledger)?;
+    Ok(found.iter().any(|logged| logged.index.is_none()))
+}
+
+fn not_final(node: &Node) -> Error {
+    let block = node.ledger.tip().header.height;
+    let hint = format!("--at {block} is the last final moment; wizefs problems names the cause");
+    Error::new(Kind::NotFinal, "that moment has changes that are not final yet").hint(hint)
+}
+
+fn microseconds(time: jiff::Timestamp) -> u64 {
+    u64::try_from(time.as_microsecond()).unwrap_or(0)
+}
+
+/// Whether the tree of a time may still get changes that were not recorded when it was found.
+fn may_lack_changes(node: &Node, tree: &PastTree, time_us: u64) -> Result<bool> {
+    // Those can only follow the last one.
+    let last = tree.past.last_before(&node.ledger, tree.past.end()).map_err(errors::ledger)?;
+    let is_newest = last < Some(tree.end);
+    // Only the next snapshot knows which files were being written then.
+    let is_unknown = match tree.snapshots(node).latest()? {
+        Some(latest) => latest.index < tree.end || latest.time_us <= time_us,
+        None => Versions::of(node).mode(&tree.id) != api::VersionsMode::Off,
+    };
+    let may_have_changes = node.open_bucket(&tree.id).is_some() || has_pending(node, &tree.id);
+    Ok((is_newest || is_unknown) && may_have_changes)
 }
 
 /// The same bucket after the transaction with this index.
 pub(super) fn after_index(node: &Node, tree: &PastTree, index: u64) -> Result<PastTree> {
-    let mut search = Search { node, name: &tree.name, progress: &mut |_| ControlFlow::Continue(()) };
+    let mut search = Search { node, ledger: tree.ledger(node), name: &tree.name, progress: &mut unwatched };
     let past = search.index(&tree.id)?;
     search.tree_after(past, &search.logged(index)?)
+}
+
+/// The same bucket after one of its transactions.
+pub(super) fn after_transaction(node: &Node, tree: &PastTree, txid: &TxId) -> Result<PastTree> {
+    Search { node, ledger: tree.ledger(node), name: &tree.name, progress: &mut unwatched }
+        .after_transaction(&txid.to_string())
 }
 
 /// Whether this is the bucket that has this name on this machine now.
@@ -102,8 +156,8 @@ pub(crate) fn has_pending_snapshot(node: &Node, id: &BucketId) -> bool {
 }
 
 /// Every bucket that had this name, oldest first. There is at least one.
-pub(super) fn lifetimes(node: &Node, name: &BucketName) -> Result<Vec<Lifetime>> {
-    let mut all = node.ledger.buckets_ever_named(name.as_str()).map_err(errors::ledger)?;
+pub(super) fn lifetimes(ledger: &Ledger, name: &BucketName) -> Result<Vec<Lifetime>> {
+    let mut all = ledger.buckets_ever_named(name.as_str()).map_err(errors::ledger)?;
     all.retain(|lifetime| lifetime.deleted.is_none() || crate::who::sees_deleted_buckets());
     if all.is_empty() {
         return Err(Error::new(Kind::BucketUnknown, format!("no bucket is called {name}")));
@@ -113,11 +167,23 @@ pub(super) fn lifetimes(node: &Node, name: &BucketName) -> Result<Vec<Lifetime>>
 
 struct Search<'a, 'p> {
     node: &'a Node,
+    /// That of the node, or its preview.
+    ledger: &'a Ledger,
     name: &'a BucketName,
     progress: &'a mut Progress<'p>,
 }
 
 impl Search<'_, '_> {
+    fn find(&mut self, when: &When) -> Result<PastTree> {
+        match when {
+            When::Now => self.now(),
+            When::Block(height) => self.after_block(*height),
+            When::Transaction(digits) => self.after_transaction(digits),
+            When::Before(digits) => self.before_transaction(digits),
+            When::Time(time) => self.at_time(microseconds(*time)),
+        }
+    }
+
     fn now(&mut self) -> Result<PastTree> {
         let past = self.bucket(|_| Ok(true))?;
         self.refuse_namesake(&past)?;
@@ -127,7 +193,7 @@ impl Search<'_, '_> {
 
     /// The moment after the transaction with this index, and after the changes of metadata that followed it until a time.
     fn tree_until(&self, past: Past, index: u64, time_us: u64) -> Result<PastTree> {
-        let snapshots = Snapshots::of(self.node, &past.bucket());
+        let snapshots = Snapshots::in_past(self.node, &past);
         let mut last = index;
         // The first snapshot with this tree stands for the transaction itself.
         let mut next = snapshots.position(index + 1)?.snapshot().map(|first| first.index.max(index) + 1);
@@ -150,7 +216,7 @@ impl Search<'_, '_> {
         if !node.ledger.has_strangers() || is_here(node, name, &present.bucket()) {
             return Ok(());
         }
-        let copied = lifetimes(node, name)?.into_iter().find(|lifetime| is_here(node, name, &lifetime.id));
+        let copied = lifetimes(self.ledger, name)?.into_iter().find(|lifetime| is_here(node, name, &lifetime.id));
         let Some(Lifetime { id, deleted: Some(deletion), .. }) = copied else { return Ok(()) };
         let past = self.index(&id)?;
         let text = format!("{name} is another bucket now, and this machine has a copy of the deleted one");
@@ -199,7 +265,7 @@ impl Search<'_, '_> {
     }
 
     fn at_time(&mut self, time_us: u64) -> Result<PastTree> {
-        let ledger = &self.node.ledger;
+        let ledger = self.ledger;
         let latest_us = api::now_us().saturating_add(MINUTE.as_secs() * 1_000_000);
         // The clock may have been ahead when the bucket was created. Its changes decide then.
         let past = self.bucket(|index| {
@@ -207,7 +273,7 @@ impl Search<'_, '_> {
             Ok(logged.time_us <= time_us || logged.time_us > latest_us)
         })?;
         let Some(end) = past.end_at_time(ledger, time_us).map_err(errors::ledger)? else {
-            return Err(self.before(&self.node.logged(&past.bucket())?.ok_or_else(|| lacking(0))?));
+            return Err(self.before(&ledger.transaction(&past.bucket()).map_err(errors::ledger)?.ok_or_else(|| lacking(0))?));
         };
 
         let jump = past.clock_jump_near(ledger, time_us).map_err(errors::ledger)?;
@@ -227,14 +293,13 @@ impl Search<'_, '_> {
 
     /// The transaction that begins with these digits, and its index.
     fn final_transaction(&self, digits: &str) -> Result<(u64, Logged)> {
-        let mut found = self.node.ledger.transactions_beginning(digits).map_err(errors::ledger)?;
+        let mut found = self.ledger.transactions_beginning(digits).map_err(errors::ledger)?;
         if found.len() > 1 {
             let error = Error::new(Kind::Usage, format!("{digits} is ambiguous: several transactions begin with it"));
             return Err(error.hint("give more digits; --json prints all of them"));
         }
         if found.first().is_some_and(|logged| logged.index.is_none()) {
-            self.node.seal()?;
-            found = self.node.ledger.transactions_beginning(digits).map_err(errors::ledger)?;
+            return Err(not_final(self.node));
         }
         let Some((index, logged)) = found.pop().and_then(|logged| Some((logged.index?, logged))) else {
             let error = Error::new(Kind::NotFound, format!("there is no transaction {digits}"));
@@ -245,7 +310,7 @@ impl Search<'_, '_> {
 
     /// The past of the bucket that had the name. `is_done` says whether the transaction with an index is before the moment.
     fn bucket(&mut self, is_done: impl Fn(u64) -> Result<bool>) -> Result<Past> {
-        let all = lifetimes(self.node, self.name)?;
+        let all = lifetimes(self.ledger, self.name)?;
         for lifetime in all.iter().rev() {
             if is_done(lifetime.created)? {
                 let past = self.index(&lifetime.id)?;
@@ -260,12 +325,12 @@ impl Search<'_, '_> {
 
     /// Bring the index of a bucket's past up to date.
     fn index(&mut self, id: &BucketId) -> Result<Past> {
-        let Search { node, progress, .. } = self;
+        let Search { node, ledger, progress, .. } = self;
         let mut report = |done| match node.is_stopping() {
             true => ControlFlow::Break(()),
             false => progress(api::Progress { files: done, bytes: 0 }),
         };
-        let past = node.ledger.past(id, &mut report).map_err(errors::ledger)?;
+        let past = ledger.past(id, &mut report).map_err(errors::ledger)?;
         past.ok_or_else(|| Error::new(Kind::Stopping, "reading the history was interrupted"))
     }
 
@@ -293,21 +358,24 @@ impl Search<'_, '_> {
         let index = logged.index.unwrap_or_default();
         let header = self.block_of(index)?.header;
         let is_within_block = self.last_before(&past, header.log_size)? > index;
+        let last_block = self.node.ledger.tip().header.height;
+        let is_pending = header.height > last_block;
         let time = time_of(logged.time_us);
         // The id of a put would mean more than this moment: it also names a version of its file under any later name.
         let at = match is_within_block {
-            false => header.height.to_string(),
-            true if self.reads_back(&past, logged.time_us, index + 1)? => time.clone(),
+            false if !is_pending => header.height.to_string(),
+            _ if self.reads_back(&past, logged.time_us, index + 1)? => time.clone(),
+            false => logged.txid.to_string(),
             true => When::Before(self.logged(index + 1)?.txid.to_string()).to_string(),
         };
-        let may_hide_files = past.may_hide_files(index + 1);
+        let (block, may_hide_files) = (header.height.min(last_block), past.may_hide_files(index + 1));
         let moment =
-            api::Moment { block: header.height, is_within_block, time, at, may_hide_files, ..Default::default() };
+            api::Moment { block, is_within_block, is_pending, time, at, may_hide_files, ..Default::default() };
         self.tree(past, index + 1, moment)
     }
 
     fn tree(&self, past: Past, end: u64, mut moment: api::Moment) -> Result<PastTree> {
-        let snapshots = Snapshots::of(self.node, &past.bucket());
+        let snapshots = Snapshots::in_past(self.node, &past);
         let position = snapshots.position(end)?;
         moment.has_existed = snapshots.has_existed(&position)?;
         if let Some(nearest) = position.snapshot().or(position.before.as_ref()) {
@@ -341,11 +409,11 @@ impl Search<'_, '_> {
     }
 
     fn logged(&self, index: u64) -> Result<Logged> {
-        self.node.ledger.transaction_at(index).map_err(errors::ledger)?.ok_or_else(|| lacking(index))
+        self.ledger.transaction_at(index).map_err(errors::ledger)?.ok_or_else(|| lacking(index))
     }
 
     fn block_of(&self, index: u64) -> Result<Block> {
-        self.node.ledger.block_of(index).map_err(errors::ledger)?.ok_or_else(|| lacking(index))
+        self.ledger.block_of(index).map_err(errors::ledger)?.ok_or_else(|| lacking(index))
     }
 }
 

@@ -81,7 +81,7 @@ struct Job<'a> {
 }
 
 impl Restore<'_> {
-    /// Bring the path back, and make the changes final.
+    /// Bring the path back, and make the changes final if that is possible.
     ///
     /// # Errors
     /// Before anything is changed, unless it is forced: [`Kind::NOT_KEPT`], [`Kind::Busy`], and [`Kind::FileExists`] for bytes that
@@ -123,9 +123,10 @@ impl Restore<'_> {
         let saved = Replaced::new(node, name)?;
         let only_copies = &plan.steps.only_copies;
         only_copies.iter().try_for_each(|path| saved.save(&job.stored, path)).inspect_err(|_| saved.discard())?;
-        (planned.undo, result.undo) = (Some(job.now.moment.block), Some(job.now.moment.block));
+        let mark = api::Beginning::after(&job.now.moment).mark();
+        (planned.undo, result.undo) = (Some(mark), Some(mark));
         let undo = planned.undo_hint().unwrap_or_default();
-        tracing::info!(bucket = %name, at = job.then.moment.at, undo = job.now.moment.block, "restoring");
+        tracing::info!(bucket = %name, at = job.then.moment.at, undo = mark, "restoring");
         let plan_line = api::RestorePlan { bytes: plan.steps.all().map(steps::Step::bytes).sum(), result: planned };
         let progress = api::Progress { files: 0, bytes: 0 };
         if report(RestoreLine::Progress { progress, plan: Some(Box::new(plan_line)) }).is_break() {
@@ -134,7 +135,7 @@ impl Restore<'_> {
         }
         let mut progress = |progress| report(RestoreLine::Progress { progress, plan: None });
         let (taken, finished) = mass_changes::exempting(node, name, || {
-            let _marked = crate::who::restoring_after(job.now.moment.block).act();
+            let _marked = crate::who::restoring_after(mark).act();
             let taken = Meter::watch(node, &mut progress, |meter| job.take_all(&plan.steps, meter, &mut result));
             drop(fs);
             (taken, self.finish(&job, &mut result, &mut progress))
@@ -167,7 +168,6 @@ impl Restore<'_> {
             snapshots::request(node, Some(name));
         }
         let now = PastTree::at(node, (name, self.scope(bucket)), "now", progress)?;
-        seal_before(node)?;
 
         let fs = bucket.fs()?;
         let files = Restoring::of(&fs).map_err(|error| errors::cannot("restore", name, self.path, error))?;
@@ -225,9 +225,9 @@ impl Restore<'_> {
         if let Some(account) = &query.by {
             return Footprint::of(node, account, then, now).map(Some);
         }
-        if query.undo.is_some() {
+        if let Some(mark) = query.undo {
             let top_folder = files.metadata(&BucketPath::ROOT).map_err(errors::fs)?;
-            return Footprint::of_restore(node, (then, now), path, &top_folder).map(Some);
+            return Footprint::of_restore(node, (then, now), (api::Beginning::of(mark), path), &top_folder).map(Some);
         }
         if !query.deleted {
             return Ok(None);
@@ -251,11 +251,19 @@ impl Restore<'_> {
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<()> {
         job.stored.request_snapshot();
-        match self.scope(&*self.node.bucket(self.name)?) {
-            Scope::Snapshot => drop(self.node.sync(Some(self.name), false)?),
-            Scope::Saves(_) => self.node.sync_path(self.name, &job.path)?,
-        }
-        job.recheck(&job.path, &PastTree::at(self.node, (self.name, Scope::Saves(&job.path)), "now", progress)?, result)
+        let Restore { node, name, .. } = *self;
+        let synced = match self.scope(&*node.bucket(name)?) {
+            Scope::Snapshot if node.is_stalled() => node.sync_unsealed(name).map(drop),
+            Scope::Snapshot => node.sync(Some(name), false).map(drop),
+            Scope::Saves(_) if node.is_stalled() => Ok(()),
+            Scope::Saves(_) => node.sync_path(name, &job.path),
+        };
+        // The result says what is not final.
+        synced.or_else(|error| if error.kind == Kind::NotFinal { Ok(()) } else { Err(error) })?;
+
+        let after = PastTree::at(node, (name, Scope::Saves(&job.path)), "now", progress)?;
+        result.is_pending = after.moment.is_pending;
+        job.recheck(&job.path, &after, result)
     }
 
     /// Say whether the path was a folder, a file in the middle of a save, or a database with a journal.
@@ -453,15 +461,6 @@ fn expect_same_bucket(then: &PastTree, id: &BucketId) -> Result<()> {
     Ok(())
 }
 
-/// If the last changes cannot become final, no block has the state to which an undo goes back.
-fn seal_before(node: &Node) -> Result<()> {
-    node.seal().map_err(|error| match error.kind {
-        Kind::NotFinal => Error::new(error.kind, "nothing was restored, because earlier changes cannot become final")
-            .hint("wizefs problems names the cause; --to DIR restores into another folder meanwhile"),
-        _ => error,
-    })
-}
-
 fn empty_result(then: &PastTree, query: &api::RestoreQuery) -> api::Restored {
     api::Restored {
         decrypted: false,
@@ -488,6 +487,7 @@ fn empty_result(then: &PastTree, query: &api::RestoreQuery) -> api::Restored {
         is_folder: false,
         former_path: None,
         other_path: None,
+        is_pending: false,
         undo: None,
         undo_by: query.by.as_ref().and_then(|_| crate::who::describe(&crate::acting::client()).pop()?.account()),
         undo_path: (&BucketPath::ROOT).into(),

@@ -161,7 +161,7 @@ impl Snapshots<'_> {
 
     /// The snapshot to which a rescue would return, if the present tree is not good enough.
     pub(in crate::node) fn last_resort(&self) -> Result<Option<Snapshot>> {
-        let position = self.position(self.node.ledger.size())?;
+        let position = self.position(self.ledger.size())?;
         let mut earlier = position.before.clone();
         while let Some(snapshot) = earlier {
             if !self.is_recent(&snapshot, position.last_time_us)? {

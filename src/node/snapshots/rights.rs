@@ -137,11 +137,11 @@ impl RightsAt {
 
     /// As [`RightsAt::new`], for a caller that needs many positions.
     pub(crate) fn sharing(node: &Node, shared: &Sources, past: &Past, end: u64) -> Result<RightsAt> {
-        let snapshots = Snapshots::of(node, &past.bucket());
+        let snapshots = Snapshots::in_past(node, past);
         let position = snapshots.position(end)?;
         let is_archive = snapshots.is_archive()?;
         // The later snapshots may be newer than the caller's index.
-        let newest = node.ledger.past(&past.bucket(), &mut |_| ControlFlow::Continue(())).map_err(errors::ledger)?;
+        let newest = past.ledger(&node.ledger).past(&past.bucket(), &mut |_| ControlFlow::Continue(())).map_err(errors::ledger)?;
         let past = newest.as_ref().unwrap_or(past);
 
         let open = |first: Option<&Snapshot>, instead| shared.open(node, (past, end), first, instead);

@@ -101,7 +101,7 @@ impl Opened {
     }
 
     fn nearest(node: &Node, past: &Past, first: &Snapshot, instead: Instead) -> Result<Option<Opened>> {
-        let snapshots = Snapshots::of(node, &past.bucket());
+        let snapshots = Snapshots::in_past(node, past);
         let mut next = Some(first.clone());
         for _ in 0..MAX_SNAPSHOTS {
             let Some(snapshot) = next else { break };
@@ -192,7 +192,7 @@ impl Source {
 
         let unknown = &mut self.opened.around.lock().end_of_commands;
         if unknown.start < self.end && self.end < unknown.end {
-            match Snapshots::of(node, &self.opened.past.bucket()).has_only_commands(unknown.start..self.end)? {
+            match Snapshots::in_past(node, &self.opened.past).has_only_commands(unknown.start..self.end)? {
                 true => unknown.start = self.end,
                 false => unknown.end = self.end,
             }
@@ -215,7 +215,7 @@ impl Source {
         };
 
         let mut reached = self.end;
-        Snapshots::of(node, &past.bucket()).each_change(unread, order, &mut |change, _, index| {
+        Snapshots::in_past(node, past).each_change(unread, order, &mut |change, _, index| {
             if around.count == MAX_CHANGES {
                 reached = if self.is_later() { index + 1 } else { index };
                 return Ok(ControlFlow::Break(()));

@@ -12,7 +12,7 @@ use crate::name::{BucketName, bucket_path};
 use crate::node::chain::waiting::Behind;
 use crate::node::cluster::roles::{Roles, Step};
 use crate::node::copies::Copies;
-use crate::node::past::{PastTree, Scope};
+use crate::node::past::{PastTree, Pending, Scope};
 use crate::node::{PastMounts, errors};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use wizefs_fs::BucketPath;
@@ -280,7 +280,7 @@ impl Versions<'_> {
         }
         let Behind(warning) = self.node.wait_before_erasure(name, path);
         let position =
-            |when: &str| PastTree::stored_at(self.node, (name, Scope::of(path)), when, &mut |progress| watch(progress));
+            |when: &str| PastTree::final_at(self.node, (name, Scope::of(path)), (when, Pending::LeftOut), &mut |progress| watch(progress));
         let before = selection.before.map(position).transpose()?;
         let since = selection.since.map(position).transpose()?;
         let id = self.named(name)?;

@@ -82,6 +82,7 @@ const YouSee = ({ time, moment }: { time: string; moment: Moment }): JSX.Element
   <p>
     <b>{t.past.youSee(minute(time))}</b> <small>{t.past.lastChange(local(moment.time))}</small>{' '}
     {moment.may_hide_files && <Mark state="warn">{t.past.mayHide}</Mark>}
+    {moment.is_pending && <Mark state="warn">{t.past.notFinal}</Mark>}
     {moment.clock_jump && (
       <Mark state="warn">{t.past.clockJump(local(moment.clock_jump.from), local(moment.clock_jump.to))}</Mark>
     )}
@@ -106,7 +107,7 @@ const PastFile = ({ bucket, path, moment, mayRestore }: FileProps): JSX.Element 
   if (!entry) return <Trouble failure={failure} />;
   const hasContent = !!entry.blake3 && entry.kept;
   const remark = remarkOn(entry);
-  const past = { at, txid: entry.txid, hasState: !moment.is_within_block && !entry.was_open };
+  const past = { at, txid: entry.txid, hasState: !moment.is_within_block && !moment.is_pending && !entry.was_open };
   return (
     <>
       <p>

@@ -83,6 +83,7 @@ impl Index {
 
     fn clear(&mut self, ledger: &Ledger) -> Result<()> {
         *self = Index::new(self.bucket);
+        ledger.outdate_previews();
         ledger.clear_local(&prefix(&self.bucket))
     }
 
@@ -90,7 +91,7 @@ impl Index {
         Rows { store: &*ledger.store, bucket: self.bucket, unwritten: self.unwritten.clone() }
     }
 
-    fn past(&self, status: Status) -> Past {
+    fn past(&self, ledger: &Ledger, status: Status) -> Past {
         let unwritten = self.unwritten.clone();
         Past {
             bucket: self.bucket,
@@ -100,6 +101,7 @@ impl Index {
             runs: status.runs,
             longest_hex: status.longest_hex,
             is_dropped: self.is_dropped.clone(),
+            preview: ledger.preview.as_ref().and_then(|preview| preview.this.upgrade()),
         }
     }
 
@@ -180,10 +182,16 @@ impl Ledger {
         if self.read(Look(&Current(self)).bucket(bucket))?.is_none() {
             return Err(LedgerError::Refused(format!("there is no bucket {bucket}")));
         }
+        // A preview continues the stored rows, so the original must have no more to add.
+        if let Some(original) = self.preview.as_ref().and_then(|preview| preview.original.upgrade())
+            && original.past(bucket, progress)?.is_none()
+        {
+            return Ok(None);
+        }
         let end = self.size();
         let index = self.pasts.of(bucket);
         if self.read(Look(&Sealed(&*self.store)).bucket(bucket))?.is_none() {
-            return Ok(Some(index.lock().past(Status { end, ..Status::default() })));
+            return Ok(Some(index.lock().past(self, Status { end, ..Status::default() })));
         }
         if has_room(self)
             && let Err(error) = self.revive()
@@ -196,7 +204,7 @@ impl Ledger {
             let mut index = index.lock();
             let status = index.status(self)?;
             if status.end >= end && status.stubs.is_empty() {
-                return Ok(Some(index.past(status)));
+                return Ok(Some(index.past(self, status)));
             }
             done += index.advance(self, status, end).map_err(|error| match error {
                 StoreError::Full => LedgerError::Full,

@@ -101,8 +101,8 @@ impl Past {
     pub fn transactions_near(&self, ledger: &Ledger, path: &TreePath) -> Result<BTreeSet<u64>> {
         let mut indexes: BTreeSet<u64> = self.read(ledger, |rows| rows.below(path))?.into_iter().collect();
         for here in path.ancestors() {
-            ledger.read(scan_prefix(
-                &*ledger.store,
+            self.ledger(ledger).read(scan_prefix(
+                &*self.ledger(ledger).store,
                 Column::Index,
                 &path_prefix(&self.bucket, &here),
                 &mut |key, _| {

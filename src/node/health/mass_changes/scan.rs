@@ -45,7 +45,7 @@ impl<'a> Scan<'a> {
             node,
             past,
             watch,
-            exclusions: Exclusions::read(node, &past.bucket(), || Ok(routine.keys.clone()))?,
+            exclusions: Exclusions::read(&node.ledger, &past.bucket(), || Ok(routine.keys.clone()))?,
             routine,
             records: Records::default(),
             lives: Lives::of(&node.ledger, past)?,

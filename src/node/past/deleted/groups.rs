@@ -42,7 +42,7 @@ fn numbers<K: Eq + Hash>(deletions: impl IntoIterator<Item = (K, u64)>) -> Vec<u
 
 impl Group {
     /// The groups of these files, the newest first. The missing ones are one group.
-    pub(crate) fn all_of(node: &Node, mut files: Vec<Deleted>) -> Result<Vec<Group>> {
+    pub(crate) fn all_of(node: &Node, tree: &PastTree, mut files: Vec<Deleted>) -> Result<Vec<Group>> {
         files.sort_by_key(|file| std::cmp::Reverse((file.index, file.fate != Fate::Missing)));
 
         let mut records = Records::default();
@@ -50,7 +50,7 @@ impl Group {
         for file in files {
             let logged = match file.fate {
                 Fate::Missing => None,
-                Fate::Removed | Fate::InTrash => node.ledger.transaction_at(file.index).map_err(errors::ledger)?,
+                Fate::Removed | Fate::InTrash => tree.transaction_at(node, file.index)?,
             };
             let Some(logged) = logged else {
                 singles.push(Group { by: Vec::new(), files: vec![(file.found.entry.txid, file)], time_us: None });

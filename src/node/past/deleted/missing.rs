@@ -112,7 +112,7 @@ impl PastTree {
     /// Later snapshots lack the file, so it is taken from the moment of its last change.
     fn missing_file(&self, node: &Node, path: TreePath, entry: Entry, went: Option<u64>) -> Result<Option<Deleted>> {
         let (ledger, past) = (&node.ledger, &self.past);
-        let Some(end) = node.logged(&entry.txid)?.and_then(|logged| logged.index).map(|index| index + 1) else {
+        let Some(end) = self.logged(node, &entry.txid)?.and_then(|logged| logged.index).map(|index| index + 1) else {
             return Ok(None);
         };
         let then = match past.document(ledger, self.end, &path).map_err(errors::ledger)? {

@@ -11,7 +11,7 @@ use crate::name::bucket_path;
 use crate::node::exclusions::Exclusions;
 use crate::node::past::content::KEPT_WITH_DAMAGE;
 use crate::node::past::{PastFound, PastTree, join, record};
-use crate::node::snapshots::{self, Rights, RightsAt, Snapshots};
+use crate::node::snapshots::{self, Rights, RightsAt};
 use crate::node::versions::{Versions, fetching_ahead};
 use crate::node::{Node, errors};
 use std::collections::{HashMap, HashSet};
@@ -60,7 +60,7 @@ impl<'a> Export<'a> {
         let is_encrypted = node.is_encrypted(&then.id)?;
         let _protection = Versions::of(node).protect(&then.id);
         let top = then.with_last_attributes(node, request.path, then.existing(node, request.path)?)?;
-        let position = Snapshots::of(node, &then.id).position(then.end)?;
+        let position = then.snapshots(node).position(then.end)?;
         let is_newest = position.snapshot().is_none() && position.after.is_none();
         if is_newest && top.entry.is_directory() {
             // Only the next snapshot has the rights of the newest entries.

@@ -53,7 +53,7 @@ impl Footprint {
         let mut result = Ok(());
 
         let visited =
-            node.ledger.visit_history(&History::Bucket(now.id), Order::OldestFirst, Some(then.end), &mut |logged| {
+            now.ledger(node).visit_history(&History::Bucket(now.id), Order::OldestFirst, Some(then.end), &mut |logged| {
                 result = logged.map_or(Ok(()), |logged| replay.add(&logged));
                 if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             });

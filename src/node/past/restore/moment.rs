@@ -1,13 +1,14 @@
 //! Finds the moment of a restore. Without one, a file gets what its path had before, and a deleted folder its last whole state.
 
 use super::Restore;
+use crate::api::Beginning;
 use crate::error::{Error, Kind, Result};
 use crate::name::pasted;
 use crate::node::errors;
 use crate::node::past::file_versions::{Version, visit_versions};
 use crate::node::past::former_name::Follow;
 use crate::node::past::moment::Progress;
-use crate::node::past::{Asked, PastTree, Scope, keys_of};
+use crate::node::past::{Asked, PastTree, Scope};
 use crate::node::versions::unwatched;
 use crate::when::When;
 use std::ops::ControlFlow;
@@ -18,12 +19,11 @@ impl Restore<'_> {
     pub(super) fn tree(&self, progress: &mut Progress<'_>) -> Result<PastTree> {
         let Restore { node, name, path, query, .. } = *self;
         let saves = (name, Scope::Saves(path));
-        if let Some(block) = query.undo {
-            return PastTree::at(node, saves, &block.to_string(), progress);
+        if let Some(mark) = query.undo {
+            return PastTree::at(node, saves, &Beginning::of(mark).when().to_string(), progress);
         }
         if query.deleted {
-            let since = PastTree::stored_since(node, saves, query.at.as_deref().unwrap_or("now"), progress)?;
-            return Ok(since.clone().with_keys(keys_of(node, name, &since.id)?));
+            return PastTree::stored_since(node, saves, query.at.as_deref().unwrap_or("now"), progress)?.unlocked(node);
         }
 
         let (when, asked) = match &query.at {

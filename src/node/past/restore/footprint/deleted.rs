@@ -87,7 +87,7 @@ impl Chooser<'_> {
     }
 
     fn group(&self, all: Vec<Deleted>, selection: Selection<'_>) -> Result<Vec<Deleted>> {
-        for group in Group::all_of(self.node, all)? {
+        for group in Group::all_of(self.node, self.now, all)? {
             let is_named = matches!(selection, Selection::Group(digits) if group.has_id(digits));
             if is_named || matches!(selection, Selection::Newest) {
                 let files = self.without_erased(group.files.into_iter().map(|(_, file)| file).collect())?;
@@ -171,7 +171,7 @@ impl Chooser<'_> {
 
     /// Choose a free name beside a stored path whose entry was removed at this place in the log.
     fn place_beside(&mut self, stored: &TreePath, index: u64) -> Result<TreePath> {
-        let removal = self.node.ledger.transaction_at(index).map_err(errors::ledger)?;
+        let removal = self.now.transaction_at(self.node, index)?;
         let time = Timestamp::from_microsecond(removal.map_or_else(api::now_us, |it| it.time_us).cast_signed());
         let date = time.unwrap_or_default().to_zoned(TimeZone::system()).date().to_string();
 

@@ -1,32 +1,34 @@
-//! `--undo`: finds what one restore has written. Its changes are recorded with the block after which it began.
+//! `--undo`: finds what one restore has written. Its changes are recorded with its [`Beginning`].
 
 use super::{Footprint, Replay, moved, path_of};
+use crate::api::Beginning;
 use crate::error::{Error, Kind, Result};
 use crate::name::pasted;
 use crate::node::past::databases::{database_of, journals_of};
 use crate::node::past::{PastTree, top_folder};
-use crate::node::snapshots::{RightsAt, Snapshots};
+use crate::node::snapshots::RightsAt;
 use crate::node::{Node, errors};
 use std::ops::ControlFlow;
 use wizefs_fs::{BucketPath, Metadata};
 use wizefs_ledger::{Cause, Entry, FileOp, Order, TreePath};
 
 impl Replay<'_> {
-    /// Add the changes of the first restore at or below `top` that began after the moment `then`. Returns the position after them.
-    fn add_restore(&mut self, then: &PastTree, top: &TreePath) -> Result<u64> {
+    /// Add the changes of the first restore at or below `top` that `asked` means. `then` is the moment before it.
+    /// Returns the position after them.
+    fn add_restore(&mut self, (asked, then): (Beginning, &PastTree), top: &TreePath) -> Result<u64> {
         let (node, now) = (self.node, self.now);
-        let snapshots = Snapshots::of(node, &now.id);
+        let snapshots = now.snapshots(node);
         let mut restore: Option<u64> = None;
         let mut end = then.end;
 
         snapshots.each_change(then.end..now.end, Order::OldestFirst, &mut |change, logged, index| {
             let record = self.records.of(&node.attribution, logged).map_err(errors::ledger)?;
             let is_own = match record.map(|record| record.by.iter().find_map(|actor| actor.restore)) {
-                Some(Some(block)) => {
+                Some(Some(mark)) => {
                     let (path, other) = change.op.paths();
                     let is_here = other.into_iter().chain([path]).any(|path| path.below(top).is_some());
-                    restore = restore.or(Some(block).filter(|block| is_here && *block >= then.moment.block));
-                    restore == Some(block)
+                    restore = restore.or(Some(mark).filter(|mark| is_here && asked.means(*mark)));
+                    restore == Some(mark)
                 }
                 Some(None) => false,
                 // A recovery knows only programs. A snapshot soon follows a restore that was not killed.
@@ -103,7 +105,7 @@ impl Replay<'_> {
     /// The log lacks the permissions of the top folder, so the snapshots before and after the restore are compared.
     fn add_top_folder(&mut self, then: &PastTree, end: u64, present: &Metadata) -> Result<()> {
         let (node, now) = (self.node, self.now);
-        let Some(after) = Snapshots::of(node, &now.id).from(end)? else { return Ok(()) };
+        let Some(after) = now.snapshots(node).from(end)? else { return Ok(()) };
         let top = top_folder(&now.id, None);
         let rights_at = |end: u64| RightsAt::new(node, &now.past, end)?.of(node, &TreePath::root(), &top, None);
 
@@ -121,20 +123,20 @@ impl Footprint {
     pub(in crate::node::past::restore) fn of_restore(
         node: &Node,
         (then, now): (&PastTree, &PastTree),
-        top: &BucketPath,
+        (asked, top): (Beginning, &BucketPath),
         top_folder: &Metadata,
     ) -> Result<Footprint> {
         let mut replay = Replay::new(node, Vec::new(), now, Footprint::default());
-        let end = replay.add_restore(then, &now.stored_path(top)?)?;
+        let end = replay.add_restore((asked, then), &now.stored_path(top)?)?;
         if top.is_root() {
             replay.add_top_folder(then, end, top_folder)?;
         }
 
         if replay.found.wanted.is_empty() {
-            let (target, block) = (format!("{}/{top}", now.name), then.moment.block);
+            let (target, when) = (format!("{}/{top}", now.name), asked.when());
             let target = target.trim_end_matches('/');
-            let error = Error::new(Kind::NotFound, format!("no restore has changed {target} after block {block}"));
-            return Err(error.hint(format!("wizefs diff {} {block} shows what has changed since", pasted(target))));
+            let error = Error::new(Kind::NotFound, format!("no restore has changed {target} {asked}"));
+            return Err(error.hint(format!("wizefs diff {} {when} shows what has changed since", pasted(target))));
         }
         replay.leave_changed(end)?;
         replay.spare_moved()?;
