@@ -42,7 +42,7 @@ run_part() {
     case "$1" in
     load) campaign soak:: suites listing large_tree openapi versions_space ;;
     kills) campaign kills_under_load encrypted box_kills versions_kills ;;
-    cluster) campaign cluster_kills copy_model role_model key_history faulty stake_kills shards::kills ;;
+    cluster) campaign cluster_kills copy_model role_model laptops::month key_history faulty stake_kills shards::kills ;;
     offsite) campaign offsite:: ;;
     damage) WIZEFS_TEST_DAMAGE="${WIZEFS_TEST_DAMAGE:-50}" campaign damage::model ledger_damage ;;
     # The number of restores in each test. There are a tenth as many rescues and takeovers.
@@ -50,6 +50,7 @@ run_part() {
     updates)
         build_release 078c19e
         build_release e8cf72c
+        build_release 338ce39
         campaign updates::
         ;;
     year) WIZEFS_TEST_DAYS="${WIZEFS_TEST_DAYS:-365}" campaign year::soak ;;

@@ -36,6 +36,7 @@ pub(crate) use keys::key_in;
 pub use keys::{Expected, PeerKeys};
 pub(crate) use link::{CopyPositions, Links, Undelivered, Ways};
 pub(crate) use pacing::Paced;
+pub(crate) use rejoin::former_name;
 pub(crate) use successors::Successor;
 pub(crate) use votes::{BULK_QUERY, Outbox, VOTES_ROUTE, packets_in};
 pub(crate) use voting_rights::Progress;
@@ -125,6 +126,9 @@ pub(crate) struct Version {
     /// Whether this happened to the sender.
     #[serde(default)]
     pub(crate) set_back: bool,
+    /// The height and the hash of its newest block that the receiver has a block for, too.
+    #[serde(default)]
+    pub(crate) shared_block: Option<(u64, String)>,
     /// Why the sender cannot write.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) impairment: Option<fitness::Impairment>,

@@ -394,7 +394,7 @@ impl Check<'_> {
             }
             (Some(entry), Some(found)) => (entry, found),
         };
-        let has_mode = Copies::of(self.node).has_mode(&self.bucket.id, entry, found.mode);
+        let has_mode = Copies::of(self.node).has_mode_on_disk((self.bucket, self.fs), found, entry);
         match (&entry.node, found.kind) {
             (EntryNode::Directory { mode, .. }, FoundKind::Directory) => Ok(match mode {
                 Some(mode) if !has_mode => mode_differs(*mode, found.mode),

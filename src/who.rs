@@ -279,8 +279,9 @@ impl Records {
         {
             self.0.insert((author, id), Record { index, by });
         }
-        let is_earlier =
-            |record: &&Record| logged.index.is_none_or(|index| record.index.is_some_and(|own| own < index));
+        // A pending transaction has an index in a preview.
+        let final_index = logged.index.filter(|index| *index < attribution.ledger.size());
+        let is_earlier = |record: &&Record| final_index.is_none_or(|index| record.index.is_some_and(|own| own < index));
         Ok(self.0.get(&(author, id)).filter(is_earlier))
     }
 }

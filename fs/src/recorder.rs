@@ -28,6 +28,7 @@ mod removed_saves;
 mod routes;
 mod saves;
 mod snapshots;
+pub(crate) mod stand_ins;
 mod tracking;
 mod unreported;
 

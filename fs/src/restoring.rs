@@ -17,6 +17,7 @@ use crate::inode::Inode;
 use crate::owner_access::ignoring_write_protection;
 use crate::path::BucketPath;
 use crate::recorder::{Expected, Observation, changed_meanwhile};
+use crate::stat::Id;
 use crate::vfs::{Ino, NODE, SetAttr, SetTime, Vfs};
 use rustix::fs::RenameFlags;
 use rustix::io::Errno;
@@ -131,6 +132,34 @@ impl Restoring {
     /// `ENOENT`.
     pub fn metadata_in(bucket: &AnyBucket, path: &BucketPath) -> FsResult<Option<Metadata>> {
         bucket.inner().map(|inner| metadata_of(inner, path)).transpose()
+    }
+
+    /// As [`Restoring::metadata`], with the recorded owner and ACLs if this machine could not set them.
+    ///
+    /// # Errors
+    /// `ENOENT`.
+    pub fn recorded_metadata(&self, path: &BucketPath) -> FsResult<Metadata> {
+        let found = self.metadata(path)?;
+        self.inner.recorder().as_recorded(Id(found.inode), found)
+    }
+
+    /// The mode that the log gets for what is at a stored path. `None` for a zip bucket.
+    ///
+    /// # Errors
+    /// `ENOENT`.
+    pub fn stated_mode_in(bucket: &AnyBucket, path: &BucketPath) -> FsResult<Option<u32>> {
+        let Some(inner) = bucket.inner() else { return Ok(None) };
+        let (inode, stat) = inner.find(path)?;
+        Ok(Some(inner.recorder().as_stated(inode.id, &stat)?.mode))
+    }
+
+    /// Let an entry stay as it is, and pass on this owner, mode and ACL until a program changes them.
+    ///
+    /// # Errors
+    /// `ENOENT`.
+    pub fn stand_in_for(&self, path: &BucketPath, recorded: &Metadata) -> FsResult<()> {
+        let found = self.metadata(path)?;
+        self.inner.recorder().stand_in_for(Id(found.inode), recorded, &found)
     }
 
     /// Look at what a listing of the [stored](AnyBucket::stored) files has found.

@@ -47,6 +47,8 @@ pub mod records {
     pub const ERASED: &[u8] = b"\xFFerased/";
     /// The exclusions of a bucket. Its id follows. Under stake, it needs rules 4.
     pub const EXCLUDE: &[u8] = b"\xFFexclude/";
+    /// How the home of a bucket keeps its versions. Its id follows. It needs rules 4.
+    pub const VERSIONS: &[u8] = b"\xFFversions/";
     /// A hold. The id of its bucket follows, in hex.
     pub const HOLD: &[u8] = b"\xFFhold/";
     /// The statement of a witness. Its name follows.
@@ -71,9 +73,9 @@ pub mod records {
         [SNAPSHOT, &bucket.0, &log_size.to_be_bytes(), &serial.to_be_bytes()].concat()
     }
 
-    /// The bucket in the key of a hold, a note, an export, a snapshot, an erasure or exclusions.
+    /// The bucket in the key of a hold, a note, an export, a snapshot, an erasure, exclusions or the settings of versions.
     pub fn bucket_in(key: &[u8]) -> Option<crate::hash::BucketId> {
-        match [NOTE, EXPORT, SNAPSHOT, ERASED, EXCLUDE].into_iter().find_map(|kind| key.strip_prefix(kind)) {
+        match [NOTE, EXPORT, SNAPSHOT, ERASED, EXCLUDE, VERSIONS].into_iter().find_map(|kind| key.strip_prefix(kind)) {
             Some(rest) => rest.first_chunk().copied().map(crate::hash::Hash),
             None => str::from_utf8(key.strip_prefix(HOLD)?).ok()?.parse().ok(),
         }

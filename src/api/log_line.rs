@@ -171,6 +171,8 @@ fn fill_pair(line: &mut LogLine, pair: &Pair) {
         "exclude".clone_into(&mut line.op);
         let record = super::whole_value(pair).and_then(|value| serde_json::from_slice(value).ok());
         line.target = record.filter(|it: &super::ExclusionsRecord| it.sealed.is_none()).map(|it| it.patterns.join(" "));
+    } else if key.starts_with(records::VERSIONS) {
+        "versions".clone_into(&mut line.op);
     } else if key.starts_with(EXPORT_KEY) {
         "export".clone_into(&mut line.op);
     } else if key.starts_with(records::ROAMING) {

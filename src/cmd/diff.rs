@@ -45,7 +45,8 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
         let from = moment::find(&out, client, question.since(true), &from)?;
         let to = moment::find(&out, client, question, &to)?;
         let [first, last] = [&from, &to].map(|moment| {
-            let place = if moment.is_pending { "a pending change".to_owned() } else { format!("block {}", moment.block) };
+            let place =
+                if moment.is_pending { "a pending change".to_owned() } else { format!("block {}", moment.block) };
             format!("{place} ({})", moment::local_time(moment))
         });
         out.caption(&format!("from {first} to {last}"));

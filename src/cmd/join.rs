@@ -32,7 +32,7 @@ pub struct Args {
     /// HOST:PORT/TOKEN
     #[arg(value_name = "INVITATION")]
     invitation: Invitation,
-    /// Name of this machine on the chain [default: its host name, or the one given with --name]
+    /// Name of this machine on the chain [default: the one given with --name, with --again its former one, or its host name]
     #[arg(long = "as", value_name = "NAME", value_parser = label)]
     name: Option<Label>,
     /// This machine was a node of the same chain, and the others continued without it. Files that only it has are moved to
@@ -114,7 +114,8 @@ fn join(context: &Context, args: &Args, config: &Config) -> Result<Joined> {
     let _lock = RootLock::wait(&root, || true)?;
     let listen = free_address(config.peer_listen, &args.invitation)?;
     let is_new = !root.log_key().exists();
-    let joining = Joining { name: given_name(args).unwrap_or_else(crate::node::own_name), listen, again: args.again };
+    let name = given_name(args).or_else(|| args.again.then(|| peer::former_name(&root))?);
+    let joining = Joining { name: name.unwrap_or_else(crate::node::own_name), listen, again: args.again };
     let bar = terminal::Progress::start(&context.out, "fetching the chain", Measure::Bytes, None);
     let heard = |bytes| bar.set(bytes, 0);
     let work = peer::join_forcing(config, &args.invitation, &joining, args.force, &heard);
@@ -168,7 +169,8 @@ fn expect_admission(client: &Client, config: &Config, args: &Args) -> Result<()>
     let is_first_key = list.nodes.iter().any(|node| node.own && node.wallet == address);
     let (Listen::On(listen), true) = (config.peer_listen, is_first_key) else { return Ok(()) };
 
-    let joining = Joining { name: given_name(args).unwrap_or_else(crate::node::own_name), listen, again: true };
+    let name = given_name(args).or_else(|| label(&list.nodes.iter().find(|node| node.own)?.name).ok());
+    let joining = Joining { name: name.unwrap_or_else(crate::node::own_name), listen, again: true };
     let runtime = runtime().map_err(|e| Error::io(Kind::Internal, "cannot start", &e))?;
     runtime.block_on(peer::greet(&root, &args.invitation, &joining)).map(drop)
 }

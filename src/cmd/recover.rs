@@ -1,7 +1,7 @@
 //! `wizefs recover`.
 
 use super::Context;
-use crate::api::{NodeList, Recovered, StakeReply};
+use crate::api::{NodeList, Recovered, StakeReply, Status};
 use crate::error::{Error, Kind, Result};
 use axum::http::Method;
 
@@ -36,6 +36,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     if args.vote {
         return vote_again(context, args);
     }
+    say_age(context)?;
     if !args.yes && context.out.is_interactive() {
         let list: NodeList = context.with_node(|client| client.get("/v1/nodes"))?;
         let others: Vec<_> = list.nodes.iter().filter(|node| !node.own).map(|node| node.name.as_str()).collect();
@@ -57,6 +58,16 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         done.given_up.join(", ")
     ));
     context.out.hint("to continue with the buckets of a lost machine: wizefs hand ORIGIN NODE --force");
+    Ok(())
+}
+
+/// A laptop may have slept for days.
+fn say_age(context: &Context) -> Result<()> {
+    let Status { ledger, .. } = context.with_node(|client| client.get("/v1/status"))?;
+    if let Some(time) = ledger.head_time {
+        let (height, time) = (ledger.height, context.out.time(&time));
+        context.out.caption(&format!("the history on this machine ends with block {height} ({time})"));
+    }
     Ok(())
 }
 

@@ -88,7 +88,8 @@ impl Export {
             past::record(&node, name)?;
         }
         let moment = (when, past::Pending::LeftOut);
-        let then = PastTree::final_at(&node, (name, past::Scope::Snapshot), moment, &mut |_| ControlFlow::Continue(()))?;
+        let then =
+            PastTree::final_at(&node, (name, past::Scope::Snapshot), moment, &mut |_| ControlFlow::Continue(()))?;
         let then = then.unlocked(&node)?.choose(&node, past::Asked::of(when)?, path)?;
 
         // Under stake, only the home and the readers may record an export. A former one still has its files.

@@ -108,8 +108,6 @@ pub(super) struct State {
     hands: Mutex<BTreeMap<BucketId, CancellationToken>>,
     /// The number of the node to which a bucket is being handed.
     successors: Mutex<BTreeMap<BucketId, u64>>,
-    /// The settings of a bucket that the node with this number has last got.
-    sent_settings: Mutex<BTreeMap<(BucketId, u64), crate::peer::copying::HomeSettings>>,
     /// What a bucket still lacked after a takeover had returned it to a snapshot.
     left_lacking: Mutex<BTreeMap<BucketId, crate::peer::copying::Lacking>>,
     /// What the last rescue or takeover of a bucket has to say.
@@ -448,7 +446,8 @@ impl<'a> Copies<'a> {
         }
         let notary = Notary::own(Arc::clone(&self.node.ledger), id).map_err(errors::ledger)?;
         let notary = notary.naming_actors(Arc::clone(&self.node.attribution), !self.node.is_encrypted(&id)?);
-        Ok(self.node.sealer.sink(self.node, id, Arc::new(notary), packs))
+        let sink = self.node.sealer.sink(self.node, id, Arc::new(notary), packs);
+        self.mend_table(conf, &*sink).map(|()| sink)
     }
 
     /// Whether a bucket is changed only from the chain, because it is a copy or behind.

@@ -203,7 +203,8 @@ impl PastTree {
 
     /// The same bucket with its last files. It keeps the description of this moment.
     pub(in crate::node) fn latest(&self, node: &Node) -> Result<PastTree> {
-        let lifetime = moment::lifetimes(self.ledger(node), &self.name)?.into_iter().find(|lifetime| lifetime.id == self.id);
+        let lifetime =
+            moment::lifetimes(self.ledger(node), &self.name)?.into_iter().find(|lifetime| lifetime.id == self.id);
         let end = lifetime.and_then(|lifetime| lifetime.deleted).unwrap_or(self.past.end());
         Ok(PastTree { end, put_path: None, former: None, ..self.clone() })
     }
@@ -368,8 +369,12 @@ impl PastTree {
             return Ok(false);
         }
         // Editors rename a new file at once. That is found without reading all later versions.
-        let next =
-            self.ledger(node).history(&History::Bucket(self.id), Order::OldestFirst, Some(self.end - 1), NEAR_TRANSACTIONS);
+        let next = self.ledger(node).history(
+            &History::Bucket(self.id),
+            Order::OldestFirst,
+            Some(self.end - 1),
+            NEAR_TRANSACTIONS,
+        );
         let next = next.map_err(errors::ledger)?;
         let is_its_rename = |logged: &Logged| {
             let change = logged.transaction.as_ref().and_then(Transaction::file);

@@ -137,18 +137,17 @@ impl<'n> Snapshots<'n> {
     /// Whether the home that made the last change has handed the bucket over itself. Then it has recorded everything.
     pub(in crate::node) fn ends_with_handover(&self) -> Result<bool> {
         let mut hand: Option<(PublicKey, u64)> = None;
-        let visited =
-            self.ledger.visit_history(&History::Bucket(self.bucket), Order::NewestFirst, None, &mut |it| {
-                let Some(Logged { transaction: Some(transaction), index, .. }) = it else {
-                    return ControlFlow::Continue(());
-                };
-                match transaction.body() {
-                    Some(Body::Hand { .. }) => hand = transaction.author().copied().zip(index),
-                    Some(Body::File(_)) => return ControlFlow::Break(()),
-                    _ => {}
-                }
-                ControlFlow::Continue(())
-            });
+        let visited = self.ledger.visit_history(&History::Bucket(self.bucket), Order::NewestFirst, None, &mut |it| {
+            let Some(Logged { transaction: Some(transaction), index, .. }) = it else {
+                return ControlFlow::Continue(());
+            };
+            match transaction.body() {
+                Some(Body::Hand { .. }) => hand = transaction.author().copied().zip(index),
+                Some(Body::File(_)) => return ControlFlow::Break(()),
+                _ => {}
+            }
+            ControlFlow::Continue(())
+        });
         visited.map_err(errors::ledger)?;
 
         let Some((author, index)) = hand else { return Ok(false) };
@@ -182,17 +181,16 @@ impl<'n> Snapshots<'n> {
         let first = if order == Order::OldestFirst { indexes.start } else { indexes.end - 1 };
 
         let mut result = Ok(ControlFlow::Continue(()));
-        let visited =
-            self.ledger.visit_history(&History::Bucket(self.bucket), order, Some(first), &mut |logged| {
-                let Some(logged) = logged else { return ControlFlow::Continue(()) };
-                let Some(index) = logged.index.filter(|index| indexes.contains(index)) else {
-                    return ControlFlow::Break(());
-                };
-                if let Some(change) = logged.transaction.as_ref().and_then(|transaction| transaction.file()) {
-                    result = visit(change, &logged, index);
-                }
-                *result.as_ref().unwrap_or(&ControlFlow::Break(()))
-            });
+        let visited = self.ledger.visit_history(&History::Bucket(self.bucket), order, Some(first), &mut |logged| {
+            let Some(logged) = logged else { return ControlFlow::Continue(()) };
+            let Some(index) = logged.index.filter(|index| indexes.contains(index)) else {
+                return ControlFlow::Break(());
+            };
+            if let Some(change) = logged.transaction.as_ref().and_then(|transaction| transaction.file()) {
+                result = visit(change, &logged, index);
+            }
+            *result.as_ref().unwrap_or(&ControlFlow::Break(()))
+        });
         visited.map_err(errors::ledger).and(result.map(drop))
     }
 

@@ -140,12 +140,15 @@ pub(crate) struct Keeping {
 }
 
 /// The settings for versions at the home of a bucket.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize, serde::Serialize, serde::Deserialize)]
 pub(crate) struct HomeSettings {
     pub(crate) mode: VersionsMode,
     pub(crate) days: u32,
     pub(crate) space: Option<u64>,
 }
+
+/// What a home knows about a foreign content: the end of the key of its row, and the value.
+pub(crate) type PassedMark = ([u8; 16], [u8; 2]);
 
 /// A version of a file.
 #[derive(Debug, Clone, BorshSerialize, BorshDeserialize)]
@@ -228,14 +231,13 @@ impl Source<'_> {
         self.ask(Method::POST, &format!("/peer/holdings/{}", self.bucket), encode(&items)?).await
     }
 
-    /// The node uses these settings when it becomes the home, or at once if it is about to.
-    pub(crate) async fn send_settings(&self, settings: HomeSettings, is_successor: bool) -> Result<()> {
-        self.ask(Method::POST, &format!("/peer/settings/{}/{is_successor}", self.bucket), encode(&settings)?).await
+    /// Tell the node that it is about to become the home, which has these settings.
+    pub(crate) async fn send_settings(&self, settings: HomeSettings) -> Result<()> {
+        self.ask(Method::POST, &format!("/peer/settings/{}/true", self.bucket), encode(&settings)?).await
     }
 
-    /// The settings that the node has last got from the home.
-    pub(crate) async fn home_settings(&self) -> Result<Option<HomeSettings>> {
-        self.ask(Method::GET, &format!("/peer/settings/{}", self.bucket), Vec::new()).await
+    pub(crate) async fn send_marks(&self, marks: &[PassedMark]) -> Result<()> {
+        self.ask(Method::POST, &format!("/peer/marks/{}", self.bucket), encode(&marks)?).await
     }
 
     /// Whether the node is fetching the versions that it lacks. With `begin`, it starts to.

@@ -38,15 +38,18 @@ pub(crate) struct Fitness {
     pub(super) impairment: Option<Impairment>,
     /// Its clock differs from the one here by at least this much.
     pub(super) skew: Duration,
+    /// It has another block at some height. Two machines with one key have then sealed apart.
+    pub(crate) has_other_history: bool,
 }
 
 impl Fitness {
     pub(crate) fn is_only_skewed(self) -> bool {
-        self.impairment.is_none() && self.skew > MAX_SKEW
+        self.impairment.is_none() && !self.has_other_history && self.skew > MAX_SKEW
     }
 
     pub(crate) fn describe(self, name: &str) -> Option<String> {
         Some(match self.impairment {
+            _ if self.has_other_history => format!("{name} has another history than this machine"),
             Some(Impairment::LedgerDamaged) => format!("the ledger of {name} is damaged"),
             Some(Impairment::DiskFull) => format!("the disk of {name} is full"),
             Some(Impairment::DiskFailing) => format!("the disk of {name} fails"),

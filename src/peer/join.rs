@@ -393,9 +393,12 @@ async fn follow(sender: &mut Sender, folder: &Path, wallet: &Wallet, log_key: &L
 /// Let two folders change places, in one step if the file system can. Otherwise a crash may leave neither at the second place.
 fn exchange(one: &Path, other: &Path) -> std::io::Result<()> {
     match renameat_with(CWD, one, CWD, other, RenameFlags::EXCHANGE) {
-        Err(Errno::INVAL | Errno::NOSYS | Errno::OPNOTSUPP) => {}
-        exchanged => return Ok(exchanged?),
+        Err(Errno::INVAL | Errno::NOSYS | Errno::OPNOTSUPP) => exchange_in_steps(one, other),
+        exchanged => Ok(exchanged?),
     }
+}
+
+fn exchange_in_steps(one: &Path, other: &Path) -> std::io::Result<()> {
     let between = other.with_extension(format!("before-joining-{}", std::process::id()));
     std::fs::rename(other, &between)?;
     std::fs::rename(one, other)?;
@@ -433,5 +436,20 @@ fn take_over(root: &Root, arrived: &Path, log_key: &LogKey) -> Result<()> {
             std::fs::rename(arrived, aside.join("ledger")).map_err(cannot)
         }
         false => std::fs::remove_dir_all(arrived).map_err(cannot),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn folders_change_places_without_the_help_of_the_file_system() {
+        let top = tempfile::tempdir().unwrap();
+        let [arrived, ledger] = ["arrived", "ledger"].map(|name| top.path().join(name));
+        std::fs::create_dir_all(arrived.join("new")).unwrap();
+        std::fs::create_dir_all(ledger.join("old")).unwrap();
+
+        super::exchange_in_steps(&arrived, &ledger).unwrap();
+        assert!(ledger.join("new").exists() && arrived.join("old").exists());
+        assert_eq!(top.path().read_dir().unwrap().count(), 2);
     }
 }

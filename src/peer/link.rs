@@ -253,7 +253,9 @@ impl Links {
     /// Describe this node to the one with this number.
     pub(crate) fn version(&self, to: u64) -> Version {
         let listen = *self.listen.lock();
+        let shared = self.heard(to).1.unwrap_or(u64::MAX).min(self.ledger.synced_height());
         Version {
+            shared_block: self.hash_at(shared).map(|hash| (shared, hash)),
             protocol: PROTOCOL,
             rules: RULES,
             chain: self.ledger.chain_id().to_string(),
@@ -268,6 +270,19 @@ impl Links {
             set_back: self.is_set_back() || self.abstains.load(Ordering::Acquire),
             impairment: Impairment::of(&self.ledger, self.has_trouble.load(Ordering::Relaxed)),
         }
+    }
+
+    /// A ledger that cannot be read is reported elsewhere.
+    fn hash_at(&self, height: u64) -> Option<String> {
+        Some(self.ledger.block(height).ok()??.hash().to_string())
+    }
+
+    /// Refuse to compare positions with a node whose log is another one.
+    fn expect_same_history(&self, number: u64) -> Result<()> {
+        if self.fitness(number).has_other_history {
+            return Err(Error::new(Kind::Refused, "it has another history").without_hint());
+        }
+        Ok(())
     }
 
     /// Check and save what another node reported about itself. `address` is where it listens, if that is known.
@@ -287,12 +302,18 @@ impl Links {
             tracing::error!(node = number, "two copies of its root are running: neither can take part");
         }
         self.expect_single(number)?;
-        if version.known_height > self.ledger.tip().header.height {
+        if let Some((height, hash)) = &version.shared_block
+            && let Some(own) = self.hash_at(*height)
+        {
+            link.fitness.lock().has_other_history = own != *hash;
+        }
+        let is_comparable = !self.fitness(number).has_other_history;
+        if is_comparable && version.known_height > self.ledger.tip().header.height {
             self.note_warning(number);
         }
         link.is_set_back.store(version.set_back, Ordering::Release);
         // What a copy of a root has does not show that the original was set back.
-        if !version.set_back {
+        if is_comparable && !version.set_back {
             self.reported(number, version.height);
         }
         *link.rules.lock() = version.rules;
@@ -407,6 +428,7 @@ impl Links {
     /// Ask another node up to which position in the log it has all files of a bucket. `None` while some are missing.
     pub(crate) async fn copied(self: &Arc<Links>, node: u64, bucket: &BucketId) -> Result<Option<u64>> {
         let mut sender = self.sender(node).await?;
+        self.expect_same_history(node)?;
         let reply = look_up(&mut sender, Method::GET, &format!("/peer/copied/{bucket}"), Vec::new()).await?;
         serde_json::from_slice(&reply).map_err(|e| Error::new(Kind::Failed, e.to_string()))
     }
@@ -420,6 +442,7 @@ impl Links {
     /// Ask another node which copies it has: for each, what [`Links::copied`] returns.
     pub(crate) async fn copies(self: &Arc<Links>, node: u64) -> Result<CopyPositions> {
         let mut sender = self.sender(node).await?;
+        self.expect_same_history(node)?;
         let reply = look_up(&mut sender, Method::GET, "/peer/copies", Vec::new()).await?;
         serde_json::from_slice(&reply).map_err(|e| Error::new(Kind::Failed, e.to_string()))
     }

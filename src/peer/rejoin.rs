@@ -34,6 +34,12 @@ pub(super) fn sound_ledger(root: &Root) -> Option<Ledger> {
     open_as_before(root, &root.ledger()).filter(|ledger| ledger.poisoned().is_none())
 }
 
+/// The name that this machine has on its chain, if it has one.
+pub(crate) fn former_name(root: &Root) -> Option<wizefs_ledger::Label> {
+    let ledger = open_as_before(root, &root.ledger())?;
+    Some(ledger.nodes()?.of(ledger.own().public())?.name.clone())
+}
+
 /// The first key of the wallet that this root has had so far.
 pub(super) fn first_key(root: &Root) -> Option<PublicKey> {
     match open_as_before(root, &root.ledger()) {

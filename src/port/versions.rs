@@ -5,6 +5,7 @@ use crate::error::Result;
 use crate::http::blocking;
 use crate::node::Node;
 use crate::node::copies::Copies;
+use crate::node::versions::Versions;
 use crate::peer::copying::{Item, decode, encode};
 use axum::body::Bytes;
 use axum::extract::{DefaultBodyLimit, Path, State};
@@ -27,6 +28,7 @@ pub(super) fn settings_router() -> Router<Arc<Node>> {
     Router::new()
         .route("/peer/settings/{bucket}/{is_successor}", post(settings))
         .route("/peer/settings/{bucket}", get(home_settings))
+        .route("/peer/marks/{bucket}", post(marks).layer(DefaultBodyLimit::max(MAX_LIST)))
 }
 
 async fn holdings(State(node): Shared, Path(bucket): Path<String>, body: Bytes) -> Result<Vec<u8>> {
@@ -45,8 +47,19 @@ async fn settings(
     .await
 }
 
+async fn marks(
+    State(node): Shared,
+    Extension(caller): Extension<Caller>,
+    Path(bucket): Path<String>,
+    body: Bytes,
+) -> Result<()> {
+    blocking(move || Copies::of(&node).take_marks(&hash_in(&bucket)?, caller.known(&node)?, &decode::<Vec<_>>(&body)?))
+        .await
+}
+
+/// Only older programs ask for this.
 async fn home_settings(State(node): Shared, Path(bucket): Path<String>) -> Result<Vec<u8>> {
-    blocking(move || encode(&Copies::of(&node).home_settings(&hash_in(&bucket)?)?)).await
+    blocking(move || encode(&Versions::of(&node).sent_settings(&hash_in(&bucket)?)?)).await
 }
 
 async fn fetch(State(node): Shared, Path((bucket, begin)): Path<(String, bool)>) -> Result<Vec<u8>> {

@@ -166,7 +166,9 @@ fn parties(from: &str, to: &str) -> std::result::Result<(AddressHash, AddressHas
 
 #[derive(Deserialize, utoipa::ToSchema)]
 struct SendRequest {
+    #[serde(alias = "from_address")]
     from: String,
+    #[serde(alias = "to_address")]
     to: String,
     amount: u64,
     #[serde(default)]

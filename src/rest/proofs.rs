@@ -89,9 +89,7 @@ async fn prove(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Quer
         let request = ProofRequest { state, open, first, newest: Witnesses::of(&node).are_used()? };
         let (name, path) = target(&uri)?;
         let mut dated = match at {
-            Some(when) => {
-                PastProof::of(&node, &final_tree(&node, &name, &path, &when)?, &path).answer(request)
-            }
+            Some(when) => PastProof::of(&node, &final_tree(&node, &name, &path, &when)?, &path).answer(request),
             None => request.answer(&node, &name, &path),
         }?;
         let api::Proof { proof, state, .. } = &mut dated.made;
@@ -119,8 +117,9 @@ async fn slice(State(node): State<Arc<Node>>, uri: Uri, QueryParams(range): Quer
     let made = blocking(move || {
         let (name, path) = target(&uri)?;
         match range.at {
-            Some(when) => PastProof::of(&node, &final_tree(&node, &name, &path, &when)?, &path)
-                .slice(range.first, range.last),
+            Some(when) => {
+                PastProof::of(&node, &final_tree(&node, &name, &path, &when)?, &path).slice(range.first, range.last)
+            }
             None => node.slice(&name, &path, range.first, range.last),
         }
     });

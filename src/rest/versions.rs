@@ -95,7 +95,8 @@ async fn configure(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Respo
         let request: api::VersionsRequest = sent.json()?;
         let name = bucket_at(&uri, 2)?;
         let reply = Versions::of(&node).configure(&name, &request, watch)?;
-        Copies::of(&node).spread_settings()?;
+        Copies::of(&node).state_settings()?;
+        node.seal_unless_stalled()?;
         if request.mode.is_none_or(|mode| mode == api::VersionsMode::On) {
             return Ok(api::Warned { reply, warning: None });
         }

@@ -392,3 +392,19 @@ fn a_damaged_database_does_not_go_back_beside_its_newer_journal_as_root() {
         rm m/db-wal; wizefs repair s/db; cmp good m/db"#,
     );
 }
+
+// docs: SEMANTICS#marks
+#[test]
+fn a_damaged_file_stays_damaged_through_a_hand_as_root() {
+    let Some(office) = TestRoot::with_fuse() else { return };
+    let Some(()) = crate::disk_full::disk(&office.path(""), 800) else { return };
+    run_on(
+        &office,
+        PLAIN,
+        "noise 300000 > m/a; wizefs sync; rot $back/a 70000; echo more >> m/a; wizefs sync; wizefs unmount s",
+    );
+    let roots = crate::cluster::joined(vec![office, TestRoot::new()], &["office", "lab"]);
+    let is_damaged = "wizefs versions s/a -n 1 --json | grep '\"damaged\":true'";
+    roots[0].shell(&format!("{is_damaged}; wizefs hand s lab"));
+    roots[1].shell(&format!("{is_damaged}; wizefs mount s; echo again >> root/mnt/s/a; wizefs sync; {is_damaged}"));
+}

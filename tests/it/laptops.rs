@@ -1,7 +1,10 @@
 //! A server, and laptops that sleep.
 
+mod month;
+mod rights;
+
 use crate::cluster::{expect_votes, invite, nodes, put};
-use crate::role_changes::named;
+use crate::role_changes::{follow_example, named};
 use crate::root::TestRoot;
 
 /// Let a machine join with the line that `invite` prints for these options.
@@ -40,6 +43,22 @@ fn a_server_works_and_is_quiet_while_its_laptops_sleep_for_less_than_two_weeks()
         advance 60 seconds; advance 13 days; wizefs problems
         advance 2 days; never 1 wizefs problems > said; grep 'laptop does not answer' said",
     );
+}
+
+// docs: CLUSTER#a-server-and-a-laptop
+#[test]
+fn the_recipe_for_a_server_and_a_laptop_works_through_a_failure() {
+    let (office, laptop) = (TestRoot::new(), TestRoot::new());
+    let machines = [("office", &office), ("laptop", &laptop)];
+    office.shell("wizefs create docs; echo one | wizefs put - docs/a");
+    follow_example("docs/CLUSTER.md", ("A server and a laptop", 0), &machines);
+
+    office.kill_node();
+    laptop.run_long("create other").expect(62);
+    follow_example("docs/CLUSTER.md", ("A server and a laptop", 1), &machines);
+    expect_master(&office, "office");
+    laptop.kill_node();
+    office.shell("echo two | wizefs put - docs/b; wizefs sync; wizefs get a docs - | grep one; wizefs verify docs");
 }
 
 #[test]
@@ -98,11 +117,13 @@ fn a_laptop_that_is_away_has_a_past_with_its_pending_changes() {
     let Some(laptop) = TestRoot::with_fuse() else { return };
     let office = TestRoot::new();
     join(&office, &laptop, "--roaming --as office", "--as laptop");
-    laptop.shell("wizefs create notes --mount; cd root/mnt/notes; mkdir d; echo one > d/plan; echo old > gone; wizefs sync");
+    laptop.shell("wizefs create notes --mount; cd root/mnt/notes; mkdir d; echo one > d/plan; echo old > gone");
+    let block = laptop.run("sync --json").expect(0).json()["height"].to_string();
+    std::fs::write(laptop.outside().join("block"), block).unwrap();
     office.run("stop").expect(0);
 
     laptop.shell(
-        "N=root/mnt/notes; block=$(wizefs log notes --json | tail -n 1 | grep -o '\"block\":[0-9]*' | cut -d: -f2)
+        "N=root/mnt/notes; block=$(cat block)
         save() { echo $1 > $N/d/plan; wizefs versions notes/d/plan > /dev/null; }
         undo_of() { wizefs restore \"$@\" --json | grep -oE '\"undo\": ?[0-9]+' | tr -dc 0-9; }
         save two; rm $N/gone; echo new > $N/fresh; wizefs versions notes/fresh; rm $N/fresh
@@ -122,6 +143,60 @@ fn a_laptop_that_is_away_has_a_past_with_its_pending_changes() {
         "eventually wizefs sync; wizefs verify notes; wizefs list notes --deleted > said 2>&1; never 1 grep 'not final' said
         wizefs restore notes/d/plan --undo $(cat third) --yes; grep four root/mnt/notes/d/plan",
     );
+}
+
+#[test]
+fn a_table_that_an_earlier_version_has_lost_is_made_again() {
+    let Some(_) = TestRoot::with_fuse() else { return };
+    let [office, _laptop] = named(["office", "laptop"]);
+    office.shell(
+        "wizefs create docs --mount; cd root/mnt/docs; mkdir hr; echo pay > hr/pay; setfacl -m u:1503:rx hr
+        echo one > journal; echo letter > letter; cd -; wizefs sync; wizefs stop",
+    );
+    office.expect_no_node();
+    let conf: serde_json::Value =
+        serde_json::from_slice(&std::fs::read(office.path("buckets/docs/wizefs.conf")).unwrap()).unwrap();
+    let id: wizefs_ledger::Hash = conf["id"].as_str().unwrap().parse().unwrap();
+    drop_private_rows(&office, &[[&id.0[..], b"r"].concat(), [&id.0[..], b"+"].concat()]);
+
+    office.shell(
+        "wizefs mount docs; echo two >> root/mnt/docs/journal; rm root/mnt/docs/letter; wizefs sync --strict; wizefs verify docs
+        wizefs log docs > log; never 1 grep foreign log; wizefs restore docs --at now --to back; getfacl -n back/hr | grep user:1503",
+    );
+}
+
+fn drop_private_rows(root: &TestRoot, prefixes: &[Vec<u8>]) {
+    use wizefs_ledger::store::{Batch, Column, Store, SyncMode, rocks::RocksStore, scan_prefix};
+
+    let (store, mut batch) = (RocksStore::open_existing(&root.path("ledger")).unwrap(), Batch::default());
+    for prefix in prefixes {
+        let mut count = 0;
+        let mut drop = |key: &[u8], _: &[u8]| {
+            count += 1;
+            batch.delete(Column::Local, key);
+            std::ops::ControlFlow::Continue(())
+        };
+        scan_prefix(&store, Column::Local, prefix, &mut drop).unwrap();
+        assert!(count > 0);
+    }
+    store.write(batch, SyncMode::Synced).unwrap();
+}
+
+#[test]
+fn a_takeover_keeps_at_least_the_versions_of_the_home_and_lowers_nothing() {
+    let [office, lab, vault] = named(["office", "lab", "vault"]);
+    let days = |root: &TestRoot| root.run("bucket versions docs --json").expect(0).json()["days"].clone();
+    office.shell(
+        "wizefs create docs; wizefs bucket versions docs --days 90; wizefs sync --copies 3; wizefs log | grep versions",
+    );
+    vault.shell("wizefs bucket versions docs --days 400");
+    assert_eq!(days(&lab), 30);
+
+    office.kill_node();
+    lab.shell("eventually wizefs hand docs lab --force");
+    assert_eq!(days(&lab), 90);
+    lab.shell("wizefs hand docs vault");
+    assert_eq!(days(&vault), 400);
 }
 
 #[test]

@@ -18,18 +18,27 @@ pub(crate) fn named<const N: usize>(names: [&str; N]) -> [TestRoot; N] {
 
 /// Run the first example below a heading of the manual.
 fn follow_recipe(page: &str, heading: &str, machines: &[(&str, &TestRoot)]) {
+    follow_example(page, (heading, 0), machines);
+}
+
+/// The same for the example with this number.
+pub(crate) fn follow_example(page: &str, (heading, number): (&str, usize), machines: &[(&str, &TestRoot)]) {
     let text = std::fs::read_to_string(top().join(page)).unwrap();
-    let example = text.split_once(&format!("## {heading}\n")).unwrap().1.split("```").nth(1).unwrap();
+    let example = text.split_once(&format!("## {heading}\n")).unwrap().1.split("```").nth(2 * number + 1).unwrap();
     let machine = |name: &str| machines.iter().find(|(known, _)| *known == name).map(|(_, root)| *root);
 
     let mut join = String::new();
     let mut id = String::new();
-    for line in example.lines().skip(1) {
+    for line in example.lines().skip(1).filter(|line| !line.starts_with("wizefs join")) {
         let (first, rest) = line.split_once("$ wizefs ").unwrap();
-        let (command, also) = rest.split_once('#').unwrap_or((rest, ""));
+        let rest = rest.replace("203.0.113.7:12000/3yZe7dQv…", "INVITATION");
+        let (command, also) = rest.split_once('#').unwrap_or((&rest, ""));
         for root in [machine(first).unwrap()].into_iter().chain(also.split(' ').filter_map(machine)) {
             match command.trim() {
-                "invite" => join = invite(root),
+                command if command.starts_with("invite") => {
+                    let line = root.run_long(&format!("{command} --at 127.0.0.1:0")).expect(0).stdout;
+                    line.trim().strip_prefix("wizefs ").unwrap().clone_into(&mut join);
+                }
                 "agree" => id = request(root, "1000"),
                 command => match root.run_long(&command.replace("ID", &id).replace("join INVITATION", &join)) {
                     ran if ran.code == 62 => id = requested(ran),

@@ -100,6 +100,10 @@ impl Model {
 
     fn hand(&mut self) {
         let new = self.other();
+        self.hand_to(new);
+    }
+
+    fn hand_to(&mut self, new: usize) {
         self.may_have[new] = true;
         let hand = || self.roots[self.home].run_long(&format!("hand docs {}", NAMES[new]));
         if self.is_staked {
@@ -177,6 +181,26 @@ impl Model {
         self.refill(old);
     }
 
+    /// One machine roams. The others continue while it sleeps, and it becomes the home when it is back.
+    fn roam(&mut self) {
+        let laptop = self.name_reader();
+        let mark = |option: &str| format!("eventually wizefs nodes {} {option}", NAMES[laptop]);
+        self.roots[laptop].shell(&mark("--roaming"));
+        if !self.is_staked {
+            expect_votes(&self.roots[self.home], 1);
+        }
+        self.roots[laptop].kill_node();
+        self.save();
+
+        self.roots[laptop].run_long("node").expect(0);
+        self.hand_to(laptop);
+        self.save();
+        self.roots[laptop].shell(&mark("--always-on"));
+        if !self.is_staked {
+            self.roots.iter().for_each(|root| expect_votes(root, 3));
+        }
+    }
+
     fn expect_versions(&self) {
         for Version { file, content, block, is_erased, is_gone } in &self.versions {
             let read = || self.roots[self.home].run_long(&format!("get {file} docs - --at {block}"));
@@ -217,7 +241,7 @@ fn run(roots: Vec<TestRoot>, is_staked: bool, rounds: u64) {
     let mut model = Model { roots, is_staked, random: Random::new(seed()), home: 0, may_have, versions: Vec::new() };
     model.roots[0].shell("wizefs create docs --copies 1; wizefs bucket readers docs --none");
 
-    let mut steps: Vec<u8> = (0..rounds).flat_map(|_| 0..5).collect();
+    let mut steps: Vec<u8> = (0..rounds).flat_map(|_| 0..6).collect();
     while !steps.is_empty() {
         model.save();
         model.save();
@@ -228,6 +252,7 @@ fn run(roots: Vec<TestRoot>, is_staked: bool, rounds: u64) {
             1 => model.hand(),
             2 => model.fail_over(),
             3 => model.erase(),
+            4 => model.roam(),
             _ => model.replace(),
         }
         model.expect_versions();

@@ -82,9 +82,9 @@ fn four_machines(old: &Path, is_staked: bool) -> [TestRoot; 4] {
     roots
 }
 
-/// Update four machines of e8cf72c one after the other, while the three others store files.
-fn update_four(is_staked: bool) {
-    let Some((old, new)) = programs("e8cf72c") else { return };
+/// Update four machines of a release one after the other, while the three others store files.
+fn update_four(release: &str, is_staked: bool) {
+    let Some((old, new)) = programs(release) else { return };
     let names = crate::stake::NAMES;
     let roots = four_machines(&old, is_staked);
 
@@ -115,6 +115,11 @@ fn update_four(is_staked: bool) {
     // Only rules 3 allow readers under Raft, and snapshots under stake.
     roots[0].shell(r#"wizefs create late --copies 1; eventually wizefs bucket readers late --none; echo a | wizefs put - late/a
         has_snapshot() { wizefs sync late 2>&1 | grep -E 'snapshot [0-9a-f]+ of'; }; eventually has_snapshot; wizefs delete late -y"#);
+    // Only rules 4 know roaming machines, and have the settings of versions on the chain.
+    roots[3].shell(&format!(
+        "eventually wizefs nodes {0} --roaming; wizefs bucket versions {0} --days 90; wizefs log | grep versions",
+        names[3]
+    ));
     for root in &roots {
         root.shell("wizefs sync --copies 3; wizefs integrity");
     }
@@ -127,12 +132,18 @@ fn update_four(is_staked: bool) {
 
 #[test]
 fn soak_a_raft_cluster_of_the_last_release_is_updated_under_load() {
-    update_four(false);
+    update_four("338ce39", false);
+}
+
+#[test]
+fn soak_a_cluster_of_the_release_before_is_updated_under_load() {
+    update_four("e8cf72c", false);
+    update_four("e8cf72c", true);
 }
 
 #[test]
 fn soak_voters_of_the_last_release_are_updated_under_load() {
-    update_four(true);
+    update_four("338ce39", true);
 }
 
 #[test]

@@ -87,7 +87,8 @@ impl LoopbackBucket {
     /// `ENOENT`; what the kernel answers otherwise.
     pub fn set_attributes(&self, path: &BucketPath, wanted: Attributes) -> FsResult<()> {
         let (inode, stat) = self.find(path)?;
-        self.give(&inode, &Metadata::readable(inode.fd()?, &stat, inode.id)?.with(wanted), Closing::Never)?;
+        let present = self.recorder.as_recorded(inode.id, Metadata::readable(inode.fd()?, &stat, inode.id)?)?;
+        self.give(&inode, &present.with(wanted), Closing::Never)?;
         self.recorder.stream.drain()
     }
 }

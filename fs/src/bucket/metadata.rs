@@ -12,13 +12,13 @@ use std::os::fd::AsFd;
 use std::sync::Arc;
 
 impl LoopbackBucket {
-    /// Get the metadata of what is at `path`.
+    /// Get the metadata of what is at `path`. It has the recorded owner and ACLs if this machine could not set them.
     ///
     /// # Errors
     /// `ENOENT`; `EACCES` for extended attributes of something that the node may not read.
     pub fn metadata(&self, path: &BucketPath) -> FsResult<Metadata> {
         let (inode, _) = self.find(path)?;
-        Metadata::of(inode.fd()?, |_| inode.id)
+        self.recorder.as_recorded(inode.id, Metadata::of(inode.fd()?, |_| inode.id)?)
     }
 
     /// Give what is at `path` this metadata, as far as the node's user and the file system can. Returns what it has then.
@@ -37,13 +37,16 @@ impl LoopbackBucket {
         let found = Metadata::readable(&fd, &inode.stat()?, inode.id)?;
         let mut applied = Applied::default();
         if found.has_rights_of(wanted) && found.mtime_ns == wanted.mtime_ns {
+            if closing.is_of_copy() {
+                self.recorder.stand_in_for(inode.id, wanted, &found)?;
+            }
             return Ok(applied);
         }
 
         let is_of_acl = !found.acls().eq(wanted.acls());
         inode.capabilities.may_be_set();
         self.fs.change_attributes(inode, NODE, if is_of_acl { Access::List } else { Access::Owner }, || {
-            applied = wanted.give(fd.as_fd(), closing)?;
+            applied = self.recorder.give(fd.as_fd(), wanted, closing)?;
             Ok(())
         })?;
         match self.recorder.kernel() {

@@ -225,8 +225,11 @@ impl LoopbackBucket {
             let wanted = Mode::from_raw_mode(wanted & 0o7777);
             let mut file = File::from(changing(&fd, || Ok(rustix::fs::openat(&*fd, name, flags, wanted)?))?);
             if let Some((inode, stat)) = &replaced {
-                let mode = if mode.is_none() { stat.mode & 0o777 } else { Stat::of_fd(&file)?.mode };
-                self.take_after(&file, inode, stat, mode)?;
+                let made = Stat::of_fd(&file)?;
+                self.take_after(&file, inode, stat, if mode.is_none() { stat.mode & 0o777 } else { made.mode })?;
+                let id = self.recorder.inodes.id_of(&made);
+                self.recorder.pass_stand_in(inode.id, id)?;
+                mode.map_or(Ok(()), |_| self.recorder.end_recorded_mode(id))?;
             } else {
                 upload::give_to_creator(&fd, &file)?;
             }

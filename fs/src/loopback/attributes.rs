@@ -52,7 +52,10 @@ impl LoopbackFs {
         let others = others || (set.drop_set_id && set.size.is_none());
         if others || set.atime.is_some() || set.mtime.is_some() {
             let access = if set.uid.is_some() || set.gid.is_some() { Access::Owner } else { Access::Same };
-            self.change_attributes(&inode, who, access, || apply(&inode, &set, who))?;
+            self.change_attributes(&inode, who, access, || {
+                apply(&inode, &set, who)?;
+                set.mode.map_or(Ok(()), |_| self.recorder.end_recorded_mode(inode.id))
+            })?;
         }
         if set.mtime.is_some()
             && let Some(dirty) = &mut inode.writing.lock().dirty
@@ -144,17 +147,21 @@ impl LoopbackFs {
             // Without this one, a recovery takes any content for the work of a program, and marks it as recovered.
             ids.extend(self.recorder.intents.note(Intent::overwrite(inode.id.0, &(0..0), false), NODE.uid, NODE.pid));
         }
+        let stated_before = self.recorder.as_stated(inode.id, &before)?;
         act().inspect_err(|_| self.recorder.intents.end_now(&ids))?;
         let after = inode.stat()?;
-        let has_new_access = access == Access::List || (after.uid, after.gid) != (before.uid, before.gid);
-        if inode.id == Id::ROOT && (has_new_access || after.mode != before.mode) {
+        let stated = self.recorder.as_stated(inode.id, &after)?;
+        let has_new_mode = stated.mode != stated_before.mode;
+        let has_new_access =
+            access == Access::List || (stated.uid, stated.gid) != (stated_before.uid, stated_before.gid);
+        if inode.id == Id::ROOT && (has_new_access || has_new_mode) {
             // Only snapshots have the permissions of the top folder.
             self.recorder.snapshots.schedule.hurry();
         }
         let known = row.filter(|row| inode.kind == Kind::Directory || row.matches(&before));
         let Some(mut row) = known else {
             // The file had changed since its last report, so the put with the new permission bits is foreign.
-            if inode.kind == Kind::File && after.mode != before.mode {
+            if inode.kind == Kind::File && has_new_mode {
                 self.recorder.mark_dirty(inode, &mut writing, ids, Cause::Foreign, &before);
                 drop(writing);
                 self.recorder.queue.push(inode, false);
@@ -168,8 +175,8 @@ impl LoopbackFs {
         }
         (row.ctime_ns, row.mode) = (after.ctime_ns, after.mode);
         let inode_row = table::set(table::inode_key(inode.id), &row)?;
-        let is_reported = after.mode != before.mode || (has_new_access && self.records_access());
-        let ops = if is_reported { self.mode_ops(inode, &row, &after)? } else { Vec::new() };
+        let is_reported = has_new_mode || (has_new_access && self.records_access());
+        let ops = if is_reported { self.mode_ops(inode, &row, &stated)? } else { Vec::new() };
         if is_reported && ops.is_empty() && writing.dirty.is_some() {
             // The last put still waits for its hashes, so it cannot be repeated.
             self.recorder.mark_dirty(inode, &mut writing, ids, Cause::Mount, &before);
@@ -216,7 +223,7 @@ impl LoopbackFs {
     ) -> FsResult<()> {
         /// No file has these permission bits.
         const UNKNOWN_MODE: u32 = u32::MAX;
-        let stated = || inode.stat().map(|stat| (stat.mode, stat.uid, stat.gid));
+        let stated = || self.recorder.as_stated(inode.id, &inode.stat()?).map(|stat| (stat.mode, stat.uid, stat.gid));
 
         let before = stated()?;
         act()?;

@@ -136,12 +136,13 @@ impl LoopbackFs {
         let clean = writing.dirty.is_none();
         // The target of a symbolic link cannot change. Only its times may differ, for example after a recovery.
         let known = row.filter(|row| inode.kind == Kind::Symlink || (clean && row.matches(before)));
+        let stated = &self.recorder.as_stated(inode.id, after)?;
         let put = match (inode.kind, &known) {
             (Kind::Symlink, Some(_)) => {
                 let content = Content::Symlink { target: self.target(inode)? };
-                Some(table::put(path.clone(), content, after, Evidence::Lease))
+                Some(table::put(path.clone(), content, stated, Evidence::Lease))
             }
-            (Kind::File, Some(row)) => row.put_again(path.clone(), after),
+            (Kind::File, Some(row)) => row.put_again(path.clone(), stated),
             _ => None,
         };
         let cause = known.as_ref().map_or(Cause::Foreign, InodeRow::cause_again);
@@ -309,7 +310,8 @@ impl LoopbackFs {
             }
             self.recorder.outboards.forget(inode.id.0, recorded);
             inode.note_unlinked();
-            self.recorder.stream.note(Vec::from_iter(self.recorder.forget_time(inode.id)?));
+            let forgotten = [self.recorder.forget_time(inode.id)?, self.recorder.forget_stand_in(inode.id)?];
+            self.recorder.stream.note(forgotten.into_iter().flatten().collect());
             self.recorder.drop_content(inode, writing);
             return Ok(Some(table::delete(table::inode_key(inode.id))));
         };
@@ -339,7 +341,9 @@ impl LoopbackFs {
             return Ok(());
         }
         self.free_later(&inode, &before);
-        let rows = vec![table::delete(table::name_key(place.dir.id, name)), table::delete(table::inode_key(inode.id))];
+        let mut rows =
+            vec![table::delete(table::name_key(place.dir.id, name)), table::delete(table::inode_key(inode.id))];
+        rows.extend(self.recorder.forget_stand_in(inode.id)?);
         if let Some(path) = path {
             self.recorder.emit(&names, Cause::Mount, Op::Rmdir { path }, rows, vec![id]);
         } else {

@@ -36,6 +36,13 @@ pub(crate) enum Closing {
     Never,
 }
 
+impl Closing {
+    /// A copy always asks for what is recorded. A restore may only repeat what it has found on the disk.
+    pub(crate) fn is_of_copy(self) -> bool {
+        self == Closing::Never
+    }
+}
+
 /// Returns `Ok(false)` if the call is not permitted or not supported.
 fn if_possible(done: Result<(), Errno>) -> FsResult<bool> {
     match done {

@@ -212,7 +212,8 @@ impl Recorder {
         let Some(hashes) = row.content.hashes().filter(|_| row.is_foreign()) else { return Ok(false) };
         let Some(path) = self.newest_path(inode)? else { return Ok(false) };
         let good = self.stream.sink().last_vouched(&path)?;
-        Ok(good.is_some_and(|good| good.hashes == Some(*hashes) && good.mode == row.mode))
+        let mode = self.as_stated(inode.id, &Stat { mode: row.mode, ..inode.stat()? })?.mode;
+        Ok(good.is_some_and(|good| good.hashes == Some(*hashes) && good.mode == mode))
     }
 
     /// Whether a file lacks sound inner hashes before its first write, so that it must be read whole.

@@ -172,9 +172,10 @@ impl Recorder {
         // It may be gone, because nobody compares an excluded file with its record.
         let inode = self.open_path(&entry.from).ok();
         let stat = Stat { mode: row.mode, ..inode.as_ref().and_then(|inode| inode.stat().ok()).unwrap_or(*top) };
+        let stat = self.as_stated(entry.id, &stat)?;
 
         let put = match (entry.kind, inode) {
-            (Kind::Directory, _) => return Ok(Some((Cause::Mount, Op::Mkdir { path, mode: row.mode }))),
+            (Kind::Directory, _) => return Ok(Some((Cause::Mount, Op::Mkdir { path, mode: stat.mode }))),
             // Its next use finds an edit from outside, or its next hash states it.
             (Kind::File, _) if !entry.is_excluded && !row.describes(&stat) => None,
             (Kind::File, _) => row.put_again(path.clone(), &stat).or_else(|| {

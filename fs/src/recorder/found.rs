@@ -240,7 +240,9 @@ impl Recorder {
         let Some(vouched) = self.stream.sink().last_vouched(&link.path)? else { return Ok(false) };
         let Some(Hashes { blake3, .. }) = vouched.hashes else { return Ok(false) };
 
-        let is_back = vouched.mode == suspect.idle.stat.mode && self.has_content(suspect, vouched.size, &blake3)?;
+        let stat = &suspect.idle.stat;
+        let mode = self.as_stated(self.inodes.id_of(stat), stat)?.mode;
+        let is_back = vouched.mode == mode && self.has_content(suspect, vouched.size, &blake3)?;
         if !is_back || self.stream.admit(false).is_err() {
             return Ok(false);
         }

@@ -77,6 +77,7 @@ impl Recorder {
             rows.extend(known.is_damaged.then(|| Provenance { is_damaged: false, ..known }.row(&hashes.blake3)));
         }
 
+        let stat = &self.as_stated(inode.id, stat)?;
         let mut ops: Vec<Op> = Vec::with_capacity(links.len());
         for (name, path) in links {
             self.imply_dirs(&name.parent, &mut rows)?;

@@ -136,7 +136,7 @@ impl Restoring {
 
         let is_back = self.change(path, |dir, name| {
             self.inner.take_back((dir, name), content, replacing.expected(), &|file| {
-                applied.set(metadata.give(file.as_fd(), self.closing)?);
+                applied.set(self.inner.recorder().give(file.as_fd(), metadata, self.closing)?);
                 Ok(())
             })
         })?;
@@ -153,7 +153,7 @@ impl Restoring {
         let applied = Cell::new(Applied::default());
         self.change(path, |dir, name| {
             self.inner.put_recorded((dir, name), content, self.mark, replacing.expected(), &|file| {
-                applied.set(metadata.give(file.as_fd(), self.closing)?);
+                applied.set(self.inner.recorder().give(file.as_fd(), metadata, self.closing)?);
                 Ok(())
             })
         })?;

@@ -39,6 +39,17 @@ pub fn stored_metadata(backing: &Path, path: &BucketPath) -> FsResult<Metadata> 
     Metadata::of(open_below(backing, path, OFlags::PATH)?, |stat| Id::of(stat.ino, stat.btime_ns))
 }
 
+/// As [`stored_metadata`], with the recorded owner and ACLs if this machine could not set them. `sink` has the bucket's table.
+///
+/// # Errors
+/// As there; the sink cannot be read.
+#[doc(hidden)]
+pub fn recorded_metadata(backing: &Path, path: &BucketPath, sink: &dyn crate::ChangeSink) -> FsResult<Metadata> {
+    let found = stored_metadata(backing, path)?;
+    let id = if path.is_root() { Id::ROOT } else { Id(found.inode) };
+    crate::recorder::stand_ins::as_recorded(sink, id, found)
+}
+
 /// Open `path` in `backing` with `flags`, without following a symbolic link.
 fn open_below(backing: &Path, path: &BucketPath, flags: OFlags) -> FsResult<OwnedFd> {
     let mut names = path.components().peekable();

@@ -63,7 +63,13 @@ impl Ledger {
     fn seal_into(&self, store: &dyn Store, keys: &OpenOptions) -> Result<Option<Live>> {
         let (pending, tip, edge, nodes, voters) = {
             let live = self.live.lock();
-            (live.mempool.range(0, u64::MAX), live.tip.clone(), live.edge.clone(), live.nodes.clone(), live.voters.clone())
+            (
+                live.mempool.range(0, u64::MAX),
+                live.tip.clone(),
+                live.edge.clone(),
+                live.nodes.clone(),
+                live.voters.clone(),
+            )
         };
         let pending = self.still_true(pending.into_iter().map(|(_, waiting)| waiting).collect())?;
         if pending.is_empty() {

@@ -51,7 +51,7 @@ impl Backup<'_> {
             .and_then(|_writing| self.remote().carry(self.settings()?.keep, &mut Outflow::new(&mut outbox, &stop)));
         if let Err(error) = carried {
             // A store that lacks versions for long is a problem.
-            tracing::debug!(store = self.name(), %error, "not all that it lacks is in its outbox");
+            tracing::info!(store = self.name(), %error, "not all that it lacks is in its outbox");
         }
     }
 }

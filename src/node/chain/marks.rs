@@ -4,6 +4,7 @@ use super::first_put::last_put;
 use crate::error::Result;
 use crate::node::errors;
 use crate::notary::bucket_key;
+use crate::peer::copying::PassedMark;
 use std::ops::ControlFlow;
 use wizefs_fs::{LedgerEntry, Mark, Provenance};
 use wizefs_ledger::{
@@ -48,6 +49,20 @@ impl<'a> Marks<'a> {
             ControlFlow::Continue(())
         });
         scanned.map(|()| [damaged, found].concat()).map_err(errors::ledger)
+    }
+
+    /// The same for the next home.
+    pub(crate) fn to_pass_on(self) -> Result<Vec<PassedMark>> {
+        let passed = |(key, value): wizefs_ledger::Row| Some((*key.last_chunk()?, value?.try_into().ok()?));
+        Ok(self.provenance_rows()?.into_iter().filter_map(passed).collect())
+    }
+
+    /// Take those of the last home.
+    pub(crate) fn take(&self, marks: &[PassedMark]) -> Result<()> {
+        let row = |(key, value): &PassedMark| {
+            (bucket_key(self.bucket, b'r', &[Provenance::PREFIX, key].concat()), Some(value.to_vec()))
+        };
+        self.ledger.write_local(&Vec::from_iter(marks.iter().map(row))).map_err(errors::ledger)
     }
 
     /// The change with this id, unless it is erased.

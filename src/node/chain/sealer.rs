@@ -67,7 +67,13 @@ struct Wanted {
 
 impl Sealer {
     pub(in crate::node) fn new(node: Weak<Node>) -> Sealer {
-        Sealer { node, shared: Arc::default(), thread: Mutex::default(), sealing: Mutex::default(), stuck_after: Mutex::default() }
+        Sealer {
+            node,
+            shared: Arc::default(),
+            thread: Mutex::default(),
+            sealing: Mutex::default(),
+            stuck_after: Mutex::default(),
+        }
     }
 
     pub(in crate::node) fn failure(&self) -> Option<Error> {

@@ -70,7 +70,8 @@ impl Node {
         *self.sealer.stuck_after.lock() == Some(self.ledger.tip().header.height) || Cluster::of(self).stall().is_some()
     }
 
-    pub(in crate::node) fn seal_unless_stalled(&self) -> Result<()> {
+    /// Make the pending transactions final, or else durable.
+    pub(crate) fn seal_unless_stalled(&self) -> Result<()> {
         let (height, cut) = (self.ledger.tip().header.height, self.ledger.pending().next);
         self.seal_or_keep_within(if self.is_stalled() { Duration::ZERO } else { cluster::PATIENCE })?;
         *self.sealer.stuck_after.lock() = (self.ledger.pending().first < cut).then_some(height);

@@ -18,6 +18,9 @@ const RESTART: Duration = Duration::from_secs(20);
 
 const REJOIN: &str = "run wizefs invite on another machine, and the line that it prints here, with --again";
 
+const FORKED: &str = "a rescued or copied root and its original have both continued. Stop one of them for good, and copy the \
+    files that only it has";
+
 fn stalled(message: String) -> Problem {
     let remedy = "remove that cause, and the chain continues by itself; wizefs nodes shows the machines. \
         If they are gone for good, rescue them from their backups (wizefs offsite rescue). Without a backup: wizefs recover --help";
@@ -85,7 +88,9 @@ impl Cluster<'_> {
     /// The name of a machine that has a vote and does not answer. A roaming machine cannot tell that from its own absence.
     pub(super) fn sleeping_voter(&self) -> Option<String> {
         let voters = self.consensus().filter(|_| self.own_presence() == Presence::AlwaysOn)?.voters();
-        let is_sleeping = |other: &NodeRecord| voters.contains(&other.number) && !self.links().heard(other.number).0;
+        // A machine that has just joined may not know the voters yet.
+        let may_vote = |number: u64| voters.is_empty() || voters.contains(&number);
+        let is_sleeping = |other: &NodeRecord| may_vote(other.number) && !self.links().heard(other.number).0;
         self.others().into_iter().find(is_sleeping).map(|other| other.name.to_string())
     }
 
@@ -94,7 +99,7 @@ impl Cluster<'_> {
         let links = self.links();
         let name = &other.name;
 
-        if !links.heard(other.number).0 {
+        if !links.heard(other.number).0 && !links.fitness(other.number).has_other_history {
             return Some(format!("{name} does not answer"));
         }
         if links.has_no_voice(other.number) {
@@ -123,7 +128,10 @@ impl Cluster<'_> {
         let presence = self.presence_of(&other.wallet);
 
         let restart = format!("on {name}, start the node if it is stopped, and run wizefs doctor");
-        let remedy = if answers && links.fitness(other.number).is_only_skewed() {
+        let fitness = links.fitness(other.number);
+        let remedy = if fitness.has_other_history {
+            format!("{FORKED}. Then, on each machine with the other history, {REJOIN}")
+        } else if answers && fitness.is_only_skewed() {
             "run date on both machines, and set the wrong clock: sudo timedatectl set-ntp true".to_owned()
         } else if answers {
             restart
@@ -143,9 +151,8 @@ impl Cluster<'_> {
         };
         let problem = Problem::new(Code::MACHINE_DOWN, name, message, remedy).after(tolerance);
         // A machine that has just woken lacks blocks, and may not have set its clock yet.
-        let fitness = links.fitness(other.number);
         let is_unfit = answers && fitness.describe(name.as_str()).is_some() && !fitness.is_only_skewed();
-        if is_unfit { problem } else { presence.excuse(problem) }
+        if is_unfit || fitness.has_other_history { problem } else { presence.excuse(problem) }
     }
 
     fn has_heard_nobody(&self) -> bool {

@@ -239,7 +239,7 @@ impl Cluster<'_> {
             if bucket.record.owner != *self.node.wallet.public() || !copies.has_files_of(&bucket) {
                 continue;
             }
-            if bucket.record.closed { self.mark_behind(&id)? } else { copies.recall_settings(&id)? }
+            if bucket.record.closed { self.mark_behind(&id)? } else { versions.adopt_home_settings(&id)? }
         }
         Ok(())
     }

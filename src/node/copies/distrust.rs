@@ -1,8 +1,9 @@
 //! Under stake, no machine gives a file the owner, the set-id bits or the privileged attributes that another one has stated.
 
 use super::Copies;
+use crate::node::OpenBucket;
 use rustix::process::{getegid, geteuid};
-use wizefs_fs::{Attributes, Metadata};
+use wizefs_fs::{AnyBucket, Attributes, Found, Metadata, Restoring};
 use wizefs_ledger::{BucketId, Entry};
 
 /// The permission bits without set-user-id and set-group-id.
@@ -52,7 +53,7 @@ impl Copies<'_> {
     }
 
     /// Whether an entry is a file or link that [`Copies::trusts`].
-    pub(super) fn has_stated_leaf(&self, entry: &Entry) -> bool {
+    pub(in crate::node) fn has_stated_leaf(&self, entry: &Entry) -> bool {
         !entry.is_directory() && self.trusts(entry)
     }
 
@@ -72,8 +73,25 @@ impl Copies<'_> {
         Some(Attributes { mode, uid, gid, mtime_ns: leaf.mtime_ns })
     }
 
+    /// Whether what was found in `fs` has the mode of its entry, or stands in for something that has.
+    pub(crate) fn has_mode_on_disk(
+        &self,
+        (bucket, fs): (&OpenBucket, &AnyBucket),
+        found: &Found,
+        entry: &Entry,
+    ) -> bool {
+        // What cannot be read differs.
+        let stated = || {
+            let is_opened = matches!(fs, AnyBucket::Sealed(_));
+            let path = if is_opened { bucket.stored_path(&found.path).ok()? } else { found.path.clone() };
+            Restoring::stated_mode_in(&fs.stored(), &path).ok()?
+        };
+        self.has_mode(&bucket.id, entry, found.mode)
+            || stated().is_some_and(|mode| self.has_mode(&bucket.id, entry, mode))
+    }
+
     /// Whether the permission bits `found` agree with those of an entry. Set-id bits may be missing where a copy has not taken them.
-    pub(crate) fn has_mode(&self, bucket: &BucketId, entry: &Entry, found: u32) -> bool {
+    pub(super) fn has_mode(&self, bucket: &BucketId, entry: &Entry, found: u32) -> bool {
         let Some(recorded) = entry.mode().filter(|recorded| *recorded != found) else { return true };
         // The entry of a folder does not say who has stated its bits.
         let was_copied = || entry.is_directory() || !self.trusts(entry) || self.is_copy(bucket).unwrap_or(false);

@@ -65,8 +65,11 @@ impl<'a> Room<'a> {
         if disk.f_blocks == 0 || free >= all_bytes.saturating_add(all_bytes / 128 + margin) {
             return Ok(());
         }
-        let text =
-            format!("there is no room for its {} on the disk, of which {} stay free", size(own_bytes), size(margin));
+        let text = format!(
+            "there is no room for its {}, because {} of the disk must stay free",
+            size(own_bytes),
+            size(margin)
+        );
         Err(Error::new(Kind::NoSpace, text).without_hint())
     }
 }

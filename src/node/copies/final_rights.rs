@@ -1,10 +1,10 @@
 //! The last step of a rescue or a takeover: every entry gets the rights that the snapshots have for it.
 //!
-//! A copy always has the recorded modes. Before programs use it, an entry whose group or ACL is unknown or cannot be set is closed, and
-//! the log gets that mode.
+//! A copy always has the recorded modes. Before programs use it, an entry whose group or ACL is unknown or cannot be set is closed.
+//! The log gets that mode only if they are unknown.
 
 use super::Copies;
-use super::distrust::own_user;
+use super::distrust::{own_user, without_set_id};
 use super::mirror::bucket_path;
 use super::rollback::named;
 use crate::error::Result;
@@ -154,7 +154,8 @@ impl Walk<'_> {
             }
         };
 
-        let known = Some(&present).filter(|_| self.is_takeover || path.is_root());
+        let recorded = self.files.recorded_metadata(&at).map_err(errors::fs)?;
+        let known = Some(&recorded).filter(|_| self.is_takeover || path.is_root());
         let mut rights = self.rights.of(self.copies.node, path, entry, known)?.without_revoked();
         if path.is_root() && !rights.is_listed && self.may_have_had_private_top()? {
             rights.close();
@@ -162,17 +163,34 @@ impl Walk<'_> {
             self.inexact.insert(problem.to_owned(), vec![format!("{}/*", self.bucket.record.name)]);
         }
 
-        if self.former_user == Some((rights.metadata.uid, rights.metadata.gid)) {
+        let signed = rights.metadata.clone();
+        let is_of_former_user = self.former_user == Some((signed.uid, signed.gid));
+        if is_of_former_user {
             (rights.metadata.uid, rights.metadata.gid) = (present.uid, present.gid);
         }
-        if rights.doubt.is_none() && rights.are_met_by(&present) {
-            return Ok(());
+        if rights.doubt.is_some() || !rights.are_met_by(&present) {
+            self.write(path, Source::Present, &rights)?;
         }
-        self.write(path, Source::Present, &rights)?;
+        if is_of_former_user {
+            // A rescue has replaced that user. After a takeover, the bucket may go back.
+            let recorded = if self.is_takeover { &signed } else { &rights.metadata };
+            self.files.stand_in_for(&at, recorded).map_err(errors::fs)?;
+        }
+        self.settle_mode(path, entry)
+    }
 
-        let mode = self.files.metadata(&at).map_err(errors::fs)?.mode;
-        if !path.is_root() && !self.copies.has_mode(&self.bucket.id, entry, mode) {
-            self.new_modes.push(self.copies.change_to(path, entry, mode));
+    /// Make the log agree with the mode that an entry has got. Under stake, this machine has only distrusted the recorded one.
+    fn settle_mode(&mut self, path: &TreePath, entry: &Entry) -> Result<()> {
+        let at = bucket_path(path)?;
+        let mode = self.files.recorded_metadata(&at).map_err(errors::fs)?.mode;
+        match entry.mode().filter(|_| !path.is_root() && !self.copies.has_mode(&self.bucket.id, entry, mode)) {
+            Some(recorded) if self.copies.node.ledger.has_strangers() && self.is_takeover => {
+                let mut stated = self.files.metadata(&at).map_err(errors::fs)?;
+                stated.mode = without_set_id(recorded);
+                self.files.stand_in_for(&at, &stated).map_err(errors::fs)?;
+            }
+            Some(_) => self.new_modes.push(self.copies.change_to(path, entry, mode)),
+            None => {}
         }
         Ok(())
     }

@@ -25,7 +25,7 @@ pub(in crate::node) static SURVEY: Worker<Node> = Worker {
     due: |node, _| Ok(only_if(Cluster::of(node).has_others())),
     run: |node, _| {
         Copies::of(node).copy_list()?;
-        Copies::of(node).spread_settings()
+        Copies::of(node).state_settings()
     },
     problem: |_, error| Problem::task_failed("copy-survey", "the state of the copies is unknown", error),
     finish: None,

@@ -194,7 +194,8 @@ impl Copies<'_> {
             let own = Cluster::of(self.node).own_number().unwrap_or_default();
             buckets.iter().try_for_each(|bucket| Readers::of(self.node).expect_reader(&bucket.id, own))?;
         }
-        self.spread_settings()?;
+        self.state_settings()?;
+        self.node.seal_unless_stalled()?;
         let positions = buckets.iter().map(|bucket| self.end_with_snapshot(&bucket.id)).collect::<Result<Vec<_>>>()?;
 
         let mut gaps: Vec<api::NotKept> = Vec::new();

@@ -172,7 +172,7 @@ impl Mirror<'_> {
         // If no machine sends metadata, a new version keeps the ACL of the old one. A free path has none.
         let old = self
             .files
-            .metadata(path)
+            .recorded_metadata(path)
             .unwrap_or_else(|_| Metadata::default().with(Attributes { mode, uid, gid, mtime_ns }));
         let attributes = Attributes { mode, uid: old.uid, gid: old.gid, mtime_ns };
         self.write(path, source, &old.with(attributes)).map(drop)

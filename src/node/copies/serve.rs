@@ -14,7 +14,7 @@ use crate::peer::Wanted;
 use crate::peer::copying::{Answer, Answers, MOST_LISTED};
 use rustix::io::Errno;
 use std::sync::atomic::Ordering;
-use wizefs_fs::sealed::stored_metadata;
+use wizefs_fs::sealed::recorded_metadata;
 use wizefs_fs::{AnyBucket, BucketPath, FsError, Metadata, Verified};
 use wizefs_ledger::{BucketId, BucketKind, TreePath};
 
@@ -119,13 +119,14 @@ impl Copies<'_> {
         let is_home = bucket.record.owner == *self.node.wallet.public() && !self.is_behind(id)?;
         let has_some = HasMetadata::of(&self.node.ledger, id)? != HasMetadata::None;
         let backing = self.node.conf(&name)?.originpath;
+        let table = super::sink::Follower::new(std::sync::Arc::clone(&self.node.ledger), *id, None, None);
         let open = match bucket.record.kind {
             BucketKind::Sealed => None,
             _ => Some(self.node.refuse_private(&name).and_then(|()| self.node.bucket(&name))?),
         };
         let fs = open.as_ref().map(|open| open.fs()).transpose()?;
         let read = |path: &BucketPath| match fs.as_deref() {
-            None => stored_metadata(&backing, path).map(Some),
+            None => recorded_metadata(&backing, path, &table).map(Some),
             Some(AnyBucket::Loopback(files)) => files.metadata(path).map(Some),
             Some(_) => Ok(None),
         };

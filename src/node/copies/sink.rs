@@ -53,10 +53,15 @@ impl HasMetadata {
     }
 }
 
+/// The row of a bucket whose table is known to have all its files.
+pub(super) fn whole_table_row(bucket: &BucketId) -> wizefs_ledger::Row {
+    (bucket_key(bucket, b'+', &[]), Some(Vec::new()))
+}
+
 /// Make the rows of a bucket that becomes a copy at this position in the log. Everything in it is marked.
-pub(super) fn rows_of_new_copy(bucket: &BucketId, position: u64) -> [wizefs_ledger::Row; 3] {
+pub(super) fn rows_of_new_copy(bucket: &BucketId, position: u64) -> [wizefs_ledger::Row; 4] {
     let seen = (seen_row(bucket), Some(position.to_be_bytes().to_vec()));
-    [to_do(bucket, &[], ToDo::Deep), HasMetadata::All.row(bucket), seen]
+    [to_do(bucket, &[], ToDo::Deep), HasMetadata::All.row(bucket), seen, whole_table_row(bucket)]
 }
 
 /// Make the rows that delete what only copies have.

@@ -1,75 +1,34 @@
 //! Prepares other machines to continue a bucket of this one: with its settings, its files and its versions.
 
 use super::waiting::{POLL_INTERVAL, TIMEOUT, Watch};
-use super::{Copies, Readers, STUCK};
+use super::{Copies, STUCK};
 use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::chain::marks::Marks;
 use crate::node::cluster::Cluster;
 use crate::node::errors;
 use crate::node::versions::Versions;
-use crate::peer::copying::{HomeSettings, Source};
+use crate::peer::copying::{HomeSettings, PassedMark, Source};
 use std::time::Instant;
 use wizefs_ledger::{Bucket, BucketId, NodeRecord};
 
 impl Copies<'_> {
-    /// Tell the machines that could take over a bucket of this one how it keeps versions and which it has erased, unless they know it.
-    pub(crate) fn spread_settings(&self) -> Result<()> {
-        if self.links().is_set_back() {
+    /// State how the buckets of this machine keep versions and which they have erased, unless the chain has that.
+    pub(crate) fn state_settings(&self) -> Result<()> {
+        if self.links().is_set_back() || !Cluster::of(self.node).has_others() {
             return Ok(());
         }
 
-        let others = self.heard_others();
         for bucket in self.node.ledger.buckets().map_err(errors::ledger)? {
-            if bucket.record.owner != *self.node.wallet.public() {
-                self.state.sent_settings.lock().retain(|(id, _), _| *id != bucket.id);
-                continue;
-            }
-            Versions::of(self.node).complete_tombstones(&bucket.id)?;
-            for node in &others {
-                if Readers::of(self.node).includes(&bucket.id, node.number)?
-                    && let Err(error) = self.send_settings(&bucket.id, node, false)
-                {
-                    // The next survey retries it.
-                    tracing::debug!(bucket = %bucket.record.name, node = %node.name, %error, "the settings are not sent");
+            if bucket.record.owner == *self.node.wallet.public() {
+                Versions::of(self.node).complete_tombstones(&bucket.id)?;
+                // Letters never get another home, and a new home first adopts the settings of the last one.
+                let may_move = self.node.refuse_private(&BucketName::new(bucket.record.name.as_str())?).is_ok();
+                if may_move && !self.is_behind(&bucket.id)? {
+                    Versions::of(self.node).state_settings(&bucket.id)?;
                 }
             }
         }
-        Ok(())
-    }
-
-    /// Get back the settings that this home had chosen after its root was backed up. Strangers can only raise its days.
-    pub(in crate::node) fn recall_settings(&self, id: &BucketId) -> Result<()> {
-        let versions = Versions::of(self.node);
-        for node in self.heard_others() {
-            if !Readers::of(self.node).includes(id, node.number)? {
-                continue;
-            }
-
-            let source = Source { links: self.links(), node: node.number, bucket: id };
-            // A machine that does not answer has none.
-            if let Ok(Some(mut settings)) = Cluster::of(self.node).runtime()?.block_on(source.home_settings()) {
-                if self.node.ledger.has_strangers() {
-                    settings = HomeSettings { mode: versions.mode(id), space: None, ..settings };
-                }
-                versions.note_home_settings(id, settings)?;
-                versions.adopt_home_settings(id)?;
-            }
-        }
-        Ok(())
-    }
-
-    pub(crate) fn home_settings(&self, id: &BucketId) -> Result<Option<HomeSettings>> {
-        Versions::of(self.node).home_settings(id)
-    }
-
-    fn send_settings(&self, id: &BucketId, node: &NodeRecord, is_successor: bool) -> Result<()> {
-        let Some(settings) = Versions::of(self.node).own_settings(id)? else { return Ok(()) };
-        if !is_successor && self.state.sent_settings.lock().get(&(*id, node.number)) == Some(&settings) {
-            return Ok(());
-        }
-
-        let source = Source { links: self.links(), node: node.number, bucket: id };
-        Cluster::of(self.node).runtime()?.block_on(source.send_settings(settings, is_successor))?;
-        self.state.sent_settings.lock().insert((*id, node.number), settings);
         Ok(())
     }
 
@@ -78,13 +37,6 @@ impl Copies<'_> {
         let own = *self.node.wallet.public();
         if bucket.record.owner != own || node.wallet == own || self.links().is_set_back() {
             return Ok(None);
-        }
-
-        match self.send_settings(&bucket.id, node, false) {
-            Ok(()) => {}
-            // Releases before 0.2.0 have neither these settings nor snapshots.
-            Err(error) if error.kind == Kind::Unsupported => return Ok(None),
-            Err(error) => return Ok(Some(format!("{} has not received the settings of versions: {error}", node.name))),
         }
 
         let remedy = format!("check its space for versions, and run there: wizefs repair {}", bucket.record.name);
@@ -96,6 +48,22 @@ impl Copies<'_> {
         }
     }
 
+    fn expect_home_to_send(&self, id: &BucketId, from: u64) -> Result<()> {
+        Cluster::of(self.node).try_for_newest();
+        let (_, bucket) = self.bucket_by_id(id)?;
+        if self.node.ledger.nodes().unwrap_or_default().get(from).is_none_or(|node| node.wallet != bucket.record.owner)
+        {
+            return Err(Error::new(Kind::Unauthorised, "only the home of a bucket sends its settings"));
+        }
+        Ok(())
+    }
+
+    /// Take what the node `from` knows about the foreign contents of its bucket.
+    pub(crate) fn take_marks(&self, id: &BucketId, from: u64, marks: &[PassedMark]) -> Result<()> {
+        self.expect_home_to_send(id, from)?;
+        Marks::of(&self.node.ledger, id).take(marks)
+    }
+
     /// Take the settings that the node `from` has sent. Those of a stranger wait until this machine is the home.
     pub(crate) fn take_settings(
         &self,
@@ -104,25 +72,29 @@ impl Copies<'_> {
         settings: HomeSettings,
         is_successor: bool,
     ) -> Result<()> {
-        Cluster::of(self.node).try_for_newest();
-        let (_, bucket) = self.bucket_by_id(id)?;
-        if self.node.ledger.nodes().unwrap_or_default().get(from).is_none_or(|node| node.wallet != bucket.record.owner)
-        {
-            return Err(Error::new(Kind::Unauthorised, "only the home of a bucket sends its settings"));
-        }
-
+        self.expect_home_to_send(id, from)?;
         let versions = Versions::of(self.node);
         versions.note_home_settings(id, settings)?;
         if is_successor && let Some(own) = Cluster::of(self.node).own_number() {
             self.state.successors.lock().insert(*id, own);
         }
-        if is_successor && !self.node.ledger.has_strangers() { versions.adopt_home_settings(id) } else { Ok(()) }
+        if is_successor && !self.node.ledger.has_strangers() { versions.raise_settings(id, settings) } else { Ok(()) }
     }
 
-    /// Give the future home of a bucket its settings and all its versions, also those from before it was a reader.
+    /// Give the future home of a bucket its settings, its marks and all its versions, also those from before it was a reader.
     pub(in crate::node) fn prepare_successor(&self, bucket: &Bucket, new: &NodeRecord) -> Result<()> {
         Versions::of(self.node).complete_tombstones(&bucket.id)?;
-        self.send_settings(&bucket.id, new, true)?;
+        let runtime = Cluster::of(self.node).runtime()?;
+        let source = Source { links: self.links(), node: new.number, bucket: &bucket.id };
+        if let Some(settings) = Versions::of(self.node).own_settings(&bucket.id)? {
+            runtime.block_on(source.send_settings(settings))?;
+        }
+        let marks = Marks::of(&self.node.ledger, &bucket.id).to_pass_on()?;
+        match runtime.block_on(source.send_marks(&marks)) {
+            // An older program calls damage foreign.
+            Err(error) if error.kind == Kind::Unsupported => {}
+            sent => sent?,
+        }
 
         self.state.successors.lock().insert(bucket.id, new.number);
         let passed = self.pass_versions(bucket, new);

@@ -1,6 +1,6 @@
 //! A folder that has outlasted its root or its ledger. A rescue changes no file in it, because it may be newer than the backup.
 
-use super::Copies;
+use super::{Copies, sink};
 use crate::api::{self, ForeignChange};
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::{BucketKind, BucketName};
@@ -19,8 +19,8 @@ use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
-use wizefs_fs::{LoopbackBucket, Restoring};
-use wizefs_ledger::{BucketId, Entry, TreePath};
+use wizefs_fs::{ChangeSink, LoopbackBucket, Restoring};
+use wizefs_ledger::{BucketId, Entry, Space, TreePath};
 
 /// The tag of the row that lets an interrupted rescue continue with the same decision. It has the time of the rescue.
 const SURVIVED: u8 = b'%';
@@ -153,17 +153,29 @@ impl Copies<'_> {
         visited.map(|()| likeness).map_err(errors::ledger)
     }
 
-    fn seed_table(&self, saved: &BucketConf) -> Result<()> {
-        let id = bucket_id(saved)?;
-        let sink = self.sink_of(saved)?;
+    /// Up to version 0.2.0, a machine that joined again lost the tables of its buckets. Each home looks for that once.
+    pub(super) fn mend_table(&self, conf: &BucketConf, sink: &dyn ChangeSink) -> Result<()> {
+        let (ledger, id) = (&self.node.ledger, bucket_id(conf)?);
+        let (key, value) = sink::whole_table_row(&id);
+        let may_lack_rows = ledger.nodes().is_some() && conf.kind()? == BucketKind::Loopback && !conf.importing;
+        if !may_lack_rows || ledger.local(&key).map_err(errors::ledger)?.is_some() || ledger.space() != Space::Ample {
+            return Ok(());
+        }
+        self.seed_table(&id, sink)?;
+        ledger.write_local(&[(key, value)]).map_err(errors::ledger)
+    }
+
+    /// Give the table a row for each entry that it lacks.
+    fn seed_table(&self, id: &BucketId, sink: &dyn ChangeSink) -> Result<()> {
         let mut seed = |path: &TreePath, entry: &Entry| -> Result<()> {
             let folder_mode = entry.is_directory().then(|| entry.mode().unwrap_or(FOLDER_MODE));
-            let rows = LoopbackBucket::seed_rows(&*sink, &super::mirror::bucket_path(path)?, folder_mode);
-            let rows = rows.map_err(errors::fs)?.into_iter().map(|row| (bucket_key(&id, b'r', &row.key), row.value));
-            self.node.ledger.write_local(&Vec::from_iter(rows)).map_err(errors::ledger)
+            let rows = LoopbackBucket::seed_rows(sink, &super::mirror::bucket_path(path)?, folder_mode);
+            let rows = rows.map_err(errors::fs)?.into_iter().map(|row| (bucket_key(id, b'r', &row.key), row.value));
+            let rows = Vec::from_iter(rows);
+            if rows.is_empty() { Ok(()) } else { self.node.ledger.write_local(&rows).map_err(errors::ledger) }
         };
 
-        self.each_entry(&id, &mut seed)
+        self.each_entry(id, &mut seed)
     }
 
     /// Give a bucket its folder back.
@@ -174,7 +186,7 @@ impl Copies<'_> {
             self.node.registry.lock().make_state_dir(name)?;
             let row = (bucket_key(&id, SURVIVED, &[]), Some(api::now_us().to_be_bytes().to_vec()));
             self.node.ledger.write_local(&[row]).map_err(errors::ledger)?;
-            self.seed_table(saved)?;
+            self.seed_table(&id, &*self.sink_of(saved)?)?;
             self.end_copy(name, &id)?;
             Backing::of(self.node, saved).remember()?;
             self.node.registry.lock().put_bucket(saved)?;

@@ -33,7 +33,7 @@ pub(super) enum Metadata {
 
 /// Compare what is on the disk with the entry of the ledger, without reading it.
 pub(super) fn compare(node: &Node, bucket: &OpenBucket, fs: &AnyBucket, found: &Found, entry: &Entry) -> Metadata {
-    let has_mode = Copies::of(node).has_mode(&bucket.id, entry, found.mode);
+    let has_mode = Copies::of(node).has_mode_on_disk((bucket, fs), found, entry);
     let is_same = match (&entry.node, found.kind) {
         (EntryNode::Directory { .. }, FoundKind::Directory) => has_mode,
         (EntryNode::Leaf(leaf), kind) => {
@@ -389,7 +389,8 @@ impl<'n> Foreign<'n> {
             (Some(FoundKind::Directory), Some(entry)) if entry.is_directory() => {
                 let is_new =
                     Marks::of(&self.node.ledger, &self.bucket.id).is_new(&entry, &self.bucket.tree_path(path).ok()?);
-                let has_mode = Copies::of(self.node).has_mode(&self.bucket.id, &entry, found?.mode);
+                let on_disk = (&*self.bucket, &*self.bucket.fs().ok()?);
+                let has_mode = Copies::of(self.node).has_mode_on_disk(on_disk, &found?, &entry);
                 Some(Difference::Foreign).filter(|_| !is_behind && (!has_mode || is_new.is_ok_and(|is_new| is_new)))
             }
             (Some(FoundKind::File | FoundKind::Symlink), Some(_)) => {

@@ -59,7 +59,7 @@ pub(crate) fn has_about(node: &Node, code: crate::problem::Code, subject: &str) 
 
 pub(super) fn inspect(node: &Node) -> Vec<Problem> {
     let describe = |Incident { problem, time_us }: Incident| {
-        let message = format!("the check of {} found {}", timestamp(time_us), problem.message);
+        let message = format!("at {}, wizefs found {}", timestamp(time_us), problem.message);
         Problem { message, level: time_us, ..problem }
     };
 

@@ -10,7 +10,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::buckets::encryption::open_key;
 use crate::node::copies::Copies;
-use crate::node::past::{Asked, PastFs, PastTree, Pending, Pause, Scope, Top};
+use crate::node::past::{Asked, PastFs, PastTree, Pause, Pending, Scope, Top};
 use crate::node::versions::{Versions, unwatched};
 use crate::node::{Node, errors};
 use crate::registry::text_of;

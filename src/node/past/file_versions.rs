@@ -71,7 +71,8 @@ pub(super) fn visit_versions(
         Err(Error::new(Kind::FileMissing, text).hint(format!("wizefs list {name} --deleted shows the deleted files")));
     let ledger = moment::ledger_with_pending(node)?;
     let mut step = |logged: Option<Logged>, left_at: Option<TxId>| {
-        let Some(version) = logged.and_then(|logged| version_in(node, (&ledger, &id), logged, present).transpose()) else {
+        let Some(version) = logged.and_then(|logged| version_in(node, (&ledger, &id), logged, present).transpose())
+        else {
             return ControlFlow::Continue(());
         };
         outcome = version.and_then(|version| visit(Version { left_at, ..version }));
@@ -117,7 +118,12 @@ fn puts_by_name(node: &Node, past: &Past, stored: &TreePath) -> Result<Vec<(TxId
     Ok(files.map(|(entry, left_at)| (entry.content_txid(), left_at)).collect())
 }
 
-fn version_in(node: &Node, (ledger, id): (&Ledger, &BucketId), logged: Logged, present: Option<TxId>) -> Result<Option<Version>> {
+fn version_in(
+    node: &Node,
+    (ledger, id): (&Ledger, &BucketId),
+    logged: Logged,
+    present: Option<TxId>,
+) -> Result<Option<Version>> {
     let Some(put) = put_in(id, &logged).cloned() else { return Ok(None) };
     let is_present = present == Some(logged.txid);
     let is_kept = match &put.content {
@@ -130,7 +136,8 @@ fn version_in(node: &Node, (ledger, id): (&Ledger, &BucketId), logged: Logged, p
         logged.transaction.as_ref().and_then(|it| it.file()).is_some_and(|file| file.cause == Cause::Foreign);
     let is_damaged =
         is_foreign && Marks::of(&node.ledger, id).provenance(put.content.file().and_then(|file| file.1))?.is_damaged;
-    let positioned = if logged.index.is_none() { ledger.transaction(&logged.txid).map_err(errors::ledger)? } else { None };
+    let positioned =
+        if logged.index.is_none() { ledger.transaction(&logged.txid).map_err(errors::ledger)? } else { None };
     Ok(Some(Version {
         is_damaged,
         is_partial: Snapshots::in_ledger(node, ledger, id).is_partial(positioned.as_ref().unwrap_or(&logged))?,

@@ -273,7 +273,9 @@ impl Search<'_, '_> {
             Ok(logged.time_us <= time_us || logged.time_us > latest_us)
         })?;
         let Some(end) = past.end_at_time(ledger, time_us).map_err(errors::ledger)? else {
-            return Err(self.before(&ledger.transaction(&past.bucket()).map_err(errors::ledger)?.ok_or_else(|| lacking(0))?));
+            return Err(
+                self.before(&ledger.transaction(&past.bucket()).map_err(errors::ledger)?.ok_or_else(|| lacking(0))?)
+            );
         };
 
         let jump = past.clock_jump_near(ledger, time_us).map_err(errors::ledger)?;
@@ -369,8 +371,7 @@ impl Search<'_, '_> {
             true => When::Before(self.logged(index + 1)?.txid.to_string()).to_string(),
         };
         let (block, may_hide_files) = (header.height.min(last_block), past.may_hide_files(index + 1));
-        let moment =
-            api::Moment { block, is_within_block, is_pending, time, at, may_hide_files, ..Default::default() };
+        let moment = api::Moment { block, is_within_block, is_pending, time, at, may_hide_files, ..Default::default() };
         self.tree(past, index + 1, moment)
     }
 

@@ -75,6 +75,24 @@ fn other_names(file: &manifest::Entry, in_others: &[(&Source, manifest::Entry)])
     count
 }
 
+/// What an entry gets of the metadata that a stranger has signed. It keeps the owner and the ACLs that it has here.
+fn distrusted(node: &Node, mut signed: Metadata, entry: &Entry, present: Option<&Metadata>) -> Metadata {
+    let mut access = present.cloned().unwrap_or_else(|| {
+        let (uid, gid) = own_user();
+        Metadata::default().with(Attributes { mode: 0, uid, gid, mtime_ns: 0 })
+    });
+    if let Some(own) = entry.leaf().filter(|_| Copies::of(node).has_stated_leaf(entry)) {
+        (access.uid, access.gid) = (own.uid, own.gid);
+    }
+
+    access.mode = if entry.mode().is_some() { signed.mode } else { signed.mode & 0o1777 };
+    if signed.has_acl() && !access.has_acl() {
+        access.mode &= !0o077;
+    }
+    keep_user_xattrs(&mut signed);
+    signed.with_access_of(&access)
+}
+
 /// Only the recorder knows that for the changes since the last snapshot.
 fn is_free_of_acls(node: &Node, id: &BucketId) -> Result<bool> {
     let Some(bucket) = node.open_bucket(id) else { return Ok(false) };
@@ -141,7 +159,10 @@ impl RightsAt {
         let position = snapshots.position(end)?;
         let is_archive = snapshots.is_archive()?;
         // The later snapshots may be newer than the caller's index.
-        let newest = past.ledger(&node.ledger).past(&past.bucket(), &mut |_| ControlFlow::Continue(())).map_err(errors::ledger)?;
+        let newest = past
+            .ledger(&node.ledger)
+            .past(&past.bucket(), &mut |_| ControlFlow::Continue(()))
+            .map_err(errors::ledger)?;
         let past = newest.as_ref().unwrap_or(past);
 
         let open = |first: Option<&Snapshot>, instead| shared.open(node, (past, end), first, instead);
@@ -248,26 +269,19 @@ impl RightsAt {
             }
         }
 
+        let mut revoked = metadata.mode & !listed.metadata.mode & 0o077;
         // What an entry has already needs no trust.
         if !source.is_trusted(node) && !present.is_some_and(|present| present.has_rights_of(&metadata)) {
-            if metadata.has_acl() {
-                metadata.mode &= !0o077;
-            }
-            keep_user_xattrs(&mut metadata);
-            if entry.mode().is_none() {
-                metadata.mode &= 0o1777;
-            }
-            (metadata.uid, metadata.gid) = match (Copies::of(node).attributes_to_give(entry), present) {
-                (Some(stated), _) => (stated.uid, stated.gid),
-                (None, Some(present)) => (present.uid, present.gid),
-                (None, None) => own_user(),
-            };
-            if !metadata.has_accounts_of(&listed.metadata) {
+            let own = present.filter(|present| present.has_acl() || (present.uid, present.gid) != own_user());
+            metadata = distrusted(node, metadata, entry, present);
+            if own.is_some_and(|own| own.has_accounts_of(&metadata) && own.mode == metadata.mode) {
+                // The other machine has never had the accounts that this one has given to the entry.
+                (doubt, revoked) = (doubt.filter(|doubt| *doubt != MODE_OF_LOG), 0);
+            } else if !metadata.has_accounts_of(&listed.metadata) {
                 doubt = Some(UNTRUSTED);
             }
         }
 
-        let revoked = metadata.mode & !listed.metadata.mode & 0o077;
         Ok(Rights { metadata, is_listed: true, other_names: listed.other_names, inherits_owner: false, revoked, doubt })
     }
 

@@ -279,8 +279,11 @@ impl Versions<'_> {
             self.node.ledger.prepare_erasure().map_err(errors::ledger)?;
         }
         let Behind(warning) = self.node.wait_before_erasure(name, path);
-        let position =
-            |when: &str| PastTree::final_at(self.node, (name, Scope::of(path)), (when, Pending::LeftOut), &mut |progress| watch(progress));
+        let position = |when: &str| {
+            PastTree::final_at(self.node, (name, Scope::of(path)), (when, Pending::LeftOut), &mut |progress| {
+                watch(progress)
+            })
+        };
         let before = selection.before.map(position).transpose()?;
         let since = selection.since.map(position).transpose()?;
         let id = self.named(name)?;

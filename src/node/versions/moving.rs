@@ -1,16 +1,24 @@
-//! What versions need when they move between machines, such as the settings of the home.
+//! What versions need when they move between machines. The settings of a home are a value on the chain.
 
 use super::job::Job;
-use super::settings::{Settings, Source};
+use super::settings::{DEFAULT_DAYS, Settings, Source};
 use super::tally::Tally;
 use super::{Versions, rows, unwatched};
 use crate::api::VersionsMode;
-use crate::error::Result;
+use crate::error::{Error, Kind, Result};
 use crate::node::errors;
 use crate::peer::copying::HomeSettings;
-use wizefs_ledger::{BucketId, TxId};
+use wizefs_ledger::stake::records;
+use wizefs_ledger::{BucketId, Draft, Pair, Statement, TxId};
 
-/// The row with the settings that the home of a bucket has last sent.
+/// What a home need not state.
+const DEFAULTS: HomeSettings = HomeSettings { mode: VersionsMode::On, days: DEFAULT_DAYS, space: None };
+
+fn chain_key(id: &BucketId) -> Vec<u8> {
+    [records::VERSIONS, &id.0[..]].concat()
+}
+
+/// The row with the settings that the home of a bucket has last sent. Older programs state none.
 fn home_key(id: &BucketId) -> Vec<u8> {
     [b"home-settings/", &id.0[..]].concat()
 }
@@ -23,7 +31,7 @@ impl Versions<'_> {
     }
 
     /// The settings that the home has last sent.
-    pub(in crate::node) fn home_settings(&self, id: &BucketId) -> Result<Option<HomeSettings>> {
+    pub(crate) fn sent_settings(&self, id: &BucketId) -> Result<Option<HomeSettings>> {
         rows::get(&self.node.ledger, &home_key(id))
     }
 
@@ -31,10 +39,48 @@ impl Versions<'_> {
         self.node.ledger.write_local(&[rows::set(home_key(id), &settings)?]).map_err(errors::ledger)
     }
 
-    /// Keep at least what the last home of a bucket has kept. No setting is lowered, because that could erase versions.
+    fn are_settings_stated(&self) -> bool {
+        self.node.ledger.nodes().is_some_and(|nodes| nodes.has_rules_4())
+    }
+
+    /// The settings on the chain, also if they are pending. A value that cannot be read states nothing.
+    fn stated_settings(&self, id: &BucketId) -> Result<Option<HomeSettings>> {
+        let value = self.node.ledger.pending_value(&chain_key(id)).map_err(errors::ledger)?;
+        Ok(value.and_then(|value| serde_json::from_slice(&value.value).ok()))
+    }
+
+    /// State the settings of a bucket of this machine, unless the chain has them.
+    pub(in crate::node) fn state_settings(&self, id: &BucketId) -> Result<()> {
+        if !self.are_settings_stated() {
+            return Ok(());
+        }
+        let repository = self.repository(id)?;
+        let Settings { mode, days, space, source, .. } = repository.settings();
+        let own = HomeSettings { mode, days, space };
+        if matches!(source, Source::Damaged(_)) || self.stated_settings(id)?.unwrap_or(DEFAULTS) == own {
+            return Ok(());
+        }
+
+        let internal = |why: String| Error::new(Kind::Internal, why);
+        let value = serde_json::to_vec(&own).map_err(|error| internal(error.to_string()))?;
+        let pairs = Pair::setting(&chain_key(id), Some(&value)).map_err(|why| internal(why.to_string()))?;
+        let draft = |pair| Draft { time_us: crate::api::now_us(), statement: Statement::KeyValue(pair) };
+        self.node.state_all(pairs.into_iter().map(draft).collect())?;
+        self.node.sealer.notice();
+        Ok(())
+    }
+
+    /// Keep at least what the last home of a bucket has kept, or this one before its root was set back.
     pub(in crate::node) fn adopt_home_settings(&self, id: &BucketId) -> Result<()> {
+        let (sent, stated) = (self.sent_settings(id)?, self.stated_settings(id)?);
+        let defaults = (sent.is_none() && self.are_settings_stated()).then_some(DEFAULTS);
+        sent.into_iter().chain(stated.or(defaults)).try_for_each(|home| self.raise_settings(id, home))?;
+        self.node.ledger.write_local(&[(home_key(id), None)]).map_err(errors::ledger)
+    }
+
+    /// No setting is lowered, because that could erase versions.
+    pub(in crate::node) fn raise_settings(&self, id: &BucketId, home: HomeSettings) -> Result<()> {
         let ledger = &self.node.ledger;
-        let Some(home) = self.home_settings(id)? else { return Ok(()) };
         let repository = self.repository(id)?;
         let _turn = repository.turn();
         let old = repository.settings();
@@ -50,7 +96,7 @@ impl Versions<'_> {
         repository.save_settings(Settings { mode, days: old.days.max(home.days), space, ..old })?;
 
         self.changed(id);
-        ledger.write_local(&[(home_key(id), None)]).map_err(errors::ledger)
+        Ok(())
     }
 
     /// Whether the user of this machine has erased a version with `forget`.

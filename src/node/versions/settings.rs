@@ -27,7 +27,7 @@ const FILE: &str = "settings";
 /// The empty file for [`Settings::is_automatic`]. Version 0.2.0 would refuse another field.
 const AUTOMATIC_FILE: &str = "automatic-space";
 const FORMAT: u32 = 1;
-const DEFAULT_DAYS: u32 = 30;
+pub(super) const DEFAULT_DAYS: u32 = 30;
 
 /// Where settings come from.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

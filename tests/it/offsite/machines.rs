@@ -146,3 +146,26 @@ fn campaign_after_a_recovery_both_machines_say_what_is_left_to_do() {
     office.shell("rm -r root; wizefs offsite rescue rescue");
     says(office, "continued without this one");
 }
+
+// docs: OFFSITE#several-machines
+#[test]
+fn campaign_a_master_that_was_only_cut_off_during_its_rescue_cannot_fork_unnoticed() {
+    let roots = machines(&["office", "lab"]);
+    let [office, lab] = &roots[..] else { unreachable!() };
+    office.shell(&format!("wizefs create docs; echo a | wizefs put - docs/a; wizefs sync --copies 2; {ADD}"));
+    let new = TestRoot::new();
+    // The old machine keeps a disk of its own, so no store tells it of the rescue.
+    office.shell(&format!("cp -a store rescue {}", new.outside().display()));
+    office.signal(rustix::process::Signal::STOP);
+
+    new.shell("export WIZEFS_PEER_LISTEN=127.0.0.1:0; wizefs offsite rescue rescue --from $PWD/store");
+    eventually("its return", || put(&new, "docs", "b").code == 0);
+    new.shell("wizefs sync --copies 2; wizefs stop");
+
+    office.signal(rustix::process::Signal::CONT);
+    put(office, "docs", "c").expect(0);
+    for root in [office, lab] {
+        root.shell("is_told() { { wizefs problems || true; } | grep 'has another history'; }; eventually is_told");
+    }
+    office.shell("never 62 wizefs sync --copies 2");
+}

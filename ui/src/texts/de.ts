@@ -475,6 +475,7 @@ export const de: Texts = {
     hold: 'begann eine Löschsperre',
     witness: 'zeichnete eine Bestätigung der Zeit auf',
     'hold-end': 'beendete eine Löschsperre',
+    versions: 'legte fest, wie ein Ordner Versionen aufbewahrt',
     roaming: 'markierte einen Computer als zeitweise abwesend',
     'always-on': 'markierte einen Computer als immer erreichbar',
     note: 'Notiz',
@@ -601,7 +602,7 @@ export const de: Texts = {
   isBehind: (count, shown) => `${shown} ${one(count, 'Block', 'Blöcke')} zurück`,
   hasHistory: 'Protokoll aktuell',
   noAddressYet: 'Die Adresse ist noch nicht bekannt',
-  allFinal: 'Alles ist endgültig: Die meisten Computer haben es',
+  allFinal: 'Alles ist endgültig: Die meisten Computer mit Stimme haben es',
   notFinalYet: (count, shown) => `${shown} ${one(count, 'Änderung ist', 'Änderungen sind')} noch nicht endgültig`,
   tooFewComputers:
     'Zu wenige Computer sind erreichbar. Änderungen bleiben hier und werden endgültig, wenn genug wieder da sind',

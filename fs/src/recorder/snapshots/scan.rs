@@ -185,7 +185,8 @@ impl<'a> Scan<'a> {
 
     fn describe(&self, fd: &OwnedFd, name: &[u8]) -> FsResult<(Entry, Kind)> {
         let stat = Stat::of_fd(fd)?;
-        let metadata = Metadata::readable(fd, &stat, self.recorder.inodes.id_of(&stat))?;
+        let id = self.recorder.inodes.id_of(&stat);
+        let metadata = self.recorder.as_recorded(id, Metadata::readable(fd, &stat, id)?)?;
         let special =
             special_type(stat.kind).map(|file_type| Special { name: name.to_vec(), file_type, device: stat.rdev });
         let other_names = if stat.kind == Kind::File { stat.nlink.saturating_sub(1) } else { 0 };

@@ -39,7 +39,7 @@ impl Step<'_> {
         if (key.starts_with(records::SNAPSHOT) || key.starts_with(records::ERASED)) && !nodes.has_rules_3() {
             return Ok(false);
         }
-        if key.starts_with(records::EXCLUDE) && !nodes.has_rules_4() {
+        if (key.starts_with(records::EXCLUDE) || key.starts_with(records::VERSIONS)) && !nodes.has_rules_4() {
             return Ok(false);
         }
         if key.starts_with(records::ROAMING) {

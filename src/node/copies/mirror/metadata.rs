@@ -167,7 +167,7 @@ impl Mirror<'_> {
         let old_mode = item.old_mode.or(item.old_folder_mode).filter(|_| !matches!(asked, Asked::Done));
         let withheld = old_mode.map_or(0, |old| of_group_alone & !old);
 
-        let mut wanted = self.files.metadata(&item.at).map_err(errors::fs)?;
+        let mut wanted = self.files.recorded_metadata(&item.at).map_err(errors::fs)?;
         wanted.mode = mode & !withheld;
         if let Some(leaf) = leaf {
             wanted.mtime_ns = leaf.mtime_ns;

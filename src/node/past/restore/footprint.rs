@@ -52,11 +52,15 @@ impl Footprint {
         let mut replay = Replay::new(node, names, now, Footprint::default());
         let mut result = Ok(());
 
-        let visited =
-            now.ledger(node).visit_history(&History::Bucket(now.id), Order::OldestFirst, Some(then.end), &mut |logged| {
+        let visited = now.ledger(node).visit_history(
+            &History::Bucket(now.id),
+            Order::OldestFirst,
+            Some(then.end),
+            &mut |logged| {
                 result = logged.map_or(Ok(()), |logged| replay.add(&logged));
                 if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-            });
+            },
+        );
         visited.map_err(errors::ledger)?;
         result?;
 

@@ -1,0 +1,156 @@
+//! An entry that cannot get its recorded owner, ACL or mode on this machine stands in for one that has them. Puts, snapshots and
+//! other machines get the recorded ones, until a program changes them.
+
+use super::Recorder;
+use crate::change::{ChangeSink, Row};
+use crate::error::FsResult;
+use crate::metadata::{Applied, Closing, Metadata};
+use crate::stat::{Id, Stat};
+use crate::table;
+use borsh::{BorshDeserialize, BorshSerialize};
+use std::os::fd::BorrowedFd;
+
+/// A row of the table. Both sides have only an owner, a group, a mode and ACLs.
+#[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+struct StandIn {
+    recorded: Metadata,
+    /// What the disk has got instead.
+    given: Metadata,
+}
+
+fn key(id: Id) -> Vec<u8> {
+    [&b"Rights"[..], &id.0.to_be_bytes()].concat()
+}
+
+/// The recorded value of something that is still as it was given.
+fn unless_changed<T: PartialEq>(now: T, given: T, recorded: T) -> T {
+    if now == given { recorded } else { now }
+}
+
+impl StandIn {
+    fn of(recorded: &Metadata, given: &Metadata) -> Option<StandIn> {
+        let access = |metadata: &Metadata| Metadata::default().with_access_of(metadata);
+        Some(StandIn { recorded: access(recorded), given: access(given) }).filter(|it| it.recorded != it.given)
+    }
+
+    fn stat(&self, now: Stat) -> Stat {
+        let StandIn { recorded, given } = self;
+        Stat {
+            uid: unless_changed(now.uid, given.uid, recorded.uid),
+            gid: unless_changed(now.gid, given.gid, recorded.gid),
+            mode: unless_changed(now.mode, given.mode, recorded.mode),
+            ..now
+        }
+    }
+
+    fn metadata(&self, now: Metadata) -> Metadata {
+        let StandIn { recorded, given } = self;
+        // A wider mode is safe only together with the accounts that it is meant for.
+        if recorded.has_accounts_of(given) {
+            return now;
+        }
+        let access = Metadata {
+            uid: unless_changed(now.uid, given.uid, recorded.uid),
+            gid: unless_changed(now.gid, given.gid, recorded.gid),
+            mode: unless_changed(now.mode, given.mode, recorded.mode),
+            ..if now.acls().eq(given.acls()) { recorded.clone() } else { now.clone() }
+        };
+        now.with_access_of(&access)
+    }
+}
+
+/// As [`Recorder::as_recorded`], for a bucket that is not open.
+pub(crate) fn as_recorded(sink: &dyn ChangeSink, id: Id, found: Metadata) -> FsResult<Metadata> {
+    let Some(row) = sink.row(&key(id))? else { return Ok(found) };
+    Ok(table::decode::<StandIn>(&row)?.metadata(found))
+}
+
+impl Recorder {
+    fn stand_in(&self, id: Id) -> FsResult<Option<StandIn>> {
+        Ok(self.stream.row(&key(id))?.map(|row| table::decode(&row)).transpose()?)
+    }
+
+    fn set_stand_in(&self, id: Id, new: Option<StandIn>) -> FsResult<()> {
+        if self.stand_in(id)? != new {
+            let row = new.map_or_else(|| Ok(table::delete(key(id))), |new| table::set(key(id), &new))?;
+            self.stream.note(vec![row]);
+            self.stream.touched.add([&table::inode_key(id)[..]]);
+        }
+        Ok(())
+    }
+
+    /// The metadata that snapshots and other machines get for an inode that has `found` on this disk.
+    pub(crate) fn as_recorded(&self, id: Id, found: Metadata) -> FsResult<Metadata> {
+        let Some(stand_in) = self.stand_in(id)? else { return Ok(found) };
+        Ok(stand_in.metadata(found))
+    }
+
+    /// The attributes that the log gets for it.
+    pub(crate) fn as_stated(&self, id: Id, found: &Stat) -> FsResult<Stat> {
+        Ok(self.stand_in(id)?.map_or(*found, |stand_in| stand_in.stat(*found)))
+    }
+
+    /// Give an entry its metadata, and let it stand in for the rest.
+    pub(crate) fn give(&self, fd: BorrowedFd<'_>, wanted: &Metadata, closing: Closing) -> FsResult<Applied> {
+        let applied = wanted.give(fd, closing)?;
+        let stat = Stat::of_fd(fd)?;
+        let id = self.inodes.id_of(&stat);
+        let lacks_accounts = applied.lacks_owner || applied.lacks_group || applied.lacks_xattrs;
+        if lacks_accounts {
+            self.stand_in_for(id, wanted, &Metadata::readable(fd, &stat, id)?)?;
+        } else if closing.is_of_copy() {
+            self.set_stand_in(id, None)?;
+        }
+        Ok(applied)
+    }
+
+    /// Let an inode that has `found` on this disk stand in for one with `recorded`.
+    pub(crate) fn stand_in_for(&self, id: Id, recorded: &Metadata, found: &Metadata) -> FsResult<()> {
+        self.set_stand_in(id, StandIn::of(recorded, found))
+    }
+
+    /// A new file has got the rights of the one that it replaces.
+    pub(crate) fn pass_stand_in(&self, old: Id, new: Id) -> FsResult<()> {
+        self.set_stand_in(new, self.stand_in(old)?)
+    }
+
+    /// A program sets the mode, perhaps to the one that it has seen.
+    pub(crate) fn end_recorded_mode(&self, id: Id) -> FsResult<()> {
+        let Some(StandIn { recorded, given }) = self.stand_in(id)? else { return Ok(()) };
+        self.stand_in_for(id, &Metadata { mode: given.mode, ..recorded }, &given)
+    }
+
+    /// The row for an inode that is gone.
+    pub(crate) fn forget_stand_in(&self, id: Id) -> FsResult<Option<Row>> {
+        Ok(self.stream.row(&key(id))?.map(|_| table::delete(key(id))))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::metadata::ACCESS_LIST;
+
+    fn rights((uid, gid): (u32, u32), mode: u32, acl: Option<&str>) -> Metadata {
+        let xattrs = acl.map(|acl| (ACCESS_LIST.into(), acl.into())).into_iter().collect();
+        Metadata { uid, gid, mode, xattrs, ..Metadata::default() }
+    }
+
+    #[test]
+    fn each_right_stays_as_recorded_until_it_is_changed() {
+        let (recorded, given) = (rights((1502, 1601), 0o660, Some("hr")), rights((1000, 1000), 0o600, None));
+        let stand_in = StandIn::of(&recorded, &given).unwrap();
+
+        assert_eq!(stand_in.metadata(given), recorded);
+        assert_eq!(stand_in.metadata(rights((1000, 27), 0o600, None)), rights((1502, 27), 0o660, Some("hr")));
+        assert_eq!(stand_in.metadata(rights((1000, 1000), 0o400, None)), rights((1502, 1601), 0o400, Some("hr")));
+        assert_eq!(stand_in.metadata(rights((1000, 1000), 0o600, Some("me"))), rights((1502, 1601), 0o660, Some("me")));
+        assert_eq!(StandIn::of(&recorded, &recorded), None);
+    }
+
+    #[test]
+    fn a_snapshot_gets_no_wider_mode_without_its_accounts() {
+        let given = rights((0, 0), 0o600, None);
+        assert_eq!(StandIn::of(&rights((0, 0), 0o660, None), &given).unwrap().metadata(given.clone()), given);
+    }
+}
