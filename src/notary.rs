@@ -10,7 +10,7 @@ use wizefs_ledger::{
 };
 
 /// Changes that may wait for the other nodes of a chain.
-const MOST_PENDING: u64 = 60_000;
+pub(crate) const MOST_PENDING: u64 = 60_000;
 /// Before the id of a bucket, the key of a row that says that the ledger has refused one of its changes.
 const REFUSED: &[u8] = b"refused/";
 

@@ -135,6 +135,9 @@ pub(crate) struct Problem {
     /// The state is normal until it has lasted this long.
     #[serde(skip)]
     pub(crate) tolerance: Duration,
+    /// Whether the tolerance also ends it if it is listed already.
+    #[serde(skip)]
+    pub(crate) is_excused: bool,
     /// It is listed at once, but no alert hears of it until it has lasted this long.
     #[serde(skip)]
     pub(crate) patience: Duration,
@@ -160,6 +163,7 @@ impl Problem {
             remedy: remedy.into(),
             can_acknowledge: code.can_acknowledge,
             tolerance: Duration::ZERO,
+            is_excused: false,
             patience: Duration::ZERO,
             level: 0,
         }

@@ -4,11 +4,13 @@ mod attributes;
 mod create;
 mod data;
 mod handles;
+mod inheriting;
 mod names;
 mod rename;
 mod twice;
 
 pub(crate) use attributes::Access;
+pub(crate) use inheriting::Arrival;
 
 use crate::actor::Actors;
 use crate::change::{Cause, Mark};
@@ -444,7 +446,7 @@ fn not_supported(what: &str) -> FsError {
 
 impl crate::vfs::Vfs for LoopbackFs {
     fn create(&self, parent: Ino, name: &OsStr, mode: u32, flags: i32, who: Caller) -> FsResult<(Attr, Opened)> {
-        self.create_file(parent, name, mode, flags, who)
+        self.create_file(parent, name, mode, flags, who).inspect(|_| self.inherit((parent, name), Arrival::Made))
     }
 
     fn tmpfile(&self, parent: Ino, mode: u32, flags: i32, who: Caller) -> FsResult<(Attr, Opened)> {
@@ -456,7 +458,7 @@ impl crate::vfs::Vfs for LoopbackFs {
     }
 
     fn mkdir(&self, parent: Ino, name: &OsStr, mode: u32, who: Caller) -> FsResult<Attr> {
-        self.make_dir(parent, name, mode, who)
+        self.make_dir(parent, name, mode, who).inspect(|_| self.inherit((parent, name), Arrival::Made))
     }
 
     fn symlink(&self, parent: Ino, name: &OsStr, target: &[u8], who: Caller) -> FsResult<Attr> {
@@ -468,6 +470,7 @@ impl crate::vfs::Vfs for LoopbackFs {
     }
 
     fn unlink(&self, parent: Ino, name: &OsStr, who: Caller) -> FsResult<()> {
+        self.vacate((parent, name));
         self.remove_name(parent, name, who)
     }
 
@@ -476,7 +479,9 @@ impl crate::vfs::Vfs for LoopbackFs {
     }
 
     fn rename(&self, from: (Ino, &OsStr), to: (Ino, &OsStr), flags: RenameFlags, who: Caller) -> FsResult<()> {
-        self.rename_name(from, to, flags, who)
+        self.vacate(from);
+        self.vacate(to);
+        self.rename_name(from, to, flags, who).inspect(|()| self.inherit(to, Arrival::Moved))
     }
 
     fn setattr(&self, ino: Ino, fh: Option<Fh>, set: SetAttr, who: Caller) -> FsResult<Attr> {

@@ -206,7 +206,7 @@ impl Node {
             return Ok(bucket);
         }
         let promises = wanted.unwrap_or(Promises::NONE);
-        let (recovered, opened_at) = (Mutex::new(0), self.ledger.size());
+        let (recovered, opened_at) = (Mutex::new(0), (!Copies::of(self).follows(&conf)?).then(|| self.ledger.size()));
         let fs = self.open_fs(&conf, promises, &recovered)?;
         let id = bucket_id(&conf)?;
         let keys = if let AnyBucket::Sealed(fs) = &fs { Some(Arc::clone(fs.keys())) } else { None };

@@ -64,7 +64,11 @@ impl Node {
     /// # Errors
     /// It could not be made durable either.
     pub(crate) fn seal_or_keep(&self) -> Result<()> {
-        self.seal_or_keep_within(cluster::PATIENCE)
+        // Another machine may soon have its majority back, but a laptop is away for long.
+        match cluster::Cluster::of(self).own_presence() {
+            cluster::roaming::Presence::Roaming => self.seal_unless_stalled(),
+            cluster::roaming::Presence::AlwaysOn => self.seal_or_keep_within(cluster::PATIENCE),
+        }
     }
 
     pub(crate) fn seal_or_keep_within(&self, patience: Duration) -> Result<()> {

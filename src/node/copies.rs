@@ -241,7 +241,7 @@ impl<'a> Copies<'a> {
     }
 
     /// Whether this machine has a folder for a bucket. An earlier bucket of the same name does not count.
-    pub(super) fn has_files_of(&self, bucket: &Bucket) -> bool {
+    pub(crate) fn has_files_of(&self, bucket: &Bucket) -> bool {
         let conf = BucketName::new(bucket.record.name.as_str()).and_then(|name| self.node.conf(&name));
         conf.is_ok_and(|conf| conf.id == bucket.id.to_string())
     }

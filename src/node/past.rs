@@ -21,7 +21,7 @@ pub(crate) use choice::Asked;
 pub(crate) use diff::Diff;
 pub(in crate::node) use file_system::{PastFs, Pause, Top};
 pub(crate) use file_versions::{Version, versions_of};
-pub(crate) use moment::{Pending, Scope, has_pending, has_pending_snapshot, record};
+pub(crate) use moment::{Pending, Scope, has_pending, has_pending_snapshot, ledger_with_pending, record};
 pub(crate) use proofs::PastProof;
 
 use super::files::ledger_paths::tree_path;

@@ -31,6 +31,7 @@ pub(super) mod manifests;
 mod moving;
 mod order;
 mod outflow;
+mod pending;
 mod protection;
 mod remote;
 mod repair_copies;

@@ -9,7 +9,9 @@ use crate::offsite::Slot;
 use crate::root::rows::{self, Base};
 use std::ops::ControlFlow;
 use wizefs_ledger::stake::{Action, records};
-use wizefs_ledger::{Body, BucketId, Draft, FileOp, Ledger, LedgerError, Pair, Row, Statement, Transaction};
+use wizefs_ledger::{
+    Body, BucketId, Draft, Entry, FileOp, Ledger, LedgerError, Pair, Put, Row, Statement, Transaction, TreePath,
+};
 
 type Result<T> = std::result::Result<T, LedgerError>;
 
@@ -32,6 +34,17 @@ fn digest_of_tree(ledger: &Ledger, id: &BucketId) -> Result<blake3::Hash> {
 
 fn is_home(ledger: &Ledger, id: &BucketId) -> Result<bool> {
     Ok(ledger.bucket(id)?.is_some_and(|bucket| bucket.record.owner == *ledger.own().public()))
+}
+
+/// Whether a change would give an entry other rights. Only a new ACL repeats an entry as it is.
+fn changes_rights(op: &FileOp, entry: &Entry) -> bool {
+    match (op, entry.leaf()) {
+        (FileOp::Mkdir { .. }, None) => true,
+        (FileOp::Put(put), Some(leaf)) => {
+            put.content == leaf.content || (put.mode, put.uid, put.gid) != (leaf.mode, leaf.uid, leaf.gid)
+        }
+        _ => false,
+    }
 }
 
 impl<'a> Fork<'a> {
@@ -75,7 +88,7 @@ impl<'a> Fork<'a> {
             own.extend(transaction.filter(|transaction| transaction.author() == Some(signer.public())));
         }
         own.extend(self.former.pending_from(0).into_iter().map(|(_, _, transaction)| transaction));
-        self.note_late_saves(&own)?;
+        self.note_late_changes(&own)?;
 
         let position = self.arrived.size() - 1;
         let mut serial: u64 = 0;
@@ -157,19 +170,38 @@ impl<'a> Fork<'a> {
         self.arrived.write_local(&changed)
     }
 
-    /// Note the saves that come too late, because their bucket has another home now.
-    fn note_late_saves(&self, own: &[Transaction]) -> Result<()> {
+    /// Note the saves and the new permissions that come too late, because their bucket has another home now.
+    fn note_late_changes(&self, own: &[Transaction]) -> Result<()> {
         let first = now_us();
-        for (number, file) in (first..).zip(own.iter().filter_map(Transaction::file)) {
-            if let FileOp::Put(put) | FileOp::Accept(put) = &file.op
-                && self.arrived.bucket(&file.bucket)?.is_some()
-                && !is_home(self.arrived, &file.bucket)?
-            {
-                let key = [&rows::given_up(&file.bucket)[..], &number.to_be_bytes()].concat();
-                self.arrived.write_local(&[(key, borsh::to_vec(&(first, file.cause, put)).ok())])?;
+        for (number, transaction) in (first..).zip(own) {
+            let Some(file) = transaction.file() else { continue };
+            if self.arrived.bucket(&file.bucket)?.is_none() || is_home(self.arrived, &file.bucket)? {
+                continue;
             }
+
+            let mut late: Vec<Row> = Vec::new();
+            if let FileOp::Put(put) | FileOp::Accept(put) = &file.op {
+                let path = self.last_path(&file.bucket, transaction)?.unwrap_or_else(|| put.path.clone());
+                let key = [&rows::given_up(&file.bucket)[..], &number.to_be_bytes()].concat();
+                late.push((key, borsh::to_vec(&(first, file.cause, Put { path, ..put.clone() })).ok()));
+            }
+            let path = file.op.paths().0;
+            if self.arrived.entry(&file.bucket, path)?.is_some_and(|entry| changes_rights(&file.op, &entry)) {
+                late.push(([&rows::given_up_rights(&file.bucket)[..], path.as_bytes()].concat(), Some(Vec::new())));
+            }
+            self.arrived.write_local(&late)?;
         }
         Ok(())
+    }
+
+    /// Where the document of a final put was at last. Editors save under another name.
+    fn last_path(&self, id: &BucketId, put: &Transaction) -> Result<Option<TreePath>> {
+        let index = self.former.transaction(&Transaction::id(&put.to_bytes()))?.and_then(|logged| logged.index);
+        let (Some(index), Some(past)) = (index, self.former.past(id, &mut |_| ControlFlow::Continue(()))?) else {
+            return Ok(None);
+        };
+        let Some(event) = past.events_at(self.former, index)?.pop() else { return Ok(None) };
+        past.document_path(self.former, past.end(), event.document)
     }
 
     /// Whether this machine has changed a bucket until now, and both ledgers have the same tree of it.

@@ -162,6 +162,8 @@ pub(crate) struct Links {
     pub(crate) abstains: AtomicBool,
     /// Whether the consensus of this node cannot write, as when its disk hangs.
     pub(crate) has_trouble: AtomicBool,
+    /// The key and the number of the node that has last sent entries of raft's log.
+    pub(crate) last_master: Mutex<Option<([u8; 32], u64)>>,
     /// Set while this node votes although it was set back, because the others have no majority without it.
     pub(super) longest_log: Mutex<Option<LongestLog>>,
 }
@@ -182,6 +184,7 @@ impl Links {
             set_back_at: Mutex::default(),
             abstains: AtomicBool::new(false),
             has_trouble: AtomicBool::new(false),
+            last_master: Mutex::default(),
             longest_log: Mutex::default(),
         });
         links.load_addresses();

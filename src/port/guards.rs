@@ -30,6 +30,24 @@ impl Caller {
         Cluster::of(node).links().expect_single(number).map(|()| number)
     }
 
+    /// As [`Caller::number`], and a master keeps its number until it has no vote any more.
+    pub(super) fn number_as_master(&self, node: &Node) -> Result<u64> {
+        let cluster = Cluster::of(node);
+        let mut last_master = cluster.links().last_master.lock();
+        if self.known(node).is_ok() {
+            return self.number(node).inspect(|number| *last_master = Some((self.key, *number)));
+        }
+        let is_in_office = |number: u64| {
+            cluster
+                .running_consensus()
+                .is_some_and(|raft| raft.voters().contains(&number) && raft.master() == Some(number))
+        };
+        match *last_master {
+            Some((key, number)) if key == self.key && is_in_office(number) => Ok(number),
+            _ => self.known(node),
+        }
+    }
+
     pub(super) fn known(&self, node: &Node) -> Result<u64> {
         let nodes = node.ledger().nodes();
         let known =
@@ -51,6 +69,24 @@ pub(super) fn hash_in(text: &str) -> Result<Hash> {
 }
 
 type Shared = State<Arc<Node>>;
+
+/// Let the master pass, also if it has just left the chain. It may have the only vote, and must pass that on.
+pub(super) async fn member_or_master(
+    State(node): Shared,
+    Extension(caller): Extension<Caller>,
+    request: Request,
+    next: Next,
+) -> Result<Response> {
+    match caller.number_as_master(&node) {
+        Ok(_) => Ok(next.run(request).await),
+        Err(error) => {
+            if error.kind == Kind::Unauthorised {
+                note_unknown(&node, caller, request).await;
+            }
+            Err(error)
+        }
+    }
+}
 
 /// An unknown caller may have joined the chain after the last block that this node has.
 async fn note_unknown(node: &Node, caller: Caller, request: Request) {

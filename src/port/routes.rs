@@ -50,7 +50,6 @@ pub(super) fn router(node: Arc<Node>) -> Router {
     // Most connections pass no request on, and need no such routes.
     let home = Arc::new(OnceLock::new());
     let without_stake = Router::new()
-        .route("/peer/raft/append", post(append))
         .route("/peer/raft/vote", post(vote))
         .route("/peer/raft/catch-up", post(catch_up))
         .route("/peer/tx", post(lane))
@@ -105,7 +104,11 @@ pub(super) fn router(node: Arc<Node>) -> Router {
         .route("/peer/join/chain", post(chain))
         .route("/peer/join/end", post(joined))
         .layer(DefaultBodyLimit::max(MOST_OF_STRANGERS));
-    members.merge(strangers).merge(super::shards::router()).with_state(node)
+    let master = Router::new()
+        .route("/peer/raft/append", post(append).layer(DefaultBodyLimit::max(MOST)))
+        .route_layer(from_fn_with_state(Arc::clone(&node), guards::without_stake))
+        .route_layer(from_fn_with_state(Arc::clone(&node), guards::member_or_master));
+    members.merge(master).merge(strangers).merge(super::shards::router()).with_state(node)
 }
 
 type Shared = State<Arc<Node>>;
@@ -395,7 +398,9 @@ async fn at_home(node: Arc<Node>, caller: Caller, home: Arc<OnceLock<Router>>, m
 }
 
 async fn answer(node: &Arc<Node>, caller: Caller, message: Message) -> Response {
-    let number = match caller.number(node) {
+    let number =
+        if matches!(message, Message::Append(_)) { caller.number_as_master(node) } else { caller.number(node) };
+    let number = match number {
         Ok(number) => number,
         Err(error) => return error.into_response(),
     };

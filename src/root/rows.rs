@@ -62,6 +62,11 @@ pub(crate) fn given_up(id: &BucketId) -> Vec<u8> {
     [&id.0[..], b"g"].concat()
 }
 
+/// Begins the rows of the entries whose new permissions that recovery has given up. A path follows.
+pub(crate) fn given_up_rights(id: &BucketId) -> Vec<u8> {
+    [&id.0[..], b"G"].concat()
+}
+
 /// The tags of the rows about the versions of a bucket that count along the log. Without them, its history is counted again.
 const COUNTED_VERSIONS: &[u8] = b"CEKTUcdkprtu";
 

@@ -85,7 +85,7 @@ fn a_server_that_returns_keeps_its_rights_its_backup_and_its_last_saves_and_gets
     let Some(office) = TestRoot::with_fuse() else { return };
     let laptop = TestRoot::new();
     office.shell(
-        "wizefs create docs --at-start; cd root/mnt/docs; mkdir hr; echo pay > hr/pay; setfacl -m u:1503:rx hr
+        "wizefs create docs --at-start; cd root/mnt/docs; mkdir hr; echo pay > hr/pay; setfacl -m u:1503:rx,u:1504:rx hr
         echo thursday > plan; echo one > journal; cd -; wizefs offsite add store --recovery rescue",
     );
     join(&office, &laptop, "--roaming --as office", "--as laptop");
@@ -93,6 +93,7 @@ fn a_server_that_returns_keeps_its_rights_its_backup_and_its_last_saves_and_gets
     laptop.run("stop").expect(0);
     office.shell(
         "for time in morning evening; do echo friday $time > root/mnt/docs/plan; wizefs sync; done
+        echo friday night > root/mnt/docs/.tmp1; wizefs sync; mv root/mnt/docs/{.tmp1,plan}; setfacl -x u:1504 root/mnt/docs/hr
         mkdir -p root/mnt/docs/new/deep; echo fresh > root/mnt/docs/new/deep/file; wizefs sync --offsite; wizefs stop",
     );
 
@@ -106,7 +107,9 @@ fn a_server_that_returns_keeps_its_rights_its_backup_and_its_last_saves_and_gets
         "save() { echo two >> root/mnt/docs/journal; }; eventually save; wizefs sync --strict --offsite; wizefs verify docs
         wizefs log docs > log; never 1 grep foreign log; grep -x thursday root/mnt/docs/plan; test ! -e root/mnt/docs/new
         contents() { for id in $(wizefs versions docs/$1 | awk 'NR > 1 { print $1 }'); do wizefs get $1 docs - --at $id || true; done; }
-        contents plan > found; grep 'friday morning' found; grep 'friday evening' found; contents new/deep/file | grep fresh
+        contents plan > found; grep 'friday morning' found; grep 'friday evening' found; grep 'friday night' found
+        never 1 wizefs problems > said; grep 'undone changes of owners or permissions: docs/hr' said
+        contents new/deep/file | grep fresh
         wizefs offsite check --read; wizefs offsite rescue rescue docs --to back
         diff -r back root/mnt/docs; getfacl -n back/hr | grep user:1503",
     );
@@ -197,6 +200,88 @@ fn a_takeover_keeps_at_least_the_versions_of_the_home_and_lowers_nothing() {
     assert_eq!(days(&lab), 90);
     lab.shell("wizefs hand docs vault");
     assert_eq!(days(&vault), 400);
+}
+
+#[test]
+fn a_server_passes_its_only_vote_on_when_it_retires_while_a_laptop_sleeps() {
+    let (office, laptop, new) = (TestRoot::new(), TestRoot::new(), TestRoot::new());
+    office.shell("wizefs create docs");
+    join(&office, &laptop, "--roaming --as office", "--as laptop");
+    join(&office, &new, "", "--as new");
+    office.shell("wizefs hand docs new");
+    laptop.kill_node();
+
+    office.shell(
+        "is_away() { wizefs nodes | grep 'roaming *away'; }; eventually is_away; wizefs leave --yes; wizefs stop",
+    );
+    new.shell("echo a | wizefs put - docs/a; eventually wizefs sync");
+}
+
+#[test]
+fn a_new_server_does_not_drop_the_only_copy_of_a_private_bucket_from_the_store() {
+    let (office, laptop, new) = (TestRoot::new(), TestRoot::new(), TestRoot::new());
+    office.shell(
+        "wizefs invite --at 127.0.0.1:0 --as office; wizefs create pay --copies 1; wizefs bucket readers pay --none
+        echo p | wizefs put - pay/p; wizefs offsite add store --recovery rescue",
+    );
+    join(&office, &laptop, "--roaming", "--as laptop");
+    office.shell("wizefs sync --offsite");
+    laptop.shell("wizefs mine");
+    office.kill_node();
+    laptop.shell("eventually wizefs recover --yes");
+
+    join(&laptop, &new, "", "--as new");
+    new.shell(&format!(
+        "never 13 wizefs offsite add {0}/store --recovery {0}/rescue --take-over 2> said; grep 'the files of pay' said",
+        office.outside().display()
+    ));
+}
+
+#[test]
+fn a_laptop_that_is_away_drops_versions_for_room_and_says_that_its_backup_is_behind() {
+    let Some(laptop) = TestRoot::with_fuse().map(TestRoot::with_clock) else { return };
+    let office = TestRoot::new();
+    join(&office, &laptop, "--roaming --as office", "--as laptop");
+    laptop.shell("wizefs create notes --mount; wizefs bucket versions notes --space 20M; wizefs offsite add store --recovery rescue; wizefs sync --offsite");
+    office.run("stop").expect(0);
+
+    laptop.shell(
+        "for n in $(seq 12); do noise 3000000 $n > root/mnt/notes/deck; wizefs versions notes/deck > /dev/null; advance 0 seconds; done
+        is_small() { test $(du -sbL root/versions | cut -f1) -lt 25000000; }; eventually is_small
+        wizefs restore notes/deck --to back; noise 3000000 11 | cmp - back/deck
+        advance 7200 seconds; never 1 wizefs problems > said; grep 'only final changes are backed up' said",
+    );
+    office.run("node").expect(0);
+    laptop.shell("eventually wizefs sync --offsite; wizefs verify notes --versions");
+}
+
+#[test]
+fn the_mark_ends_the_alarm_that_names_it() {
+    let (office, laptop) = (TestRoot::new().with_clock(), TestRoot::new());
+    join(&office, &laptop, "--as office", "--as laptop");
+    office.shell("wizefs create docs; wizefs sync --copies 2");
+    laptop.kill_node();
+    office.shell(
+        "is_named() { advance 600 seconds; { wizefs problems 2>&1 || true; } | grep 'nodes laptop --roaming'; }; eventually is_named
+        wizefs nodes laptop --roaming; is_over() { advance 60 seconds; wizefs problems; }; eventually is_over",
+    );
+}
+
+#[test]
+fn campaign_a_rescued_server_continues_with_two_laptops() {
+    let [office, laptop, tablet] = [(); 3].map(|()| TestRoot::new());
+    office.shell("wizefs create docs");
+    join(&office, &laptop, "--roaming --as office", "--as laptop");
+    join(&office, &tablet, "--roaming", "--as tablet");
+    office.shell(
+        "echo a | wizefs put - docs/a; wizefs sync --copies 3; wizefs offsite add store --recovery rescue; wizefs sync --offsite
+        mv store away; echo late | wizefs put - docs/late; wizefs sync --copies 3",
+    );
+    office.kill_node();
+    office.shell(
+        "rm -r root; mv away store; wizefs offsite rescue rescue; echo b > b
+        eventually wizefs put b docs; wizefs sync; wizefs get late docs - | grep late",
+    );
 }
 
 #[test]

@@ -9,6 +9,7 @@ use crate::error::{FsError, FsResult};
 use crate::hashing::{Hashed, Hashing};
 use crate::inode::Inode;
 use crate::intent::Intent;
+use crate::loopback::Arrival;
 use crate::metadata::ACCESS_LIST;
 use crate::owner_access::{changing, granted};
 use crate::packs::Packs;
@@ -200,9 +201,14 @@ impl LoopbackBucket {
         let temporary = &temporary.name;
         let (stage, hashed) = self.stage((dir, temporary), replaced, new, (data, is_declined))?;
         intents.push(stage);
+        let place = (dir.ino, name);
+        self.fs.vacate(place);
         let (size, hashes) = (hashed.size, hashed.hashes);
         let replaced = self.fs.replace_if(dir, temporary, name, intents, (hashed, new.mark), new.expected);
         let (inode, number) = replaced.inspect_err(|_| self.unstage(dir, temporary, stage))?;
+        if new.recorded.is_none() {
+            self.fs.inherit(place, Arrival::Made);
+        }
         Ok((inode, number.map(|number| Stored { number, size, hashes })))
     }
 
@@ -225,11 +231,8 @@ impl LoopbackBucket {
             let wanted = Mode::from_raw_mode(wanted & 0o7777);
             let mut file = File::from(changing(&fd, || Ok(rustix::fs::openat(&*fd, name, flags, wanted)?))?);
             if let Some((inode, stat)) = &replaced {
-                let made = Stat::of_fd(&file)?;
-                self.take_after(&file, inode, stat, if mode.is_none() { stat.mode & 0o777 } else { made.mode })?;
-                let id = self.recorder.inodes.id_of(&made);
-                self.recorder.pass_stand_in(inode.id, id)?;
-                mode.map_or(Ok(()), |_| self.recorder.end_recorded_mode(id))?;
+                let mode = if mode.is_none() { stat.mode & 0o777 } else { Stat::of_fd(&file)?.mode };
+                self.take_after(&file, inode, stat, mode)?;
             } else {
                 upload::give_to_creator(&fd, &file)?;
             }

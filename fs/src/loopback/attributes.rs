@@ -52,10 +52,7 @@ impl LoopbackFs {
         let others = others || (set.drop_set_id && set.size.is_none());
         if others || set.atime.is_some() || set.mtime.is_some() {
             let access = if set.uid.is_some() || set.gid.is_some() { Access::Owner } else { Access::Same };
-            self.change_attributes(&inode, who, access, || {
-                apply(&inode, &set, who)?;
-                set.mode.map_or(Ok(()), |_| self.recorder.end_recorded_mode(inode.id))
-            })?;
+            self.change_attributes(&inode, who, access, || apply(&inode, &set, who))?;
         }
         if set.mtime.is_some()
             && let Some(dirty) = &mut inode.writing.lock().dirty
@@ -142,12 +139,8 @@ impl LoopbackFs {
             sealed: row.as_ref().map(|row| (row.size, row.ctime_ns)),
             foreign: Recorder::present_mark(row.as_ref(), &before).is_foreign(),
         };
-        let mut ids = vec![self.recorder.intents.note(intent, who.uid, who.pid)?];
-        if inode.kind == Kind::File {
-            // Without this one, a recovery takes any content for the work of a program, and marks it as recovered.
-            ids.extend(self.recorder.intents.note(Intent::overwrite(inode.id.0, &(0..0), false), NODE.uid, NODE.pid));
-        }
         let stated_before = self.recorder.as_stated(inode.id, &before)?;
+        let ids = self.note_attribute_intents(inode, intent, who)?;
         act().inspect_err(|_| self.recorder.intents.end_now(&ids))?;
         let after = inode.stat()?;
         let stated = self.recorder.as_stated(inode.id, &after)?;
@@ -187,6 +180,15 @@ impl LoopbackFs {
             self.recorder.emit_all(&names, row.cause_again(), ops, vec![inode_row], ids);
         }
         Ok(())
+    }
+
+    fn note_attribute_intents(&self, inode: &Inode, write: Intent, who: Caller) -> FsResult<Vec<u64>> {
+        let mut ids = vec![self.recorder.intents.note(write, who.uid, who.pid)?];
+        if inode.kind == Kind::File {
+            // Without this one, a recovery takes any content for the work of a program, and marks it as recovered.
+            ids.extend(self.recorder.intents.note(Intent::overwrite(inode.id.0, &(0..0), false), NODE.uid, NODE.pid));
+        }
+        Ok(ids)
     }
 
     fn records_access(&self) -> bool {

@@ -4,27 +4,51 @@
 use super::Recorder;
 use crate::change::{ChangeSink, Row};
 use crate::error::FsResult;
+use crate::inode::Inode;
+use crate::intent::At;
 use crate::metadata::{Applied, Closing, Metadata};
-use crate::stat::{Id, Stat};
+use crate::stat::{Id, Kind, Stat};
 use crate::table;
 use borsh::{BorshDeserialize, BorshSerialize};
+use parking_lot::Mutex;
+use std::collections::VecDeque;
+use std::ops::ControlFlow;
 use std::os::fd::BorrowedFd;
+
+const PREFIX: &[u8] = b"Rights";
+/// An editor gives the name to its new file at once.
+const MOST_VACATED: usize = 1024;
+
+/// What a recorder has in memory about its stand-ins.
+#[derive(Debug, Default)]
+pub(crate) struct StandIns {
+    /// Whether the table may have any. `None` until that is looked up.
+    are_there: Mutex<Option<bool>>,
+    /// The names that stand-ins have left last, newest first.
+    vacated: Mutex<VecDeque<(At, StandIn)>>,
+}
 
 /// A row of the table. Both sides have only an owner, a group, a mode and ACLs.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-struct StandIn {
+pub(crate) struct StandIn {
     recorded: Metadata,
     /// What the disk has got instead.
     given: Metadata,
 }
 
 fn key(id: Id) -> Vec<u8> {
-    [&b"Rights"[..], &id.0.to_be_bytes()].concat()
+    [PREFIX, &id.0.to_be_bytes()].concat()
 }
 
 /// The recorded value of something that is still as it was given.
 fn unless_changed<T: PartialEq>(now: T, given: T, recorded: T) -> T {
     if now == given { recorded } else { now }
+}
+
+/// The same for a mode. The owner, the group, the others and the special bits each count on their own.
+fn mode_unless_changed(now: u32, given: u32, recorded: u32) -> u32 {
+    let class = |bits: u32| unless_changed(now & bits, given & bits, recorded & bits);
+    [0o7000, 0o700, 0o70, 0o7].into_iter().map(class).sum()
 }
 
 impl StandIn {
@@ -38,7 +62,7 @@ impl StandIn {
         Stat {
             uid: unless_changed(now.uid, given.uid, recorded.uid),
             gid: unless_changed(now.gid, given.gid, recorded.gid),
-            mode: unless_changed(now.mode, given.mode, recorded.mode),
+            mode: mode_unless_changed(now.mode, given.mode, recorded.mode),
             ..now
         }
     }
@@ -52,7 +76,7 @@ impl StandIn {
         let access = Metadata {
             uid: unless_changed(now.uid, given.uid, recorded.uid),
             gid: unless_changed(now.gid, given.gid, recorded.gid),
-            mode: unless_changed(now.mode, given.mode, recorded.mode),
+            mode: mode_unless_changed(now.mode, given.mode, recorded.mode),
             ..if now.acls().eq(given.acls()) { recorded.clone() } else { now.clone() }
         };
         now.with_access_of(&access)
@@ -66,13 +90,30 @@ pub(crate) fn as_recorded(sink: &dyn ChangeSink, id: Id, found: Metadata) -> FsR
 }
 
 impl Recorder {
+    pub(crate) fn has_stand_ins(&self) -> FsResult<bool> {
+        let mut are_there = self.stand_ins.are_there.lock();
+        if are_there.is_none() {
+            let mut has_row = false;
+            self.stream.sink().rows(PREFIX, &mut |_, _| {
+                has_row = true;
+                ControlFlow::Break(())
+            })?;
+            *are_there = Some(has_row);
+        }
+        Ok(*are_there == Some(true))
+    }
+
     fn stand_in(&self, id: Id) -> FsResult<Option<StandIn>> {
+        if !self.has_stand_ins()? {
+            return Ok(None);
+        }
         Ok(self.stream.row(&key(id))?.map(|row| table::decode(&row)).transpose()?)
     }
 
-    fn set_stand_in(&self, id: Id, new: Option<StandIn>) -> FsResult<()> {
+    pub(crate) fn set_stand_in(&self, id: Id, new: Option<StandIn>) -> FsResult<()> {
         if self.stand_in(id)? != new {
             let row = new.map_or_else(|| Ok(table::delete(key(id))), |new| table::set(key(id), &new))?;
+            *self.stand_ins.are_there.lock() = Some(true);
             self.stream.note(vec![row]);
             self.stream.touched.add([&table::inode_key(id)[..]]);
         }
@@ -109,20 +150,38 @@ impl Recorder {
         self.set_stand_in(id, StandIn::of(recorded, found))
     }
 
-    /// A new file has got the rights of the one that it replaces.
-    pub(crate) fn pass_stand_in(&self, old: Id, new: Id) -> FsResult<()> {
-        self.set_stand_in(new, self.stand_in(old)?)
+    /// Call this before a file leaves its name.
+    pub(crate) fn note_vacated(&self, at: At, file: &Inode) -> FsResult<()> {
+        if let Some(stand_in) = self.stand_in(file.id)?.filter(|_| file.kind == Kind::File) {
+            let mut vacated = self.stand_ins.vacated.lock();
+            vacated.push_front((at, stand_in));
+            vacated.truncate(MOST_VACATED);
+        }
+        Ok(())
     }
 
-    /// A program sets the mode, perhaps to the one that it has seen.
-    pub(crate) fn end_recorded_mode(&self, id: Id) -> FsResult<()> {
-        let Some(StandIn { recorded, given }) = self.stand_in(id)? else { return Ok(()) };
-        self.stand_in_for(id, &Metadata { mode: given.mode, ..recorded }, &given)
+    /// What an entry inherits with its new name: the rights of the file that had it, unless it has a recorded owner of its own.
+    pub(crate) fn of_predecessor(&self, at: &At, entry: &Inode) -> FsResult<Option<StandIn>> {
+        let has_own = self.stand_in(entry.id)?.is_some_and(|own| own.recorded.uid != own.given.uid);
+        let mut vacated = self.stand_ins.vacated.lock();
+        let last = vacated.iter().find(|(other, _)| other == at).map(|(_, stand_in)| stand_in.clone());
+        vacated.retain(|(other, _)| other != at);
+        Ok(last.filter(|_| entry.kind == Kind::File && !has_own))
+    }
+
+    /// What a new entry inherits from its folder: the recorded group, if that passes its group on.
+    pub(crate) fn of_folder(&self, folder: &Inode, entry: &Inode) -> FsResult<Option<StandIn>> {
+        let stated = self.as_stated(folder.id, &folder.stat()?)?;
+        if stated.mode & libc::S_ISGID == 0 {
+            return Ok(None);
+        }
+        let given = Metadata::readable(entry.fd()?, &entry.stat()?, entry.id)?;
+        Ok(StandIn::of(&Metadata { gid: stated.gid, ..given.clone() }, &given))
     }
 
     /// The row for an inode that is gone.
     pub(crate) fn forget_stand_in(&self, id: Id) -> FsResult<Option<Row>> {
-        Ok(self.stream.row(&key(id))?.map(|_| table::delete(key(id))))
+        Ok(self.stand_in(id)?.map(|_| table::delete(key(id))))
     }
 }
 
@@ -143,7 +202,8 @@ mod tests {
 
         assert_eq!(stand_in.metadata(given), recorded);
         assert_eq!(stand_in.metadata(rights((1000, 27), 0o600, None)), rights((1502, 27), 0o660, Some("hr")));
-        assert_eq!(stand_in.metadata(rights((1000, 1000), 0o400, None)), rights((1502, 1601), 0o400, Some("hr")));
+        assert_eq!(stand_in.metadata(rights((1000, 1000), 0o700, None)), rights((1502, 1601), 0o760, Some("hr")));
+        assert_eq!(stand_in.metadata(rights((1000, 1000), 0o640, None)), rights((1502, 1601), 0o640, Some("hr")));
         assert_eq!(stand_in.metadata(rights((1000, 1000), 0o600, Some("me"))), rights((1502, 1601), 0o660, Some("me")));
         assert_eq!(StandIn::of(&recorded, &recorded), None);
     }

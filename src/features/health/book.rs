@@ -92,6 +92,9 @@ impl Entry {
     fn see(&mut self, problem: &Problem, now_us: u64) {
         if age(now_us, self.since_us) >= problem.tolerance {
             self.listed_us.get_or_insert(now_us);
+        } else if problem.is_excused && self.listed_us.is_some() {
+            self.ended_us.get_or_insert(now_us);
+            return;
         }
         self.is_quiet = age(now_us, self.since_us) < problem.patience;
         self.ended_us = None;
@@ -104,7 +107,8 @@ impl Entry {
 
         // Only the fields that are saved may make the book differ from its file.
         let (tolerance, patience) = (Duration::ZERO, Duration::ZERO);
-        let saved = Problem { since: timestamp(self.since_us), tolerance, patience, level: 0, ..problem.clone() };
+        let since = timestamp(self.since_us);
+        let saved = Problem { since, tolerance, is_excused: false, patience, level: 0, ..problem.clone() };
         self.problem = with_acknowledgement(saved);
     }
 

@@ -67,7 +67,11 @@ impl Offsite<'_> {
         if best.lag >= (HOUR + every).as_secs() {
             let hours = count(best.lag / HOUR.as_secs(), "hour");
             let is_any_there = best.stores.iter().any(|store| store.connected);
-            let remedy = if is_any_there { SYNC.to_owned() } else { format!("connect a store, and run: {SYNC}") };
+            let remedy = match self.node.stalled_since_us() {
+                Some(_) => "let this machine reach the others, because only final changes are backed up".to_owned(),
+                None if is_any_there => SYNC.to_owned(),
+                None => format!("connect a store, and run: {SYNC}"),
+            };
             found.push(behind(&format!("changes have waited {hours} for the offsite store"), &remedy));
         } else if !best.sending {
             found.push(behind("no node runs, so changes are not sent to the offsite store", "wizefs node"));

@@ -5,8 +5,10 @@ use super::backup::lock;
 use super::check::Scratch;
 use super::journal::{self, Health, Journal, Position};
 use crate::api;
-use crate::error::{Error, Kind, Result};
+use crate::error::{Error, Kind, Result, listed};
 use crate::node::chain::second_history;
+use crate::node::cluster::Cluster;
+use crate::node::copies::Copies;
 use crate::node::errors;
 use crate::node::versions::{Holds, Remote};
 use crate::offsite::format::{Changes, PackName, StoredPack, Writer, step_name};
@@ -18,7 +20,7 @@ use crate::offsite::{Listing, Stop, Store, Table, identity};
 use crate::terminal::size;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::atomic::Ordering;
-use wizefs_ledger::{Cause, Standing};
+use wizefs_ledger::{Cause, Ledger, Standing};
 
 /// What may be given up for a store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,6 +40,14 @@ enum Found {
     /// This root has written later steps than it remembers.
     OutdatedRoot,
     OtherWriter,
+}
+
+/// What the ledger in a store has, and this root lacks.
+#[derive(Debug, Default)]
+struct OnlyThere {
+    has_saves: bool,
+    /// Those whose files are neither here nor at their home.
+    buckets: Vec<String>,
 }
 
 /// Who has written the last step at a place, if the recovery file opens any.
@@ -129,10 +139,17 @@ impl Backup<'_> {
         &self,
         found: Found,
         takeover: Takeover,
-        has_saves: impl FnOnce() -> Result<bool>,
+        only_there: impl FnOnce() -> Result<OnlyThere>,
     ) -> Result<bool> {
         let has_unknown_steps = matches!(found, Found::OutdatedRoot | Found::OtherWriter);
-        let drops_saves = has_unknown_steps && takeover != Takeover::None && has_saves()?;
+        let OnlyThere { has_saves: drops_saves, buckets } =
+            if has_unknown_steps && takeover != Takeover::None { only_there()? } else { OnlyThere::default() };
+        if let Some(first) = buckets.first().filter(|_| takeover != Takeover::Forced && !drops_saves) {
+            let text = format!("a takeover would discard the files of {}, which no machine has", listed(&buckets));
+            let hint =
+                format!("save them first: wizefs offsite rescue FILE {first} --to DIR. Then use --take-over --force");
+            return Err(Error::new(Kind::Busy, text).hint(hint));
+        }
         if (found == Found::OutdatedRoot || drops_saves) && takeover != Takeover::Forced {
             let text = "this root is older than its store. A takeover would discard all later saves, holds, erasures and token removals";
             let hint = format!("{}. To discard them, use --take-over --force", journal::RESCUE_NEWER);
@@ -158,7 +175,7 @@ impl Backup<'_> {
         let position = Position::load(ledger, self.slot).or_else(|_| Position::new())?;
         let (steps, listing) = (store.steps()?, store.list()?);
         let found = self.compare_steps(store, &position, &steps)?;
-        let drops_saves = self.expect_continuable(found, takeover, || self.has_unknown_saves(store, &steps, stop))?;
+        let drops_saves = self.expect_continuable(found, takeover, || self.only_there(store, &steps, stop))?;
 
         let mut warnings = Vec::from_iter(self.accept_loss(&listing, takeover, stop)?);
         if matches!(found, Found::OutdatedRoot | Found::OtherWriter) && position.next > 0 {
@@ -201,17 +218,31 @@ impl Backup<'_> {
         Ok(warnings)
     }
 
-    /// Whether the ledger in the store has changes of files that this one lacks.
-    fn has_unknown_saves(&self, store: &Store, steps: &BTreeSet<u64>, stop: &Stop) -> Result<bool> {
+    fn only_there(&self, store: &Store, steps: &BTreeSet<u64>, stop: &Stop) -> Result<OnlyThere> {
         let scratch = Scratch::of(self.node.root(), self.slot);
         let advance = |_| if stop() { Err(Error::new(Kind::Stopping, "the takeover was interrupted")) } else { Ok(()) };
         let contents = Contents::newest(store, steps, &scratch.0, &advance);
-        let stored = match contents.and_then(|contents| contents.open_ledger(&scratch.0, &advance)) {
+        let opened = contents.and_then(|contents| Ok((contents.open_ledger(&scratch.0, &advance)?, contents)));
+        let (stored, contents) = match opened {
             // No rescue could get them back.
-            Err(error) if error.kind == Kind::Damaged => return Ok(false),
-            stored => stored?,
+            Err(error) if error.kind == Kind::Damaged => return Ok(OnlyThere::default()),
+            opened => opened?,
         };
 
+        let mut buckets: Vec<String> = Vec::new();
+        for bucket in self.node.ledger().buckets().map_err(errors::ledger)? {
+            let has_home_elsewhere =
+                Cluster::of(self.node).others().iter().any(|node| node.wallet == bucket.record.owner);
+            let is_stored = contents.packs.keys().any(|pack| pack.bucket == bucket.id);
+            if is_stored && !has_home_elsewhere && !Copies::of(self.node).has_files_of(&bucket) {
+                buckets.push(bucket.record.name.to_string());
+            }
+        }
+        Ok(OnlyThere { has_saves: self.has_unknown_saves(&stored)?, buckets })
+    }
+
+    /// Whether another ledger has changes of files that this one lacks.
+    fn has_unknown_saves(&self, stored: &Ledger) -> Result<bool> {
         for index in (0..stored.size()).rev() {
             let Some(logged) = stored.transaction_at(index).map_err(errors::ledger)? else { continue };
             if self.node.logged(&logged.txid)?.is_some() {

@@ -36,6 +36,7 @@ impl Backup<'_> {
         let (bytes, only_there) = self.remote().bytes()?;
         let next = position.height.map(|height| ledger.block(height + 1)).transpose().map_err(errors::ledger)?;
         let waits_since_us = next.map_or(Some(position.time_us), |next| next.map(|block| block.header.time_us));
+        let waits_since_us = waits_since_us.or_else(|| self.node.stalled_since_us());
         let stored = position.height.map(|height| ledger.block(height)).transpose().map_err(errors::ledger)?;
 
         let suspect = offsite::damaged("a pack in the store is damaged".to_owned());

@@ -91,16 +91,16 @@ impl Node {
 
         let mut files: Vec<String> = Vec::new();
         for bucket in self.open_buckets().iter().filter(|bucket| bucket.keys.is_none() && !bucket.is_locked) {
+            let Some(opened_at) = bucket.opened_at else { continue };
             let (history, mut seen) = (History::Bucket(bucket.id), 0);
-            let visited =
-                self.ledger.visit_history(&history, Order::OldestFirst, Some(bucket.opened_at), &mut |logged| {
-                    let change = logged.as_ref().and_then(|logged| logged.transaction.as_ref()?.file());
-                    if let Some(FileBody { cause: Cause::Recovered, op: FileOp::Put(put), .. }) = change {
-                        files.push(format!("{}/{}", bucket.name, put.path));
-                    }
-                    seen += 1;
-                    if seen < SEARCHED { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-                });
+            let visited = self.ledger.visit_history(&history, Order::OldestFirst, Some(opened_at), &mut |logged| {
+                let change = logged.as_ref().and_then(|logged| logged.transaction.as_ref()?.file());
+                if let Some(FileBody { cause: Cause::Recovered, op: FileOp::Put(put), .. }) = change {
+                    files.push(format!("{}/{}", bucket.name, put.path));
+                }
+                seen += 1;
+                if seen < SEARCHED { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+            });
             visited.map_err(errors::ledger)?;
         }
         Ok(files)

@@ -70,6 +70,14 @@ impl Node {
         *self.sealer.stuck_after.lock() == Some(self.ledger.tip().header.height) || Cluster::of(self).stall().is_some()
     }
 
+    /// The time of the oldest change of a file that cannot become final for now.
+    pub(crate) fn stalled_since_us(&self) -> Option<u64> {
+        let pending = if self.is_stalled() { self.ledger.pending_from(0) } else { Vec::new() };
+        let (_, txid, _) = pending.iter().find(|(_, _, transaction)| transaction.file().is_some())?;
+        // A ledger that cannot be read is a problem of its own.
+        Some(self.logged(txid).ok()??.time_us)
+    }
+
     /// Make the pending transactions final, or else durable.
     pub(crate) fn seal_unless_stalled(&self) -> Result<()> {
         let (height, cut) = (self.ledger.tip().header.height, self.ledger.pending().next);

@@ -6,6 +6,7 @@ use crate::clock::MINUTE;
 use crate::error::{Result, listed};
 use crate::node::errors;
 use crate::node::stake::Stake;
+use crate::notary::MOST_PENDING;
 use crate::problem::{Code, Problem};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -70,6 +71,16 @@ impl Cluster<'_> {
             return Some(stalled(format!("changes stay pending: {}", Stake::of(self.node).obstacle()?)));
         }
         (self.has_others() && self.consensus()?.lacks_majority()).then(|| self.majority_problem())
+    }
+
+    /// A roaming machine may be away, until it nears the limit for pending changes.
+    fn weigh_stall(&self, stall: Problem) -> Problem {
+        if self.node.ledger.pending().count() < MOST_PENDING / 2 {
+            return self.own_presence().excuse(stall);
+        }
+        let warning =
+            format!("over half of the {MOST_PENDING} changes that may wait are used; then no file can be saved");
+        Problem { message: format!("{}. Also, {warning}", stall.message), level: 1, ..stall }
     }
 
     fn majority_problem(&self) -> Problem {
@@ -171,7 +182,7 @@ impl Cluster<'_> {
             return vec![Problem::new(Code::MACHINE_DOWN, "", message, format!("to return, {REJOIN}"))];
         }
 
-        let mut found = Vec::from_iter(self.stall().map(|stall| self.own_presence().excuse(stall)));
+        let mut found = Vec::from_iter(self.stall().map(|stall| self.weigh_stall(stall)));
         // A stall from before a restart stays listed until a majority is seen.
         let is_starting = self.node.role != crate::node::Role::Command;
         let is_undecided = self.consensus().map_or(is_starting, |raft| !raft.has_seen_majority());

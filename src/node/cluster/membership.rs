@@ -229,8 +229,10 @@ impl Cluster<'_> {
 
     /// A master that has left may have the only vote, so it must not be stopped before it has passed that on.
     fn wait_for_next_master(&self) {
-        let until = std::time::Instant::now() + super::SHORT_PATIENCE;
-        while self.consensus().is_some_and(|raft| raft.master() == Some(raft.number()))
+        let until = std::time::Instant::now() + super::PATIENCE;
+        while self
+            .consensus()
+            .is_some_and(|raft| raft.voters() == [raft.number()] || raft.master() == Some(raft.number()))
             && std::time::Instant::now() < until
         {
             std::thread::sleep(std::time::Duration::from_millis(20));

@@ -31,8 +31,10 @@ impl Presence {
 
     /// A problem that the absence of such a machine causes.
     pub(crate) fn excuse(self, problem: Problem) -> Problem {
-        let tolerance = problem.tolerance.max(if self == Presence::Roaming { LEAVE } else { Duration::ZERO });
-        problem.after(tolerance)
+        match self {
+            Presence::AlwaysOn => problem,
+            Presence::Roaming => Problem { is_excused: true, tolerance: problem.tolerance.max(LEAVE), ..problem },
+        }
     }
 }
 

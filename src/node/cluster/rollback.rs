@@ -6,6 +6,7 @@
 //! A root that was only moved to another disk looks the same. If so many were moved that no such majority exists, the machines compare
 //! how far all of them have come, and elect the one with the longest log.
 
+use super::roaming::Presence;
 use super::{Cluster, beside};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -31,8 +32,8 @@ pub(super) const COPY_DELAY: Duration = Duration::from_secs(15);
 pub(in crate::node) const TROUBLE: &str = "this machine was set back to an old copy of its root folder, or that folder was moved. It \
     changes no files until it has compared its history with the other machines, which must be running";
 /// What to do on any machine.
-pub(super) const HINT: &str = "start the other machines, and it continues by itself. If they are gone for good, or all have old copies: \
-    wizefs recover, on the machine with the highest block";
+pub(super) const HINT: &str = "start the other machines, and it continues by itself. If they are gone or far away, or all have old copies: \
+    wizefs recover, on the machine with the highest block. The others can join again later";
 
 /// Whether the voters that were not set back are too few to give the others new numbers.
 fn lacks_majority(all: &[Progress]) -> bool {
@@ -115,10 +116,12 @@ impl Cluster<'_> {
         Ok(all.iter().all(|node| node.height == height && node.highest <= height).then_some(all))
     }
 
-    /// The master of two machines has the only vote, so nobody can give it a new number. Returns whether it continues by itself.
+    /// The master of two machines, or of laptops, has the only vote, so nobody can give it a new number. Returns whether it continues by itself.
     fn resume_as_only_voter(&self, number: u64, others: &[NodeRecord], all: &[Progress]) -> Result<bool> {
         // Two others might just have got their votes, and would be a majority.
-        let is_pair = others.iter().filter(|other| other.role == Role::Miner).count() <= 1;
+        let roaming = if self.own_presence() == Presence::AlwaysOn { self.roaming() } else { Default::default() };
+        let may_vote = |other: &&NodeRecord| other.role == Role::Miner && !roaming.contains(&other.number);
+        let is_pair = others.iter().filter(may_vote).count() <= 1;
         let is_awaited = all.len() > others.len() && all[1..].iter().all(|other| other.position.depends_on(number));
         if !is_pair || !is_awaited || self.state.awaited_since.get_or_init(Instant::now).elapsed() < COPY_DELAY {
             return Ok(false);
@@ -153,7 +156,7 @@ impl Cluster<'_> {
     }
 
     /// Get the other nodes of the chain.
-    pub(in crate::node) fn others(&self) -> Vec<NodeRecord> {
+    pub(crate) fn others(&self) -> Vec<NodeRecord> {
         let nodes = self.node.ledger.nodes().unwrap_or_default();
         nodes.list.into_iter().filter(|node| node.wallet != *self.node.wallet.public()).collect()
     }

@@ -209,7 +209,11 @@ impl Copies<'_> {
             return Err(error.hint(format!("wizefs bucket copies {name} shows its home")));
         }
 
-        warnings.extend(self.take_warnings(name));
+        // The others are from the time when this machine got the bucket.
+        let own = self.take_warnings(name);
+        if new.wallet == *self.node.wallet.public() {
+            warnings.extend(own);
+        }
         let handed =
             api::Handed { v: api::V, bucket: name.clone(), node: new.name.to_string(), missing: lacking.count };
         Ok(api::HandedReply { handed, lacking: self.lines(&bucket, new, lacking)?, warnings })

@@ -2,7 +2,7 @@
 //! versions when this machine is the home again. The present files stay as they are.
 
 use super::Copies;
-use super::rollback::is_key_file;
+use super::rollback::{is_key_file, named};
 use crate::error::Result;
 use crate::name::BucketName;
 use crate::node::errors;
@@ -39,6 +39,23 @@ impl Copies<'_> {
         }
         ledger.clear_local(&rows::given_up(&bucket.id)).map_err(errors::ledger)?;
         Ok(has_changes)
+    }
+
+    /// Name the entries that are about to get their former permissions back.
+    pub(super) fn report_given_up_rights(&self, name: &BucketName, bucket: &Bucket) -> Result<()> {
+        let (ledger, prefix) = (&self.node.ledger, rows::given_up_rights(&bucket.id));
+        let found = crate::offsite::notes::scan(ledger, &prefix).map_err(errors::ledger)?;
+        let shown = |(key, _): &(Vec<u8>, Vec<u8>)| {
+            format!("{name}/{}", String::from_utf8_lossy(key.strip_prefix(&prefix[..]).unwrap_or(key)))
+        };
+        let paths: Vec<String> = found.iter().map(shown).collect();
+        if paths.is_empty() {
+            return Ok(());
+        }
+
+        let warning = format!("the recovery has undone changes of owners or permissions: {}", named(bucket, &paths));
+        self.report_recovery(name, &warning)?;
+        ledger.clear_local(&prefix).map_err(errors::ledger)
     }
 
     /// The change that undoes a put at a path. `None` if the put would displace a folder, or a file above it.

@@ -79,6 +79,7 @@ impl Copies<'_> {
         bucket: &Bucket,
         fs: &AnyBucket,
     ) -> Result<Vec<TreePath>> {
+        self.report_given_up_rights(name, bucket)?;
         let differences = self.differences_on_disk(name, bucket, fs)?;
         let mut own = if differences.is_empty() { Vec::new() } else { self.own_work(bucket, &differences)? };
         if !matches!(fs, AnyBucket::Loopback(_)) {

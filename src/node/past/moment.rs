@@ -90,7 +90,7 @@ pub(super) fn locate(
 }
 
 /// The ledger, with positions for its pending transactions if those cannot become final.
-pub(super) fn ledger_with_pending(node: &Node) -> Result<Arc<Ledger>> {
+pub(crate) fn ledger_with_pending(node: &Node) -> Result<Arc<Ledger>> {
     let preview = if node.is_stalled() { node.ledger.preview().map_err(errors::ledger)? } else { None };
     Ok(preview.unwrap_or_else(|| Arc::clone(&node.ledger)))
 }

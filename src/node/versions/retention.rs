@@ -79,6 +79,10 @@ impl Retention {
 
     pub(super) fn note_early_drop(&mut self, row: &Replaced, is_deleted: bool) {
         self.dropped_early_until = self.dropped_early_until.max(row.index + 1);
+        self.name_early_drop(row, is_deleted);
+    }
+
+    pub(super) fn name_early_drop(&mut self, row: &Replaced, is_deleted: bool) {
         self.dropped_early.retain(|drop| drop.path != row.path);
         self.dropped_early.insert(0, EarlyDrop { path: row.path.clone(), replaced_us: row.time_us, is_deleted });
         self.dropped_early.truncate(MAX_REMEMBERED);

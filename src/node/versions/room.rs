@@ -56,7 +56,8 @@ impl Job<'_> {
     }
 
     pub(super) fn sweep_for_room(&self) -> Result<()> {
-        let (sweep, past) = self.begin_sweep(Purpose::Room)?;
+        let pending = self.pending_versions()?;
+        let (sweep, past) = self.begin_sweep_without(Purpose::Room, &pending.iter().map(|it| it.row.put).collect())?;
         let (budget, dropping) = (self.repository.budget(), self.repository.dropping()?);
         let needed_from = self.last_snapshot()?;
         let staying = if dropping == Dropping::Anything { needed_from..=needed_from } else { 0..=u64::MAX };
@@ -66,7 +67,8 @@ impl Job<'_> {
         let mut manifests = Marker::begin(self, &sweep)?;
         manifests.mark_from(recent_from.min(*staying.start()))?;
         let copies = RepairCopies::find(self, &sweep, &past)?;
-        let versions = OldVersions::find(self, &sweep, &past, (recent_from, copies.present()))?;
+        let mut versions = OldVersions::find(self, &sweep, &past, (recent_from, copies.present()))?;
+        versions.add_pending(pending)?;
 
         let ranks = versions.ranks();
         let mut contents = Contents { sweep: &sweep, manifests, versions, copies };

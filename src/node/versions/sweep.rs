@@ -9,9 +9,10 @@ use crate::clock::DAY;
 use crate::error::Result;
 use crate::node::chain::marks::{Marks, is_foreign};
 use crate::node::errors;
+use std::collections::HashSet;
 use std::ops::ControlFlow;
 use wizefs_fs::packs::{Purpose, Sweep};
-use wizefs_ledger::{Entry, Past, TreePath};
+use wizefs_ledger::{Entry, Past, TreePath, TxId};
 
 impl Job<'_> {
     /// Whether no version may be dropped now.
@@ -69,14 +70,19 @@ impl Job<'_> {
 
     /// Begin a sweep that keeps the contents which are about to become final.
     pub(super) fn begin_sweep(&self, purpose: Purpose) -> Result<(Sweep<'_>, Past)> {
+        self.begin_sweep_without(purpose, &HashSet::new())
+    }
+
+    /// The same, but the caller judges the contents of these pending puts.
+    pub(super) fn begin_sweep_without(&self, purpose: Purpose, judged: &HashSet<TxId>) -> Result<(Sweep<'_>, Past)> {
         self.repository.close_contents();
         let sweep = self.repository.packs.sweep(purpose).map_err(errors::fs)?;
         self.drain()?;
 
         // What is sealed after this look is in the past below.
-        for (_, _, transaction) in self.ledger.pending_from(0) {
+        for (_, _, transaction) in self.ledger.pending_from(0).iter().filter(|(_, txid, _)| !judged.contains(txid)) {
             if transaction.file().is_some_and(|file| file.bucket == self.bucket.id)
-                && let Some(((size, blake3), _)) = content_put(&transaction)
+                && let Some(((size, blake3), _)) = content_put(transaction)
             {
                 sweep.mark_pending(size, &blake3).map_err(errors::fs)?;
             }

@@ -9,6 +9,7 @@ use super::limits::Dropping;
 use super::lives::Lives;
 use super::manifests::Marker;
 use super::order::{Backup, Rank, Tier, Version, rank};
+use super::pending::PendingVersion;
 use super::retention::Dropped;
 use super::tally::Update;
 use crate::api;
@@ -48,6 +49,9 @@ struct Group {
     versions: Vec<usize>,
     is_marked: bool,
 }
+
+/// The life of a version without a place in the log. No snapshot has it.
+const PENDING: RangeInclusive<u64> = u64::MAX - 1..=u64::MAX - 1;
 
 /// A replaced content that is kept.
 struct Old {
@@ -214,6 +218,15 @@ impl<'a> OldVersions<'a> {
         Ok(old)
     }
 
+    pub(super) fn add_pending(&mut self, pending: Vec<PendingVersion>) -> Result<()> {
+        for PendingVersion { row, rank, is_deleted } in pending {
+            if self.job.is_here(row.size, &row.blake3)? {
+                self.all.push(Old { row, rank, is_deleted, life: PENDING });
+            }
+        }
+        Ok(())
+    }
+
     pub(super) fn ranks(&self) -> Vec<Rank> {
         self.all.iter().map(|old| old.rank).collect()
     }
@@ -369,7 +382,12 @@ impl<'a> OldVersions<'a> {
         let mut retention = repository.retention();
         let mut update = Update::new(self.job);
 
-        for Old { row, rank, is_deleted, .. } in going {
+        for Old { row, rank, is_deleted, life } in going {
+            // The tally counts it when it becomes final.
+            if *life == PENDING {
+                retention.name_early_drop(row, *is_deleted);
+                continue;
+            }
             update.tally.dropped = update.tally.dropped.max(row.index + 1);
             update.tally.note_gap(row, rank.tier == Tier::Established);
             match rank.tier {

@@ -6,7 +6,8 @@ use crate::stake::{Consortium, requested};
 const AS_USER: &str =
     r#"as_user() { setpriv --reuid 1000 --regid 1000 --clear-groups "$@"; }; wizefs() { as_user "$0" "$@"; }"#;
 const RIGHTS: &str = "cd root/mnt/docs; find . -mindepth 1 | sort | xargs getfacl -n";
-const FILES: &str = "cd root/mnt/docs; mkdir hr; for name in pay edited put revoked; do echo $name > hr/$name; done
+const FILES: &str =
+    "cd root/mnt/docs; mkdir hr; for name in pay edited put revoked saved backed-up; do echo $name > hr/$name; done
     chown -R 1502:1601 hr; chmod 2770 hr; chmod 660 hr/*; setfacl -m u:1503:r hr/pay; cd -";
 
 fn take_over_and_hand_back(create: &str, mount: &str) {
@@ -20,7 +21,7 @@ fn take_over_and_hand_back(create: &str, mount: &str) {
     on_laptop(&format!("{} --as laptop", line.trim()));
     office.shell("wizefs sync docs --copies 2");
     let before = office
-        .shell(&format!("chmod 600 root/mnt/docs/hr/revoked; ({RIGHTS}); chmod 660 root/mnt/docs/hr/revoked"))
+        .shell(&format!("cd root/mnt/docs/hr; chmod 740 revoked; install -o 1000 -g 1601 -m 644 pay new; (cd - > /dev/null; {RIGHTS}); chmod 660 revoked; rm new"))
         .stdout;
     office.shell("wizefs sync docs --copies 2; wizefs stop");
 
@@ -30,7 +31,8 @@ fn take_over_and_hand_back(create: &str, mount: &str) {
     on_laptop(&format!(
         r#"mknod -m 666 fuse c 10 229; export -f as_user wizefs; unshare --mount bash -euxc 'mount --bind fuse /dev/fuse
         wizefs node; wizefs mount docs {mount}; echo new | wizefs put - docs/hr/put
-        as_user sh -ec "cd root/mnt/docs/hr; stat -c %a pay | grep -x 600; echo more >> edited; chmod 600 revoked"
+        as_user sh -ec "cd root/mnt/docs/hr; stat -c %a pay | grep -x 600; echo more >> edited; chmod 740 revoked; echo new > new
+            sed -i s/saved/again/ saved; mv backed-up old; (umask 77; echo again > backed-up); rm old"
         wizefs sync --strict; wizefs verify docs; wizefs unmount docs' "$0""#
     ));
     let line = on_laptop("wizefs invite --at 127.0.0.1:0").stdout;
@@ -50,6 +52,21 @@ fn a_laptop_of_an_ordinary_user_passes_owners_and_modes_on_as_root() {
 #[test]
 fn it_does_so_for_an_encrypted_bucket_as_root() {
     take_over_and_hand_back("--encrypt --passfile pass", "--passfile pass");
+}
+
+#[test]
+fn a_planned_hand_to_a_laptop_and_back_loses_no_owner_as_root() {
+    let Some(office) = TestRoot::with_fuse() else { return };
+    let laptop = TestRoot::new();
+    office.shell(&format!("wizefs create docs --mount; {FILES}"));
+    let before = office.shell(RIGHTS).stdout;
+    let line = office.run("invite --at 127.0.0.1:0 --roaming --as office").expect(0).stdout;
+    laptop.shell(&format!("chown 1000:1000 .; {AS_USER}; {} --as laptop", line.trim()));
+
+    office.shell("wizefs unmount docs; wizefs hand docs laptop");
+    laptop.shell(&format!("{AS_USER}; wizefs hand docs office 2> said; never 1 grep permissions said"));
+    office.shell("wizefs mount docs");
+    assert_eq!(office.shell(RIGHTS).stdout, before);
 }
 
 #[test]

@@ -49,6 +49,7 @@ impl Roles<'_> {
             return None;
         }
 
+        let after = &without_roaming_votes(after, &cluster.roaming());
         // Raft replaces a voter only after it has left, and a majority of its old voters must agree to that.
         let lines = if after.is_staked() { Vec::new() } else { cluster.nodes().nodes };
         let seats = Vec::from_iter(lines.iter().filter(|line| matches!(line.role, NodeRole::Master | NodeRole::Voter)));
@@ -95,4 +96,14 @@ impl Roles<'_> {
             }
         }
     }
+}
+
+/// Under Raft, a roaming machine counts like a wallet node while any other may vote.
+fn without_roaming_votes(nodes: &Nodes, roaming: &std::collections::BTreeSet<u64>) -> Nodes {
+    let mut nodes = nodes.clone();
+    let has_always_on = nodes.list.iter().any(|node| node.role == Role::Miner && !roaming.contains(&node.number));
+    if has_always_on && !nodes.is_staked() {
+        nodes.list.iter_mut().filter(|node| roaming.contains(&node.number)).for_each(|node| node.role = Role::Wallet);
+    }
+    nodes
 }

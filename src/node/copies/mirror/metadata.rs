@@ -150,10 +150,6 @@ impl Mirror<'_> {
         }
         wanted.mode = mode.unwrap_or(wanted.mode);
         let applied = self.write(&item.at, Present, &wanted)?;
-        // What belongs to the user of one node may belong to the user of the other.
-        if (applied.lacks_owner && wanted.uid != given.user.0) || (applied.lacks_group && wanted.gid != given.user.1) {
-            self.note_loss(item, "owner", "only a node of root can set it");
-        }
         if applied.lacks_xattrs {
             self.note_loss(item, "extended attributes", "its disk or its user cannot set them");
         }
