@@ -36,14 +36,15 @@ fn is_home(ledger: &Ledger, id: &BucketId) -> Result<bool> {
     Ok(ledger.bucket(id)?.is_some_and(|bucket| bucket.record.owner == *ledger.own().public()))
 }
 
-/// Whether a change would give an entry other rights. Only a new ACL repeats an entry as it is.
-fn changes_rights(op: &FileOp, entry: &Entry) -> bool {
-    match (op, entry.leaf()) {
-        (FileOp::Mkdir { .. }, None) => true,
-        (FileOp::Put(put), Some(leaf)) => {
-            put.content == leaf.content || (put.mode, put.uid, put.gid) != (leaf.mode, leaf.uid, leaf.gid)
-        }
-        _ => false,
+/// Whether it may open an entry to others that a change of its path is undone. `last` is what the path had in the former ledger.
+fn changes_access(op: &FileOp, entry: &Entry, last: Option<&Entry>) -> bool {
+    let rights = |entry: &Entry| (entry.mode(), entry.leaf().map(|leaf| (leaf.uid, leaf.gid)));
+    match (op, last) {
+        // Only a new owner, mode or ACL repeats a folder or a content.
+        (FileOp::Mkdir { .. }, _) => true,
+        (FileOp::Put(put), _) if entry.leaf().is_some_and(|leaf| leaf.content == put.content) => true,
+        (_, Some(last)) => rights(last) != rights(entry),
+        (op, None) => !op.moves().is_empty(),
     }
 }
 
@@ -185,9 +186,13 @@ impl<'a> Fork<'a> {
                 let key = [&rows::given_up(&file.bucket)[..], &number.to_be_bytes()].concat();
                 late.push((key, borsh::to_vec(&(first, file.cause, Put { path, ..put.clone() })).ok()));
             }
-            let path = file.op.paths().0;
-            if self.arrived.entry(&file.bucket, path)?.is_some_and(|entry| changes_rights(&file.op, &entry)) {
-                late.push(([&rows::given_up_rights(&file.bucket)[..], path.as_bytes()].concat(), Some(Vec::new())));
+            let (path, other) = file.op.paths();
+            for path in other.into_iter().chain([path]) {
+                if let Some(entry) = self.arrived.entry(&file.bucket, path)?
+                    && changes_access(&file.op, &entry, self.former.entry(&file.bucket, path)?.as_ref())
+                {
+                    late.push(([&rows::given_up_rights(&file.bucket)[..], path.as_bytes()].concat(), Some(Vec::new())));
+                }
             }
             self.arrived.write_local(&late)?;
         }

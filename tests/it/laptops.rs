@@ -93,7 +93,7 @@ fn a_server_that_returns_keeps_its_rights_its_backup_and_its_last_saves_and_gets
     laptop.run("stop").expect(0);
     office.shell(
         "for time in morning evening; do echo friday $time > root/mnt/docs/plan; wizefs sync; done
-        echo friday night > root/mnt/docs/.tmp1; wizefs sync; mv root/mnt/docs/{.tmp1,plan}; setfacl -x u:1504 root/mnt/docs/hr
+        echo friday night > root/mnt/docs/.tmp1; wizefs sync; mv root/mnt/docs/{.tmp1,plan}; setfacl -x u:1504 root/mnt/docs/hr; mv root/mnt/docs/{,hr/}journal
         mkdir -p root/mnt/docs/new/deep; echo fresh > root/mnt/docs/new/deep/file; wizefs sync --offsite; wizefs stop",
     );
 
@@ -108,7 +108,7 @@ fn a_server_that_returns_keeps_its_rights_its_backup_and_its_last_saves_and_gets
         wizefs log docs > log; never 1 grep foreign log; grep -x thursday root/mnt/docs/plan; test ! -e root/mnt/docs/new
         contents() { for id in $(wizefs versions docs/$1 | awk 'NR > 1 { print $1 }'); do wizefs get $1 docs - --at $id || true; done; }
         contents plan > found; grep 'friday morning' found; grep 'friday evening' found; grep 'friday night' found
-        never 1 wizefs problems > said; grep 'undone changes of owners or permissions: docs/hr' said
+        never 1 wizefs problems > said; grep 'owners or permissions: docs/hr; docs/journal' said
         contents new/deep/file | grep fresh
         wizefs offsite check --read; wizefs offsite rescue rescue docs --to back
         diff -r back root/mnt/docs; getfacl -n back/hr | grep user:1503",
@@ -249,10 +249,12 @@ fn a_laptop_that_is_away_drops_versions_for_room_and_says_that_its_backup_is_beh
         "for n in $(seq 12); do noise 3000000 $n > root/mnt/notes/deck; wizefs versions notes/deck > /dev/null; advance 0 seconds; done
         is_small() { test $(du -sbL root/versions | cut -f1) -lt 25000000; }; eventually is_small
         wizefs restore notes/deck --to back; noise 3000000 11 | cmp - back/deck
+        never 62 wizefs bucket hold notes lawsuit; kept() { wizefs versions notes/deck | awk '/ yes/ { print $1 }'; }; kept > before
+        for n in 13 14 15; do noise 3000000 $n > root/mnt/notes/deck; kept; advance 0 seconds; done; kept > after; never 1 grep -vxFf after before
         advance 7200 seconds; never 1 wizefs problems > said; grep 'only final changes are backed up' said",
     );
     office.run("node").expect(0);
-    laptop.shell("eventually wizefs sync --offsite; wizefs verify notes --versions");
+    laptop.shell("eventually wizefs sync; wizefs verify notes");
 }
 
 #[test]

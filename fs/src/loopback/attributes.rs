@@ -266,24 +266,26 @@ impl LoopbackFs {
         let inode = self.inode(ino)?;
         inode.capabilities.may_be_set();
         let set = |path: &Path| rustix::fs::setxattr(path, name, value, flags);
-        self.change_attributes(&inode, NODE, Access::of_xattr(name), || Ok(through_procfs(inode.fd()?, set)?))?;
-        self.list_changed(&inode, name);
-        Ok(())
+        self.change_xattr(&inode, name, || Ok(through_procfs(inode.fd()?, set)?))
     }
 
-    /// An access control list changes permission bits. If the kernel does not check permissions, it does not expect that.
-    fn list_changed(&self, inode: &Inode, name: &OsStr) {
-        if name == ACCESS_LIST {
+    fn change_xattr(&self, inode: &Arc<Inode>, name: &OsStr, act: impl FnOnce() -> FsResult<()>) -> FsResult<()> {
+        let is_list = name == ACCESS_LIST;
+        self.change_attributes(inode, NODE, Access::of_xattr(name), || {
+            act()?;
+            if is_list { self.recorder.follow_acl(inode) } else { Ok(()) }
+        })?;
+        // An access control list changes permission bits. If the kernel does not check permissions, it does not expect that.
+        if is_list {
             self.recorder.attributes_changed(inode);
         }
+        Ok(())
     }
 
     pub(super) fn remove_xattr(&self, ino: Ino, name: &OsStr) -> FsResult<()> {
         let inode = self.inode(ino)?;
         let remove = |path: &Path| rustix::fs::removexattr(path, name);
-        self.change_attributes(&inode, NODE, Access::of_xattr(name), || Ok(through_procfs(inode.fd()?, remove)?))?;
-        self.list_changed(&inode, name);
-        Ok(())
+        self.change_xattr(&inode, name, || Ok(through_procfs(inode.fd()?, remove)?))
     }
 }
 

@@ -45,12 +45,6 @@ fn unless_changed<T: PartialEq>(now: T, given: T, recorded: T) -> T {
     if now == given { recorded } else { now }
 }
 
-/// The same for a mode. The owner, the group, the others and the special bits each count on their own.
-fn mode_unless_changed(now: u32, given: u32, recorded: u32) -> u32 {
-    let class = |bits: u32| unless_changed(now & bits, given & bits, recorded & bits);
-    [0o7000, 0o700, 0o70, 0o7].into_iter().map(class).sum()
-}
-
 impl StandIn {
     fn of(recorded: &Metadata, given: &Metadata) -> Option<StandIn> {
         let access = |metadata: &Metadata| Metadata::default().with_access_of(metadata);
@@ -62,7 +56,7 @@ impl StandIn {
         Stat {
             uid: unless_changed(now.uid, given.uid, recorded.uid),
             gid: unless_changed(now.gid, given.gid, recorded.gid),
-            mode: mode_unless_changed(now.mode, given.mode, recorded.mode),
+            mode: unless_changed(now.mode, given.mode, recorded.mode),
             ..now
         }
     }
@@ -76,7 +70,7 @@ impl StandIn {
         let access = Metadata {
             uid: unless_changed(now.uid, given.uid, recorded.uid),
             gid: unless_changed(now.gid, given.gid, recorded.gid),
-            mode: mode_unless_changed(now.mode, given.mode, recorded.mode),
+            mode: unless_changed(now.mode, given.mode, recorded.mode),
             ..if now.acls().eq(given.acls()) { recorded.clone() } else { now.clone() }
         };
         now.with_access_of(&access)
@@ -166,7 +160,25 @@ impl Recorder {
         let mut vacated = self.stand_ins.vacated.lock();
         let last = vacated.iter().find(|(other, _)| other == at).map(|(_, stand_in)| stand_in.clone());
         vacated.retain(|(other, _)| other != at);
-        Ok(last.filter(|_| entry.kind == Kind::File && !has_own))
+        drop(vacated);
+        let Some(StandIn { recorded, given }) = last.filter(|_| entry.kind == Kind::File && !has_own) else {
+            return Ok(None);
+        };
+
+        // The recorded mode needs the recorded ACL, which many programs do not copy.
+        let found = Metadata::readable(entry.fd()?, &entry.stat()?, entry.id)?;
+        Ok(StandIn::of(&recorded, &Metadata { uid: given.uid, gid: given.gid, mode: given.mode, ..found }))
+    }
+
+    /// Call this when a program has set or removed an ACL. Without one, the recorded mask must not go to the group.
+    pub(crate) fn follow_acl(&self, entry: &Inode) -> FsResult<()> {
+        let Some(StandIn { recorded, .. }) = self.stand_in(entry.id)? else { return Ok(()) };
+        let found = Metadata::readable(entry.fd()?, &entry.stat()?, entry.id)?;
+        if recorded.access_acl().is_none() || found.access_acl().is_some() {
+            return Ok(());
+        }
+        let Stat { uid, gid, .. } = self.as_stated(entry.id, &entry.stat()?)?;
+        self.stand_in_for(entry.id, &Metadata { uid, gid, ..found.clone() }, &found)
     }
 
     /// What a new entry inherits from its folder: the recorded group, if that passes its group on.
@@ -202,8 +214,7 @@ mod tests {
 
         assert_eq!(stand_in.metadata(given), recorded);
         assert_eq!(stand_in.metadata(rights((1000, 27), 0o600, None)), rights((1502, 27), 0o660, Some("hr")));
-        assert_eq!(stand_in.metadata(rights((1000, 1000), 0o700, None)), rights((1502, 1601), 0o760, Some("hr")));
-        assert_eq!(stand_in.metadata(rights((1000, 1000), 0o640, None)), rights((1502, 1601), 0o640, Some("hr")));
+        assert_eq!(stand_in.metadata(rights((1000, 1000), 0o700, None)), rights((1502, 1601), 0o700, Some("hr")));
         assert_eq!(stand_in.metadata(rights((1000, 1000), 0o600, Some("me"))), rights((1502, 1601), 0o660, Some("me")));
         assert_eq!(StandIn::of(&recorded, &recorded), None);
     }

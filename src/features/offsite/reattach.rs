@@ -46,7 +46,7 @@ enum Found {
 #[derive(Debug, Default)]
 struct OnlyThere {
     has_saves: bool,
-    /// Those whose files are neither here nor at their home.
+    /// Those whose files are neither here nor at a home that answers.
     buckets: Vec<String>,
 }
 
@@ -144,8 +144,12 @@ impl Backup<'_> {
         let has_unknown_steps = matches!(found, Found::OutdatedRoot | Found::OtherWriter);
         let OnlyThere { has_saves: drops_saves, buckets } =
             if has_unknown_steps && takeover != Takeover::None { only_there()? } else { OnlyThere::default() };
-        if let Some(first) = buckets.first().filter(|_| takeover != Takeover::Forced && !drops_saves) {
-            let text = format!("a takeover would discard the files of {}, which no machine has", listed(&buckets));
+        if let Some(first) = buckets.first().filter(|_| takeover != Takeover::Forced) {
+            let saves = if drops_saves { ", and all later saves" } else { "" };
+            let text = format!(
+                "a takeover would discard the files of {}, which no reachable machine has{saves}",
+                listed(&buckets)
+            );
             let hint =
                 format!("save them first: wizefs offsite rescue FILE {first} --to DIR. Then use --take-over --force");
             return Err(Error::new(Kind::Busy, text).hint(hint));
@@ -232,7 +236,7 @@ impl Backup<'_> {
         let mut buckets: Vec<String> = Vec::new();
         for bucket in self.node.ledger().buckets().map_err(errors::ledger)? {
             let has_home_elsewhere =
-                Cluster::of(self.node).others().iter().any(|node| node.wallet == bucket.record.owner);
+                Cluster::of(self.node).reachable_others().iter().any(|node| node.wallet == bucket.record.owner);
             let is_stored = contents.packs.keys().any(|pack| pack.bucket == bucket.id);
             if is_stored && !has_home_elsewhere && !Copies::of(self.node).has_files_of(&bucket) {
                 buckets.push(bucket.record.name.to_string());

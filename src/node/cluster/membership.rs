@@ -410,7 +410,7 @@ impl Cluster<'_> {
     }
 
     /// The other nodes that answer now.
-    pub(in crate::node) fn reachable_others(&self) -> Vec<NodeRecord> {
+    pub(crate) fn reachable_others(&self) -> Vec<NodeRecord> {
         self.greet_others().into_iter().filter(|(_, error)| error.is_none()).map(|(node, _)| node).collect()
     }
 

@@ -156,7 +156,7 @@ impl Cluster<'_> {
     }
 
     /// Get the other nodes of the chain.
-    pub(crate) fn others(&self) -> Vec<NodeRecord> {
+    pub(in crate::node) fn others(&self) -> Vec<NodeRecord> {
         let nodes = self.node.ledger.nodes().unwrap_or_default();
         nodes.list.into_iter().filter(|node| node.wallet != *self.node.wallet.public()).collect()
     }

@@ -53,7 +53,8 @@ impl Copies<'_> {
             return Ok(());
         }
 
-        let warning = format!("the recovery has undone changes of owners or permissions: {}", named(bucket, &paths));
+        let warning =
+            format!("the recovery has undone moves, or changes of owners or permissions: {}", named(bucket, &paths));
         self.report_recovery(name, &warning)?;
         ledger.clear_local(&prefix).map_err(errors::ledger)
     }

@@ -70,7 +70,10 @@ impl Repository {
     }
 
     pub(super) fn dropping(&self) -> Result<Dropping> {
-        let is_held = self.ledger.value(&hold_key(&self.id)).map_err(errors::ledger)?.is_some();
+        // A hold counts from when it is stated, until its end is final.
+        let key = hold_key(&self.id);
+        let is_held = self.ledger.pending_value(&key).map_err(errors::ledger)?.is_some()
+            || self.ledger.value(&key).map_err(errors::ledger)?.is_some();
         Ok(if is_held || self.settings().source != Source::File {
             Dropping::Nothing
         } else if self.protections.load(Ordering::Acquire) > 0 {

@@ -32,7 +32,7 @@ fn take_over_and_hand_back(create: &str, mount: &str) {
         r#"mknod -m 666 fuse c 10 229; export -f as_user wizefs; unshare --mount bash -euxc 'mount --bind fuse /dev/fuse
         wizefs node; wizefs mount docs {mount}; echo new | wizefs put - docs/hr/put
         as_user sh -ec "cd root/mnt/docs/hr; stat -c %a pay | grep -x 600; echo more >> edited; chmod 740 revoked; echo new > new
-            sed -i s/saved/again/ saved; mv backed-up old; (umask 77; echo again > backed-up); rm old"
+            sed -i s/saved/again/ saved; (umask 77; echo pay > tmp); mv tmp pay; mv backed-up old; (umask 77; echo again > backed-up); rm old"
         wizefs sync --strict; wizefs verify docs; wizefs unmount docs' "$0""#
     ));
     let line = on_laptop("wizefs invite --at 127.0.0.1:0").stdout;
