@@ -251,7 +251,7 @@ fn a_laptop_that_is_away_drops_versions_for_room_and_says_that_its_backup_is_beh
         wizefs restore notes/deck --to back; noise 3000000 11 | cmp - back/deck
         never 62 wizefs bucket hold notes lawsuit; kept() { wizefs versions notes/deck | awk '/ yes/ { print $1 }'; }; kept > before
         for n in 13 14 15; do noise 3000000 $n > root/mnt/notes/deck; kept; advance 0 seconds; done; kept > after; never 1 grep -vxFf after before
-        advance 7200 seconds; never 1 wizefs problems > said; grep 'only final changes are backed up' said",
+        advance 7200 seconds; never 1 wizefs problems 2> said; grep 'only final changes are backed up' said",
     );
     office.run("node").expect(0);
     laptop.shell("eventually wizefs sync; wizefs verify notes");

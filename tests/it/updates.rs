@@ -115,11 +115,6 @@ fn update_four(release: &str, is_staked: bool) {
     // Only rules 3 allow readers under Raft, and snapshots under stake.
     roots[0].shell(r#"wizefs create late --copies 1; eventually wizefs bucket readers late --none; echo a | wizefs put - late/a
         has_snapshot() { wizefs sync late 2>&1 | grep -E 'snapshot [0-9a-f]+ of'; }; eventually has_snapshot; wizefs delete late -y"#);
-    // Only rules 4 know roaming machines, and have the settings of versions on the chain.
-    roots[3].shell(&format!(
-        "eventually wizefs nodes {0} --roaming; wizefs bucket versions {0} --days 90; wizefs log | grep versions",
-        names[3]
-    ));
     for root in &roots {
         root.shell("wizefs sync --copies 3; wizefs integrity");
     }
@@ -128,6 +123,12 @@ fn update_four(release: &str, is_staked: bool) {
         assert_eq!(copies.count(), 3, "{file}");
     }
     assert_eq!(crate::stake::stakes(&roots[0], "locked"), serde_json::json!([1000, 1000, 1000, 1000]));
+
+    // Only rules 4 know roaming machines, and have the settings of versions on the chain.
+    roots[3].shell(&format!(
+        "eventually wizefs nodes {0} --roaming; wizefs bucket versions {0} --days 90; wizefs log | grep versions",
+        names[3]
+    ));
 }
 
 #[test]

@@ -46,6 +46,12 @@ fn live(days: u64) {
 
         [laptop, tablet].iter().for_each(|root| root.signal(Signal::CONT));
         office.shell("eventually wizefs sync --copies 3");
+        // The day passes in one step, so the server must see now that they are back.
+        office.wait_for("their greetings", || {
+            let machines = crate::cluster::nodes(office);
+            machines.iter().all(|it| it["reachable"] == true && it["height"] == machines[0]["height"])
+        });
+        advance(&roots.each_ref(), &[], 10);
     }
 
     for root in &roots {
