@@ -6,18 +6,19 @@ use rustix::process::Signal;
 
 const HOUR: u64 = 3600;
 
-/// Let time pass on all machines. Those that are awake do the work that is due.
-fn advance(awake: &[&TestRoot], asleep: &[&TestRoot], seconds: u64) {
-    for root in awake.iter().chain(asleep) {
-        root.shell(&format!("truncate -s +{seconds} clock"));
-    }
-    awake.iter().for_each(|root| drop(root.shell("advance 0 seconds")));
+/// Let time pass on the clock that all machines share. Those that are awake do the work that is due.
+fn advance(awake: &[&TestRoot], seconds: u64) {
+    awake[0].shell(&format!("advance {seconds} seconds"));
+    awake[1..].iter().for_each(|root| drop(root.shell("advance 0 seconds")));
 }
 
 fn live(days: u64) {
     let Some(_) = TestRoot::with_fuse() else { return };
     let roots = [(); 3].map(|()| TestRoot::new().with_clock());
     let [office, laptop, tablet] = &roots;
+    for root in [laptop, tablet] {
+        root.shell(&format!("ln -f {}/clock clock", office.outside().display()));
+    }
     office.shell("wizefs create docs --mount; wizefs offsite add store --recovery rescue");
     join(office, laptop, "--roaming --as office", "--as laptop");
     join(office, tablet, "--roaming", "--as tablet");
@@ -28,19 +29,19 @@ fn live(days: u64) {
 
     for day in 0..days {
         laptop.shell(&format!("echo {day} > root/mnt/notes/diary; eventually wizefs sync --copies 3"));
-        advance(&roots.each_ref(), &[], 12 * HOUR);
+        advance(&roots.each_ref(), 12 * HOUR);
 
         [laptop, tablet].iter().for_each(|root| root.signal(Signal::STOP));
         office.shell(&format!(
             "are_away() {{ wizefs nodes | grep -c 'roaming *away' | grep -x 2; }}; eventually are_away
             echo night {day} > root/mnt/docs/log; wizefs sync"
         ));
-        advance(&[office], &[laptop, tablet], HOUR / 2);
+        advance(&[office], HOUR / 2);
         office.shell(&format!(
             "rm -rf back; wizefs offsite rescue rescue docs/log --to back; grep -x 'night {day}' back/log"
         ));
         for _ in 0..2 {
-            advance(&[office], &[laptop, tablet], 23 * HOUR / 4);
+            advance(&[office], 23 * HOUR / 4);
             office.shell("wizefs problems");
         }
 
@@ -51,7 +52,7 @@ fn live(days: u64) {
             let machines = crate::cluster::nodes(office);
             machines.iter().all(|it| it["reachable"] == true && it["height"] == machines[0]["height"])
         });
-        advance(&roots.each_ref(), &[], 10);
+        advance(&roots.each_ref(), 10);
     }
 
     for root in &roots {
