@@ -5971,7 +5971,7 @@ var DeletedList = ({ bucket, folder, picked }) => {
       /* @__PURE__ */ a(Filter, { view }),
       mayRestore && (isAll || ticked.length > 0) && /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => restore(isAll ? [] : ticked), children: isAll ? t.past.restoreAll : t.past.restoreSelected(number(ticked.length)) })
     ] }),
-    data?.moment.is_pending && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.notFinal }) }),
+    data?.moment.is_pending && /* @__PURE__ */ a("p", { class: "sum", children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.kinds["not-final"] }) }),
     /* @__PURE__ */ a(Unlisted, { bucket, failure, again: reload }),
     data && total > 0 && /* @__PURE__ */ a(Table2, { ...{ bucket, folder, picked, view, data, selection, needs, load: load4 } }),
     data && total === 0 && /* @__PURE__ */ a("p", { class: "empty", children: view.filter ? t.noMatch : t.past.noneDeleted }),
@@ -6405,7 +6405,7 @@ var YouSee = ({ time, moment }) => /* @__PURE__ */ a("p", { children: [
   /* @__PURE__ */ a("small", { children: t.past.lastChange(local(moment.time)) }),
   " ",
   moment.may_hide_files && /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.mayHide }),
-  moment.is_pending && /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.notFinal }),
+  moment.is_pending && /* @__PURE__ */ a(Mark, { state: "warn", children: t.kinds["not-final"] }),
   moment.clock_jump && /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.clockJump(local(moment.clock_jump.from), local(moment.clock_jump.to)) })
 ] });
 var remarkOn = (entry) => {
@@ -6527,7 +6527,7 @@ var Remarks = ({ of }) => /* @__PURE__ */ a($, { children: [
   of.inexact && /* @__PURE__ */ a(Warning, { text: t.restore.inexact(of.inexact.length), entries: of.inexact }),
   of.journals && /* @__PURE__ */ a(Warning, { text: t.restore.journals, entries: of.journals }),
   of.other_access && /* @__PURE__ */ a(Warning, { text: t.restore.otherAccess(of.other_access.length), entries: of.other_access }),
-  of.is_pending && /* @__PURE__ */ a("p", { children: t.past.notFinal }),
+  of.is_pending && /* @__PURE__ */ a("p", { children: t.kinds["not-final"] }),
   of.moment.may_hide_files && /* @__PURE__ */ a("p", { children: t.past.mayHide }),
   of.not_undone > 0 && /* @__PURE__ */ a("p", { children: t.restore.notUndone(of.not_undone) })
 ] });

@@ -95,7 +95,7 @@ async fn serve(uri: Uri, headers: HeaderMap) -> Response {
 fn packed(at: usize) -> Option<&'static [u8]> {
     static PACKED: [OnceLock<Option<Vec<u8>>>; FILES.len()] = [const { OnceLock::new() }; FILES.len()];
     let packed = PACKED[at].get_or_init(|| {
-        let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+        let mut encoder = GzEncoder::new(Vec::new(), Compression::best());
         encoder.write_all(FILES[at].2).and_then(|()| encoder.finish()).ok()
     });
     packed.as_deref()

@@ -72,8 +72,8 @@ const DeletedList = ({ bucket, folder, picked }: Props): JSX.Element => {
         )}
       </div>
       {data?.moment.is_pending && (
-        <p>
-          <Mark state="warn">{t.past.notFinal}</Mark>
+        <p class="sum">
+          <Mark state="warn">{t.kinds['not-final']}</Mark>
         </p>
       )}
       <Unlisted bucket={bucket} failure={failure} again={reload} />

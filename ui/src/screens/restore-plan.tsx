@@ -135,7 +135,7 @@ export const Remarks = ({ of }: { of: Restored }): JSX.Element => (
     {of.inexact && <Warning text={t.restore.inexact(of.inexact.length)} entries={of.inexact} />}
     {of.journals && <Warning text={t.restore.journals} entries={of.journals} />}
     {of.other_access && <Warning text={t.restore.otherAccess(of.other_access.length)} entries={of.other_access} />}
-    {of.is_pending && <p>{t.past.notFinal}</p>}
+    {of.is_pending && <p>{t.kinds['not-final']}</p>}
     {of.moment.may_hide_files && <p>{t.past.mayHide}</p>}
     {of.not_undone > 0 && <p>{t.restore.notUndone(of.not_undone)}</p>}
   </>

@@ -28,7 +28,6 @@ export const past: typeof en.past = {
   show: 'Anzeigen',
   youSee: (time) => `Sie sehen den Stand vom ${time}.`,
   lastChange: (time) => `Die letzte Änderung bis dahin war am ${time}.`,
-  notFinal: 'Die neuesten Änderungen sind auf diesem Computer gespeichert, aber von den anderen noch nicht bestätigt.',
   mayHide: 'Einträge des Protokolls wurden gelöscht, darum können hier Dateien fehlen.',
   bringAllBack: 'Ordner wiederherstellen',
   backToNow: 'Zum aktuellen Stand',

@@ -602,7 +602,7 @@ export const de: Texts = {
   isBehind: (count, shown) => `${shown} ${one(count, 'Block', 'Blöcke')} zurück`,
   hasHistory: 'Protokoll aktuell',
   noAddressYet: 'Die Adresse ist noch nicht bekannt',
-  allFinal: 'Alles ist endgültig: Die meisten Computer mit Stimme haben es',
+  allFinal: 'Alles ist endgültig',
   notFinalYet: (count, shown) => `${shown} ${one(count, 'Änderung ist', 'Änderungen sind')} noch nicht endgültig`,
   tooFewComputers:
     'Zu wenige Computer sind erreichbar. Änderungen bleiben hier und werden endgültig, wenn genug wieder da sind',

@@ -27,7 +27,6 @@ export const past = {
   show: 'Show',
   youSee: (time: string) => `Viewing ${time}.`,
   lastChange: (time: string) => `The last change until then was on ${time}.`,
-  notFinal: 'The newest changes are saved on this computer, but the others have not confirmed them yet.',
   mayHide: 'Entries of the history were erased, so files may be missing here.',
   bringAllBack: 'Restore folder',
   backToNow: 'Back to current',

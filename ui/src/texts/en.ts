@@ -590,7 +590,7 @@ export const en = {
   isBehind: (count: number, shown: string) => `${shown} ${one(count, 'block', 'blocks')} behind`,
   hasHistory: 'Ledger up to date',
   noAddressYet: 'Its address is not known yet',
-  allFinal: 'Everything is final: most of the computers that vote have it',
+  allFinal: 'Everything is final',
   notFinalYet: (count: number, shown: string) => `${shown} ${one(count, 'change is', 'changes are')} not final yet`,
   tooFewComputers: 'Too few computers can be reached. Changes are kept here, and become final when enough are back',
   takeAway: 'Remove computer',
