@@ -185,7 +185,7 @@ pub(crate) enum Beginning {
 }
 
 impl Beginning {
-    /// As in a WHEN, a number with twelve digits is no block.
+    /// A number with twelve or more digits is a time, and a shorter one is a block.
     const FIRST_TIME: u64 = 100_000_000_000;
 
     pub(crate) fn of(mark: u64) -> Beginning {

@@ -154,7 +154,7 @@ impl Recorder {
         Ok(())
     }
 
-    /// What an entry inherits with its new name: the rights of the file that had it, unless it has a recorded owner of its own.
+    /// The rights of the file that had this name before. An entry with a recorded owner does not inherit them.
     pub(crate) fn of_predecessor(&self, at: &At, entry: &Inode) -> FsResult<Option<StandIn>> {
         let has_own = self.stand_in(entry.id)?.is_some_and(|own| own.recorded.uid != own.given.uid);
         let mut vacated = self.stand_ins.vacated.lock();

@@ -74,6 +74,12 @@ impl Ledger {
         waiting.into_iter().map(|(number, waiting)| (number, waiting.txid, waiting.transaction())).collect()
     }
 
+    /// The oldest pending change of a file.
+    pub fn first_pending_change(&self) -> Option<TxId> {
+        let waiting = self.live.lock().mempool.range(0, u64::MAX);
+        waiting.into_iter().find(|(_, waiting)| waiting.transaction().file().is_some()).map(|(_, waiting)| waiting.txid)
+    }
+
     /// The last change number of each bucket that has pending changes below `cut`.
     pub fn pending_changes(&self, cut: u64) -> Vec<(BucketId, u64)> {
         self.live.lock().mempool.changes(cut)

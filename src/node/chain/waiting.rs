@@ -65,17 +65,16 @@ impl Node {
         }
     }
 
-    /// Whether it is no use to wait for a block.
+    /// Whether no block can be expected for now.
     pub(in crate::node) fn is_stalled(&self) -> bool {
         *self.sealer.stuck_after.lock() == Some(self.ledger.tip().header.height) || Cluster::of(self).stall().is_some()
     }
 
     /// The time of the oldest change of a file that cannot become final for now.
     pub(crate) fn stalled_since_us(&self) -> Option<u64> {
-        let pending = if self.is_stalled() { self.ledger.pending_from(0) } else { Vec::new() };
-        let (_, txid, _) = pending.iter().find(|(_, _, transaction)| transaction.file().is_some())?;
-        // A ledger that cannot be read is a problem of its own.
-        Some(self.logged(txid).ok()??.time_us)
+        let txid = self.is_stalled().then(|| self.ledger.first_pending_change())??;
+        // The health check reports a ledger that cannot be read.
+        Some(self.logged(&txid).ok()??.time_us)
     }
 
     /// Make the pending transactions final, or else durable.

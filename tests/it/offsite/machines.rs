@@ -154,7 +154,7 @@ fn campaign_a_master_that_was_only_cut_off_during_its_rescue_cannot_fork_unnotic
     let [office, lab] = &roots[..] else { unreachable!() };
     office.shell(&format!("wizefs create docs; echo a | wizefs put - docs/a; wizefs sync --copies 2; {ADD}"));
     let new = TestRoot::new();
-    // The old machine keeps a disk of its own, so no store tells it of the rescue.
+    // The rescue uses a copy of the store, so the old machine does not learn of it there.
     office.shell(&format!("cp -a store rescue {}", new.outside().display()));
     office.signal(rustix::process::Signal::STOP);
 
