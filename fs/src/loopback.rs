@@ -429,14 +429,14 @@ impl LoopbackFs {
 }
 
 /// Clear the set-user-id and set-group-id bits that `who` must not keep. The kernel does not clear them, because wizefs itself
-/// may keep them.
-fn drop_set_id(file: &std::fs::File, who: Caller) -> FsResult<()> {
+/// may keep them. Returns whether the file had any.
+fn drop_set_id(file: &std::fs::File, who: Caller) -> FsResult<bool> {
     let stat = Stat::of_fd(file)?;
     let lost = set_id_lost(&stat, who);
     if lost != 0 {
         rustix::fs::fchmod(file, rustix::fs::Mode::from_raw_mode(stat.mode & !lost))?;
     }
-    Ok(())
+    Ok(lost != 0)
 }
 
 /// The error of an operation that the bucket does not support.

@@ -3,7 +3,7 @@
 use fuser::{InitFlags, KernelConfig};
 
 /// Features that are requested if the kernel has them.
-const WANTED: [InitFlags; 10] = [
+const WANTED: [InitFlags; 11] = [
     InitFlags::FUSE_ATOMIC_O_TRUNC,
     InitFlags::FUSE_DO_READDIRPLUS,
     InitFlags::FUSE_READDIRPLUS_AUTO,
@@ -13,6 +13,8 @@ const WANTED: [InitFlags; 10] = [
     // Without it, the kernel asks for an extended attribute before each write.
     InitFlags::FUSE_HANDLE_KILLPRIV_V2,
     InitFlags::FUSE_PASSTHROUGH,
+    // A direct handle can be mapped too. Every kernel with passthrough has this.
+    InitFlags::FUSE_DIRECT_IO_ALLOW_MMAP,
     InitFlags::FUSE_EXPORT_SUPPORT,
     InitFlags::FUSE_DONT_MASK,
 ];

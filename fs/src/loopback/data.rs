@@ -58,8 +58,10 @@ impl LoopbackFs {
         let (_writing, edit) = self.begin_change(&handle)?;
         let file = handle.file()?;
         if drop_set_id {
-            // A request before this write has already cleared the bit that depends on the groups of the writer.
-            super::drop_set_id(file, NODE)?;
+            // Before a cached write, the kernel asks for that itself. Before a direct one, it does not expect a new mode.
+            if super::drop_set_id(file, handle.caller)? {
+                self.recorder.attributes_changed(&handle.inode);
+            }
         }
         write(file, &edit)?;
         Ok(data.len())

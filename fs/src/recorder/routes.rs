@@ -1,15 +1,24 @@
 //! Decides whether the reads and writes of a handle pass through the node.
 //!
 //! The kernel refuses cached and passthrough handles of one file at the same time. So the first handle decides until the last one is
-//! released. With snapshots, a first handle that writes makes the file cached.
+//! released. With snapshots, a first handle that writes leads them all through the node.
 
 use super::Recorder;
 use crate::inode::{Inode, Routes};
+use parking_lot::MutexGuard;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-/// How long a handle that can be mapped waits for passthrough readers. Their programs have usually closed them already.
-const READER_WAIT: Duration = Duration::from_millis(20);
+/// How long a handle waits at most for those of the other route. Their programs have usually closed them already, because an `open`
+/// can overtake a release.
+const RELEASE_WAIT: Duration = Duration::from_millis(20);
+/// Reading through the node instead of the kernel takes about a microsecond more for this many bytes.
+const BYTES_PER_US: u64 = 1 << 10;
+
+/// How long it is worth waiting for passthrough.
+fn time_to_gain(inode: &Inode) -> Duration {
+    Duration::from_micros(inode.likely_size() / BYTES_PER_US).min(RELEASE_WAIT)
+}
 
 impl Recorder {
     /// Leases must detect mappings for that, because otherwise a file is at rest only if we see all of its writes.
@@ -34,10 +43,13 @@ impl Recorder {
         let is_through = !must_be_seen && self.can_pass_through(inode);
 
         let mut routes = inode.routes.lock();
-        if must_be_seen && access == libc::O_RDWR && !routes.has_waited {
+        let is_in_the_way = |routes: &Routes| routes.handles > 0 && routes.is_through != is_through;
+        if is_in_the_way(&routes) && access != libc::O_WRONLY && !routes.has_waited {
             let began = Instant::now();
-            while routes.handles > 0 && routes.is_through && began.elapsed() < READER_WAIT {
-                parking_lot::MutexGuard::unlocked(&mut routes, || std::thread::sleep(READER_WAIT / 200));
+            let patience =
+                if is_through { MutexGuard::unlocked(&mut routes, || time_to_gain(inode)) } else { RELEASE_WAIT };
+            while is_in_the_way(&routes) && began.elapsed() < patience {
+                MutexGuard::unlocked(&mut routes, || std::thread::sleep(RELEASE_WAIT / 200));
             }
             routes.has_waited = true;
         }
