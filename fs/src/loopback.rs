@@ -203,6 +203,7 @@ impl LoopbackFs {
         let by = if changes(flags) { self.recorder.acting(Cause::Mount) } else { Actors::default() };
         let writes_unseen = through && self.recorder.writes_unseen(flags);
         if writes_unseen {
+            self.recorder.expect_overwrite(inode)?;
             inode.edits().state.lock().expect_unseen(inode, self.recorder.snapshots.are_on());
             self.recorder.track_unseen(inode, flags);
         }

@@ -34,6 +34,7 @@ mod unreported;
 
 pub(crate) use crate::inode::Occasion;
 pub(crate) use edits::{Alteration, Edit, writing_back};
+pub(crate) use examine::Idle;
 pub use examine::Purpose;
 pub(crate) use keeping::Shelf;
 pub(crate) use loss::{Loss, Secured};

@@ -18,7 +18,7 @@ use crate::inode::{Dirty, Inode, Received, Writing};
 use crate::lease::{LeaseAnswer, ReadLease};
 use crate::meter;
 use crate::read_twice::END_BYTES;
-use crate::recorder::{Namespace, Purpose, Recorder, at_of};
+use crate::recorder::{Idle, Namespace, Purpose, Recorder, at_of};
 use crate::stat::Stat;
 use crate::table::Settled;
 use crate::vfs::NODE;
@@ -135,6 +135,10 @@ impl Recorder {
             if inode.edits().state.lock().has_views() {
                 return Ok(Outcome::Changed);
             }
+            if self.is_as_before_opening(inode, &writing)? {
+                self.end_without_put(inode, &mut writing, Vec::new());
+                return Ok(Outcome::Done(None));
+            }
             writing.hashing = Some(flag.clone());
         }
         let mut is_suspect = false;
@@ -158,6 +162,19 @@ impl Recorder {
             self.keep_orphans();
         }
         outcome
+    }
+
+    /// Whether programs have opened a file for writing, and left it as its row says. Then it need not be read.
+    fn is_as_before_opening(&self, inode: &Inode, writing: &Writing) -> FsResult<bool> {
+        let tracking = inode.edits().tracking.lock();
+        let is_unwritten = tracking.is_only_opened && tracking.changes == 0;
+        drop(tracking);
+        if !is_unwritten || writing.refused {
+            return Ok(false);
+        }
+
+        let Some(Idle { stat, row: Some(row) }) = self.idle(inode, writing)? else { return Ok(false) };
+        Ok(row.matches(&stat) && !row.differs())
     }
 
     /// A closed descriptor is opened by the file's name, which a rename may be changing. So only a look under the lock proves a loss.

@@ -73,9 +73,9 @@ fn opening_touching_and_moving_a_damaged_file_sign_nothing_as_root() {
         run_with_rot(
             kind,
             r#"noise 5M > m/db; take || true; good=$(newest db | field blake3); rot $back/db 70000; sleep 0.03
-            : >> m/db; wizefs sync; eventually has_problem files-differ
+            : >> m/db; wizefs sync
             touch m/db; wizefs sync; chmod 600 m/db; mv m/db m/moved; wizefs stop; up m
-            finds damaged moved; grep -F '[[65536,81919]]' found; wizefs list s | says damaged
+            finds damaged moved; grep -F '[[65536,81919]]' found; eventually has_problem files-differ; wizefs list s | says damaged
             never 26 wizefs accept s --all; [ $(newest moved | field blake3) = $good ]"#,
         );
     }

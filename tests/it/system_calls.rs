@@ -91,10 +91,10 @@ fn an_operation_costs_the_node_few_system_calls_as_root() {
     expect_few_calls("off", &[]);
 }
 
-/// A write is read, made and answered, and its file is closed. The first reader then registers the file for passthrough.
+/// A write replaces the question for capabilities. It is made, and its file is closed. The first reader then registers the file for passthrough.
 #[test]
 fn snapshots_add_only_the_system_calls_of_writes_as_root() {
-    expect_few_calls("on", &[("create, write, close", 4), ("open, read, close", 1)]);
+    expect_few_calls("on", &[("create, write, close", 2), ("open, read, close", 1)]);
 }
 
 fn expect_few_calls(versions: &str, added: &[(&str, usize)]) {
@@ -140,6 +140,33 @@ fn expect_few_calls(versions: &str, added: &[(&str, usize)]) {
     assert!(found.iter().all(|(_, calls, most, _)| *calls <= most * TIMES + RARE), "{found:#?}");
     let (_, _, _, settling) = found[0];
     assert!(settling <= 14 * TIMES + RARE, "recording a file: {found:#?}");
+    root.run("unmount docs").expect(0);
+}
+
+// docs: SEMANTICS#when-a-change-is-recorded
+#[test]
+fn only_an_overwrite_waits_for_the_disk_and_touch_reads_nothing_as_root() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    if !Command::new("strace").arg("-V").output().is_ok_and(|output| output.status.success()) {
+        eprintln!("SKIPPED, this test needs strace");
+        return;
+    }
+    root.shell("wizefs create docs --mount; noise 1M > file; wizefs put file docs; wizefs sync");
+    let (file, trace) = (root.mnt("docs", "file"), root.outside().join("trace"));
+    let pid = root.run("status --json").expect(0).json()["node"]["pid"].as_u64().unwrap();
+    let syncs_and_reads = |script: &str| {
+        let traced = Traced::attach(pid, &trace);
+        root.shell(&format!("file={}; {script}; wizefs sync", file.display()));
+        traced.detach();
+        let syncs = calls(&trace, "fuser").iter().filter(|call| call.contains("fdatasync")).count();
+        let is_read = |call: &&String| call.contains("pread64") && call.contains("/file>");
+        (syncs, calls(&trace, "").iter().filter(is_read).count())
+    };
+
+    assert_eq!(syncs_and_reads("touch $file; : <> $file"), (0, 0));
+    assert!(matches!(syncs_and_reads("echo more >> $file"), (0, 1..)));
+    assert!(matches!(syncs_and_reads("{ echo new; echo again; } 1<> $file"), (1, 1..)));
+    root.run("verify docs").expect(0);
     root.run("unmount docs").expect(0);
 }
 

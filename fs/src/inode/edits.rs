@@ -83,6 +83,8 @@ pub(crate) struct Tracking {
     pub(crate) unkept_at: Option<BucketPath>,
     /// It was replaced behind the mount.
     pub(crate) is_orphan: bool,
+    /// It is unreported only because programs have opened it for writing.
+    pub(crate) is_only_opened: bool,
     /// When the creation or the last change has ended, by the clock of file times.
     pub(crate) written_ns: Option<i64>,
     /// The size after the last change, if that was a write.
@@ -93,6 +95,8 @@ pub(crate) struct Tracking {
     pub(crate) emptied_at: u64,
     /// The largest size in its puts, if that is known. A recovery needs no intent for the bytes behind it.
     pub(crate) logged_size: Option<u64>,
+    /// The intent of its writers may not be on the disk yet, and no program has overwritten a recorded byte.
+    pub(crate) has_unsynced_intent: bool,
     /// The groups that `intents` name.
     pub(crate) overwritten: Ranges,
     pub(crate) intents: Vec<u64>,

@@ -90,6 +90,11 @@ impl Edit<'_> {
         let edges = if empties { Edges::new() } else { recorder.check_edges(inode, &mut tracking, groups, size) };
         if !range.is_empty() && range.start < tracking.logged_size.unwrap_or(size) {
             recorder.note_overwrite(inode, &mut tracking, groups_of(&range));
+            match recorder.sync_intent(&mut tracking) {
+                // No program would get the error, so the pages would be lost.
+                Err(error) if is_mapped => tracing::warn!(%error, "cannot sync the intent of a mapping"),
+                synced => synced.map_err(|error| error.errno())?,
+            }
         }
 
         let done = act();

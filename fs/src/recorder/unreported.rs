@@ -4,7 +4,7 @@ use super::{Recorder, at_of};
 use crate::actor::Actors;
 use crate::change::Cause;
 use crate::error::FsResult;
-use crate::inode::{Dirty, Inode, Writing};
+use crate::inode::{Dirty, Inode, Tracking, Writing};
 use crate::intent::Intent;
 use crate::stat::{Id, Kind, Stat};
 use crate::table::InodeRow;
@@ -22,10 +22,26 @@ impl Recorder {
     /// # Errors
     /// The intent cannot be noted, or the table cannot be read. No writer is counted.
     pub fn begin_write(&self, inode: &Arc<Inode>, truncates: bool, who: Caller) -> FsResult<()> {
-        self.begin_writer(inode, truncates, Some(who))
+        self.begin_writer(inode, truncates, Some(who))?;
+        self.expect_overwrite(inode).inspect_err(|_| self.end_write(inode, false))
     }
 
-    /// As [`Recorder::begin_write`]. Without `author`, the writer is named only when it writes.
+    /// Call this before recorded bytes of a file may change. The new ones could reach the disk before the new change time, and would
+    /// look like damage after a power cut. A new size comes together with that time, so an append is safe.
+    pub(crate) fn expect_overwrite(&self, inode: &Inode) -> FsResult<()> {
+        self.sync_intent(&mut inode.edits().tracking.lock())
+    }
+
+    pub(super) fn sync_intent(&self, tracking: &mut Tracking) -> FsResult<()> {
+        if tracking.has_unsynced_intent {
+            self.intents.sync()?;
+            tracking.has_unsynced_intent = false;
+        }
+        Ok(())
+    }
+
+    /// As [`Recorder::begin_write`], but [`Recorder::expect_overwrite`] must follow before an overwrite. Without `author`, the writer is
+    /// named only when it writes.
     pub(crate) fn begin_writer(&self, inode: &Arc<Inode>, truncates: bool, author: Option<Caller>) -> FsResult<()> {
         match inode.kind {
             Kind::File => {}
@@ -55,13 +71,17 @@ impl Recorder {
             let row = self.inode_row(inode.id)?;
             let mark = Recorder::present_mark(row.as_ref(), &stat);
             let id = self.note_write(inode, row.as_ref().map(InodeRow::left), mark.is_foreign(), who)?;
-            // The new data of an overwrite could reach the disk before the new change time.
-            if row.is_some() && !truncates {
+            let keeps_recorded = row.is_some() && !truncates;
+            // After a power cut, only the intent would say that the file had changed before the write.
+            if keeps_recorded && mark.is_foreign() {
                 self.intents.sync()?;
             }
             self.begin_tracking(inode, row.as_ref(), mark)?;
             if !truncates {
-                self.note_overwrite(inode, &mut inode.edits().tracking.lock(), 0..0);
+                let mut tracking = inode.edits().tracking.lock();
+                tracking.has_unsynced_intent = keeps_recorded;
+                tracking.is_only_opened = true;
+                self.note_overwrite(inode, &mut tracking, 0..0);
             }
 
             // The ledger keeps the good content of a damaged file, until a program writes it.
@@ -118,6 +138,7 @@ impl Recorder {
             }
             None => writing.dirty = Some(Box::new(Dirty::new(intents, cause, stat))),
         }
+        inode.edits().tracking.lock().is_only_opened = false;
         self.add_actors(inode, &self.acting(cause));
         self.expect_put(inode, writing);
     }
