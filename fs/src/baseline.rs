@@ -13,6 +13,7 @@ pub(crate) use recorded::are_sound;
 use crate::ranges::Ranges;
 use crate::stat::Stat;
 use crate::verified::GROUP_BYTES;
+use blake3::hazmat::ChainingValue;
 use recorded::Recorded;
 use std::ops::Range;
 use std::sync::Arc;
@@ -106,8 +107,9 @@ impl Baseline {
         }
     }
 
-    /// Whether a group is known to need other bytes. The last one of a file may be short.
-    pub(crate) fn differs(&self, group: u64, bytes: &[u8]) -> bool {
+    /// Whether a group is known to need other bytes. The last one of a file may be short. `hash` is that of these bytes, if
+    /// the caller has it.
+    pub(crate) fn differs(&self, group: u64, bytes: &[u8], hash: Option<ChainingValue>) -> bool {
         if let Some(sum) = self.sums.get(group) {
             return sum != sum_of(bytes);
         }
@@ -120,7 +122,8 @@ impl Baseline {
         if self.sees_all_writes() && !trimmed(rest).is_empty() {
             return true;
         }
-        length > 0 && self.recorded.as_ref().is_some_and(|recorded| recorded.differs(group, old))
+        let hash = hash.filter(|_| rest.is_empty());
+        length > 0 && self.recorded.as_ref().is_some_and(|recorded| recorded.differs(group, old, hash))
     }
 
     /// Read these groups before a change. `read` gets a range, and returns `None` if it cannot be read.

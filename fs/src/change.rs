@@ -223,6 +223,9 @@ pub trait ContentWriter: std::fmt::Debug + Send + Sync {
     /// Take the next bytes.
     fn write(&self, bytes: &[u8]);
 
+    /// Before the first bytes: the content is an edit of this one. That may only save work.
+    fn resembles(&self, _size: u64, _blake3: &[u8; 32]) {}
+
     /// The content is complete, and has this hash.
     fn finish(&self, blake3: &[u8; 32]);
 }

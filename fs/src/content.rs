@@ -6,7 +6,7 @@
 use crate::change::{ChangeSink, ContentWriter, Hashes};
 use crate::cipher::BucketKeys;
 use crate::error::{FsError, FsResult};
-use crate::hashing::{Hashed, Hashing};
+use crate::hashing::{Filled, Hashed, Hashing};
 use crate::interrupt;
 use crate::meter::HASHED_BYTES;
 use crate::stat::Stat;
@@ -25,7 +25,7 @@ use std::sync::{Arc, OnceLock};
 /// Groups of 2^4 chunks of 1 KiB.
 const GROUP: BlockSize = BlockSize::from_chunk_log(4);
 /// Number of bytes that are read at once. Hashing can be stopped between two reads.
-const CHUNK_BYTES: usize = 1024 * 1024;
+pub(crate) const CHUNK_BYTES: usize = 512 * 1024;
 /// The unit in which [`hash_data`] skips zeros.
 const PAGE_BYTES: usize = 4096;
 const MAGIC: &[u8; 8] = b"wizob\0\0\x01";
@@ -37,7 +37,7 @@ const PAIR_BYTES: u64 = 64;
 /// Directory for inner hashes that are still being written, beside the finished ones.
 const NEW: &str = "new";
 
-/// Hash `size` bytes of `file`. `keep_going` is called before each MiB. The inner hashes are written to `inner`.
+/// Hash `size` bytes of `file`. `keep_going` is called at least once for each MiB. The inner hashes are written to `inner`.
 ///
 /// Returns `None` if it is stopped, or if the file is shorter than `size`.
 ///
@@ -54,30 +54,26 @@ pub fn hash<W: Write>(
 
 /// As [`hash`], by a pass that has begun.
 pub(crate) fn hash_by<W: Write>(
-    mut hashing: Hashing<W>,
+    hashing: Hashing<W>,
     file: &File,
     size: u64,
     keep_going: &mut dyn FnMut() -> bool,
 ) -> FsResult<Option<Hashed<W>>> {
-    let mut buffer = vec![0; usize::try_from(size).map_or(CHUNK_BYTES, |size| size.min(CHUNK_BYTES))];
     let mut at = 0;
-    while at < size {
-        if !keep_going() {
-            return Ok(None);
+    hashing.run(&mut |chunk| {
+        chunk.resize((size - at).min(CHUNK_BYTES as u64) as usize, 0);
+        if at < size && !keep_going() {
+            return Ok(Filled::Stopped);
         }
-        let wanted = usize::try_from(size - at).map_or(buffer.len(), |rest| rest.min(buffer.len()));
-        match file.read_at(&mut buffer[..wanted], at) {
-            Ok(0) => return Ok(None),
-            Ok(read) => {
-                hashing.update(&buffer[..read])?;
-                at += read as u64;
-                HASHED_BYTES.fetch_add(read as u64, Ordering::Relaxed);
-            }
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            Err(error) => return Err(error.into()),
+        match file.read_exact_at(chunk, at) {
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(Filled::Stopped),
+            read => read?,
         }
-    }
-    Ok(Some(hashing.finish()?))
+
+        at += chunk.len() as u64;
+        HASHED_BYTES.fetch_add(chunk.len() as u64, Ordering::Relaxed);
+        Ok(if at < size { Filled::More } else { Filled::Last })
+    })
 }
 
 /// Hash the pages of `file` that are not all zeros, with their positions. So it makes no difference where a copy has its holes.

@@ -3,19 +3,44 @@
 //! The length need not be known in advance: a subtree is finished when more bytes follow it, and the last group at the end. The
 //! result is the plain BLAKE3 hash of the same bytes.
 
+mod pass;
+
+pub(crate) use pass::Filled;
+
+use crate::baseline::Comparison;
 use crate::change::{ContentWriter, Hashes};
 use crate::cipher::{BucketKeys, Opening};
 use crate::verified::GROUP_BYTES;
 use blake3::Hasher;
 use blake3::hazmat::{ChainingValue, HasherExt, Mode, merge_subtrees_non_root, merge_subtrees_root};
-use sha2::{Digest, Sha256};
 use std::io::{self, Write};
 use std::sync::Arc;
+
+/// SHA-256 of large contents. Without the processor's instructions for it, crate `ring` is faster than `sha2`.
+pub(crate) struct Sha256(ring::digest::Context);
+
+impl Default for Sha256 {
+    fn default() -> Self {
+        Self(ring::digest::Context::new(&ring::digest::SHA256))
+    }
+}
+
+impl Sha256 {
+    pub(crate) fn update(&mut self, bytes: &[u8]) {
+        self.0.update(bytes);
+    }
+
+    pub(crate) fn finish(self) -> [u8; 32] {
+        let mut hash = [0; 32];
+        hash.copy_from_slice(self.0.finish().as_ref());
+        hash
+    }
+}
 
 /// The second hash.
 enum Content {
     /// SHA-256 of the bytes.
-    Plain(Sha256),
+    Plain(Box<Sha256>),
     /// A commitment to the SHA-256 of what they are when opened.
     Sealed(Box<Opening>),
     /// It is recorded together with a BLAKE3, which the caller compares.
@@ -24,9 +49,25 @@ enum Content {
     Skipped,
 }
 
+impl Content {
+    fn update(&mut self, bytes: &[u8]) {
+        match self {
+            Content::Plain(sha256) => sha256.update(bytes),
+            Content::Sealed(opening) => opening.update(bytes),
+            Content::Recorded(_) | Content::Skipped => {}
+        }
+    }
+}
+
 /// A pass in progress. Pairs of inner hashes go to `inner` in post-order, 64 bytes each.
 pub struct Hashing<W> {
     content: Content,
+    writer: Option<Arc<dyn ContentWriter>>,
+    tree: Tree<W>,
+}
+
+/// BLAKE3 in progress.
+struct Tree<W> {
     size: u64,
     /// The last group so far. It is not finished until it is known whether another one follows.
     group: Hasher,
@@ -35,8 +76,7 @@ pub struct Hashing<W> {
     /// Hashes of the complete subtrees that they form, from the left, each larger than the next.
     subtrees: Vec<ChainingValue>,
     inner: W,
-    writer: Option<Arc<dyn ContentWriter>>,
-    comparison: Option<Arc<dyn ContentWriter>>,
+    comparison: Option<Arc<Comparison>>,
 }
 
 /// The result of a pass.
@@ -59,7 +99,7 @@ pub fn plain() -> Hashing<io::Sink> {
 impl<W: Write> Hashing<W> {
     /// Start without any bytes.
     pub fn new(inner: W) -> Self {
-        Self::of(Content::Plain(Sha256::new()), inner)
+        Self::of(Content::Plain(Box::default()), inner)
     }
 
     /// As [`Hashing::new`], for a stored file of the encrypted bucket with these keys: the second hash is the commitment to its
@@ -74,16 +114,8 @@ impl<W: Write> Hashing<W> {
     }
 
     fn of(content: Content, inner: W) -> Self {
-        Self {
-            content,
-            size: 0,
-            group: Hasher::new(),
-            groups: 0,
-            subtrees: Vec::new(),
-            inner,
-            writer: None,
-            comparison: None,
-        }
+        let tree = Tree { size: 0, group: Hasher::new(), groups: 0, subtrees: Vec::new(), inner, comparison: None };
+        Self { content, writer: None, tree }
     }
 
     /// Use this SHA-256 instead of computing it. The caller must compare the BLAKE3.
@@ -96,29 +128,49 @@ impl<W: Write> Hashing<W> {
         Self { writer, ..self }
     }
 
-    /// Let the caller pass the bytes to the writer. It gives the writer back with [`Hashing::writing_to`] before the end.
-    pub(crate) fn take_writer(&mut self) -> Option<Arc<dyn ContentWriter>> {
-        self.writer.take()
-    }
-
-    /// Also pass the bytes to `comparison`.
-    pub(crate) fn comparing(self, comparison: Arc<dyn ContentWriter>) -> Self {
-        Self { comparison: Some(comparison), ..self }
+    /// Also compare the bytes with a baseline.
+    pub(crate) fn comparing(mut self, comparison: Arc<Comparison>) -> Self {
+        if let (Some(writer), Some(recorded)) = (&self.writer, comparison.recorded()) {
+            writer.resembles(recorded.size, &recorded.blake3);
+        }
+        self.tree.comparison = Some(comparison);
+        self
     }
 
     /// Add the next bytes.
     ///
     /// # Errors
     /// Inner hashes cannot be written.
-    pub fn update(&mut self, mut bytes: &[u8]) -> io::Result<()> {
-        match &mut self.content {
-            Content::Plain(sha256) => sha256.update(bytes),
-            Content::Sealed(opening) => opening.update(bytes),
-            Content::Recorded(_) | Content::Skipped => {}
-        }
-        for writer in self.writer.iter().chain(&self.comparison) {
+    pub fn update(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.content.update(bytes);
+        if let Some(writer) = &self.writer {
             writer.write(bytes);
         }
+        self.tree.update(bytes)
+    }
+
+    /// Finish after the last byte.
+    ///
+    /// # Errors
+    /// Inner hashes cannot be written.
+    pub fn finish(mut self) -> io::Result<Hashed<W>> {
+        let blake3 = self.tree.finish()?;
+        let content = match self.content {
+            Content::Plain(sha256) => Some(sha256.finish()),
+            Content::Sealed(opening) => opening.finish(&blake3),
+            Content::Recorded(sha256) => Some(sha256),
+            Content::Skipped => None,
+        };
+        if let Some(writer) = &self.writer {
+            writer.finish(&blake3);
+        }
+        let hashes = Hashes { blake3, sha256: content.unwrap_or_default() };
+        Ok(Hashed { size: self.tree.size, hashes, is_opened: content.is_some(), inner: self.tree.inner })
+    }
+}
+
+impl<W: Write> Tree<W> {
+    fn update(&mut self, mut bytes: &[u8]) -> io::Result<()> {
         self.size += bytes.len() as u64;
         while !bytes.is_empty() {
             if self.group.count() == GROUP_BYTES {
@@ -127,6 +179,9 @@ impl<W: Write> Hashing<W> {
             let room = (GROUP_BYTES - self.group.count()) as usize;
             let (now, later) = bytes.split_at(room.min(bytes.len()));
             self.group.update(now);
+            if let Some(comparison) = &self.comparison {
+                comparison.add(now, &self.group);
+            }
             bytes = later;
         }
         Ok(())
@@ -153,12 +208,11 @@ impl<W: Write> Hashing<W> {
         self.inner.write_all(right)
     }
 
-    /// Finish after the last byte.
-    ///
-    /// # Errors
-    /// Inner hashes cannot be written.
-    pub fn finish(mut self) -> io::Result<Hashed<W>> {
-        let blake3 = match self.subtrees.pop() {
+    fn finish(&mut self) -> io::Result<[u8; 32]> {
+        if let Some(comparison) = &self.comparison {
+            comparison.finish();
+        }
+        Ok(match self.subtrees.pop() {
             None => self.group.finalize().into(),
             Some(mut left) => {
                 let mut right = self.group.finalize_non_root();
@@ -170,18 +224,7 @@ impl<W: Write> Hashing<W> {
                 }
                 merge_subtrees_root(&left, &right, Mode::Hash).into()
             }
-        };
-        let content = match self.content {
-            Content::Plain(sha256) => Some(sha256.finalize().into()),
-            Content::Sealed(opening) => opening.finish(&blake3),
-            Content::Recorded(sha256) => Some(sha256),
-            Content::Skipped => None,
-        };
-        for writer in self.writer.iter().chain(&self.comparison) {
-            writer.finish(&blake3);
-        }
-        let hashes = Hashes { blake3, sha256: content.unwrap_or_default() };
-        Ok(Hashed { size: self.size, hashes, is_opened: content.is_some(), inner: self.inner })
+        })
     }
 }
 
@@ -190,6 +233,7 @@ mod tests {
     use super::*;
     use bao_tree::io::sync::outboard_post_order;
     use bao_tree::{BaoTree, BlockSize};
+    use sha2::{Digest, Sha256};
 
     /// Hash bytes in pieces of every size, and compare with the plain functions and another implementation of the inner hashes.
     fn check(size: usize, piece: usize) {

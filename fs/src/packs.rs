@@ -10,6 +10,7 @@ mod check;
 mod claim;
 mod copying;
 mod doubt;
+mod earlier;
 mod index;
 mod loose;
 mod reader;
@@ -553,6 +554,12 @@ impl State {
     /// Whether the pack of a record is there, and long enough.
     fn holds(&self, location: &Location) -> bool {
         self.packs.get(&location.pack).is_some_and(|pack| location.end() <= pack.length)
+    }
+
+    /// The file and the length of the pack that has a new record, if that pack is full.
+    fn full_pack_of(&self, id: &Id) -> Option<(Arc<File>, u64)> {
+        let pack = self.packs.get(&self.unsynced.get(id)?.pack).filter(|pack| pack.is_full())?;
+        Some((pack.file.clone()?, pack.length))
     }
 
     /// Records have gone that may still be wanted.

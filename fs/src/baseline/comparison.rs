@@ -1,10 +1,10 @@
 //! Compares a whole file with its baseline, in the pass that hashes it.
 
-use super::Baseline;
-use crate::change::ContentWriter;
+use super::{Baseline, Recorded};
 use crate::hashing::Hashed;
 use crate::stat::Stat;
 use crate::verified::GROUP_BYTES;
+use blake3::hazmat::HasherExt;
 use parking_lot::Mutex;
 
 #[derive(Debug)]
@@ -50,31 +50,30 @@ impl Comparison {
             _ => Verdict::Expected,
         }
     }
-}
 
-impl ContentWriter for Comparison {
-    fn write(&self, mut bytes: &[u8]) {
+    pub(crate) fn recorded(&self) -> Option<&Recorded> {
+        self.baseline.recorded.as_deref()
+    }
+
+    /// Take the next bytes, which are in one group. `hasher` has that group up to their end.
+    pub(crate) fn add(&self, bytes: &[u8], hasher: &blake3::Hasher) {
         const GROUP: usize = GROUP_BYTES as usize;
         let state = &mut *self.state.lock();
+        let mut group = bytes;
+        if group.len() < GROUP {
+            state.rest.extend_from_slice(bytes);
+            group = &state.rest;
+        }
 
-        while !bytes.is_empty() {
-            let (mut group, later) = bytes.split_at(bytes.len().min(GROUP - state.rest.len()));
-            bytes = later;
-            if group.len() < GROUP {
-                state.rest.extend_from_slice(group);
-                group = &state.rest;
-            }
-
-            if group.len() == GROUP {
-                state.has_other_group |= self.baseline.differs(state.groups, group);
-                state.groups += 1;
-                state.rest.clear();
-            }
+        if group.len() == GROUP {
+            state.has_other_group |= self.baseline.differs(state.groups, group, Some(hasher.finalize_non_root()));
+            state.groups += 1;
+            state.rest.clear();
         }
     }
 
-    fn finish(&self, _blake3: &[u8; 32]) {
+    pub(crate) fn finish(&self) {
         let state = &mut *self.state.lock();
-        state.has_other_group |= !state.rest.is_empty() && self.baseline.differs(state.groups, &state.rest);
+        state.has_other_group |= !state.rest.is_empty() && self.baseline.differs(state.groups, &state.rest, None);
     }
 }

@@ -3,11 +3,14 @@
 use crate::verified::{GROUP_BYTES, InnerHashes};
 use blake3::hazmat::{ChainingValue, HasherExt, Mode, merge_subtrees_non_root, merge_subtrees_root};
 use parking_lot::Mutex;
+use std::collections::HashMap;
 use std::io::{BufReader, Read, Seek, SeekFrom};
 use std::ops::Range;
 use std::os::unix::fs::FileExt;
 
 const PAIR_BYTES: u64 = 64;
+/// A pair is cached if its subtree has more than one in this many of all groups. So about as many pairs are.
+const UPPER_PAIRS: u64 = 2048;
 
 /// The content that a file had when programs began to write it.
 #[derive(Debug)]
@@ -22,6 +25,8 @@ struct Tree {
     hashes: InnerHashes,
     /// The verified subtrees beside the last path from the root. They make a pass over all groups linear.
     verified: Vec<Subtree>,
+    /// The pairs near the root that were read, by their offsets. Random writes need them again and again.
+    upper: HashMap<u64, [ChainingValue; 2]>,
     /// A newer content has taken the name of its file.
     is_pinned: bool,
 }
@@ -43,7 +48,7 @@ impl Recorded {
     pub(crate) fn open(&self, pins: bool, open: impl FnOnce() -> Option<InnerHashes>) {
         let mut tree = self.tree.lock();
         if tree.is_none() && self.size > GROUP_BYTES {
-            *tree = open().map(|hashes| Tree { hashes, verified: Vec::new(), is_pinned: false });
+            *tree = open().map(|hashes| Tree { hashes, verified: Vec::new(), upper: HashMap::new(), is_pinned: false });
         }
         if let Some(tree) = &mut *tree {
             tree.is_pinned |= pins;
@@ -56,14 +61,15 @@ impl Recorded {
     }
 
     /// Whether a group is known to have had other bytes. Inner hashes that are missing or damaged prove nothing.
-    pub(super) fn differs(&self, group: u64, bytes: &[u8]) -> bool {
+    pub(super) fn differs(&self, group: u64, bytes: &[u8], hash: Option<ChainingValue>) -> bool {
         if self.size <= GROUP_BYTES {
             return blake3::hash(bytes) != self.blake3;
         }
 
         let root = Subtree { groups: 0..self.size.div_ceil(GROUP_BYTES), first_pair: 0, hash: self.blake3 };
         let Some(recorded) = self.tree.lock().as_mut().and_then(|tree| tree.leaf(&root, group)) else { return false };
-        blake3::Hasher::new().set_input_offset(group * GROUP_BYTES).update(bytes).finalize_non_root() != recorded
+        let compute = || blake3::Hasher::new().set_input_offset(group * GROUP_BYTES).update(bytes).finalize_non_root();
+        hash.unwrap_or_else(compute) != recorded
     }
 }
 
@@ -79,7 +85,7 @@ impl Tree {
         };
 
         while at.groups.end - at.groups.start > 1 {
-            let (left, right) = self.children(&at, at.groups == root.groups)?;
+            let (left, right) = self.children(&at, root)?;
             if left.groups.contains(&group) {
                 self.verified.push(right);
                 at = left;
@@ -91,15 +97,15 @@ impl Tree {
     }
 
     /// The pairs are in post-order: a subtree of n groups has n - 1 of them, and its own is the last.
-    fn children(&self, parent: &Subtree, is_root: bool) -> Option<(Subtree, Subtree)> {
+    fn children(&mut self, parent: &Subtree, root: &Subtree) -> Option<(Subtree, Subtree)> {
         let count = parent.groups.end - parent.groups.start;
-        let mut pair: [ChainingValue; 2] = Default::default();
         let offset = self.hashes.start + (parent.first_pair + count - 2) * PAIR_BYTES;
-        self.hashes.file.read_exact_at(pair.as_flattened_mut(), offset).ok()?;
-
-        let [left, right] = pair;
-        if merge(&pair, is_root) != parent.hash {
-            return None;
+        let [left, right] = match self.upper.get(&offset) {
+            Some(pair) => *pair,
+            None => self.read_pair(offset).filter(|pair| merge(pair, parent.groups == root.groups) == parent.hash)?,
+        };
+        if count > root.groups.end / UPPER_PAIRS {
+            self.upper.insert(offset, [left, right]);
         }
 
         let left_count = count.next_power_of_two() / 2;
@@ -108,6 +114,12 @@ impl Tree {
             Subtree { groups: parent.groups.start..middle, first_pair: parent.first_pair, hash: left },
             Subtree { groups: middle..parent.groups.end, first_pair: parent.first_pair + left_count - 1, hash: right },
         ))
+    }
+
+    fn read_pair(&self, offset: u64) -> Option<[ChainingValue; 2]> {
+        let mut pair: [ChainingValue; 2] = Default::default();
+        self.hashes.file.read_exact_at(pair.as_flattened_mut(), offset).ok()?;
+        Some(pair)
     }
 }
 

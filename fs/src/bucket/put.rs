@@ -6,7 +6,7 @@ use crate::change::{Hashes, Mark};
 use crate::cipher::RECORD_BYTES;
 use crate::content::Aside;
 use crate::error::{FsError, FsResult};
-use crate::hashing::{Hashed, Hashing};
+use crate::hashing::{Filled, Hashed, Hashing};
 use crate::inode::Inode;
 use crate::intent::Intent;
 use crate::loopback::Arrival;
@@ -26,14 +26,11 @@ use std::fs::File;
 use std::io::{self, Read, Write};
 use std::os::unix::ffi::OsStrExt;
 use std::sync::Arc;
-use std::sync::mpsc::sync_channel;
 
 /// Permission bits of a new file, unless the caller gives others.
 const NEW_MODE: u32 = 0o644;
 /// Number of bytes that are received, written and hashed at once.
 const PIECE_BYTES: usize = 128 * 1024;
-/// Number of pieces that may wait to be hashed.
-const PIECES_AHEAD: usize = 4;
 /// Number of bytes that are sent to the disk together while more are received.
 const WRITTEN_BACK_BYTES: u64 = 16 * 1024 * 1024;
 
@@ -359,11 +356,10 @@ fn is_kept(name: &[u8]) -> bool {
     !name.is_empty() && !name.starts_with(b"security.") && !name.starts_with(OWN_XATTRS.as_bytes())
 }
 
-/// Write `data` to `file` and hash it. Unless the content is small, one thread hashes it and another keeps it while more is received.
-fn receive(data: &mut dyn Read, file: &mut File, mut hashing: Hashing<Aside>, holes: Holes) -> FsResult<Hashed<Aside>> {
-    let mut piece = vec![0; PIECE_BYTES];
+/// Write `data` to `file` and hash it.
+fn receive(data: &mut dyn Read, file: &mut File, hashing: Hashing<Aside>, holes: Holes) -> FsResult<Hashed<Aside>> {
     let (mut size, mut on_its_way) = (0, 0);
-    let mut take = |piece: &mut Vec<u8>| -> io::Result<bool> {
+    let mut take = |piece: &mut Vec<u8>| -> FsResult<Filled> {
         piece.resize(PIECE_BYTES, 0);
         let count = fill(data, piece)?;
         piece.truncate(count);
@@ -382,46 +378,9 @@ fn receive(data: &mut dyn Read, file: &mut File, mut hashing: Hashing<Aside>, ho
             sparse::start_writing_back(file, on_its_way, size);
             on_its_way = size;
         }
-        Ok(!is_last)
+        Ok(if is_last { Filled::Last } else { Filled::More })
     };
-    if !take(&mut piece)? {
-        hashing.update(&piece)?;
-        return Ok(hashing.finish()?);
-    }
-    let (to_hash, received) = sync_channel::<Vec<u8>>(PIECES_AHEAD);
-    let (to_keep, hashed) = sync_channel::<Vec<u8>>(PIECES_AHEAD);
-    let (give_back, used) = sync_channel::<Vec<u8>>(2 * PIECES_AHEAD);
-    let writer = hashing.take_writer();
-    let hashing = std::thread::scope(|scope| {
-        let hash = move || -> io::Result<Hashing<Aside>> {
-            for piece in received {
-                hashing.update(&piece)?;
-                to_keep.send(piece).map_err(io::Error::other)?;
-            }
-            Ok(hashing)
-        };
-        let keep = || {
-            for piece in hashed {
-                if let Some(writer) = &writer {
-                    writer.write(&piece);
-                }
-                // If the other side has enough buffers, this one is dropped.
-                drop(give_back.try_send(piece));
-            }
-        };
-        std::thread::Builder::new().name("keep".into()).spawn_scoped(scope, keep)?;
-        let hasher = std::thread::Builder::new().name("hash".into()).spawn_scoped(scope, hash)?;
-
-        let mut more = true;
-        // If the hashing thread fails, `join` below returns its error.
-        while to_hash.send(piece).is_ok() && more {
-            piece = used.try_recv().unwrap_or_default();
-            more = take(&mut piece)?;
-        }
-        drop(to_hash);
-        hasher.join().unwrap_or_else(|_| Err(io::Error::other("hashing ended early")))
-    })?;
-    Ok(hashing.writing_to(writer).finish()?)
+    hashing.run(&mut take)?.ok_or(FsError::Interrupted)
 }
 
 /// Fill `room` from `data`. Returns fewer bytes only at the end.

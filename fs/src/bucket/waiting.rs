@@ -1,5 +1,8 @@
 //! Waits until the ledger has what a command needs, and no longer.
 
+#[cfg(test)]
+mod tests;
+
 use super::{LoopbackBucket, SyncReport};
 use crate::error::FsResult;
 use crate::inode::{Inode, Writing};
@@ -163,7 +166,10 @@ impl LoopbackBucket {
                     return Ok(Progress::Open);
                 }
                 Progress::Waiting if is_worth_it(inode, start) || !self.recorder.is_hollow(inode) => {
-                    self.recorder.queue.push(inode, true);
+                    // A second worker would end its job at once, and wake this thread for nothing.
+                    if inode.writing.lock().hashing.is_none() {
+                        self.recorder.queue.push(inode, true);
+                    }
                 }
                 // A worker tries again by itself.
                 Progress::Refused if start.elapsed() < patience => {}

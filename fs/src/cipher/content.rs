@@ -2,7 +2,7 @@
 
 use super::keys::{BucketKeys, KEY_FILE_MAGIC};
 use super::record::{FileId, Opener, RECORD_BYTES, Record, TEXT_BYTES, id_of, text};
-use sha2::{Digest, Sha256};
+use crate::hashing::Sha256;
 use std::sync::Arc;
 
 /// A stored file that is being opened from its first byte on.
@@ -22,7 +22,7 @@ pub(crate) struct Opening {
 impl Opening {
     pub(crate) fn new(keys: Arc<BucketKeys>) -> Self {
         let (rest, last) = (Vec::with_capacity(RECORD_BYTES), Box::new([0; RECORD_BYTES]));
-        Self { keys, sha256: Sha256::new(), id: None, index: 0, rest, last, is_opened: true }
+        Self { keys, sha256: Sha256::default(), id: None, index: 0, rest, last, is_opened: true }
     }
 
     /// The next bytes of the stored file.
@@ -70,6 +70,6 @@ impl Opening {
         } else {
             return None;
         }
-        Some(self.keys.commitment(stored_blake3, &self.sha256.finalize().into()))
+        Some(self.keys.commitment(stored_blake3, &self.sha256.finish()))
     }
 }

@@ -1,11 +1,13 @@
 //! Cuts a content into pieces while it is hashed, and stores those that the packs lack, with the lists above them.
 
 use super::allowance::{Need, SMALL_BYTES};
+use super::earlier::Earlier;
 use super::record::{Entry, HEADER_BYTES, Id, Kind, MAX_PIECE_BYTES, Record};
 use super::{Packs, State, no_room};
 use crate::change::ContentWriter;
 use crate::content::has_too_many_holes;
 use crate::error::FsResult;
+use crate::sparse::start_writing_back;
 use fastcdc::v2020::FastCDC;
 use parking_lot::Mutex;
 use std::collections::HashSet;
@@ -88,6 +90,7 @@ pub(super) struct Writer {
     rest: Vec<u8>,
     /// The pieces first.
     levels: Vec<Level>,
+    earlier: Option<Earlier>,
 }
 
 impl Packs {
@@ -96,7 +99,7 @@ impl Packs {
         let mut state = self.state.lock();
         state.limit?;
         let pin = Pin::new(self, &mut state, Pinned { entries: Vec::new(), is_of_reader: false });
-        Some(Writer { pin, need, size: 0, rest: Vec::new(), levels: Vec::new() })
+        Some(Writer { pin, need, size: 0, rest: Vec::new(), levels: Vec::new(), earlier: None })
     }
 
     /// A writer for a pass that hashes a content, unless none are wanted.
@@ -221,6 +224,11 @@ impl ContentWriter for Pass {
         self.step(|mut writer| writer.update(bytes).map(|()| Stage::Writing(writer)));
     }
 
+    fn resembles(&self, size: u64, blake3: &[u8; 32]) {
+        let earlier = Some(Earlier::new(Entry { id: *blake3, size }));
+        self.step(|writer| Ok(Stage::Writing(Writer { earlier, ..writer })));
+    }
+
     fn finish(&self, blake3: &[u8; 32]) {
         self.step(|writer| writer.finish(*blake3).map(|pin| Stage::Done { _pin: pin }));
     }
@@ -251,8 +259,11 @@ impl Writer {
         let mut rest = std::mem::take(&mut self.rest);
         let mut at = 0;
         while rest.len() - at >= least {
-            let piece = first_piece(&rest[at..]);
-            self.add_piece(blake3::hash(piece).into(), piece)?;
+            let bytes = &rest[at..];
+            let position = self.size - bytes.len() as u64;
+            let same = self.earlier.as_mut().and_then(|earlier| earlier.same_piece(&self.pin.packs, position, bytes));
+            let piece = same.map_or_else(|| first_piece(bytes), |same| &bytes[..same.size as usize]);
+            self.add_piece(same.map_or_else(|| blake3::hash(piece).into(), |same| same.id), piece)?;
             at += piece.len();
         }
         rest.drain(..at);
@@ -285,6 +296,11 @@ impl Writer {
             self.pin.packs.append(&mut state, record, size, Some(room))?;
             state.note_new_record(record.id);
             self.pin.entries(&mut state).push(entry);
+            if let Some((file, length)) = state.full_pack_of(&record.id) {
+                drop(state);
+                // The disk then works during the pass, and not only in the sync after it.
+                start_writing_back(&file, 0, length);
+            }
         }
         Ok(entry)
     }

@@ -6,10 +6,9 @@ use super::open_files::protect_mapped_pages;
 use super::{Namespace, Recorder};
 use crate::baseline::{Baseline, Verdict};
 use crate::change::{Cause, Evidence, Mark};
-use crate::content::Aside;
-use crate::content::KeptAs;
+use crate::content::{Aside, CHUNK_BYTES, KeptAs};
 use crate::error::FsResult;
-use crate::hashing::Hashed;
+use crate::hashing::{Filled, Hashed};
 use crate::inode::{Dirty, EditState, Frozen, Inode, LARGE_BYTES, Occasion, Pass, View, Writing};
 use crate::lease::LeaseAnswer;
 use crate::mark::Completion;
@@ -21,7 +20,7 @@ use crate::stat::Stat;
 use crate::stream::{Outcome, Pending};
 use crate::table::{self, InodeRow, Settled};
 use crate::vfs::NODE;
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
@@ -32,7 +31,6 @@ const MAX_HOLES: u64 = 64 << 30;
 const MAX_HOLES_AT_REST: u64 = 1 << 30;
 /// An automatic snapshot gives up a large view when a program has waited for the log this long.
 const PATIENCE: Duration = Duration::from_secs(2);
-const CHUNK_BYTES: u64 = 1 << 20;
 
 impl Recorder {
     /// Make writes through mappings show in the times of a file. This may be slow, so it comes before a snapshot's gate.
@@ -161,7 +159,7 @@ impl Recorder {
                 && frozen.result.get().is_none()
                 && let Some(recorder) = recorder.upgrade()
             {
-                recorder.hash_views(&inode);
+                recorder.hash_views_up_to(&inode, &frozen);
             }
 
             match frozen.result.get() {
@@ -191,13 +189,30 @@ impl Recorder {
     /// Hash the present views of a file. The caller holds no lock of the inode.
     pub(crate) fn hash_views(&self, inode: &Arc<Inode>) {
         let Some(edits) = inode.edits.get() else { return };
-        let _one_at_a_time = edits.hashing.lock();
         let mut state = edits.state.lock();
-        state.check_stamp(inode);
-        let all = state.frozen.clone();
+        let Some(newest) = state.frozen.last().cloned() else {
+            state.check_stamp(inode);
+            drop(state);
+            // The last view is gone before its row is complete.
+            return drop(edits.hashing.lock());
+        };
         drop(state);
+        self.hash_views_up_to(inode, &newest);
+    }
 
-        for frozen in all {
+    /// Hash the views of a file in order, until `wanted` is done. Nobody waits for a later view, even if another thread wants that.
+    pub(crate) fn hash_views_up_to(&self, inode: &Arc<Inode>, wanted: &Arc<Frozen>) {
+        let edits = inode.edits();
+        loop {
+            let one_at_a_time = edits.hashing.lock();
+            let mut state = edits.state.lock();
+            if !state.frozen.iter().any(|frozen| Arc::ptr_eq(frozen, wanted)) {
+                return;
+            }
+            state.check_stamp(inode);
+            let frozen = Arc::clone(&state.frozen[0]);
+            drop(state);
+
             let began = Instant::now();
             let hashed = self.hash_view(inode, &frozen).unwrap_or_else(|error| {
                 tracing::warn!(ino = inode.ino.0, %error, "cannot read a frozen file");
@@ -218,6 +233,8 @@ impl Recorder {
                 self.queue.push_locked(inode, &writing);
             }
             frozen.release();
+            drop(writing);
+            MutexGuard::unlock_fair(one_at_a_time);
         }
     }
 
@@ -261,27 +278,30 @@ impl Recorder {
         let may_give_up = matches!(frozen.occasion, Occasion::Timer | Occasion::SparseRemoval) && frozen.is_large();
         let comparison = self.comparison(inode, frozen.baseline.clone());
         let hashing = self.hashing_version(inode, &file, frozen.view.size, self.begin_pass(frozen))?;
-        let mut hashing = hashing.comparing(comparison.clone());
-        let mut buffer = vec![0; frozen.view.size.min(CHUNK_BYTES) as usize];
+        let mut rest = frozen.view.size;
         let mut end: Vec<u8> = Vec::new();
-        while let count @ 1.. = frozen.view.read(&file, &mut buffer)? {
-            if self.queue.is_stopping() || (may_give_up && self.stream.blocked_for() > PATIENCE) {
+        let hashed = hashing.comparing(comparison.clone()).run(&mut |chunk| {
+            let count = rest.min(CHUNK_BYTES as u64) as usize;
+            chunk.resize(count, 0);
+            if frozen.view.read(&file, chunk)? < count || frozen.view.is_abandoned() {
+                return Ok(Filled::Stopped);
+            }
+            if count > 0 && (self.queue.is_stopping() || (may_give_up && self.stream.blocked_for() > PATIENCE)) {
                 // The next snapshot tries again.
                 self.snapshots.note_change(true);
-                return Ok(None);
+                return Ok(Filled::Stopped);
             }
-            hashing.update(&buffer[..count])?;
+
             HASHED_BYTES.fetch_add(count as u64, Ordering::Relaxed);
             if self.outboards.are_sealed() {
-                end.extend(&buffer[count.saturating_sub(END_BYTES)..count]);
+                end.extend(&chunk[count.saturating_sub(END_BYTES)..]);
                 end.drain(..end.len().saturating_sub(END_BYTES));
             }
-        }
+            rest -= count as u64;
+            Ok(if rest > 0 { Filled::More } else { Filled::Last })
+        })?;
 
-        if frozen.view.is_abandoned() {
-            return Ok(None);
-        }
-        let hashed = hashing.finish()?;
+        let Some(hashed) = hashed else { return Ok(None) };
         if !end.is_empty() && frozen.occasion.is_snapshot() {
             self.ends.keep(hashed.hashes.blake3, &end);
         }

@@ -204,7 +204,7 @@ impl Recorder {
             Some(present)
         });
 
-        if edges.iter().any(|(group, present)| tracking.baseline.differs(*group, present)) {
+        if edges.iter().any(|(group, present)| tracking.baseline.differs(*group, present, None)) {
             self.mark_unexpected(inode, tracking, Verdict::Altered);
         }
         edges
