@@ -59,6 +59,9 @@ struct State {
     frozen_bytes: u64,
     /// Those of them that belong to saves, and not to snapshots or large files.
     save_bytes: u64,
+    /// The number of such saves that were delivered, and the number for which the last operation has waited.
+    saves_delivered: u64,
+    last_turn: u64,
     /// Rows that are not in the sink yet, each with the position after which the sink has it.
     unwritten: HashMap<Vec<u8>, (u64, Option<Vec<u8>>)>,
     /// Number of items queued and written. Rows without a change count too.
@@ -204,8 +207,9 @@ impl Stream {
         }
         let mut state = self.state.lock();
         let mut is_tried = false;
-        let mut has_yielded = false;
+        let mut turn: Option<u64> = None;
         loop {
+            let is_held_back = state.holds_back(&mut turn, Instant::now());
             match &state.problem {
                 Some(SinkError::NoSpace(_)) if frees => return Ok(()),
                 // The sink has just reported that it works again.
@@ -214,11 +218,7 @@ impl Stream {
                     self.await_delivery(&mut state, true);
                 }
                 Some(problem) => return Err(problem.clone().into()),
-                // One batch for each operation lets delivery catch up, and stops no program for long.
-                None if !has_yielded && state.is_outpaced(Instant::now()) => {
-                    has_yielded = true;
-                    self.await_delivery(&mut state, true);
-                }
+                None if is_held_back => self.await_delivery(&mut state, true),
                 None if state.queue.len() < QUEUE_MAX => return Ok(()),
                 None => {
                     state.blocked_since.get_or_insert_with(Instant::now);
@@ -503,6 +503,7 @@ impl State {
             let Some(Queued { item, then, .. }) = state.queue.pop_front() else { return };
             state.frozen_bytes -= item.frozen_bytes();
             state.save_bytes -= item.save_bytes();
+            state.saves_delivered += u64::from(item.save_bytes() > 0);
             state.written += 1;
             for then in then {
                 then();

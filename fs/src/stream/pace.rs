@@ -106,7 +106,7 @@ impl State {
 
     /// Whether programs save faster than their saves are hashed. The length of the queue does not show that, because a few
     /// hundred saves of a database can be minutes of work.
-    pub(super) fn is_outpaced(&self, now: Instant) -> bool {
+    fn is_outpaced(&self, now: Instant) -> bool {
         let Some(first) = self.queue.front() else { return false };
 
         // Programs could wait for minutes behind one of these.
@@ -114,6 +114,20 @@ impl State {
             return false;
         }
         self.save_bytes >= LARGE_BYTES && now > first.deadline + MAX_LAG
+    }
+
+    /// Whether an operation must still wait. While delivery is outpaced, each save that is delivered lets one operation go on. So the
+    /// backlog stops growing, however many programs save, and none waits long. `turn` is the operation's own, and begins as `None`.
+    pub(super) fn holds_back(&mut self, turn: &mut Option<u64>, now: Instant) -> bool {
+        if !self.is_outpaced(now) {
+            self.last_turn = self.saves_delivered;
+            return false;
+        }
+        let turn = turn.get_or_insert_with(|| {
+            self.last_turn = self.last_turn.max(self.saves_delivered) + 1;
+            self.last_turn
+        });
+        self.saves_delivered < *turn
     }
 
     /// After an error, programs are refused until a delivery succeeds.
@@ -196,6 +210,24 @@ mod tests {
         assert!(!is_outpaced(&tables, false, 600), "a snapshot of many open files slows nobody down");
         assert!(!is_outpaced(&[1 << 20, LARGE_BYTES], true, 600), "a large file does not count");
         assert!(!is_outpaced(&[LARGE_BYTES, 40 << 20, 40 << 20], true, 600), "nobody waits behind it");
+    }
+
+    #[test]
+    fn each_delivered_save_lets_one_operation_go_on() {
+        let start = Instant::now();
+        let mut state = State::default();
+        add(&mut state, true, start);
+        state.save_bytes = LARGE_BYTES;
+        let mut turns = [None; 3];
+        let mut held_back = |state: &mut State, now| turns.each_mut().map(|turn| state.holds_back(turn, now));
+        let late = start + Duration::from_secs(15);
+
+        assert_eq!(held_back(&mut state, start), [false; 3]);
+        assert_eq!(held_back(&mut state, late), [true; 3]);
+        state.saves_delivered = 2;
+        assert_eq!(held_back(&mut state, late), [false, false, true]);
+        state.save_bytes = 0;
+        assert_eq!(held_back(&mut state, late), [false; 3]);
     }
 
     #[test]

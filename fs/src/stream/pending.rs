@@ -7,8 +7,8 @@ use crate::mark::{Completion, Notice};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-/// A batch ends when its hashes have taken this long.
-const BATCH_TIME: Duration = Duration::from_millis(200);
+/// A batch ends when its hashes have taken this long, because programs may wait for it.
+const BATCH_TIME: Duration = Duration::from_millis(50);
 
 pub(crate) enum Pending {
     /// The hashes of the item's puts. Without them, the puts have only a size.
