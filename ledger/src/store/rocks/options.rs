@@ -93,6 +93,9 @@ impl Tables {
             _ => DBCompressionType::Lz4,
         });
         options.set_write_buffer_size(self.budget.column_buffer);
+        // Most lookups for a new file find nothing, and would search the whole buffer for that.
+        options.set_memtable_whole_key_filtering(true);
+        options.set_memtable_prefix_bloom_ratio(0.02);
         options
     }
 
