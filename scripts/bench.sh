@@ -13,6 +13,12 @@ load_quickly() {
     WIZEFS_LOAD_SECONDS=1 WIZEFS_LOAD_ROUNDS=1 WIZEFS_LOAD_MIB=64 benches/rest/run.sh "$wizefs"
 }
 
+compare_sustained() {
+    { has restic && has bindfs && has gocryptfs; } || tool_is_missing "restic, bindfs and gocryptfs are missing (apt-get install restic bindfs gocryptfs)"
+    build
+    WIZEFS_FILES=500 WIZEFS_LOAD_MIB=64 WIZEFS_LOAD_ROUNDS=1 benches/sustained/run.py "$wizefs"
+}
+
 compare_versions() {
     { has restic && has borg; } || tool_is_missing "restic and borg are missing (apt-get install restic borgbackup)"
     build
@@ -67,6 +73,7 @@ step "benchmark of the ledger, a quick round" \
 step "benchmark of archives, a quick round" env WIZEFS_BENCH_MEMBERS=1000 WIZEFS_BENCH_MIB=16 \
     WIZEFS_BENCH_FILES=300 WIZEFS_BENCH_ADD_MIB=16 \
     cargo bench --locked -p wizefs-fs --bench archives
+step "sustained work beside restic, git, bindfs and gocryptfs, a quick round" compare_sustained
 step "REST beside nginx, a quick round" load_quickly
 step "versions beside restic and borg, a quick round" compare_versions
 step "snapshots beside bindfs, a quick round" compare_snapshots

@@ -20,6 +20,7 @@ check_python() {
     "${mypy[@]}" benches/evidence/run.py scripts/released_api.py
     "${mypy[@]}" benches/offsite tests/it/s3_server.py tests/it/year
     "${mypy[@]}" benches/snapshots
+    "${mypy[@]}" benches/sustained
     "${mypy[@]}" benches/cluster
     "${mypy[@]}" tests/it/behaviour
 }
