@@ -3,18 +3,15 @@
 //! It works in the groups of the inner hashes. A group that a program has written has a checksum, and any other its recorded hash. A
 //! group is compared before a write changes a part of it, so the new checksum covers no damage.
 
-mod comparison;
 mod recorded;
 mod sums;
 
-pub(crate) use comparison::{Comparison, Verdict};
-pub(crate) use recorded::are_sound;
+pub(crate) use recorded::{Recorded, are_sound};
 
 use crate::ranges::Ranges;
 use crate::stat::Stat;
 use crate::verified::GROUP_BYTES;
 use blake3::hazmat::ChainingValue;
-use recorded::Recorded;
 use std::ops::Range;
 use std::sync::Arc;
 use sums::{Sums, sum_of, trimmed};

@@ -3,39 +3,20 @@
 //! The length need not be known in advance: a subtree is finished when more bytes follow it, and the last group at the end. The
 //! result is the plain BLAKE3 hash of the same bytes.
 
+mod comparison;
 mod pass;
 
+pub(crate) use comparison::{Comparison, Verdict};
 pub(crate) use pass::Filled;
 
-use crate::baseline::Comparison;
 use crate::change::{ContentWriter, Hashes};
 use crate::cipher::{BucketKeys, Opening};
+use crate::sha256::Sha256;
 use crate::verified::GROUP_BYTES;
 use blake3::Hasher;
 use blake3::hazmat::{ChainingValue, HasherExt, Mode, merge_subtrees_non_root, merge_subtrees_root};
 use std::io::{self, Write};
 use std::sync::Arc;
-
-/// SHA-256 of large contents. Without the processor's instructions for it, crate `ring` is faster than `sha2`.
-pub(crate) struct Sha256(ring::digest::Context);
-
-impl Default for Sha256 {
-    fn default() -> Self {
-        Self(ring::digest::Context::new(&ring::digest::SHA256))
-    }
-}
-
-impl Sha256 {
-    pub(crate) fn update(&mut self, bytes: &[u8]) {
-        self.0.update(bytes);
-    }
-
-    pub(crate) fn finish(self) -> [u8; 32] {
-        let mut hash = [0; 32];
-        hash.copy_from_slice(self.0.finish().as_ref());
-        hash
-    }
-}
 
 /// The second hash.
 enum Content {

@@ -55,6 +55,7 @@ mod replaceable_sink;
 mod restoring;
 pub mod sealed;
 pub mod settle;
+mod sha256;
 pub mod sparse;
 pub mod stat;
 pub mod stream;

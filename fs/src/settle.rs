@@ -8,12 +8,11 @@ mod reporting;
 
 pub use crate::recorder::Queue;
 
-use crate::baseline::Verdict;
 use crate::change::{Cause, Evidence, Hashes, Row};
 use crate::content::KeptAs;
 use crate::content::{self, Aside};
 use crate::error::{FsError, FsResult};
-use crate::hashing::Hashed;
+use crate::hashing::{Hashed, Verdict};
 use crate::inode::{Dirty, Inode, Received, Writing};
 use crate::lease::{LeaseAnswer, ReadLease};
 use crate::meter;

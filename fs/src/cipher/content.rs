@@ -2,7 +2,7 @@
 
 use super::keys::{BucketKeys, KEY_FILE_MAGIC};
 use super::record::{FileId, Opener, RECORD_BYTES, Record, TEXT_BYTES, id_of, text};
-use crate::hashing::Sha256;
+use crate::sha256::Sha256;
 use std::sync::Arc;
 
 /// A stored file that is being opened from its first byte on.

@@ -102,8 +102,10 @@ mod tests {
         }
     }
 
+    type Pass = FsResult<Option<Hashed<Vec<u8>>>>;
+
     /// Give `bytes` in chunks of 10,000, and then `end`.
-    fn run(bytes: &[u8], end: FsResult<Filled>) -> (FsResult<Option<Hashed<Vec<u8>>>>, (Vec<u8>, bool)) {
+    fn run(bytes: &[u8], end: FsResult<Filled>) -> (Pass, (Vec<u8>, bool)) {
         let collected = Arc::new(Collected::default());
         let (mut chunks, mut end) = (bytes.chunks(10_000), Some(end));
         let hashed = Hashing::new(Vec::new()).writing_to(Some(collected.clone())).run(&mut |chunk| {

@@ -4,11 +4,11 @@
 
 use super::open_files::protect_mapped_pages;
 use super::{Namespace, Recorder};
-use crate::baseline::{Baseline, Verdict};
+use crate::baseline::Baseline;
 use crate::change::{Cause, Evidence, Mark};
 use crate::content::{Aside, CHUNK_BYTES, KeptAs};
 use crate::error::FsResult;
-use crate::hashing::{Filled, Hashed};
+use crate::hashing::{Filled, Hashed, Verdict};
 use crate::inode::{Dirty, EditState, Frozen, Inode, LARGE_BYTES, Occasion, Pass, View, Writing};
 use crate::lease::LeaseAnswer;
 use crate::mark::Completion;

@@ -4,10 +4,10 @@
 //! reads it again.
 
 use super::{Occasion, Recorder};
-use crate::baseline::Verdict;
 use crate::change::Evidence;
 use crate::content::Aside;
 use crate::error::FsResult;
+use crate::hashing::Verdict;
 use crate::inode::{Dirty, Inode};
 use crate::read_twice::{self, Reading};
 use crate::recorder::Purpose;

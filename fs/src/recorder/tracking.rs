@@ -1,9 +1,10 @@
 //! Keeps the baseline and the mark of a file while programs write it, and marks the file when it differs from its baseline.
 
 use super::Recorder;
-use crate::baseline::{Baseline, Comparison, EVERYTHING, Edges, Verdict, groups_of};
+use crate::baseline::{Baseline, EVERYTHING, Edges, groups_of};
 use crate::change::{Cause, Mark, Row};
 use crate::error::FsResult;
+use crate::hashing::{Comparison, Verdict};
 use crate::inode::{Dirty, Inode, LARGE_BYTES, Tracking, Writing};
 use crate::intent::Intent;
 use crate::mark::Provenance;

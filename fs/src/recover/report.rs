@@ -3,9 +3,9 @@
 use super::differences::{Appeared, Gone};
 use super::replay::Replay;
 use crate::actor::{Actor, Actors};
-use crate::baseline::Verdict;
 use crate::change::{Cause, Content, Evidence, Mark, Op, Row};
 use crate::error::FsResult;
+use crate::hashing::Verdict;
 use crate::inode::Inode;
 use crate::intent::{At, Intent};
 use crate::path::BucketPath;

@@ -1,7 +1,7 @@
 //! Compares a whole file with its baseline, in the pass that hashes it.
 
-use super::{Baseline, Recorded};
-use crate::hashing::Hashed;
+use super::Hashed;
+use crate::baseline::{Baseline, Recorded};
 use crate::stat::Stat;
 use crate::verified::GROUP_BYTES;
 use blake3::hazmat::HasherExt;
