@@ -6,7 +6,6 @@ mod burst;
 mod contents;
 mod control;
 mod convert;
-mod direct;
 mod features;
 mod fusermount;
 mod holders;

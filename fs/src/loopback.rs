@@ -186,7 +186,7 @@ impl LoopbackFs {
         };
         // A program that truncates a file must not keep its set-id bits.
         if truncates && who.uid != 0 {
-            drop_set_id(&file, who)?;
+            self.drop_set_id(inode, &file, who)?;
         }
         self.opened(inode, (!through).then_some(file), flags, who)
     }
@@ -427,17 +427,18 @@ impl LoopbackFs {
             self.recorder.attributes_changed(inode);
         }
     }
-}
 
-/// Clear the set-user-id and set-group-id bits that `who` must not keep. The kernel does not clear them, because wizefs itself
-/// may keep them. Returns whether the file had any.
-fn drop_set_id(file: &std::fs::File, who: Caller) -> FsResult<bool> {
-    let stat = Stat::of_fd(file)?;
-    let lost = set_id_lost(&stat, who);
-    if lost != 0 {
-        rustix::fs::fchmod(file, rustix::fs::Mode::from_raw_mode(stat.mode & !lost))?;
+    /// Clear the set-user-id and set-group-id bits that `who` must not keep. The kernel does not clear them, because wizefs itself
+    /// may keep them.
+    fn drop_set_id(&self, inode: &Inode, file: &std::fs::File, who: Caller) -> FsResult<()> {
+        let stat = Stat::of_fd(file)?;
+        let lost = set_id_lost(&stat, who);
+        if lost != 0 {
+            rustix::fs::fchmod(file, rustix::fs::Mode::from_raw_mode(stat.mode & !lost))?;
+            self.recorder.attributes_changed(inode);
+        }
+        Ok(())
     }
-    Ok(lost != 0)
 }
 
 /// The error of an operation that the bucket does not support.

@@ -66,15 +66,15 @@ fn a_walk_through_an_archive_needs_no_request_for_each_member() {
 // docs: PERFORMANCE#why-creating-files-is-slow
 #[test]
 fn a_file_is_made_written_and_closed_in_four_requests_as_root() {
-    expect_requests("off", 1, 0);
+    expect_requests("off", 0);
 }
 
 #[test]
-fn snapshots_need_a_request_for_each_write_and_none_before_it_as_root() {
-    expect_requests("on", 0, 10);
+fn snapshots_add_one_request_for_each_write_as_root() {
+    expect_requests("on", 10);
 }
 
-fn expect_requests(versions: &str, getxattrs: u64, writes: u64) {
+fn expect_requests(versions: &str, writes: u64) {
     let Some(root) = TestRoot::with_fuse() else { return };
     if !rustix::process::geteuid().is_root() {
         eprintln!("SKIPPED, only root's mounts are passed through");
@@ -84,7 +84,7 @@ fn expect_requests(versions: &str, getxattrs: u64, writes: u64) {
     let mount = root.mnt("docs", "");
     let before = requests(&root);
     for number in 0..100 {
-        let mut file = File::create(mount.join(number.to_string())).unwrap();
+        let mut file = File::create_new(mount.join(number.to_string())).unwrap();
         for _ in 0..10 {
             file.write_all(b"some content").unwrap();
         }
@@ -92,12 +92,11 @@ fn expect_requests(versions: &str, getxattrs: u64, writes: u64) {
     let after = requests(&root);
     let more: BTreeMap<_, _> =
         after.iter().map(|(name, n)| (name.as_str(), n - before.get(name).unwrap_or(&0))).collect();
-    for (name, each) in
-        [("lookup", 1), ("create", 1), ("getxattr", getxattrs), ("release", 1), ("write", writes), ("flush", 0)]
+    for (name, each) in [("lookup", 1), ("create", 1), ("getxattr", 1), ("release", 1), ("write", writes), ("flush", 0)]
     {
         assert_eq!(more.get(name).copied().unwrap_or(0), each * 100, "{name}: {more:?}");
     }
-    assert!(more.values().sum::<u64>() <= 310 + (getxattrs + writes) * 100, "{more:?}");
+    assert!(more.values().sum::<u64>() <= 410 + writes * 100, "{more:?}");
     root.run("unmount docs").expect(0);
 }
 

@@ -91,10 +91,10 @@ fn an_operation_costs_the_node_few_system_calls_as_root() {
     expect_few_calls("off", &[]);
 }
 
-/// A write replaces the question for capabilities. It is made, and its file is closed. The first reader then registers the file for passthrough.
+/// A write is read, made and answered, and its file is closed. The first reader then registers the file for passthrough.
 #[test]
 fn snapshots_add_only_the_system_calls_of_writes_as_root() {
-    expect_few_calls("on", &[("create, write, close", 2), ("open, read, close", 1)]);
+    expect_few_calls("on", &[("create, write, close", 4), ("open, read, close", 1)]);
 }
 
 fn expect_few_calls(versions: &str, added: &[(&str, usize)]) {

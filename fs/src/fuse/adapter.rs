@@ -2,7 +2,6 @@
 
 use super::acl;
 use super::convert::{NOTHING, acting, caller, code, dir_flags, file_attr, file_type, maker, set_time, time};
-use super::direct::Caching;
 use super::features;
 use super::replies::{Adapter, add_unknown, empty, for_its_size, shown, xattr};
 use crate::stat::Kind;
@@ -265,8 +264,8 @@ impl Filesystem for Adapter {
         if let Some(recorder) = self.recorder.as_ref().filter(|_| is_mapped) {
             recorder.note_mapped_write(Ino(ino.0));
         }
-        // After a cached write, the kernel asks for that itself.
-        let must_sync = flags.0 & libc::O_DSYNC != 0 && !is_mapped && !self.directs.is_cached(Ino(ino.0), Fh(fh.0));
+        // A handle with passthrough sends only direct writes. After a cached one, the kernel asks for the sync itself.
+        let must_sync = flags.0 & libc::O_DSYNC != 0 && self.backings.passes_through(Fh(fh.0));
         let sync = || self.vfs.fsync(Fh(fh.0), flags.0 & libc::O_SYNC != libc::O_SYNC);
         match written.and_then(|written| if must_sync { sync().map(|()| written) } else { Ok(written) }) {
             Ok(written) => reply.written(written as u32),
@@ -291,9 +290,8 @@ impl Filesystem for Adapter {
         self.running.released(Ino(ino.0), flags.0);
         self.backings.closed(Fh(fh.0));
         self.handles.closed(Fh(fh.0));
-        let caching = self.directs.closed(Ino(ino.0), Fh(fh.0));
         self.vfs.release(Fh(fh.0));
-        if flags.0 & libc::O_ACCMODE != libc::O_RDONLY && caching != Some(Caching::Direct) {
+        if flags.0 & libc::O_ACCMODE != libc::O_RDONLY {
             self.contents.written(Ino(ino.0), || Some(self.vfs.getattr(Ino(ino.0)).ok()?.stat));
         }
         reply.ok();

@@ -2,19 +2,16 @@
 
 use fuser::{InitFlags, KernelConfig};
 
-/// Features that are requested if the kernel has them.
-const WANTED: [InitFlags; 11] = [
+/// Features that are requested if the kernel has them. With `FUSE_ASYNC_DIO`, the parts of a direct append would arrive in any order.
+const WANTED: [InitFlags; 9] = [
     InitFlags::FUSE_ATOMIC_O_TRUNC,
     InitFlags::FUSE_DO_READDIRPLUS,
     InitFlags::FUSE_READDIRPLUS_AUTO,
     InitFlags::FUSE_PARALLEL_DIROPS,
     InitFlags::FUSE_CACHE_SYMLINKS,
-    InitFlags::FUSE_ASYNC_DIO,
     // Without it, the kernel asks for an extended attribute before each write.
     InitFlags::FUSE_HANDLE_KILLPRIV_V2,
     InitFlags::FUSE_PASSTHROUGH,
-    // A direct handle can be mapped too. Every kernel with passthrough has this.
-    InitFlags::FUSE_DIRECT_IO_ALLOW_MMAP,
     InitFlags::FUSE_EXPORT_SUPPORT,
     InitFlags::FUSE_DONT_MASK,
 ];

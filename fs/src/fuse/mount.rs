@@ -7,7 +7,6 @@ use super::acl::Plain;
 use super::burst::Burst;
 use super::contents::Contents;
 use super::control::Control;
-use super::direct::Directs;
 use super::fusermount;
 use super::holders::{Holder, holders};
 use super::inotify::{Replay, Replayer, Target};
@@ -273,7 +272,6 @@ fn adapter(
         backings: Backings::new(trust.exclusive),
         recorder: None,
         contents: Arc::default(),
-        directs: Directs::default(),
         listings: Listings::default(),
         handles,
         notifier: Arc::default(),

@@ -1,7 +1,6 @@
 //! Answers to `open` and `create`: whether the kernel reads and writes the file itself.
 
 use super::convert::{code, file_attr, open_flags, through_flags};
-use super::direct::Caching;
 use super::passthrough::IoPath;
 use super::replies::Adapter;
 use crate::error::FsResult;
@@ -10,7 +9,6 @@ use fuser::{BackingId, Errno, FileHandle, FopenFlags, Generation, ReplyCreate, R
 use std::io;
 use std::os::fd::OwnedFd;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 impl Adapter {
@@ -31,9 +29,8 @@ impl Adapter {
             Ok(opened) => opened,
             Err(error) => return reply.error(code(&error)),
         };
-        let caching = self.caching(ino, &opened, flags);
         // Another program can change a shared folder through a mapping, which need not change any time.
-        let is_cached = caching == Some(Caching::Cached) && self.trust.exclusive && !self.trust.immutable;
+        let is_cached = opened.backing.is_none() && self.trust.exclusive && !self.trust.immutable;
         let is_as_seen =
             || self.vfs.getattr(ino).is_ok_and(|attr| self.contents.opened(ino, &attr.stat, Instant::now()));
         let kept = if opened.is_unchanged || (is_cached && is_as_seen()) {
@@ -41,7 +38,7 @@ impl Adapter {
         } else {
             FopenFlags::empty()
         };
-        let (fh, answer) = (FileHandle(opened.fh.0), self.asking_flags(flags, caching) | kept);
+        let (fh, answer) = (FileHandle(opened.fh.0), open_flags(&self.trust, flags) | kept);
         self.handles.opened(opened.fh, ino, flags);
         let way = self.way(ino, &opened, |fd| reply.open_backing(fd));
         if way.is_ok() {
@@ -60,11 +57,10 @@ impl Adapter {
             Ok(made) => made,
             Err(error) => return reply.error(code(&error)),
         };
-        let caching = self.caching(attr.ino, &opened, flags);
-        if caching == Some(Caching::Cached) {
+        if opened.backing.is_none() {
             self.contents.opened(attr.ino, &attr.stat, Instant::now());
         }
-        let (fh, answer) = (FileHandle(opened.fh.0), self.asking_flags(flags, caching));
+        let (fh, answer) = (FileHandle(opened.fh.0), open_flags(&self.trust, flags));
         // The name and the attributes are cached for the same time. The first write invalidates the attributes anyway.
         let (ttl, file, generation) = (&self.trust.ttl, file_attr(&attr), Generation(attr.generation));
         self.handles.opened(opened.fh, attr.ino, flags);
@@ -81,18 +77,6 @@ impl Adapter {
                 reply.error(*error);
             }
         }
-    }
-
-    /// `None` for a handle that is offered passthrough.
-    fn caching(&self, ino: Ino, opened: &Opened, flags: i32) -> Option<Caching> {
-        let readers_pass_through = self.recorder.as_ref().is_some_and(|it| it.through.load(Ordering::Acquire));
-        opened.backing.is_none().then(|| self.directs.opened(ino, opened.fh, flags, readers_pass_through))
-    }
-
-    fn asking_flags(&self, flags: i32, caching: Option<Caching>) -> FopenFlags {
-        let mut answer = open_flags(&self.trust, flags);
-        answer.set(FopenFlags::FOPEN_DIRECT_IO, caching == Some(Caching::Direct));
-        answer
     }
 
     /// With snapshots, a writer that joins passthrough readers still sends its writes.

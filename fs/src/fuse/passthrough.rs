@@ -80,6 +80,10 @@ impl Backings {
         Ok(way)
     }
 
+    pub(super) fn passes_through(&self, fh: Fh) -> bool {
+        self.state.lock().open.get(&fh).is_some_and(|way| matches!(**way, IoPath::Through(_)))
+    }
+
     /// `fh` is closed.
     pub(super) fn closed(&self, fh: Fh) {
         let way = self.state.lock().open.remove(&fh);

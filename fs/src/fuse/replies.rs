@@ -3,7 +3,6 @@
 use super::acl;
 use super::contents::Contents;
 use super::convert::{NOTHING, code, file_attr, file_type};
-use super::direct::Directs;
 use super::inotify::Replay;
 use super::listings::Listings;
 use super::passthrough::Backings;
@@ -32,7 +31,6 @@ pub(super) struct Adapter {
     /// Of a bucket that can be changed.
     pub(super) recorder: Option<Arc<Recorder>>,
     pub(super) contents: Arc<Contents>,
-    pub(super) directs: Directs,
     pub(super) listings: Listings,
     pub(super) handles: OpenHandles,
     /// Set when the mount has begun, if it can have another one beside it.

@@ -82,7 +82,7 @@ impl LoopbackFs {
             self.recorder.add_actors(inode, &self.recorder.acting(Cause::Mount));
             let cut = |file: &std::fs::File| -> FsResult<()> {
                 if drop_set_id {
-                    super::drop_set_id(file, who)?;
+                    self.drop_set_id(inode, file, who)?;
                 }
                 Ok(edit.apply(file, Alteration::Resize(size), || file.set_len(size))?)
             };

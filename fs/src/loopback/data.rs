@@ -58,10 +58,8 @@ impl LoopbackFs {
         let (_writing, edit) = self.begin_change(&handle)?;
         let file = handle.file()?;
         if drop_set_id {
-            // Before a cached write, the kernel asks for that itself. Before a direct one, it does not expect a new mode.
-            if super::drop_set_id(file, handle.caller)? {
-                self.recorder.attributes_changed(&handle.inode);
-            }
+            // A request before this write has already cleared the bit that depends on the groups of the writer.
+            self.drop_set_id(&handle.inode, file, NODE)?;
         }
         write(file, &edit)?;
         Ok(data.len())

@@ -1,7 +1,8 @@
 //! Decides whether the reads and writes of a handle pass through the node.
 //!
 //! The kernel refuses cached and passthrough handles of one file at the same time. So the first handle decides until the last one is
-//! released. With snapshots, a first handle that writes leads them all through the node.
+//! released. With snapshots, a first handle that writes makes the file cached. A direct writer would be faster, but a mapping that
+//! joins it either writes unseen, or undoes its writes with stale pages.
 
 use super::Recorder;
 use crate::inode::{Inode, Routes};

@@ -1,4 +1,4 @@
-//! Root's write-only handles bypass the cache of the mount. The node must still see each write, also of the handles that join them.
+//! Handles of different kinds share a file in root's mount. The node must see each write, and none may be undone or reordered.
 
 use crate::root::TestRoot;
 use crate::snapshots::{PLAIN, in_bucket};
@@ -27,7 +27,7 @@ fn a_mapping_that_joins_a_writer_and_a_reader_is_seen_as_root() {
 reader = os.open('m/f', os.O_RDONLY)
 view = mmap.mmap(os.open('m/f', os.O_RDWR), 0)
 before = requests('write'); view[0:1] = b'M'; view.flush(); assert requests('write') == before + 1
-os.pwrite(writer, b'W', 1); view[2:3] = b'M'
+os.pwrite(writer, b'W', 1); view[2:3] = b'M'; view.flush()
 assert view[:4] == os.pread(reader, 4, 0) == b'MWMa'
 at = json.loads(wizefs('sync', 's', '--json'))['snapshots'][0]['at']
 view[0:1] = b'x'; view.flush()
@@ -49,11 +49,35 @@ before = requests('read'); assert open('m/log', 'rb').read().endswith(line); ass
 
 // docs: SEMANTICS#durability
 #[test]
-fn a_synchronous_write_is_an_fsync_as_root() {
+fn a_synchronous_write_beside_a_reader_is_an_fsync_as_root() {
     run(
         "--durability strict",
-        r#"python "os.write(os.open('m/a', os.O_WRONLY | os.O_CREAT | os.O_DSYNC), b'a')
-os.pwritev(os.open('m/b', os.O_WRONLY | os.O_CREAT), [b'b'], 0, os.RWF_SYNC)
-for name in 'ab': assert b'put' in wizefs('log', 's/' + name, '--json')""#,
+        r#"touch m/a m/b; wizefs sync; exec 7< m/a 8< m/b
+        python "os.write(os.open('m/a', os.O_WRONLY | os.O_DSYNC), b'a')
+os.pwritev(os.open('m/b', os.O_WRONLY), [b'b'], 0, os.RWF_SYNC)
+for name in 'ab': assert json.loads(wizefs('log', 's/' + name, '-n', '1', '--json'))['size'] == 1""#,
+    );
+}
+
+#[test]
+fn a_busy_mapping_undoes_no_write_in_its_page_as_root() {
+    run(
+        "",
+        r#"python "writer = os.open('m/f', os.O_WRONLY | os.O_CREAT); os.write(writer, bytes(4096))
+view = mmap.mmap(os.open('m/f', os.O_RDWR), 0)
+if not os.fork():
+    while not view[1]: view[0] ^= 1
+    os._exit(0)
+for at in range(2, 4096): os.pwrite(writer, b'w', at)
+view[1] = 1; os.wait(); os.fsync(writer)
+assert view[2:] == b'w' * 4094""#,
+    );
+}
+
+#[test]
+fn the_parts_of_a_direct_append_keep_their_order_as_root() {
+    run(
+        "",
+        "noise 32M > source; exec 7<> m/f; dd if=source of=m/f bs=8M oflag=append,direct conv=notrunc; cmp source m/f",
     );
 }
