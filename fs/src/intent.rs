@@ -23,9 +23,12 @@ use std::io::Write;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
 
 /// Files smaller than this are not rewritten.
 const COMPACT_BYTES: u64 = 4 * 1024 * 1024;
+/// An intent is synced this long after it was noted. A disk that is unplugged loses the others, and no new boot says so.
+const SYNC_DELAY: Duration = Duration::from_millis(100);
 /// Zeros are written ahead of the records. Syncing a file that has grown commits the disk's journal, and syncing an overwrite does not.
 static ZEROS: [u8; 64 << 10] = [0; _];
 
@@ -49,6 +52,8 @@ struct State {
     /// The number of appends so far, and how many of them are on the disk. A rewrite does not reset them.
     appends: u64,
     synced: u64,
+    /// When the last background sync begins.
+    sync_at: Instant,
     next: u64,
     /// Encoded records of intents that have not ended.
     live: BTreeMap<u64, Vec<u8>>,
@@ -103,6 +108,7 @@ impl Intents {
             allocated: 0,
             appends: 0,
             synced: 0,
+            sync_at: Instant::now(),
             next: highest.wrapping_add(1).max(next_at_least).max(crate::stream::now_us()),
             live,
             live_bytes,
@@ -125,7 +131,7 @@ impl Intents {
         self.heartbeat.get_or_init(|| heartbeat);
     }
 
-    /// Write `intent` to the file. It is not yet on the disk when this returns.
+    /// Write `intent` to the file. It reaches the disk a moment after this returns.
     ///
     /// # Errors
     /// The intent cannot be written. The operation must not continue.
@@ -141,6 +147,13 @@ impl Intents {
         state.next += 1;
         state.live_bytes += bytes.len() as u64;
         state.live.insert(id, bytes);
+
+        let now = Instant::now();
+        if state.sync_at <= now {
+            state.sync_at = now + SYNC_DELAY;
+            drop(state);
+            sync_later(self.path.clone());
+        }
         Ok(id)
     }
 
@@ -232,6 +245,20 @@ impl Intents {
     /// The number of the next intent.
     pub fn next(&self) -> u64 {
         self.state.lock().next
+    }
+}
+
+/// Sync the file after [`SYNC_DELAY`]. With a descriptor of its own, this takes no error away from [`Intents::sync`].
+fn sync_later(path: PathBuf) {
+    let syncing = crate::threads::spawn("sync-intents", move || {
+        std::thread::sleep(SYNC_DELAY);
+        // The bucket may be gone. Other errors come again before the next block is sealed.
+        if let Err(error) = File::open(path).and_then(|file| file.sync_data()) {
+            tracing::debug!(%error, "cannot sync the intents in the background");
+        }
+    });
+    if let Err(error) = syncing {
+        tracing::debug!(%error, "the kernel will write the intents in its own time");
     }
 }
 
