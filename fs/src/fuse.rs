@@ -6,6 +6,7 @@ mod burst;
 mod contents;
 mod control;
 mod convert;
+mod drop_behind;
 mod features;
 mod fusermount;
 mod holders;

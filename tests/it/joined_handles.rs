@@ -47,6 +47,22 @@ before = requests('read'); assert open('m/log', 'rb').read().endswith(line); ass
     );
 }
 
+#[test]
+fn a_large_file_is_not_cached_twice_and_a_reader_can_still_join_its_writer_as_root() {
+    run(
+        "",
+        r#"python "import ctypes, time
+def cached_mib(fd):
+    SYS_CACHESTAT, whole, pages = 451, (ctypes.c_uint64 * 2)(), (ctypes.c_uint64 * 5)()
+    assert ctypes.CDLL(None).syscall(SYS_CACHESTAT, fd, whole, pages, 0) == 0
+    return pages[0] * mmap.PAGESIZE >> 20
+writer = open('m/f', 'wb', 0); parts = [os.urandom(1 << 20) for _ in range(32)]
+for part in parts: writer.write(part)
+assert any(cached_mib(writer.fileno()) <= 2 or time.sleep(0.1) for _ in range(600))
+assert open('m/f', 'rb').read() == b''.join(parts)""#,
+    );
+}
+
 // docs: SEMANTICS#durability
 #[test]
 fn a_synchronous_write_beside_a_reader_is_an_fsync_as_root() {

@@ -264,6 +264,9 @@ impl Filesystem for Adapter {
         if let Some(recorder) = self.recorder.as_ref().filter(|_| is_mapped) {
             recorder.note_mapped_write(Ino(ino.0));
         }
+        if flags.0 & libc::O_ACCMODE == libc::O_WRONLY {
+            self.drop_behind(Ino(ino.0), offset, data.len() as u64);
+        }
         // A handle with passthrough sends only direct writes. After a cached one, the kernel asks for the sync itself.
         let must_sync = flags.0 & libc::O_DSYNC != 0 && self.backings.passes_through(Fh(fh.0));
         let sync = || self.vfs.fsync(Fh(fh.0), flags.0 & libc::O_SYNC != libc::O_SYNC);

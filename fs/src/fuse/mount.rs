@@ -7,6 +7,7 @@ use super::acl::Plain;
 use super::burst::Burst;
 use super::contents::Contents;
 use super::control::Control;
+use super::drop_behind::DropBehind;
 use super::fusermount;
 use super::holders::{Holder, holders};
 use super::inotify::{Replay, Replayer, Target};
@@ -275,6 +276,7 @@ fn adapter(
         listings: Listings::default(),
         handles,
         notifier: Arc::default(),
+        drop_behind: DropBehind::default(),
         running: Running::default(),
         plain: Arc::default(),
         replay,

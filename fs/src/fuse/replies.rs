@@ -3,6 +3,7 @@
 use super::acl;
 use super::contents::Contents;
 use super::convert::{NOTHING, code, file_attr, file_type};
+use super::drop_behind::DropBehind;
 use super::inotify::Replay;
 use super::listings::Listings;
 use super::passthrough::Backings;
@@ -35,6 +36,7 @@ pub(super) struct Adapter {
     pub(super) handles: OpenHandles,
     /// Set when the mount has begun, if it can have another one beside it.
     pub(super) notifier: Arc<OnceLock<fuser::Notifier>>,
+    pub(super) drop_behind: DropBehind,
     pub(super) running: Running,
     pub(super) plain: Arc<acl::Plain>,
     pub(super) replay: Arc<Replay>,
