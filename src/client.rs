@@ -314,7 +314,8 @@ impl Client {
             return Ok(());
         }
         let text = format!("the node of {} has not stopped after 10 s", self.root.path().display());
-        Err(Error::new(Kind::Busy, text).hint("programs may still use a mounted folder; see node.log"))
+        Err(Error::new(Kind::Busy, text)
+            .hint("it may still be recording changes, and then ends by itself; see node.log"))
     }
 
     /// Close the connection. If this process was the node, it settles and seals the changes of the command.

@@ -2,6 +2,7 @@
 
 mod pace;
 
+pub(crate) use pace::HEAVY_BYTES;
 pub use pace::{Delay, Waited};
 mod pending;
 mod touched;
@@ -57,11 +58,8 @@ struct State {
     queue: VecDeque<Queued>,
     /// The bytes of the frozen files in the queue.
     frozen_bytes: u64,
-    /// Those of them that belong to saves, and not to snapshots or large files.
+    /// Those of them that belong to heavy saves, and not to snapshots or large files.
     save_bytes: u64,
-    /// The number of such saves that were delivered, and the number for which the last operation has waited.
-    saves_delivered: u64,
-    last_turn: u64,
     /// Rows that are not in the sink yet, each with the position after which the sink has it.
     unwritten: HashMap<Vec<u8>, (u64, Option<Vec<u8>>)>,
     /// Number of items queued and written. Rows without a change count too.
@@ -207,9 +205,7 @@ impl Stream {
         }
         let mut state = self.state.lock();
         let mut is_tried = false;
-        let mut turn: Option<u64> = None;
         loop {
-            let is_held_back = state.holds_back(&mut turn, Instant::now());
             match &state.problem {
                 Some(SinkError::NoSpace(_)) if frees => return Ok(()),
                 // The sink has just reported that it works again.
@@ -218,7 +214,6 @@ impl Stream {
                     self.await_delivery(&mut state, true);
                 }
                 Some(problem) => return Err(problem.clone().into()),
-                None if is_held_back => self.await_delivery(&mut state, true),
                 None if state.queue.len() < QUEUE_MAX => return Ok(()),
                 None => {
                     state.blocked_since.get_or_insert_with(Instant::now);
@@ -503,7 +498,6 @@ impl State {
             let Some(Queued { item, then, .. }) = state.queue.pop_front() else { return };
             state.frozen_bytes -= item.frozen_bytes();
             state.save_bytes -= item.save_bytes();
-            state.saves_delivered += u64::from(item.save_bytes() > 0);
             state.written += 1;
             for then in then {
                 then();

@@ -64,6 +64,8 @@ pub(crate) struct EditState {
     /// Whether the content that was recorded before this round has passed the hook.
     pub(crate) is_secured: bool,
     pub(crate) claim: Option<Claim>,
+    /// Whether this round has waited for the saves before it.
+    pub(crate) is_admitted: bool,
     /// The views that are being copied into the packs, oldest first.
     pub(crate) keeping: Vec<Arc<Keeping>>,
 }

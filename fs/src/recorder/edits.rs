@@ -199,6 +199,7 @@ impl Recorder {
     /// As [`Recorder::before_loss`].
     pub(crate) fn begin_edit(&self, secured: Secured) -> FsResult<Edit<'_>> {
         self.freeze_finished_save(&secured.inode);
+        self.admit_save(&secured.inode);
         let secured = self.renew(secured)?;
         let inode = Arc::clone(&secured.inode);
 
@@ -266,6 +267,7 @@ impl Recorder {
     pub(crate) fn mark_logged(&self, inode: &Inode, state: &mut EditState, number: u64) {
         state.round += 1;
         state.is_secured = false;
+        state.is_admitted = false;
         state.claim = None;
         state.save_at = None;
         state.is_partial = false;

@@ -7,6 +7,7 @@ use super::queue::REST;
 use super::{Namespace, Recorder};
 use crate::inode::{Inode, LARGE_BYTES, Occasion, Writing};
 use crate::stat::Stat;
+use crate::stream::HEAVY_BYTES;
 use parking_lot::{Condvar, Mutex};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
@@ -155,6 +156,18 @@ impl Recorder {
         if has_finished_save(inode) {
             let names = self.lock_names();
             self.freeze_save(&names, inode, &mut inode.writing.lock(), Occasion::Save);
+        }
+    }
+
+    /// Hold back a program that begins a heavy save while too many wait for their hashes. Each save waits only once. The caller holds
+    /// no lock of the recorder.
+    pub(super) fn admit_save(&self, inode: &Inode) {
+        if !self.stream.is_outpaced() || inode.likely_size() < HEAVY_BYTES {
+            return;
+        }
+        let is_admitted = std::mem::replace(&mut inode.edits().state.lock().is_admitted, true);
+        if !is_admitted {
+            self.stream.wait_while_outpaced();
         }
     }
 

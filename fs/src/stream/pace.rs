@@ -2,7 +2,6 @@
 
 use super::{Item, Pending, QUEUE_MAX, Queued, State, Stream, Then};
 use crate::busy::{self, Backlog};
-use crate::inode::LARGE_BYTES;
 use parking_lot::MutexGuard;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -19,8 +18,10 @@ const LATE: Duration = Duration::from_secs(2);
 pub(super) const BACKLOG_MAX: usize = QUEUE_MAX / 4 * 3;
 /// Replaces [`LATE`] for frozen saves. Their delivery includes hashing, so it waits as long as the workers do.
 const LATE_IF_FROZEN: Duration = Duration::from_secs(4);
-/// Operations are slowed down while frozen saves keep delivery this far behind its deadline.
-const MAX_LAG: Duration = Duration::from_secs(10);
+/// A save of this size takes longer to hash than to record. The number of smaller ones is limited by [`QUEUE_MAX`].
+pub(crate) const HEAVY_BYTES: u64 = 1 << 20;
+/// While more bytes of heavy saves wait for their hashes, programs begin no further one.
+const MAX_SAVE_BYTES: u64 = 1 << 30;
 
 /// How a wait has ended.
 #[must_use]
@@ -55,7 +56,7 @@ impl Item {
 
     pub(super) fn save_bytes(&self) -> u64 {
         match self.pending {
-            Some(Pending::Hashes { bytes, is_slow: false, is_save: true, .. }) => bytes,
+            Some(Pending::Hashes { bytes, is_slow: false, is_save: true, .. }) if bytes >= HEAVY_BYTES => bytes,
             _ => 0,
         }
     }
@@ -78,6 +79,18 @@ impl Stream {
             _ if state.problem.is_some() => Waited::Behind(Delay::Ledger),
             written if written >= until => Waited::Behind(Delay::LargeFile),
             _ => Waited::Behind(Delay::Backlog),
+        }
+    }
+
+    pub(crate) fn is_outpaced(&self) -> bool {
+        self.state.lock().is_outpaced()
+    }
+
+    /// Wait until there is room for another heavy save.
+    pub(crate) fn wait_while_outpaced(&self) {
+        let mut state = self.state.lock();
+        while state.is_outpaced() {
+            self.await_delivery(&mut state, true);
         }
     }
 
@@ -106,28 +119,12 @@ impl State {
 
     /// Whether programs save faster than their saves are hashed. The length of the queue does not show that, because a few
     /// hundred saves of a database can be minutes of work.
-    fn is_outpaced(&self, now: Instant) -> bool {
-        let Some(first) = self.queue.front() else { return false };
-
+    fn is_outpaced(&self) -> bool {
+        let first = self.queue.front().and_then(|first| first.item.pending.as_ref());
         // Programs could wait for minutes behind one of these.
-        if matches!(first.item.pending, Some(Pending::Snapshot(_) | Pending::Hashes { is_slow: true, .. })) {
-            return false;
-        }
-        self.save_bytes >= LARGE_BYTES && now > first.deadline + MAX_LAG
-    }
+        let is_behind_slow_item = matches!(first, Some(Pending::Snapshot(_) | Pending::Hashes { is_slow: true, .. }));
 
-    /// Whether an operation must still wait. While delivery is outpaced, each save that is delivered lets one operation go on. So the
-    /// backlog stops growing, however many programs save, and none waits long. `turn` is the operation's own, and begins as `None`.
-    pub(super) fn holds_back(&mut self, turn: &mut Option<u64>, now: Instant) -> bool {
-        if !self.is_outpaced(now) {
-            self.last_turn = self.saves_delivered;
-            return false;
-        }
-        let turn = turn.get_or_insert_with(|| {
-            self.last_turn = self.last_turn.max(self.saves_delivered) + 1;
-            self.last_turn
-        });
-        self.saves_delivered < *turn
+        self.save_bytes > MAX_SAVE_BYTES && !is_behind_slow_item && self.problem.is_none()
     }
 
     /// After an error, programs are refused until a delivery succeeds.
@@ -161,6 +158,7 @@ impl State {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::inode::LARGE_BYTES;
     use crate::stream::Outcome;
     use crate::{BucketPath, Cause, Change, Op};
 
@@ -192,42 +190,24 @@ mod tests {
     }
 
     #[test]
-    fn programs_wait_only_for_many_overdue_bytes_and_never_for_a_large_file() {
-        let start = Instant::now();
-        let is_outpaced = |views: &[u64], is_save, seconds| {
+    fn programs_wait_only_for_many_heavy_saves_and_never_for_a_large_file() {
+        let is_outpaced = |views: &[u64], is_save| {
             let mut state = State::default();
             for &bytes in views {
                 let is_slow = bytes >= LARGE_BYTES;
                 let pending = Some(Pending::Hashes { bytes, is_slow, is_save, compute: Box::new(|| Outcome::GivenUp) });
-                state.enqueue(Item { pending, ..Item::default() }, None, start);
+                state.enqueue(Item { pending, ..Item::default() }, None, Instant::now());
             }
-            state.is_outpaced(start + Duration::from_secs(seconds))
+            state.is_outpaced()
         };
-        let tables = [13 << 20; 5];
+        let tables = [32 << 20; 33];
 
-        assert!(is_outpaced(&tables, true, 15));
-        assert!(!is_outpaced(&tables, true, 13), "a burst is not slowed down");
-        assert!(!is_outpaced(&tables, false, 600), "a snapshot of many open files slows nobody down");
-        assert!(!is_outpaced(&[1 << 20, LARGE_BYTES], true, 600), "a large file does not count");
-        assert!(!is_outpaced(&[LARGE_BYTES, 40 << 20, 40 << 20], true, 600), "nobody waits behind it");
-    }
-
-    #[test]
-    fn each_delivered_save_lets_one_operation_go_on() {
-        let start = Instant::now();
-        let mut state = State::default();
-        add(&mut state, true, start);
-        state.save_bytes = LARGE_BYTES;
-        let mut turns = [None; 3];
-        let mut held_back = |state: &mut State, now| turns.each_mut().map(|turn| state.holds_back(turn, now));
-        let late = start + Duration::from_secs(15);
-
-        assert_eq!(held_back(&mut state, start), [false; 3]);
-        assert_eq!(held_back(&mut state, late), [true; 3]);
-        state.saves_delivered = 2;
-        assert_eq!(held_back(&mut state, late), [false, false, true]);
-        state.save_bytes = 0;
-        assert_eq!(held_back(&mut state, late), [false; 3]);
+        assert!(is_outpaced(&tables, true));
+        assert!(!is_outpaced(&tables[1..], true), "a burst is not slowed down");
+        assert!(!is_outpaced(&tables, false), "a snapshot of many open files slows nobody down");
+        assert!(!is_outpaced(&[500_000; 10_000], true), "their writers would not wait, and would starve the others");
+        assert!(!is_outpaced(&[&tables[1..], &[LARGE_BYTES]].concat(), true), "a large file does not count");
+        assert!(!is_outpaced(&[&[LARGE_BYTES], &tables[..]].concat(), true), "nobody waits behind it");
     }
 
     #[test]
