@@ -56,7 +56,7 @@ def cached_mib(fd):
     SYS_CACHESTAT, whole, pages = 451, (ctypes.c_uint64 * 2)(), (ctypes.c_uint64 * 5)()
     assert ctypes.CDLL(None).syscall(SYS_CACHESTAT, fd, whole, pages, 0) == 0
     return pages[0] * mmap.PAGESIZE >> 20
-writer = open('m/f', 'wb', 0); parts = [os.urandom(1 << 20) for _ in range(32)]
+writer = open('m/f', 'wb', 0); parts = [bytes([number]) * (1 << 20) for number in range(32)]
 for part in parts: writer.write(part)
 assert any(cached_mib(writer.fileno()) <= 2 or time.sleep(0.1) for _ in range(600))
 assert open('m/f', 'rb').read() == b''.join(parts)""#,
