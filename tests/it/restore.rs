@@ -414,6 +414,8 @@ fn campaign_a_restore_that_was_killed_can_be_continued_and_undone() {
     let Some(root) = mounted("") else { return };
     let files = "set +x; for f in {1000..1900}; do echo $1 $f > m/$f; done; state m > $1; block > $1.block";
     script(&root, &format!("fill() {{ {files}; }}; fill first; fill second"));
+    // After a change by a command, the restore begins with a snapshot in a block of its own.
+    script(&root, "cp m/1900 .; wizefs put 1900 docs");
     let block = |name: &str| fs::read_to_string(root.outside().join(format!("{name}.block"))).unwrap();
     let restore = root.start(&format!("restore docs --at {}", block("first")));
     let is_restored = |name| fs::read(root.path("buckets/docs/data").join(name)).unwrap().starts_with(b"first");

@@ -20,9 +20,12 @@ impl Replay<'_> {
         let snapshots = now.snapshots(node);
         let mut restore: Option<u64> = None;
         let mut end = then.end;
+        // A snapshot before the first change may be the one with which the restore has begun.
+        let mut first: Option<u64> = None;
 
         snapshots.each_change(then.end..now.end, Order::OldestFirst, &mut |change, logged, index| {
             let record = self.records.of(&node.attribution, logged).map_err(errors::ledger)?;
+            let since = end.max(*first.get_or_insert(index));
             let is_own = match record.map(|record| record.by.iter().find_map(|actor| actor.restore)) {
                 Some(Some(mark)) => {
                     let (path, other) = change.op.paths();
@@ -32,7 +35,7 @@ impl Replay<'_> {
                 }
                 Some(None) => false,
                 // A recovery knows only programs. A snapshot soon follows a restore that was not killed.
-                None => change.cause == Cause::Recovered && snapshots.from(end)?.is_none_or(|next| next.index > index),
+                None => change.cause == Cause::Recovered && snapshots.from(since)?.is_none_or(|it| it.index > index),
             };
 
             if is_own {
