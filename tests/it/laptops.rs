@@ -192,7 +192,8 @@ fn a_takeover_keeps_at_least_the_versions_of_the_home_and_lowers_nothing() {
     office.shell(
         "wizefs create docs; wizefs bucket versions docs --days 90; wizefs sync --copies 3; wizefs log | grep versions",
     );
-    vault.shell("wizefs bucket versions docs --days 400");
+    // A new copy refuses this until its home has told it the mode.
+    vault.shell("eventually wizefs bucket versions docs --days 400");
     assert_eq!(days(&lab), 30);
 
     office.kill_node();
