@@ -2,6 +2,7 @@
 
 mod asn1;
 mod certificate;
+mod layout;
 mod names;
 mod path;
 mod roots;
@@ -16,7 +17,7 @@ use asn1::{BOOLEAN, Element, INTEGER, OCTETS, SEQUENCE, SET};
 use certificate::Certificate;
 use jiff::{SignedDuration, Timestamp};
 use names::Name;
-use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, SHA256, digest};
+use ring::digest::{Algorithm, SHA1_FOR_LEGACY_USE_ONLY, SHA256, digest};
 use signature::{Signed, hash_named};
 
 /// The largest reply, in bytes.
@@ -29,6 +30,9 @@ const CONTENT_TYPE: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x09\x03";
 const MESSAGE_DIGEST: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x09\x04";
 const SIGNING_CERTIFICATE: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x09\x10\x02\x0c";
 const SIGNING_CERTIFICATE_V2: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x09\x10\x02\x2f";
+/// Each has the hash of its entries, unless these name another one.
+const NAMING_ATTRIBUTES: [(&[u8], &Algorithm); 2] =
+    [(SIGNING_CERTIFICATE, &SHA1_FOR_LEGACY_USE_ONLY), (SIGNING_CERTIFICATE_V2, &SHA256)];
 
 /// Why a stamp confirms nothing. The text continues "the time stamp".
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -95,6 +99,7 @@ pub(crate) fn refusal(reply: &[u8]) -> Option<String> {
 
 /// A reply that has a token. Nothing in it is checked yet.
 pub(crate) struct Stamp<'a> {
+    reply: Element<'a>,
     info: Element<'a>,
     /// The time of the authority.
     made: Timestamp,
@@ -123,7 +128,7 @@ impl<'a> Stamp<'a> {
         expect(certificates.len() <= MAX_CERTIFICATES, "has more than 16 certificates")?;
         let made = info.at(&[4])?.time()?;
         expect(made >= Timestamp::UNIX_EPOCH, "has a time before 1970")?;
-        Ok(Stamp { info, made, accuracy: accuracy(info)?, signer, certificates })
+        Ok(Stamp { reply, info, made, accuracy: accuracy(info)?, signer, certificates })
     }
 
     /// The text existed by this time, if the stamp is right.
@@ -148,7 +153,31 @@ impl<'a> Stamp<'a> {
         expect(digest(hash_named(self.info.at(&[2, 0])?)?, text).as_ref() == imprint, "is about something else")?;
         let signer = self.check_signer()?;
         self.check_profile(&signer)?;
-        path::root_of(&signer, &self.certificates, roots, self.made.as_second())
+        let root = path::root_of(&signer, &self.certificates, roots, self.made.as_second())?;
+        match self.is_regular(&signer, root) {
+            Ok(true) => Ok(root),
+            Ok(false) | Err(_) => Err(Fault::Unchecked("is not laid out as RFC 3161 says")),
+        }
+    }
+
+    /// Whether each field has its form, and all that name a hash or a certificate agree. Other verifiers insist on that.
+    fn is_regular(&self, signer: &Certificate<'_>, root: &Root) -> Result<bool> {
+        let hashes = self.reply.at(&[1, 1, 0, 1])?.parts()?.into_iter().map(hash_named).collect::<Result<Vec<_>>>()?;
+        let mut is_regular = layout::REPLY.fits(self.reply)
+            && layout::INFO.fits(self.info)
+            && hashes.contains(&hash_named(self.signer.at(&[2])?)?)
+            && signer.id == [self.signer.at(&[1, 0])?.all, self.signer.at(&[1, 1])?.all];
+
+        let others = self.certificates.iter().copied().chain([root.der.as_slice()]).filter(|der| *der != signer.der);
+        for (id, usual) in NAMING_ATTRIBUTES {
+            let Some(value) = self.attribute(id)? else { continue };
+            is_regular &= layout::NAMED_CERTIFICATES.fits(value);
+            for (place, entry) in value.at(&[0])?.parts()?.into_iter().enumerate() {
+                let named = Named::read(entry, usual)?;
+                is_regular &= if place == 0 { named.is(signer.der) } else { others.clone().any(|der| named.is(der)) };
+            }
+        }
+        Ok(is_regular)
     }
 
     fn check_signer(&self) -> Result<Certificate<'a>> {
@@ -202,18 +231,44 @@ impl<'a> Stamp<'a> {
 
     /// The certificate whose hash is signed. Another one with the same key could have another name.
     fn certificate(&self) -> Result<Certificate<'a>> {
-        let mut hashes = Vec::new();
-        for (id, default) in [(SIGNING_CERTIFICATE, &SHA1_FOR_LEGACY_USE_ONLY), (SIGNING_CERTIFICATE_V2, &SHA256)] {
-            let Some(first) = self.attribute(id)?.map(|value| value.at(&[0, 0])).transpose()? else { continue };
-            hashes.push(match first.at(&[0])? {
-                named if named.tag == SEQUENCE => (hash_named(named)?, first.at(&[1])?.of(OCTETS)?.body),
-                hash => (default, hash.of(OCTETS)?.body),
-            });
+        let mut names = Vec::new();
+        for (id, usual) in NAMING_ATTRIBUTES {
+            let Some(value) = self.attribute(id)? else { continue };
+            names.push(Named::read(value.at(&[0, 0])?, usual)?);
         }
-        expect(!hashes.is_empty(), "does not name the certificate of its signer")?;
-        let is_named = |one: &&&[u8]| hashes.iter().all(|(hash, sum)| digest(hash, one).as_ref() == *sum);
+        expect(!names.is_empty(), "does not name the certificate of its signer")?;
+        let is_named = |one: &&&[u8]| names.iter().all(|named| named.has_hash_of(one));
         let found = self.certificates.iter().find(is_named);
         Certificate::parse(found.ok_or(Fault::Wrong("lacks the certificate of its signer"))?)
+    }
+}
+
+/// An entry of a signing-certificate attribute.
+struct Named<'a> {
+    hash: &'static Algorithm,
+    sum: &'a [u8],
+    issuer_and_serial: Option<Element<'a>>,
+}
+
+impl<'a> Named<'a> {
+    fn read(entry: Element<'a>, usual: &'static Algorithm) -> Result<Named<'a>> {
+        let (hash, place) = match entry.at(&[0])? {
+            named if named.tag == SEQUENCE => (hash_named(named)?, 1),
+            _ => (usual, 0),
+        };
+        let issuer_and_serial = entry.parts()?.get(place + 1).copied();
+        Ok(Named { hash, sum: entry.at(&[place])?.of(OCTETS)?.body, issuer_and_serial })
+    }
+
+    fn has_hash_of(&self, certificate: &[u8]) -> bool {
+        digest(self.hash, certificate).as_ref() == self.sum
+    }
+
+    fn is(&self, certificate: &[u8]) -> bool {
+        let has_id = |id: Element<'_>| -> Result<bool> {
+            Ok(Certificate::parse(certificate)?.id == [id.at(&[0, 0, 0])?.all, id.at(&[1])?.all])
+        };
+        self.has_hash_of(certificate) && self.issuer_and_serial.is_none_or(|id| has_id(id) == Ok(true))
     }
 }
 

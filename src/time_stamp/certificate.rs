@@ -34,6 +34,8 @@ struct Extension<'a> {
 pub(super) struct Certificate<'a> {
     pub(super) der: &'a [u8],
     pub(super) signed: Signed<'a>,
+    /// The bytes of its issuer and of its serial number.
+    pub(super) id: [&'a [u8]; 2],
     pub(super) issuer: Name,
     pub(super) subject: Name,
     /// What people call the subject.
@@ -80,7 +82,7 @@ impl<'a> Certificate<'a> {
         };
         let fields = content.of(SEQUENCE)?.parts()?;
         let is_version_1 = fields.first().is_none_or(|first| first.tag != 0xa0);
-        let [_serial, named, issuer, validity, subject, key, ref optional @ ..] = fields[usize::from(!is_version_1)..]
+        let [serial, named, issuer, validity, subject, key, ref optional @ ..] = fields[usize::from(!is_version_1)..]
         else {
             return Err(MALFORMED);
         };
@@ -95,6 +97,7 @@ impl<'a> Certificate<'a> {
         Ok(Certificate {
             der,
             signed: Signed { text: content.all, algorithm, hash: None, signature: signature.bits()? },
+            id: [issuer.all, serial.all],
             issuer: Name::directory(issuer)?,
             subject: Name::directory(subject)?,
             title: names::title(subject)?,

@@ -1,6 +1,6 @@
 """Checks an RFC 3161 time stamp, written from that RFC, RFC 5652, RFC 5035 and section 8 of docs/FORMAT.md.
 
-`openssl verify` looks for the path to a root. It ignores the purposes of issuers, also under the roots of wizefs.
+`openssl ts` judges the layout, and `openssl verify` looks for the path to a root. That ignores the purposes of issuers, also under the roots of wizefs.
 """
 import base64
 import hashlib
@@ -191,13 +191,28 @@ def follows_rfc_3161(info: bytes, signer: x509.Certificate) -> bool:
     return all(name in map(name_of, names) for name in stated) and len(extension(signer, x509.ExtendedKeyUsage)) == 1
 
 
-def leads_to_root(signer: x509.Certificate, others: list[bytes], roots: list[bytes], time: int) -> bool:
-    files = {"signer": [signer], "others": readable(others), "roots": readable(roots)}
+def as_pem(certificates: list[x509.Certificate]) -> bytes:
+    return b"".join(one.public_bytes(serialization.Encoding.PEM) for one in certificates)
+
+
+def openssl_accepts(line: str, time: int, files: dict[str, bytes]) -> bool:
     with tempfile.TemporaryDirectory() as folder:
-        for name, certificates in files.items():
-            Path(folder, name).write_bytes(b"".join(one.public_bytes(serialization.Encoding.PEM) for one in certificates))
-        line = f"openssl verify -purpose timestampsign -trusted roots -partial_chain -untrusted others -auth_level 2 -attime {time} signer"
-        return subprocess.run(line.split(), cwd=folder, capture_output=True, check=False).returncode == 0
+        for name, content in files.items():
+            Path(folder, name).write_bytes(content)
+        words = f"openssl {line.format(f'-partial_chain -auth_level 2 -attime {time}')}".split()
+        return subprocess.run(words, cwd=folder, capture_output=True, check=False).returncode == 0
+
+
+def leads_to_root(signer: x509.Certificate, others: list[bytes], roots: list[bytes], time: int) -> bool:
+    files = {"signer": as_pem([signer]), "others": as_pem(readable(others)), "roots": as_pem(readable(roots))}
+    return openssl_accepts("verify -purpose timestampsign -trusted roots -untrusted others {} signer", time, files)
+
+
+def is_laid_out_well(reply: bytes, stamped: bytes, roots: list[bytes], time: int) -> bool:
+    """openssl cannot verify a stamp that is signed with PSS, so it only reads that."""
+    is_pss = token_of(reply)[1].parts()[4].parts()[0].oid() == PSS
+    line = "ts -reply -in reply -text" if is_pss else "ts -verify -in reply -data stamped -CAfile roots {}"
+    return openssl_accepts(line, time, {"reply": reply, "stamped": stamped, "roots": as_pem(readable(roots))})
 
 
 def certificates_in(data: bytes, text: str) -> list[bytes]:
@@ -237,7 +252,7 @@ def check_stamp(reply: bytes, stamped: bytes, roots: list[bytes]) -> tuple[int, 
         certificate = signer_of(info.body, signer, certificates)
         titles = (x509.NameOID.ORGANIZATIONAL_UNIT_NAME, x509.NameOID.ORGANIZATION_NAME, x509.NameOID.COMMON_NAME)
         names = [name for title in titles for name in certificate.subject.get_attributes_for_oid(title)]
-        is_fit = follows_rfc_3161(info.body, certificate)
+        is_fit = follows_rfc_3161(info.body, certificate) and is_laid_out_well(reply, stamped, roots, made)
     except InvalidSignature as error:
         raise Refused("signature of a time stamp") from error
     except UnsupportedAlgorithm as error:
