@@ -29,7 +29,8 @@ fn samples(rest: &Service) -> BTreeMap<String, f64> {
 #[test]
 fn metrics_count_what_happens() {
     let Some(root) = TestRoot::with_fuse() else { return };
-    root.run("create docs").expect(0);
+    // A snapshot could record a file before its close, which then has no lag.
+    root.shell("wizefs create docs --versions off; wizefs create with-versions");
     let rest = Service::start(root);
     let before = samples(&rest);
     assert_eq!(before["wizefs_bucket_mounted{bucket=\"docs\"}"], 0.0);
