@@ -145,10 +145,12 @@ pub enum AnyCommand {
     First(Box<Command>),
     /// List the versions of a file, even a renamed or deleted one
     Versions(cmd::versions::Args),
-    /// List what was added, changed, removed and moved since a moment
+    /// List what was added, changed, removed or moved since a time
     Diff(cmd::diff::Args),
     /// Restore a file or folder to an earlier state
     Restore(cmd::restore::Args),
+    /// Restore deleted files; the same as restore --deleted
+    Undelete(cmd::restore::undelete::Args),
     /// Add a signed note to a change
     Note(cmd::note::Args),
     /// Manage users, their access tokens and their roles
@@ -159,7 +161,8 @@ pub enum AnyCommand {
     Agree(cmd::agree::Args),
     /// List the histories that one main chain vouches for
     Shards(cmd::shards::Args),
-    /// Back up everything to a disk or S3, and restore from there
+    /// Back up everything to a disk or S3, and restore it
+    #[command(visible_alias = "backup")]
     Offsite(cmd::offsite::Args),
     /// Print the key that checks your proofs, and its fingerprint
     Key(cmd::key::Args),
@@ -278,7 +281,7 @@ pub enum Command {
     Leave(cmd::leave::Args),
     /// List the machines of the cluster
     Nodes(cmd::nodes::Args),
-    /// Make another machine the home of a bucket, where it is changed
+    /// Make another machine the home of a bucket
     Hand(cmd::hand::Args),
     /// Replace damaged files with the recorded content
     Repair(cmd::repair::Args),

@@ -11,7 +11,7 @@ pub use waiting::say_on;
 
 pub(crate) use crate::api::url::route;
 pub use crate::api::url::{segment, segments};
-use crate::api::{ErrorBody, NOTE_FIELD, Working, note_text};
+use crate::api::{ErrorBody, NOTE_FIELD, Working, note_text, warnings_in, warnings_in_fields};
 use crate::config::Config;
 use crate::error::{Error, Kind, Result};
 use crate::node::{Node, Role, uncovered};
@@ -205,23 +205,13 @@ impl Client {
     /// # Errors
     /// As [`Client::call`].
     pub fn text(&self, uri: &str) -> Result<Vec<u8>> {
-        self.warned_text(uri).map(|(text, _)| text)
-    }
-
-    /// As [`Client::text`], with the warnings in its headers.
-    pub(crate) fn warned_text(&self, uri: &str) -> Result<(Vec<u8>, Vec<String>)> {
         let mut bytes = Vec::new();
-        let headers = self.download(
-            uri,
-            |_| (),
-            |chunk| {
-                bytes.extend_from_slice(chunk);
-                Ok(())
-            },
-        )?;
-        let decode =
-            |field: &HeaderValue| percent_encoding::percent_decode(field.as_bytes()).decode_utf8_lossy().into_owned();
-        Ok((bytes, headers.get_all(crate::api::WARNING_FIELD).iter().map(decode).collect()))
+        let collect = |chunk: &[u8]| {
+            bytes.extend_from_slice(chunk);
+            Ok(())
+        };
+        self.download(uri, |_| (), collect)?;
+        Ok(bytes)
     }
 
     /// Send text, and decode the JSON reply.
@@ -362,7 +352,7 @@ impl Client {
             }
         };
         if reply.status().is_success() {
-            waiting::say_if_behind(reply.headers());
+            waiting::hear(warnings_in_fields(reply.headers()));
             return Ok(reply);
         }
         let status = reply.status();
@@ -465,6 +455,7 @@ async fn next_chunk(body: &mut Body) -> Result<Option<Bytes>> {
 }
 
 fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
+    waiting::hear(warnings_in(bytes));
     serde_json::from_slice(bytes)
         .map_err(|e| Error::new(Kind::Internal, format!("the node's answer cannot be understood: {e}")))
 }

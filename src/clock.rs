@@ -23,3 +23,12 @@ pub(crate) fn timestamp(time_us: u64) -> String {
 pub(crate) fn modified_us(metadata: &std::fs::Metadata) -> u64 {
     std::os::unix::fs::MetadataExt::mtime(metadata).max(0).unsigned_abs().saturating_mul(1_000_000)
 }
+
+/// A time of RFC 3339 in the zone of this process.
+pub(crate) fn local(time: &str, has_fraction: bool) -> String {
+    let form = if has_fraction { "%Y-%m-%d %H:%M:%S%.6f %Z" } else { "%Y-%m-%d %H:%M:%S %Z" };
+    match time.parse::<jiff::Timestamp>() {
+        Ok(time) => time.to_zoned(jiff::tz::TimeZone::system()).strftime(form).to_string(),
+        Err(_) => time.to_owned(),
+    }
+}

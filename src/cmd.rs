@@ -30,6 +30,7 @@ pub mod list;
 pub mod log;
 pub mod login;
 pub mod man;
+mod meant;
 mod moment;
 pub mod mount;
 pub mod node;
@@ -213,6 +214,7 @@ fn ended(context: &Context, signal: Option<u8>) -> Result<u8> {
 /// # Errors
 /// Any failure; its kind has the exit code.
 pub fn run_any(context: &Context, command: &AnyCommand) -> Result<u8> {
+    crate::client::say_on(context.out);
     warn_of_packaged_root(context);
     // The command reports this error, if it needs a root.
     if !context.out.json && context.config().is_ok_and(|config| trial::is_trial(&config.root)) {
@@ -227,6 +229,7 @@ pub fn run_any(context: &Context, command: &AnyCommand) -> Result<u8> {
         AnyCommand::Versions(args) => in_root(&|| versions::run(context, args)),
         AnyCommand::Diff(args) => in_root(&|| diff::run(context, args)),
         AnyCommand::Restore(args) => in_root(&|| restore::run(context, args)),
+        AnyCommand::Undelete(args) => in_root(&|| restore::undelete::run(context, args)),
         AnyCommand::Note(args) => in_root(&|| note::run(context, args)),
         AnyCommand::User(args) => in_root(&|| user::run(context, args)),
         AnyCommand::Stake(args) => in_root(&|| stake::run(context, args)),
@@ -250,6 +253,7 @@ pub fn run_any(context: &Context, command: &AnyCommand) -> Result<u8> {
 /// # Errors
 /// Any failure; its kind has the exit code.
 pub fn run(context: &Context, command: &Command) -> Result<u8> {
+    crate::client::say_on(context.out);
     refuse_missing_root(context, command.needs_root())?;
     if matches!(command, Command::Verify(args) if !args.is_offline()) {
         // A new, empty root would pass.
@@ -394,13 +398,6 @@ fn absolute(path: &std::path::Path) -> Result<std::path::PathBuf> {
 /// End a command that has printed its result: it fails if it has left something out, and the error says what.
 fn expect_complete(left: &[String]) -> Result<()> {
     if left.is_empty() { Ok(()) } else { Err(Error::new(Kind::Failed, listed(left))) }
-}
-
-/// Say that a change is in no block, although the command has waited for one.
-fn alert_if_pending(out: &Terminal, block: Option<u64>) {
-    if block.is_none() {
-        out.alert("the change is accepted, but not final yet: wizefs sync says why");
-    }
 }
 
 /// Reads a size with a binary unit.

@@ -18,6 +18,7 @@ mod hot_files;
 mod logins;
 pub(crate) mod offers;
 pub(crate) mod openapi;
+pub(crate) mod places;
 mod proxies;
 pub(crate) mod ranges;
 pub(crate) mod v0_failure;
@@ -52,7 +53,7 @@ pub(crate) const ABOUT_STORE: &str = "What the offsite store lacks or still keep
 
 /// `reply` with a warning if the request has chosen a weak passphrase.
 pub(crate) fn warn_if_weak<T>(reply: T, passphrase: Option<&[u8]>) -> crate::api::Warned<T> {
-    crate::api::Warned { reply, warning: passphrase.and_then(crate::passphrase::weakness).map(str::to_owned) }
+    crate::api::Warned::new(reply, passphrase.and_then(crate::passphrase::weakness))
 }
 
 /// Run a blocking call of the node on a worker thread.

@@ -10,7 +10,6 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use wizefs::cli::{Command, CommandLine, fstab};
-use wizefs::client;
 use wizefs::cmd::completions::VARIABLE;
 use wizefs::cmd::{self, Context};
 use wizefs::error::{EXIT_BY_SIGNAL, EXIT_CODES, Error, Kind};
@@ -95,7 +94,6 @@ fn run(cli: CommandLine) -> u8 {
         Some(root) if variable.as_ref() != Some(root) => out.in_root(root),
         _ => out,
     };
-    client::say_on(out);
     let context = Context { global: cli.global, out };
     match cmd::run_any(&context, &cli.command) {
         Ok(code) => code,
@@ -172,7 +170,7 @@ mod tests {
             assert_eq!(message(&error.to_string()), expect, "{given:?}");
         }
         check(&["create"], "the following required arguments were not provided: <ORIGIN>");
-        check(&["remove"], "the following required arguments were not provided: <FILE>, <ORIGIN>");
+        check(&["hand"], "the following required arguments were not provided: <ORIGIN>, <NODE>");
         check(&["nosuch"], "unrecognized subcommand 'nosuch'");
     }
 }

@@ -48,6 +48,7 @@ pub(crate) use mounts::notes::MountNotes;
 pub(crate) use mounts::own_path::OWN_PATH_WATCHER;
 pub(crate) use mounts::past::{PastMounts, Shown};
 pub(crate) use mounts::wanted::WantedMounts;
+pub(crate) use sessions::Offered;
 pub use sessions::{Download, Sessions};
 
 use crate::api;

@@ -164,9 +164,9 @@ impl PassArgs {
         let from =
             self.passfile.as_ref().map_or("the output of --extpass".to_owned(), |path| path.display().to_string());
         let of_rest = first.is_followed.then(|| strength::check_first_line(&secret, &from)).transpose()?;
-        for warning in [of_command, of_rest.as_deref(), weakness(&secret)].into_iter().flatten() {
-            Terminal::new(false, false).alert(warning);
-        }
+        let out = Terminal::new(false, false);
+        [of_command, of_rest.as_deref()].into_iter().flatten().for_each(|warning| out.alert(warning));
+        out.hear(weakness(&secret));
         Ok(first)
     }
 }

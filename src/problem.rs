@@ -1,5 +1,9 @@
 //! [`Problem`]: something that a person should know about a node. docs/MONITORING.md lists the codes.
 
+mod action;
+
+pub(crate) use action::Action;
+
 use crate::error::Error;
 use serde::{Deserialize, Serialize};
 use std::fmt::Display;
@@ -128,8 +132,11 @@ pub(crate) struct Problem {
     /// When it was first seen.
     pub(crate) since: String,
     pub(crate) message: String,
-    /// What to do.
+    /// What to do, on the command line.
     pub(crate) remedy: String,
+    /// The steps of the remedy that wizefs can carry out, the usual one first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) actions: Vec<Action>,
     /// Whether the owner may accept it instead of repairing it.
     pub(crate) can_acknowledge: bool,
     /// The state is normal until it has lasted this long.
@@ -161,12 +168,28 @@ impl Problem {
             since: String::new(),
             message: message.into(),
             remedy: remedy.into(),
+            actions: Vec::new(),
             can_acknowledge: code.can_acknowledge,
             tolerance: Duration::ZERO,
             is_excused: false,
             patience: Duration::ZERO,
             level: 0,
         }
+    }
+
+    /// A problem whose whole remedy is one action.
+    pub(crate) fn solved_by(action: Action, code: Code, subject: impl Display, message: impl Into<String>) -> Problem {
+        Problem::new(code, subject, message, action.to_string()).offering([action])
+    }
+
+    /// The same for failed work, whose error may advise something before its action is repeated.
+    pub(crate) fn advising(self, hint: Option<&str>) -> Problem {
+        Problem { remedy: retry(hint, &self.remedy), ..self }
+    }
+
+    /// The same problem, with the actions that its remedy names.
+    pub(crate) fn offering(self, actions: impl IntoIterator<Item = Action>) -> Problem {
+        Problem { actions: Vec::from_iter(actions), ..self }
     }
 
     /// The state of a subject is unknown. `consequence` says what that means.

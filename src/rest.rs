@@ -80,7 +80,12 @@ fn routes() -> Routes {
 
 /// These are on no port, and not in the OpenAPI document.
 fn routes_for_tests() -> Routes {
-    Routes::new().post("/test/run-due", Need::Owner, Changes::NoBucket, run_due, about("Do the work that is due"))
+    Routes::new().post("/test/run-due", Need::Owner, Changes::NoBucket, run_due, about("Do the work that is due")).get(
+        "/test/samples",
+        Need::Owner,
+        samples,
+        about("One warning and one action of each kind"),
+    )
 }
 
 /// All routes, for callers that need no further check: the socket's owner and this process itself.
@@ -164,6 +169,15 @@ async fn run_due(State(node): State<Arc<Node>>) -> Response {
     answer(move || {
         node.run_due();
         Ok(())
+    })
+    .await
+}
+
+async fn samples() -> Response {
+    answer(|| {
+        let actions = crate::problem::Action::samples(&crate::name::BucketName::new("docs")?);
+        let commands = Vec::from_iter(actions.iter().map(ToString::to_string));
+        Ok(serde_json::json!({"warning_list": crate::warning::samples(), "actions": actions, "commands": commands}))
     })
     .await
 }

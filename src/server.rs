@@ -273,7 +273,7 @@ async fn begin(node: &Arc<Node>, first: Option<First>, reporter: &Reporter) -> R
     // What is not mounted by then is in the status.
     drop(tokio::time::timeout(MOUNT_TIMEOUT, mounting).await);
     match mounted {
-        Some(mounted) => to_json(&mounted),
+        Some(mounted) => to_json(&api::Warned::of(mounted)),
         None => to_json(&Health::of(node).status()?),
     }
 }

@@ -9,11 +9,13 @@ pub mod interrupt;
 mod progress;
 pub mod stdin;
 mod table;
+pub(crate) mod warnings;
 
+pub use crate::quantity::{count, short, size};
 pub use progress::{Measure, Progress};
 pub use table::Table;
 
-use crate::api::ErrorBody;
+use crate::api::{ErrorBody, Warned};
 use crate::error::{Error, Kind, Result};
 use crate::name::{escape, pasted};
 use interrupt::unless_interrupted;
@@ -58,7 +60,7 @@ impl Terminal {
     }
 
     /// A hint with the root folder in its commands.
-    fn pasted(&self, hint: &str) -> String {
+    pub(crate) fn pasted(&self, hint: &str) -> String {
         self.root.map_or_else(|| hint.to_owned(), |flag| commands::with_flag(hint, flag))
     }
 
@@ -165,12 +167,16 @@ impl Terminal {
         })
     }
 
-    /// Print one JSON document, or one JSON line.
+    /// Print one JSON document, or one JSON line. It gets the warnings that have come since the last one.
     ///
     /// # Errors
     /// As [`Terminal::raw`].
     pub fn document(&self, value: &impl Serialize) -> Result<()> {
-        let text = serde_json::to_string(value)
+        let warned = Warned::plain(value).listing(warnings::take_undocumented());
+        // Only an object has a place for them.
+        let with_warnings = (!warned.warning_list.is_empty()).then(|| serde_json::to_string(&warned).ok()).flatten();
+        let text = with_warnings
+            .map_or_else(|| serde_json::to_string(value), Ok)
             .map_err(|e| Error::new(Kind::Internal, format!("cannot write the result as JSON: {e}")))?;
         self.raw(format!("{text}\n").as_bytes())
     }
@@ -235,48 +241,9 @@ fn ago(seconds: i64, time: jiff::Timestamp) -> String {
     }
 }
 
-/// Bytes with a binary unit: `0 B`, `1.2 MiB`.
-pub fn size(bytes: u64) -> String {
-    const UNITS: [&str; 6] = ["KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
-    if bytes < 1024 {
-        return format!("{bytes} B");
-    }
-    let mut scaled = bytes as f64 / 1024.0;
-    let mut unit = 0;
-    // 1023.95 would appear as 1024.0 of the smaller unit.
-    while scaled >= 1023.95 && unit + 1 < UNITS.len() {
-        scaled /= 1024.0;
-        unit += 1;
-    }
-    format!("{scaled:.1} {}", UNITS[unit])
-}
-
-/// `1 file`, `3 files`.
-pub fn count(number: u64, word: &str) -> String {
-    format!("{number} {word}{}", if number == 1 { "" } else { "s" })
-}
-
-/// The first 12 characters of a hash or address.
-pub fn short(text: &str) -> &str {
-    text.get(..12).unwrap_or(text)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn sizes_have_binary_units() {
-        fn check(bytes: u64, expect: &str) {
-            assert_eq!(size(bytes), expect);
-        }
-        check(0, "0 B");
-        check(1023, "1023 B");
-        check(1024, "1.0 KiB");
-        check(1_258_291, "1.2 MiB");
-        check(1_048_575, "1.0 MiB");
-        check(u64::MAX, "16.0 EiB");
-    }
 
     #[test]
     fn times_are_relative_up_to_a_month() {
@@ -290,13 +257,5 @@ mod tests {
         check(172_800, "2 d ago");
         check(3_000_000, "1970-01-01");
         check(-5, "in the future");
-    }
-
-    #[test]
-    fn counts_and_short_hashes() {
-        assert_eq!(count(1, "file"), "1 file");
-        assert_eq!(count(0, "file"), "0 files");
-        assert_eq!(short("0123456789abcdef"), "0123456789ab");
-        assert_eq!(short("abc"), "abc");
     }
 }

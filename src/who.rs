@@ -54,16 +54,33 @@ pub(crate) fn limits(client: &Actors) -> Option<api::Permissions> {
     as_client(client)?.limits
 }
 
-/// The client of this thread, in a restore with this [`api::Beginning::mark`]. An undo finds its changes by that.
-pub(crate) fn restoring_after(mark: u64) -> Actors {
-    let actor = as_client(&crate::acting::client()).unwrap_or_else(|| api::Actor::via("command"));
-    client(&api::Actor { restore: Some(mark), ..actor })
+/// The name of a client's token.
+pub(crate) fn token_name(client: &Actors) -> Option<String> {
+    as_client(client)?.token_name().map(str::to_owned)
 }
 
-/// What is recorded about actors if accounts are not: only that a restore has made the change.
+/// The client of this thread, in a restore with this [`api::Beginning::mark`]. An undo finds its changes by that.
+pub(crate) fn restoring_after(mark: u64) -> Actors {
+    client(&api::Actor { restore: Some(mark), ..client_or_command() })
+}
+
+/// The client of this thread, in a repair.
+pub(crate) fn repairing() -> Actors {
+    client(&api::Actor { repair: true, ..client_or_command() })
+}
+
+fn client_or_command() -> api::Actor {
+    as_client(&crate::acting::client()).unwrap_or_else(|| api::Actor::via("command"))
+}
+
+/// What is recorded about actors if accounts are not: only that a restore or a repair has made the change.
 fn describe_anonymously(actors: &Actors) -> Vec<api::Actor> {
-    let restoring = as_client(actors).filter(|actor| actor.restore.is_some());
-    Vec::from_iter(restoring.map(|actor| api::Actor { restore: actor.restore, ..api::Actor::via(&actor.via) }))
+    let marked = as_client(actors).filter(|actor| actor.restore.is_some() || actor.repair);
+    Vec::from_iter(marked.map(|api::Actor { restore, repair, via, .. }| api::Actor {
+        restore,
+        repair,
+        ..api::Actor::via(&via)
+    }))
 }
 
 /// The actors of a change as `describe` gives them, each with the mark of an excluded put.
@@ -84,6 +101,11 @@ pub(crate) fn has_role_write() -> bool {
 /// Whether the client of this thread may see deleted buckets. A token for some buckets does not cover earlier ones of their names.
 pub(crate) fn sees_deleted_buckets() -> bool {
     limits(&Actors::current()).is_none_or(|limits| limits.buckets.is_empty())
+}
+
+/// Whether the client of this thread may not know the owner's contacts. It may if its token names their bucket.
+pub(crate) fn is_kept_from_mail() -> bool {
+    limits(&Actors::current()).is_some_and(|limits| limits.excludes_mail())
 }
 
 /// Create files or folders for the client of this thread.

@@ -38,30 +38,6 @@ impl<'de> Deserialize<'de> for Passphrase {
     }
 }
 
-/// A reply with a warning, such as that a new passphrase is weak.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Warned<T> {
-    #[serde(flatten)]
-    pub(crate) reply: T,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) warning: Option<String>,
-}
-
-impl<T> Warned<T> {
-    /// Add another warning.
-    pub(crate) fn and(self, more: Option<String>) -> Warned<T> {
-        Warned { reply: self.reply, warning: joined(self.warning, more) }
-    }
-}
-
-/// Two optional warnings as one.
-pub(crate) fn joined(first: Option<String>, second: Option<String>) -> Option<String> {
-    match (first, second) {
-        (Some(first), Some(second)) => Some(format!("{first}; {second}")),
-        (first, second) => first.or(second),
-    }
-}
-
 /// `wizefs bucket passwd`. Either the old passphrase or a recovery file opens the bucket.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct NewPassphrase {

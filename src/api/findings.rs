@@ -2,6 +2,7 @@
 
 use super::{BucketStatus, Progress, WirePath};
 use crate::name::BucketName;
+use crate::warning::Warning;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
@@ -115,5 +116,7 @@ pub(crate) struct KeepReply {
     /// [`super::V`].
     pub(crate) v: u32,
     /// One for each content that has no version.
-    pub(crate) warnings: Vec<String>,
+    #[serde(with = "crate::warning::messages")]
+    #[schema(value_type = Vec<String>)]
+    pub(crate) warnings: Vec<Warning>,
 }

@@ -1,6 +1,7 @@
 //! Replies that name what a machine lacks of a bucket.
 
 use super::{Copies, Handed};
+use crate::warning::Warning;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -43,5 +44,7 @@ pub(crate) struct HandedReply {
     pub(crate) lacking: Vec<LackLine>,
     /// Which later changes were undone to reach a snapshot, and which rights differ. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) warnings: Vec<String>,
+    #[serde(with = "crate::warning::messages")]
+    #[schema(value_type = Vec<String>)]
+    pub(crate) warnings: Vec<Warning>,
 }

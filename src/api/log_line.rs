@@ -49,6 +49,12 @@ pub(crate) fn of_transaction(transaction: &Transaction) -> LogLine {
     line(&Logged { txid, index: None, block: None, time_us, transaction: Some(transaction.clone()) }, None)
 }
 
+/// The same line without paths, hashes and texts.
+pub(crate) fn without_names(line: LogLine) -> LogLine {
+    let path = WirePath::default();
+    LogLine { path, from: None, from_b64: None, target: None, blake3: None, sha256: None, ..line }
+}
+
 /// The line of a transaction in the bucket of that name.
 pub(crate) fn line(logged: &Logged, bucket: Option<String>) -> LogLine {
     let mut line = LogLine {

@@ -2,11 +2,8 @@
 
 use super::ErrorFields;
 use crate::name::BucketName;
+use crate::warning::Warning;
 use serde::{Deserialize, Serialize};
-
-/// The warning if the store lacks the block of a proof or a checkpoint.
-pub(crate) const UNSENT_PROOF: &str =
-    "the offsite store lacks the end of this log, so a rescued ledger would seem to contradict this";
 
 /// The warning after an erasure that has not reached the store.
 pub(crate) const STILL_THERE: &str = "the offsite store still has what is erased here";
@@ -103,15 +100,6 @@ pub(crate) struct OffsiteWaiting {
     pub(crate) until: String,
 }
 
-/// Adds a warning about the store to a reply that already uses the field `warning`.
-#[derive(Serialize, Deserialize)]
-pub(crate) struct OffsiteWarned<T> {
-    #[serde(flatten)]
-    pub(crate) reply: T,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) offsite_warning: Option<String>,
-}
-
 /// `wizefs offsite prune`.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct OffsitePruned {
@@ -126,7 +114,9 @@ pub(crate) struct OffsitePruned {
     pub(crate) absent: Vec<String>,
     /// Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) warnings: Vec<String>,
+    #[serde(with = "crate::warning::messages")]
+    #[schema(value_type = Vec<String>)]
+    pub(crate) warnings: Vec<Warning>,
 }
 
 /// `wizefs offsite add`. For the present store, at any address, it changes the settings.
@@ -195,7 +185,9 @@ pub(crate) struct OffsiteAdded {
     pub(crate) same_disk: bool,
     /// Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) warnings: Vec<String>,
+    #[serde(with = "crate::warning::messages")]
+    #[schema(value_type = Vec<String>)]
+    pub(crate) warnings: Vec<Warning>,
     /// The text of the recovery file. It opens all files and keys.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) recovery: String,
@@ -242,7 +234,7 @@ pub(crate) struct OffsiteRemoved {
 }
 
 /// `wizefs offsite rescue`.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct Rescued {
     /// [`super::V`].
     pub(crate) v: u32,
@@ -277,5 +269,31 @@ pub(crate) struct Rescued {
     pub(crate) incomplete: bool,
     /// Which later changes were undone to reach a snapshot, and which rights differ. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) warnings: Vec<String>,
+    #[serde(with = "crate::warning::messages")]
+    #[schema(value_type = Vec<String>)]
+    pub(crate) warnings: Vec<Warning>,
+}
+
+/// A rescue or a rehearsal that the page asks for.
+#[derive(Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct NewRescue {
+    /// The text of the recovery file.
+    pub(crate) recovery: String,
+    /// Where the store is now, if the recovery file names another place.
+    pub(crate) from: Option<String>,
+    /// The id of the key for S3.
+    pub(crate) key_id: Option<String>,
+    pub(crate) key_secret: Option<String>,
+    /// For a rehearsal: the folder in which it is made and removed again. The default is the root folder.
+    pub(crate) place: Option<String>,
+}
+
+/// A rescue has begun, and this node ends.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct RescueBegun {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// Until the next node starts, a GET of this path gives the progress, the result or the error, and a POST tries again.
+    pub(crate) url: String,
 }

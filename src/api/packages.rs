@@ -2,6 +2,7 @@
 
 use super::{Confirmation, WirePath};
 use crate::name::BucketName;
+use crate::warning::Warning;
 use serde::{Deserialize, Serialize};
 
 /// Begins the key of the record of a bucket's last export. The bucket follows.
@@ -98,7 +99,7 @@ pub(crate) enum PackageLine {
     Data {
         size: u64,
     },
-    Done(Box<Exported>),
+    Done(Box<super::Warned<Exported>>),
 }
 
 /// What a package has.
@@ -189,7 +190,8 @@ pub(crate) struct Exported {
     /// The hash of the package, which is that of its tag manifest. An older node sends none.
     #[serde(default)]
     pub(crate) sha256: Option<String>,
-    pub(crate) warnings: Vec<String>,
+    #[serde(with = "crate::warning::messages")]
+    pub(crate) warnings: Vec<Warning>,
 }
 
 /// The statements in a package that have the same name and the same verdict.

@@ -1,6 +1,7 @@
 //! Types for proofs: `proof`, `verify --proof`, `witness`.
 
 use super::{BucketName, WirePath};
+use crate::warning::Warning;
 use serde::{Deserialize, Serialize};
 
 /// `wizefs proof`.
@@ -55,7 +56,9 @@ pub(crate) struct DatedProof {
     pub(crate) confirmed: bool,
     /// The witnesses that were asked in vain, and why.
     #[serde(default)]
-    pub(crate) warnings: Vec<String>,
+    #[serde(with = "crate::warning::messages")]
+    #[schema(value_type = Vec<String>)]
+    pub(crate) warnings: Vec<Warning>,
 }
 
 /// What a proof of the past is about.

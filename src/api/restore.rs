@@ -233,6 +233,11 @@ impl std::fmt::Display for Beginning {
 }
 
 impl Restored {
+    /// The number of paths that it changes.
+    pub(crate) fn changes(&self) -> u64 {
+        self.restored + self.removed + self.folders
+    }
+
     /// The command that undoes the changes, as a hint.
     pub(crate) fn undo_hint(&self) -> Option<String> {
         let command = undo_command(&self.bucket, &self.undo_path.bytes(), self.undo?);

@@ -1,6 +1,7 @@
 //! Types for sites: buckets that browsers read under a host name of their own.
 
 use crate::name::BucketName;
+use crate::warning::Warning;
 use serde::{Deserialize, Serialize};
 
 /// What `wizefs.conf` notes about a bucket that is a site.
@@ -103,5 +104,7 @@ pub(crate) struct PublishReply {
     pub(crate) published: Published,
     /// What will not work in the site, and why nobody can follow it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) warnings: Vec<String>,
+    #[serde(with = "crate::warning::messages")]
+    #[schema(value_type = Vec<String>)]
+    pub(crate) warnings: Vec<Warning>,
 }

@@ -67,14 +67,4 @@ impl Inexact {
             None
         }
     }
-
-    /// One sentence for each kind of problem.
-    pub(crate) fn summarise(all: &[Inexact]) -> Vec<String> {
-        let mut paths: std::collections::BTreeMap<&str, Vec<String>> = Default::default();
-        for one in all {
-            let path = if one.path.text().is_empty() { "." } else { one.path.text() };
-            paths.entry(&one.problem).or_default().push(path.to_owned());
-        }
-        paths.iter().map(|(problem, paths)| format!("{problem}: {}", crate::error::listed(paths))).collect()
-    }
 }

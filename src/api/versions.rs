@@ -3,6 +3,7 @@
 use super::{Entries, Entry, Forgotten, LogLine, Mounted, Progress, WirePath};
 use crate::error::{Error, Kind};
 use crate::name::BucketName;
+use crate::warning::{self, Warning};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use utoipa::openapi::{ObjectBuilder, OneOfBuilder, Ref, RefOr, Schema};
@@ -71,11 +72,9 @@ pub(crate) struct VersionsState {
 
 impl VersionsState {
     /// Say if a hold leaves little room for new contents.
-    pub(crate) fn hold_warning(&self, name: &BucketName) -> Option<String> {
+    pub(crate) fn hold_warning(&self, name: &BucketName) -> Option<Warning> {
         let is_full = self.bytes.saturating_sub(self.only_offsite) > self.space / 10 * 9;
-        (self.hold.is_some() && self.is_capped && is_full).then(|| {
-            format!("the versions of {name} are nearly full, and a hold drops nothing, so new contents may not be kept: raise --space")
-        })
+        (self.hold.is_some() && self.is_capped && is_full).then(|| warning::hold_nearly_full(name))
     }
 }
 
@@ -196,9 +195,23 @@ pub(crate) struct HoldReply {
     pub(crate) bucket: BucketName,
     /// Its hold, if there is one.
     pub(crate) hold: Option<Hold>,
-    /// Present if this machine keeps no contents that the hold could protect, or earlier changes are not recorded yet.
+    /// The messages of `warning_list`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) warning: Option<String>,
+}
+
+impl HoldReply {
+    pub(crate) fn warned(bucket: BucketName, hold: Option<Hold>, warnings: Vec<Warning>) -> super::Warned<HoldReply> {
+        super::Warned::plain(HoldReply { v: super::V, bucket, hold, warning: warning::field(&warnings) })
+            .listing(warnings)
+    }
+}
+
+impl super::Warned<HoldReply> {
+    /// As [`super::Warned::and`], for a reply that has the field `warning` itself.
+    pub(crate) fn and_also(self, more: Option<Warning>) -> Self {
+        HoldReply::warned(self.reply.bucket, self.reply.hold, self.warning_list.into_iter().chain(more).collect())
+    }
 }
 
 /// The point in the history of a bucket that a WHEN means.
@@ -251,11 +264,23 @@ pub(crate) struct LackedSaves {
     pub(crate) at: String,
 }
 
-impl std::fmt::Display for LackedSaves {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let names: Vec<String> = self.paths.iter().map(|path| path.text().to_owned()).collect();
-        let (names, at) = (crate::error::listed_among(&names, self.count), self.at.get(..12).unwrap_or(&self.at));
-        write!(f, "this tree lacks saves that were finished by then, which --at {at} has: {names}")
+impl PacksChecked {
+    /// The damage and what became of it, in words.
+    pub(crate) fn damage(&self) -> String {
+        if let (0, Some(problem)) = (self.damaged, &self.problem) {
+            return format!("{}: what is still kept has no damage, but {problem}", self.bucket);
+        }
+        let rest = match self.not_kept {
+            0 => "all are healed from the present files".to_owned(),
+            left => {
+                format!("after healing from the present files, it lacks {}", crate::quantity::count(left, "version"))
+            }
+        };
+        format!(
+            "{}: the kept contents had {}; {rest}",
+            self.bucket,
+            crate::quantity::count(self.damaged, "damaged piece")
+        )
     }
 }
 

@@ -60,6 +60,9 @@ pub(crate) struct Actor {
     /// If the change is a step of a restore: the block after which that began, or its time in milliseconds if earlier changes were pending.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) restore: Option<u64>,
+    /// Whether the change is a step of a repair.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) repair: bool,
     /// If the change puts an excluded file of an encrypted bucket: the round of the exclusions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) excluded: Option<u64>,
@@ -259,6 +262,13 @@ pub(crate) struct Permissions {
     pub(crate) account: Option<String>,
 }
 
+impl Permissions {
+    /// Whether the token covers all buckets except those with the owner's mail, whose paths are the names of contacts.
+    pub(crate) fn excludes_mail(&self) -> bool {
+        self.role.is_some_and(|role| role != UserRole::Owner) && self.buckets.is_empty()
+    }
+}
+
 /// The client of a request.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct Me {
@@ -267,6 +277,9 @@ pub(crate) struct Me {
     /// The name of its token, if it has one.
     pub(crate) name: Option<String>,
     pub(crate) permissions: Permissions,
+    /// Whether it may do everything, including what a token without a role may not.
+    #[serde(default)]
+    pub(crate) is_owner: bool,
 }
 
 /// Somebody who has a token with a name.

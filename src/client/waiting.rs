@@ -1,10 +1,11 @@
 //! Tells the user why a command waits for a running node, once that takes unusually long.
 
 use super::{Client, Transport, decode, request};
-use crate::api::{BEHIND_FIELD, Status};
+use crate::api::Status;
 use crate::terminal::{Terminal, count};
+use crate::warning::Warning;
 use axum::body::Body;
-use axum::http::{HeaderMap, Method};
+use axum::http::Method;
 use http_body_util::BodyExt;
 use rustix::process::Pid;
 use std::convert::Infallible;
@@ -19,16 +20,14 @@ const PATIENCE: Duration = Duration::from_secs(5);
 
 static OUT: OnceLock<Terminal> = OnceLock::new();
 
-/// Set where to print why a command waits.
+/// Set where to print the warnings of replies, and why a command waits.
 pub fn say_on(out: Terminal) {
     OUT.get_or_init(|| out);
 }
 
-/// Warn if a reply lacks the newest changes.
-pub(super) fn say_if_behind(headers: &HeaderMap) {
-    if let (Some(out), Some(warning)) = (OUT.get(), headers.get(BEHIND_FIELD)) {
-        out.alert(&String::from_utf8_lossy(warning.as_bytes()));
-    }
+/// Show the warnings of a reply.
+pub(super) fn hear(warnings: Vec<Warning>) {
+    OUT.get().inspect(|out| out.hear(warnings));
 }
 
 impl Client {

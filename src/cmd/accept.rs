@@ -61,12 +61,8 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let uri = format!("/v1/buckets/{}/accept/{}", segment(bucket.as_str().as_bytes()), segments(path.as_bytes()));
     let warned: api::Warned<Changed> = context
         .with_node(|client| args.message.attach(client).and_then(|()| client.call(Method::POST, &uri, None::<&()>)))?;
-    super::alert_if_pending(&context.out, warned.reply.block);
     if context.out.json {
         return context.out.document(&warned);
-    }
-    if let Some(warning) = &warned.warning {
-        context.out.alert(&format!("{bucket}/{path}: {warning}"));
     }
     let accepted = warned.reply;
     context.out.done(&format!("{bucket}/{path} accepted, {}", standing(accepted.block)));

@@ -79,7 +79,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             What::Use { line } => {
                 let boxes =
                     client.call(Method::POST, "/v1/boxes", Some(&BoxLine { v: api::V, line: line.join(" ") }))?;
-                sending::exchange(out, client)?;
+                sending::exchange(client)?;
                 out.done("letters for you wait in this box from now on");
                 out.hint("give others your new card: wizefs contact card -o FILE");
                 boxes

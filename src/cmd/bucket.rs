@@ -206,11 +206,8 @@ fn change_passphrase(
     let new = Passphrase(new.read_new(&format!("the bucket {name} from now on"))?);
     let request = NewPassphrase { old, recovery: None, recovery_content, new };
     let uri = format!("/v1/buckets/{}/passphrase", segment(name.as_str().as_bytes()));
-    let changed: crate::api::OffsiteWarned<PassphraseChanged> =
+    let changed: crate::api::Warned<PassphraseChanged> =
         context.with_node(|client| client.call(Method::PUT, &uri, Some(&request)))?;
     context.out.done(&format!("the passphrase of {name} is changed"));
-    if let Some(warning) = &changed.offsite_warning {
-        context.out.alert(&format!("the old passphrase may still open the backup: {warning}"));
-    }
     if context.out.json { context.out.document(&changed) } else { Ok(()) }
 }

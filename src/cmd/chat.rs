@@ -71,7 +71,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         });
     }
     let found: Conversation =
-        context.with_node(|client| exchange(out, client).and_then(|()| client.get(&conversation_uri(who))))?;
+        context.with_node(|client| exchange(client).and_then(|()| client.get(&conversation_uri(who))))?;
     if out.json {
         return out.document(&found).and(super::expect_complete(&found.problems));
     }
@@ -83,7 +83,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
 }
 
 fn list(out: &Terminal, client: &Client) -> Result<()> {
-    exchange(out, client)?;
+    exchange(client)?;
     let reply: ContactsReply = client.get("/v1/contacts")?;
     if out.json {
         return out.document(&reply).and(super::expect_complete(&reply.problems));

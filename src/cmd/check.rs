@@ -1,11 +1,11 @@
 //! `wizefs check`.
 
+use super::meant::{self, ForPart};
 use super::status::last_findings;
 use super::{Context, complete};
 use crate::api::Checked;
 use crate::client::segment;
 use crate::error::{Kind, Result};
-use crate::name::BucketName;
 use crate::terminal::{count, size};
 use clap_complete::engine::ArgValueCompleter;
 
@@ -28,7 +28,7 @@ pub struct Args {
 /// # Errors
 /// As `Node::check`.
 pub fn run(context: &Context, args: &Args) -> Result<u8> {
-    let name = BucketName::new(&args.origin)?;
+    let name = meant::bucket(context, &args.origin, ForPart::Command("verify"))?;
     let uri = format!("/v1/buckets/{}/check", segment(args.origin.as_bytes()));
     let mut checked: Checked = context.with_node(|client| client.get(&uri))?;
     if let Some(problem) = last_findings(&checked.bucket) {

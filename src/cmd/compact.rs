@@ -1,10 +1,10 @@
 //! `wizefs compact`.
 
+use super::meant::{self, ForPart};
 use super::{Context, complete};
 use crate::api::Compacted;
 use crate::client::segment;
 use crate::error::Result;
-use crate::name::BucketName;
 use crate::terminal::size;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
@@ -27,7 +27,7 @@ pub struct Args {
 /// # Errors
 /// As `Node::compact`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
-    let name = BucketName::new(&args.origin)?;
+    let name = meant::bucket(context, &args.origin, ForPart::WholeBucket)?;
     let uri = format!("/v1/buckets/{}/compact", segment(name.as_str().as_bytes()));
     let compacted: Compacted = context.with_node(|client| client.call(Method::POST, &uri, None::<&()>))?;
     if context.out.json {

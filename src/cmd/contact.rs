@@ -86,7 +86,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             let request = NewContact { card: read_card(card)? };
             let added: ContactChanged = context.with_node(|client| {
                 let added = client.call(Method::PUT, &uri(name), Some(&request))?;
-                sending::exchange(out, client).map(|()| added)
+                sending::exchange(client).map(|()| added)
             })?;
             out.done(&format!("{name} is your contact"));
             if let Some(code) = &added.contact.code {
@@ -97,7 +97,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         What::Remove { name } => {
             let removed: ContactChanged = context.with_node(|client| {
                 let removed = client.call(Method::DELETE, &uri(name), None::<&()>)?;
-                sending::exchange(out, client).map(|()| removed)
+                sending::exchange(client).map(|()| removed)
             })?;
             let rest =
                 if removed.contact.request { "with all messages" } else { "but the conversation stays in its bucket" };

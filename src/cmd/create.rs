@@ -92,7 +92,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         from: args.from.as_deref().map(absolute).transpose()?,
         copies: args.copies,
         recovery: args.recovery.as_deref().map(absolute).transpose()?,
-        ..Create::new(BucketName::new(&args.origin)?)
+        ..Create::new(super::meant::new_bucket(&args.origin)?)
     };
     context.serving_config(&args.listen)?;
     let rescue = Rescue::of_request(&request);

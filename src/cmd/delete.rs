@@ -1,5 +1,6 @@
 //! `wizefs delete`.
 
+use super::meant::{self, ForPart};
 use super::{Context, complete, offsite};
 use crate::api::{BucketStatus, Buckets, Checked, Deleted, HoldReply, MountState, OffsiteStatus, V};
 use crate::client::segment;
@@ -46,7 +47,7 @@ pub struct Args {
 /// # Errors
 /// As `Node::delete`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
-    let name = BucketName::new(&args.origin)?;
+    let name = meant::bucket(context, &args.origin, ForPart::Command("remove"))?;
     context.prepare_erasure()?;
     let check = format!("/v1/buckets/{}/check", segment(args.origin.as_bytes()));
     if args.dry_run {
@@ -81,7 +82,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             args.unmount,
             args.force
         );
-        let deleted: Deleted = offsite::alerted(&context.out, client.call(Method::DELETE, &uri, None::<&()>)?);
+        let deleted: Deleted = client.call(Method::DELETE, &uri, None::<&()>)?;
         if deleted.node_ends {
             client.wait_for_end()?;
             offsite::warn_if_unsent(context);

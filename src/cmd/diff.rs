@@ -50,8 +50,6 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
             format!("{place} ({})", moment::local_time(moment))
         });
         out.caption(&format!("from {first} to {last}"));
-        moment::alert_if_erased(&out, &bucket, from.may_hide_files || to.may_hide_files);
-        moment::warn_if_pending(&out, from.is_pending || to.is_pending);
         let uri = format!("{}?from={}&to={}", route(&bucket, "diff", &path), moment::query(&from), moment::query(&to));
         let bar = Progress::start(&out, format!("comparing {bucket}"), Measure::Bytes, None);
         client.lines(Method::GET, &uri, None::<&()>, |line: DiffLine, raw| {

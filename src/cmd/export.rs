@@ -6,7 +6,6 @@ use crate::atomic_file::Replacement;
 use crate::client::{Client, Part, ended_early, route};
 use crate::error::{Error, Kind, Result};
 use crate::name::Target;
-use crate::package::exceptions::shortened;
 use crate::package::sink::{Archive, Folder, Sink, Zip, check_passphrase};
 use crate::passphrase::{PassArgs, Secret};
 use crate::terminal::{Measure, Progress, Terminal, count, talk};
@@ -165,7 +164,7 @@ fn fetch<'a>(
                 sink.begin(&file).map_err(failed)?;
             }
             Part::Line(PackageLine::Data { .. }) => {}
-            Part::Line(PackageLine::Done(done)) => exported = Some(*done),
+            Part::Line(PackageLine::Done(done)) => exported = Some(done.reply),
             Part::Bytes(bytes) => {
                 sink.write(bytes).map_err(failed)?;
                 progress.add(if is_content { bytes.len() as u64 } else { 0 });
@@ -178,12 +177,7 @@ fn fetch<'a>(
 }
 
 fn show(out: &Terminal, file: &Path, exported: &Exported) -> Result<()> {
-    let Exported { facts, changes, confirmed_by, warnings, txid, .. } = exported;
-    warnings.iter().for_each(|warning| out.alert(warning));
-    for exception in &facts.exceptions {
-        out.alert(&exception.text);
-        shortened(&exception.items).iter().for_each(|item| talk(&format!("    - {}", crate::name::escape(item))));
-    }
+    let Exported { facts, changes, confirmed_by, txid, .. } = exported;
     if out.json {
         return out.document(exported);
     }

@@ -1,11 +1,11 @@
 //! `wizefs forget`.
 
-use super::offsite::{alerted, erased_where};
+use super::offsite::erased_where;
 use super::{Context, complete, confirm_erasure, moment};
-use crate::api::{ContentsErased, ErasedFile, ForgetReply, Warned, WhyKept};
+use crate::api::{ContentsErased, ErasedFile, ForgetReply, WhyKept};
 use crate::client::Client;
 use crate::client::{route, segment};
-use crate::error::Result;
+use crate::error::{Error, Kind, Result};
 use crate::name::{Target, pasted};
 use crate::terminal::{Measure, Progress, Terminal, count, size};
 use axum::http::Method;
@@ -71,9 +71,13 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
 
 fn forget_transaction(context: &Context, args: &Args, txid: &str) -> Result<()> {
     let out = &context.out;
+    if txid.contains('/') {
+        let error = Error::new(Kind::Usage, format!("{txid} is a path, and not the id of a transaction"));
+        return Err(error.hint(format!("wizefs forget --content {}", pasted(txid))));
+    }
     let ask = |client: &Client, dry_run: bool| {
         let uri = format!("/v1/transactions/{}/forget?dry_run={dry_run}", segment(txid.as_bytes()));
-        client.call::<Warned<ForgetReply>>(Method::POST, &uri, None::<&()>).map(|reply| alerted(out, reply))
+        client.call::<ForgetReply>(Method::POST, &uri, None::<&()>)
     };
     if !args.yes && !args.dry_run {
         if out.is_interactive() {
@@ -87,9 +91,6 @@ fn forget_transaction(context: &Context, args: &Args, txid: &str) -> Result<()> 
 }
 
 fn show_transaction(out: &Terminal, reply: &ForgetReply) -> Result<()> {
-    if let Some(other) = &reply.content_stays {
-        out.alert(&format!("the content stays: {other} has it too"));
-    }
     if out.json {
         return out.document(reply);
     }
@@ -175,9 +176,9 @@ fn forget_contents(context: &Context, args: &Args, typed: &OsStr) -> Result<()> 
     let ask = |client: &Client, dry_run: bool| {
         let uri = format!("{}?dry_run={dry_run}{query}{force}", route(&target.bucket, "packs/forget", &target.path));
         let progress = Progress::start(out, format!("erasing contents of {shown}"), Measure::Bytes, None);
-        let reply = client.work::<Warned<ContentsErased>>(Method::POST, &uri, None::<&()>, &progress);
+        let reply = client.work::<ContentsErased>(Method::POST, &uri, None::<&()>, &progress);
         drop(progress);
-        reply.map(|reply| alerted(out, reply))
+        reply
     };
 
     let is_listed = !args.yes && !args.dry_run && out.is_interactive() && !out.json;
@@ -196,25 +197,6 @@ fn forget_contents(context: &Context, args: &Args, typed: &OsStr) -> Result<()> 
     let reply = context.with_node(|client| ask(client, args.dry_run))?;
     if !is_listed && !out.json {
         show_files(out, &reply)?;
-    }
-    if reply.files.iter().any(|file| file.stays == Some(WhyKept::Present)) {
-        out.alert("contents stay in the trash or in backup files; delete those, and repeat this command");
-    }
-    if reply.files.iter().any(|file| file.stays == Some(WhyKept::EarlierFolder)) {
-        out.alert("versions of a deleted folder of the same name stay; to erase them, rename the present folder for a moment, and repeat this command");
-    }
-    if let Some(moved) = reply.files.iter().find(|file| file.stays == Some(WhyKept::OtherFile)) {
-        let other = moved.because.as_deref().unwrap_or_default();
-        out.alert(&format!(
-            "versions of files that were moved away stay; to erase those of one: wizefs forget --content {}",
-            pasted(other)
-        ));
-    }
-    if let Some(other) = &reply.content_stays {
-        out.alert(&format!(
-            "the content of {} stays: {other} has it too, or needs it for a repair",
-            count(reply.staying, "version")
-        ));
     }
     let what = format!("{} of {shown}", count(reply.erased, "replaced version"));
     match () {

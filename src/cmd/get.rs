@@ -22,15 +22,16 @@ use wizefs_fs::BucketPath;
 {}
 
 Examples:
-  wizefs get report.pdf docs                   into the current folder
-  wizefs get 2026/report.pdf docs /tmp/        into a folder
-  wizefs get notes.txt docs - | less           to standard output
-  wizefs get report.pdf docs old.pdf --at 3d   as it was three days ago", moment::HELP))]
+  wizefs get docs/report.pdf                   into the current folder
+  wizefs get report.pdf docs                   the same
+  wizefs get docs/2026/report.pdf /tmp/        into a folder
+  wizefs get docs/notes.txt - | less           to standard output
+  wizefs get docs/report.pdf old.pdf --at 3d   as it was three days ago", moment::HELP))]
 pub struct Args {
-    /// The file's path in the bucket, or its real path in a mount, such as ./report.txt
+    /// ORIGIN/PATH, a real path in a mount, or the file's path in ORIGIN
     #[arg(value_name = "FILE", add = ArgValueCompleter::new(complete::files))]
     file: OsString,
-    /// The bucket; left out after a real path
+    /// The bucket, if FILE does not name it; a second word that is a bucket's name is never DEST
     #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
     origin: Option<OsString>,
     /// A file, a folder, or - for standard output [default: the current folder]
@@ -62,7 +63,7 @@ struct Fetched {
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     let (bucket, path, dest) = operands(context, args)?;
     let Some((_, name)) = path.split_last() else {
-        return Err(Error::new(Kind::Usage, "name the file to get"));
+        return Err(Error::new(Kind::Usage, "name the file to get, with its bucket").hint("wizefs get ORIGIN/PATH"));
     };
     let (origin, file) = (segment(bucket.as_str().as_bytes()), segments(path.as_bytes()));
     let when = args.at.as_deref().map(When::parse).transpose()?;
@@ -97,7 +98,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         let mut part = Part::new(&dest)?;
         let fetched = download(client, &mut |chunk| part.write(chunk))?;
         if args.force {
-            overwrite::keep_first(&context.out, client, std::slice::from_ref(&dest))?;
+            overwrite::keep_first(client, std::slice::from_ref(&dest))?;
         }
         part.keep(&dest, fetched.mode, args.force).map(|()| fetched)
     })?;
@@ -106,16 +107,27 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
 
 /// The bucket, the file in it, and DEST.
 fn operands<'a>(context: &Context, args: &'a Args) -> Result<(BucketName, BucketPath, Option<&'a Path>)> {
-    if real_path::is_real(&args.file) && args.dest.is_none() {
-        let Target { bucket, path, .. } = real_path::target(context, &args.file)?;
-        return Ok((bucket, path, args.origin.as_deref().map(Path::new)));
+    match &args.origin {
+        Some(origin) if args.dest.is_some() || !names_its_bucket(context, &args.file, origin)? => {
+            Ok((BucketName::new(&origin.to_string_lossy())?, bucket_path(args.file.as_bytes())?, args.dest.as_deref()))
+        }
+        dest => {
+            let Target { bucket, path, .. } = real_path::target(context, &args.file)?;
+            Ok((bucket, path, dest.as_deref().map(Path::new)))
+        }
     }
+}
 
-    let Some(origin) = &args.origin else {
-        let error = Error::new(Kind::Usage, "name the file's bucket too: wizefs get FILE ORIGIN");
-        return Err(error.hint("in a mount, a real path such as ./report.txt needs none"));
-    };
-    Ok((BucketName::new(&origin.to_string_lossy())?, bucket_path(args.file.as_bytes())?, args.dest.as_deref()))
+/// Whether the first of two words says where the file is, so that the second is DEST.
+fn names_its_bucket(context: &Context, first: &OsStr, second: &OsStr) -> Result<bool> {
+    if real_path::is_real(first) {
+        return Ok(true);
+    }
+    let Some(target) = Target::parse(first).ok().filter(|target| !target.path.is_root()) else { return Ok(false) };
+    let Ok(second) = BucketName::new(&second.to_string_lossy()) else { return Ok(true) };
+    context.with_node(|client| {
+        Ok(!real_path::is_bucket(client, &second)? && real_path::is_bucket(client, &target.bucket)?)
+    })
 }
 
 fn fetch(
@@ -185,15 +197,6 @@ fn print_result(context: &Context, fetched: &Fetched, dest: &str, stdout_used: b
     let Fetched { stored, past, .. } = fetched;
     let mut what = format!("{}/{}", stored.bucket, stored.path.text());
     if let Some(past) = past {
-        if past.was_open {
-            context.out.alert(&format!("{what} was being written then, so this is the content that it had before"));
-        }
-        if past.is_partial {
-            context.out.alert(&format!("{what} was being written then, so this content may be unfinished"));
-        }
-        if past.is_foreign {
-            context.out.alert(&format!("this version of {what} is foreign: it did not come through wizefs"));
-        }
         what = format!("{what} as it was {}", moment::describe(&past.moment));
     }
     if context.out.json && !stdout_used {

@@ -1,10 +1,10 @@
 //! `wizefs hand`.
 
+use super::meant::{self, ForPart};
 use super::{Context, complete};
 use crate::api::{HandRequest, HandedReply};
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
 use crate::terminal::count;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
@@ -35,16 +35,14 @@ pub struct Args {
 /// # Errors
 /// As `Node::hand`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
-    let name = BucketName::new(&args.origin)?;
+    let name = meant::bucket(context, &args.origin, ForPart::WholeBucket)?;
     let uri = format!("/v1/buckets/{}/home", segment(name.as_str().as_bytes()));
     let request = HandRequest { node: args.node.clone(), force: args.force };
     let reply: HandedReply = context.with_node(|client| client.call(Method::PUT, &uri, Some(&request)))?;
     if context.out.json {
         context.out.document(&reply)?;
     }
-    let HandedReply { handed, lacking, warnings } = reply;
-    warnings.iter().for_each(|warning| context.out.alert(warning));
-    lacking.iter().for_each(|line| context.out.alert(&line.to_string()));
+    let HandedReply { handed, lacking, .. } = reply;
     context.out.done(&format!("{} is changed on {} from now on", handed.bucket, handed.node));
     if handed.missing == 0 {
         return Ok(());

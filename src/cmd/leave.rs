@@ -64,7 +64,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return context.out.document(&warned);
     }
 
-    let left = super::offsite::alerted(&context.out, warned);
+    let left = warned.reply;
     match left.own {
         true => context.out.done("this machine is no longer a node of the chain"),
         false => context.out.done(&format!("{} is no longer a node of the chain", left.name)),
@@ -86,7 +86,6 @@ fn end_shard(context: &Context, args: &Args) -> Result<()> {
     }
     let uri = other.map_or_else(|| "/v1/main".to_owned(), |name| format!("/v1/shards/{}", segment(name.as_bytes())));
     let left: LeftShard = context.with_node(|client| client.call(Method::DELETE, &uri, None::<&()>))?;
-    left.warning.iter().for_each(|warning| context.out.alert(warning));
     if context.out.json {
         return context.out.document(&left);
     }

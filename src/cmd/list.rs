@@ -112,8 +112,6 @@ fn list_past(context: &Context, args: &Args, target: &Target, uri: &str) -> Resu
         };
         client.get(&format!("{uri}?{query}"))
     })?;
-    moment::alert_if_erased(out, bucket, found.moment.may_hide_files);
-    moment::warn_if_pending(out, found.moment.is_pending);
     if out.json {
         return out.document(&found);
     }

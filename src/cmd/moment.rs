@@ -1,7 +1,8 @@
 //! What all commands with a WHEN do: ask the node for its moment, and say which one that is.
 
-use crate::api::{ClockJump, Moment, Working};
+use crate::api::{Moment, Working};
 use crate::client::{Client, ended_early, segment};
+use crate::clock::local;
 use crate::error::Result;
 use crate::name::BucketName;
 use crate::terminal::{Measure, Progress, Terminal};
@@ -60,19 +61,7 @@ pub(super) fn find(out: &Terminal, client: &Client, question: Question<'_>, when
     })?;
     drop(bar);
 
-    let moment = found.ok_or_else(ended_early)?;
-    if let Some(ClockJump { from, to }) = &moment.clock_jump {
-        let [from, to] = [from, to].map(|time| local(time, false));
-        out.alert(&format!("the clock went back from {from} to {to}, so this time may mean another moment"));
-        out.hint(&format!("a block or a version is certain: wizefs log {bucket} shows them"));
-    }
-    if let Some(time) = &moment.block_time {
-        out.alert(&format!(
-            "only the author's clock dates the last change here: the voters signed it on {}",
-            local(time, false)
-        ));
-    }
-    Ok(moment)
+    found.ok_or_else(ended_early)
 }
 
 /// As [`find`] for a WHEN as it was typed, and say which moment that is.
@@ -92,23 +81,6 @@ pub(super) fn query_of(when: &When) -> String {
     segment(when.to_string().as_bytes())
 }
 
-/// Say that a folder is that of an earlier snapshot, or that it may never have existed.
-pub(super) fn warn_if_mixed(out: &Terminal, moment: &Moment) {
-    if moment.is_earlier {
-        out.warn(&format!("files were changing at that time, so this is the snapshot of {}", local_time(moment)));
-    } else if !moment.has_existed {
-        let instead = moment.snapshot.as_ref().map(|it| format!("; the snapshot before it is {}", it.short()));
-        out.alert(&format!(
-            "this is not a snapshot, so files that were open may be inconsistent{}",
-            instead.unwrap_or_default()
-        ));
-    }
-
-    if let Some(lacks) = &moment.lacks {
-        out.alert(&lacks.to_string());
-    }
-}
-
 /// `after block 815 (2026-12-25 08:02:13 CET)`.
 pub(super) fn describe(moment: &Moment) -> String {
     format!("{moment} ({})", local_time(moment))
@@ -119,32 +91,10 @@ pub(super) fn local_time(moment: &Moment) -> String {
     local(&moment.time, moment.needs_fraction)
 }
 
-fn local(time: &str, has_fraction: bool) -> String {
-    let form = if has_fraction { "%Y-%m-%d %H:%M:%S%.6f %Z" } else { "%Y-%m-%d %H:%M:%S %Z" };
-    match time.parse::<jiff::Timestamp>() {
-        Ok(time) => time.to_zoned(jiff::tz::TimeZone::system()).strftime(form).to_string(),
-        Err(_) => time.to_owned(),
-    }
-}
-
 /// The time of a change for a table, and the voters' time if that differs.
 pub(super) fn time_cell(out: &Terminal, time: &str, block_time: Option<&str>) -> String {
     match block_time {
         Some(voted) => format!("{} (voters: {})", out.time(time), out.time(voted)),
         None => out.time(time),
-    }
-}
-
-/// Say that the newest changes are not final, if that is so.
-pub(super) fn warn_if_pending(out: &Terminal, is_pending: bool) {
-    if is_pending {
-        out.warn("the newest changes are stored here, and are not final yet");
-    }
-}
-
-/// Say that a tree may be incomplete, if that is so.
-pub(super) fn alert_if_erased(out: &Terminal, bucket: &BucketName, may_hide_files: bool) {
-    if may_hide_files {
-        out.alert(&format!("changes of {bucket} were erased, so files that it had then may be missing"));
     }
 }

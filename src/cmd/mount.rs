@@ -3,6 +3,7 @@
 mod foreground;
 mod system;
 
+use super::meant::{self, ForPart};
 use super::{Context, complete, moment};
 use crate::api::{
     BucketStatus, Buckets, Checked, Durability, MountReply, MountRequest, MountState, Mounted, Passphrase, WantedBy,
@@ -112,7 +113,7 @@ impl Args {
 pub fn run(context: &Context, args: &Args) -> Result<u8> {
     let bucket = match args.at.is_some() || args.history.is_some() {
         true => super::real_path::bucket(context, &args.origin)?,
-        false => BucketName::new(&args.origin)?,
+        false => meant::bucket(context, &args.origin, ForPart::WholeBucket)?,
     };
     let when = args.at.as_deref().map(When::parse).transpose()?;
     let passphrase = passphrase(context, args, &bucket)?;
@@ -256,7 +257,13 @@ fn become_node(context: &Context, config: &Config, first: FirstMount, when: Opti
     let ready = background::start(&Root::new(&config.root), &slow, |reporter| {
         exit_code(server::run_at(config, Some(first), when, &reporter))
     });
-    serde_json::from_value(ready.map_err(|e| quicker(e, since))?)
+    first_reply(context, ready.map_err(|e| quicker(e, since))?)
+}
+
+/// The reply of a node that has started with this mount. It comes through no client.
+fn first_reply(context: &Context, ready: serde_json::Value) -> Result<MountReply> {
+    context.out.hear(crate::api::warnings_in(ready.to_string().as_bytes()));
+    serde_json::from_value(ready)
         .map_err(|e| Error::new(Kind::Internal, format!("the node's answer cannot be understood: {e}")))
 }
 
@@ -291,7 +298,7 @@ pub fn is_there(context: &Context, args: &Args) -> bool {
 
 fn print_result(context: &Context, reply: &MountReply, notify: Option<i32>) -> Result<()> {
     let MountReply { mounted, moment, own_path } = reply;
-    let Mounted { bucket, mountpoint, pid, recovered, bypassing, .. } = mounted;
+    let Mounted { bucket, mountpoint, pid, recovered, .. } = mounted;
     let (name, what) = match moment {
         Some(moment) => {
             (format!("{bucket}@{}", moment.block), format!("{bucket} as it was {}", moment::describe(moment)))
@@ -310,20 +317,7 @@ fn print_result(context: &Context, reply: &MountReply, notify: Option<i32>) -> R
 
     let how = if mounted.read_only { "read-only" } else { "read-write" };
     context.out.done(&format!("{what} is mounted at {} ({how}, pid {pid})", mountpoint.display()));
-    if let Some(moment) = moment {
-        moment::warn_if_mixed(&context.out, moment);
-        moment.snapshot.iter().filter_map(|snapshot| snapshot.flaw()).for_each(|flaw| context.out.alert(&flaw));
-    }
-    moment::alert_if_erased(&context.out, bucket, moment.as_ref().is_some_and(|moment| moment.may_hide_files));
-    if !bypassing.is_empty() {
-        let text = format!("opened {} before and bypass the mount: {}", mountpoint.display(), bypassing.join(", "));
-        context.out.alert(&format!("these programs {text}"));
-        context.out.hint("enter the folder again, in a shell with: cd \"$PWD\"");
-    }
-    if let Some(folder) = own_path {
-        context.out.alert(&format!("work in {folder} itself is not recorded: it gets no version and no backup"));
-        context.out.hint(&format!("to record it: wizefs unmount {name}; wizefs mount {name} --in-place --at-start"));
-    } else {
+    if own_path.is_none() {
         context.out.hint(&format!("wizefs unmount {name}"));
     }
     if context.out.json {

@@ -54,7 +54,6 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     let note = NewNote { text: args.text.clone(), txid: args.txid.clone() };
     let uri = route(&bucket, "notes", &path);
     let noted: Changed = context.with_node(|client| client.call(Method::POST, &uri, Some(&note)))?;
-    super::alert_if_pending(&context.out, noted.block);
     if context.out.json {
         return context.out.document(&noted);
     }

@@ -6,15 +6,12 @@ mod rescue;
 mod restore;
 
 use super::Context;
-use crate::api::{
-    OffsiteChecked, OffsiteRemoved, OffsiteStatus, OffsiteStore, OffsiteWaiting, StatusReply, Warned, is_about,
-};
+use crate::api::{OffsiteChecked, OffsiteRemoved, OffsiteStatus, OffsiteStore, OffsiteWaiting, StatusReply, is_about};
 use crate::client::Client;
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::BucketName;
 use crate::offsite::credentials::Credentials;
 use crate::offsite::settings::{self, Address};
-use crate::offsite::waiting::DAYS;
 use crate::root::{Root, trial};
 use crate::terminal::{Measure, Progress, Terminal, count, size};
 use crate::web::Certificates;
@@ -322,12 +319,6 @@ pub(super) fn erased_where(context: &Context) -> &'static str {
     if is_used(context) { "on this machine and in the offsite store" } else { "on this machine" }
 }
 
-/// Print the warning of a reply.
-pub(super) fn alerted<T>(out: &Terminal, warned: Warned<T>) -> T {
-    warned.warning.iter().for_each(|warning| out.alert(warning));
-    warned.reply
-}
-
 /// After the end of a node: say if its last upload has failed.
 pub(super) fn warn_if_unsent(context: &Context) {
     // Without the file, all was sent.
@@ -348,9 +339,6 @@ fn check(context: &Context, read: bool) -> Result<()> {
     drop(progress);
     name_absent(out, &status);
     checked.returned.iter().for_each(|name| out.note(&format!("{name} is back in the store")));
-    if !checked.unknown.is_empty() {
-        out.alert(&format!("deleted in {DAYS} days, because no step names it: {}", listed(&checked.unknown)));
-    }
     let objects = count(checked.objects, "object");
     let store = if checked.stores.len() > 1 { listed(&checked.stores) } else { "the store".to_owned() };
     match () {
@@ -381,15 +369,6 @@ fn remove(context: &Context, name: Option<&str>, force: bool) -> Result<()> {
     let removed: OffsiteRemoved =
         context.with_node(|client| client.work(Method::DELETE, &uri, None::<&()>, &progress))?;
     drop(progress);
-    if removed.left > 0 {
-        out.alert(&format!("{} of versions are now only in the store", size(removed.left)));
-    }
-    for name in &removed.overfull {
-        out.alert(&format!(
-            "{name} has more versions than its space, so the oldest are dropped when their days are over"
-        ));
-        out.hint(&format!("wizefs bucket versions {name} --space SIZE"));
-    }
     if out.json {
         return out.document(&removed);
     }

@@ -123,7 +123,7 @@ fn open(context: &Context, args: &Args) -> Result<u8> {
         let opened: Messages = client.upload("/v1/letters", args.input()?, |_| ())?;
         let message = opened.messages.first().ok_or_else(|| Error::new(Kind::NotFound, "the letter has no message"))?;
         let code = signed(out, client, args, message)?;
-        sending::exchange(out, client).map(|()| code)
+        sending::exchange(client).map(|()| code)
     })
 }
 

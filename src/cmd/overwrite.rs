@@ -3,7 +3,6 @@
 use crate::api::{KeepReply, KeepRequest, WirePath, path_of};
 use crate::client::Client;
 use crate::error::{Kind, Result};
-use crate::terminal::Terminal;
 use axum::http::Method;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
@@ -12,12 +11,12 @@ use std::path::{Path, PathBuf};
 const PATHS_AT_ONCE: usize = 100;
 
 /// Call this before these files are replaced. It warns of each one whose bytes get no version.
-pub(super) fn keep_first(out: &Terminal, client: &Client, files: &[PathBuf]) -> Result<()> {
+pub(super) fn keep_first(client: &Client, files: &[PathBuf]) -> Result<()> {
     for some in files.chunks(PATHS_AT_ONCE) {
         let request = KeepRequest { paths: some.iter().filter_map(|file| real_path(file)).collect() };
 
         match client.call::<KeepReply>(Method::POST, "/v1/keep", Some(&request)) {
-            Ok(reply) => reply.warnings.iter().for_each(|warning| out.alert(warning)),
+            Ok(_) => {}
             // A node of an older release has no such route.
             Err(error) if error.kind == Kind::NotFound => break,
             Err(error) => return Err(error),

@@ -1,11 +1,11 @@
 //! `wizefs proof`.
 
 use super::{Context, complete, moment};
-use crate::api::{ConsistencyReply, DatedProof, Difference, NodePolicy, Proof, ProvenPast};
+use crate::api::{ConsistencyReply, DatedProof, Proof, ProvenPast};
 use crate::atomic_file::Replacement;
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
-use crate::name::{Target, pasted};
+use crate::name::Target;
 use crate::proof_check::OPENING;
 use crate::terminal::Terminal;
 use crate::text_file;
@@ -14,7 +14,7 @@ use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
 use std::io::Read;
 use std::path::{Path, PathBuf};
-use wizefs_ledger::{Policy, ProofFile, StateProof, Transaction, Trust};
+use wizefs_ledger::{ProofFile, StateProof, Transaction};
 
 /// Write a proof of what a file contains, and since when.
 #[derive(Debug, clap::Args)]
@@ -88,7 +88,6 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     if let Some(size) = args.since {
         let reply: ConsistencyReply =
             context.with_node(|client| client.get(&format!("/v1/log/since/{size}?anchor=true")))?;
-        reply.warning.iter().for_each(|warning| context.out.alert(warning));
         let proof = &reply.made;
         if let Some(path) = &args.output {
             replace(path, proof.proof.as_bytes(), "old ")?;
@@ -134,18 +133,6 @@ fn prove(context: &Context, args: &Args, target: &Target, when: Option<&When>, c
             args.range.map(|(first, last)| format!("/v1/buckets/{bucket}/slice/{path}?first={first}&last={last}{at}"));
         let slice = slice.map(|uri| download(client, &uri)).transpose()?;
         dated.made.files = write(output, &dated.made, slice)?;
-    }
-    if let Some(difference) = dated.on_disk {
-        warn(&context.out, target, difference);
-    }
-    if let Some(past) = dated.past.as_ref().filter(|past| past.was_open || past.is_partial) {
-        let path = format!("{}/{}", target.bucket, target.path);
-        let content = if past.was_open { "the content that it had before" } else { "a content that may be unfinished" };
-        context.out.alert(&format!("{path} was being written then, so this proves {content}"));
-    }
-    dated.warnings.iter().for_each(|warning| context.out.alert(warning));
-    if let Some(text) = dated.made.proof.as_ref().or(dated.made.state.as_ref()) {
-        warn_of_few_signatures(&context.out, client, text);
     }
     match &args.output {
         _ if context.out.json => return context.out.document(&dated),
@@ -205,30 +192,6 @@ fn result(DatedProof { made: proof, past, .. }: &DatedProof) -> String {
         Some(index) => format!("{subject}{then} is entry {index} of {}: {written}", proof.log_size),
         None if is_there() => format!("{subject} is there at block {block}: {written}"),
         None => format!("nothing is at {subject} at block {block}: {written}"),
-    }
-}
-
-/// Say that the proof is about the ledger, and that the folder has something else.
-fn warn(out: &Terminal, target: &Target, difference: Difference) {
-    let path = format!("{}/{}", target.bucket, target.path);
-    let what = match difference {
-        Difference::Damaged => "is damaged",
-        Difference::Missing => "is missing in the folder",
-        Difference::Foreign => "has a change from outside wizefs",
-    };
-    out.alert(&format!("{path} {what}; the proof shows only what was recorded"));
-    out.hint(&format!("wizefs verify {}", pasted(path)));
-}
-
-/// Say so if the text of a proof does not satisfy the policy of its own chain.
-pub(super) fn warn_of_few_signatures(out: &Terminal, client: &Client, text: &str) {
-    // A machine that is alone has no policy.
-    let Ok(NodePolicy { policy, .. }) = client.get("/v1/nodes/policy") else { return };
-    let last_part = text.rfind(PROOF).and_then(|at| ProofFile::parse(&text[at..]).ok());
-    let trust = Policy::parse(&policy).ok().zip(last_part).map(|(policy, proof)| policy.judge(&proof.checkpoint));
-    if matches!(trust, Some(Ok(Trust::TooFewWitnesses(_)))) {
-        out.alert("too few machines have signed this proof, so the policy of wizefs nodes --policy refuses it");
-        out.hint("make it again when a majority is reachable: wizefs nodes");
     }
 }
 

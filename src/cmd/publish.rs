@@ -230,7 +230,7 @@ struct Done {
     stored: u64,
     removed: u64,
     links_to: Option<String>,
-    warnings: Vec<String>,
+    warnings: Vec<crate::warning::Warning>,
 }
 
 fn publish(
@@ -334,7 +334,7 @@ fn proven(client: &Client, files: &str, text: &[u8], key: &str) -> Option<String
 
 /// Say what does not work as the author of the site may expect.
 fn print_warnings(context: &Context, surprises: &Surprises<'_>, source: &Source, name: &BucketName) {
-    surprises.warnings().iter().for_each(|warning| context.out.alert(warning));
+    context.out.hear(surprises.warnings());
     let Some(public) = surprises.links_to() else { return };
     let links = count(surprises.links as u64, "link");
     context.out.warn(&format!("{links} of this site lead to {public}, and not to the copy"));

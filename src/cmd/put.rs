@@ -77,8 +77,6 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     })?;
     drop(progress);
     let stored = &reply.reply;
-    super::alert_if_pending(&context.out, stored.block);
-    reply.warning.iter().for_each(|warning| context.out.alert(warning));
     if context.out.json {
         return context.out.document(&reply);
     }

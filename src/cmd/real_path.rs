@@ -1,7 +1,9 @@
 //! Finds the bucket that has a path of this machine, so that commands take `./report.txt` as well as `ORIGIN/PATH`.
 
 use super::Context;
+use super::meant::{self, ForPart};
 use crate::api::BucketsReply;
+use crate::client::Client;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, Target, bucket_path, escape};
 use std::ffi::OsStr;
@@ -21,6 +23,30 @@ pub(super) fn is_real(typed: &OsStr) -> bool {
 /// # Errors
 /// As [`Target::parse`]; [`Kind::BucketName`] for a path in no mount.
 pub(super) fn target(context: &Context, typed: &OsStr) -> Result<Target> {
+    find_target(context, typed, &|doubt| {
+        context
+            .out
+            .alert(&format!("{doubt} means the bucket of that name; write ./{doubt} for the one in this folder"));
+        Ok(())
+    })
+}
+
+/// As [`target`], for a command that destroys something. A name that is a bucket and is also in this folder is refused.
+pub(super) fn certain_target(context: &Context, typed: &OsStr) -> Result<Target> {
+    find_target(context, typed, &|doubt| {
+        let error = Error::new(Kind::Usage, format!("{doubt} is a bucket, and is also in this folder"));
+        Err(error.hint(format!("write ./{doubt}/PATH for the one here, or PATH {doubt} for the bucket")))
+    })
+}
+
+/// Whether this machine has a bucket of this name.
+pub(super) fn is_bucket(client: &Client, name: &BucketName) -> Result<bool> {
+    let buckets: BucketsReply = client.get("/v1/buckets")?;
+    Ok(buckets.list.buckets.iter().any(|bucket| bucket.origin == *name))
+}
+
+/// `if_ambiguous` gets the first name of the text, if that has two meanings.
+fn find_target(context: &Context, typed: &OsStr, if_ambiguous: &dyn Fn(&str) -> Result<()>) -> Result<Target> {
     let parsed = Target::parse(typed);
     let may_be_relative = !typed.is_empty() && rustix::fs::statfs(".").is_ok_and(|folder| folder.f_type == FUSE_MAGIC);
     if !is_real(typed) && !may_be_relative {
@@ -31,10 +57,7 @@ pub(super) fn target(context: &Context, typed: &OsStr) -> Result<Target> {
     let first = typed.as_bytes().split(|byte| *byte == b'/').next().unwrap_or_default();
     if buckets.list.buckets.iter().any(|bucket| bucket.origin.as_str().as_bytes() == first) {
         if Path::new(OsStr::from_bytes(first)).exists() {
-            let name = escape(&String::from_utf8_lossy(first));
-            context
-                .out
-                .alert(&format!("{name} means the bucket of that name; write ./{name} for the one in this folder"));
+            if_ambiguous(&escape(&String::from_utf8_lossy(first)))?;
         }
         return parsed;
     }
@@ -57,13 +80,13 @@ pub(super) fn target(context: &Context, typed: &OsStr) -> Result<Target> {
 /// As [`BucketName::new`] and [`target`]; [`Kind::Usage`] for a path below the top of a bucket.
 pub(super) fn bucket(context: &Context, typed: &str) -> Result<BucketName> {
     if !is_real(OsStr::new(typed)) {
-        return BucketName::new(typed);
+        return meant::bucket(context, typed, ForPart::WholeBucket);
     }
 
     let Target { bucket, path, .. } = target(context, OsStr::new(typed))?;
     if !path.is_root() {
         let text = format!("{} is only a part of {bucket}, and this command takes a whole bucket", escape(typed));
-        return Err(Error::new(Kind::Usage, text).hint(format!("write {bucket} instead")));
+        return Err(Error::new(Kind::Usage, text).hint(meant::retyped(typed, bucket.as_str())));
     }
     Ok(bucket)
 }

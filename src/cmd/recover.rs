@@ -51,7 +51,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return context.out.document(&warned);
     }
 
-    let done = super::offsite::alerted(&context.out, warned);
+    let done = warned.reply;
     context.out.done(&format!(
         "this machine continues alone from block {} on, without {}",
         done.height,

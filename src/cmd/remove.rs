@@ -1,6 +1,6 @@
 //! `wizefs remove`.
 
-use super::{Context, complete, standing};
+use super::{Context, complete, real_path, standing};
 use crate::api::{Changed, Entries, Entry, V};
 use crate::client::{segment, segments};
 use crate::error::{Error, Kind, Result};
@@ -16,16 +16,17 @@ use wizefs_fs::BucketPath;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:
-  wizefs remove report.pdf docs
-  wizefs remove 2026/report.pdf docs --dry-run
+  wizefs remove docs/report.pdf
+  wizefs remove report.pdf docs            the same
+  wizefs remove ./report.pdf --dry-run
 The transaction id is printed on standard output. The ledger keeps the history of the file.")]
 pub struct Args {
-    /// The file's path in the bucket
+    /// ORIGIN/PATH, a real path in a mount, or the file's path in ORIGIN
     #[arg(value_name = "FILE", add = ArgValueCompleter::new(complete::files))]
     file: OsString,
-    /// The bucket
+    /// The bucket, if FILE does not name it
     #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
-    origin: String,
+    origin: Option<String>,
     /// Say what would be removed, and remove nothing
     #[arg(long)]
     dry_run: bool,
@@ -38,10 +39,9 @@ pub struct Args {
 /// # Errors
 /// As `Node::remove`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
-    let bucket = BucketName::new(&args.origin)?;
-    let path = bucket_path(args.file.as_bytes())?;
+    let (bucket, path) = operands(context, args)?;
     if path.is_root() {
-        return Err(Error::new(Kind::Usage, "name the file to remove"));
+        return Err(Error::new(Kind::Usage, "name the file to remove").hint("wizefs remove ORIGIN/PATH"));
     }
     if args.dry_run {
         return foretell(context, &bucket, &path);
@@ -51,14 +51,8 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         args.message.attach(client).and_then(|()| client.call(Method::DELETE, &uri, None::<&()>))
     })?;
     let removed = &warned.reply;
-    if removed.txid.is_some() {
-        super::alert_if_pending(&context.out, removed.block);
-    }
     if context.out.json {
         return context.out.document(&warned);
-    }
-    if let Some(warning) = &warned.warning {
-        context.out.alert(warning);
     }
     let Some(txid) = &removed.txid else {
         context.out.done(&format!("{bucket}/{path} removed; pipes, sockets and devices are not recorded"));
@@ -66,6 +60,15 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     };
     context.out.done(&format!("{bucket}/{path} removed, {}", standing(removed.block)));
     context.out.id(txid)
+}
+
+/// The bucket, and the file in it.
+fn operands(context: &Context, args: &Args) -> Result<(BucketName, BucketPath)> {
+    let Some(origin) = &args.origin else {
+        return real_path::certain_target(context, &args.file).map(|target| (target.bucket, target.path));
+    };
+    let bucket = BucketName::new(origin).map_err(|error| error.hint("remove takes one file at a time"))?;
+    Ok((bucket, bucket_path(args.file.as_bytes())?))
 }
 
 /// What a remove would delete, or why it would be refused.

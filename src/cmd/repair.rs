@@ -1,8 +1,7 @@
 //! `wizefs repair`.
 
-use super::verify::versions::damage;
 use super::{Context, complete};
-use crate::api::{Inexact, RepairReply};
+use crate::api::RepairReply;
 use crate::client::route;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, Target};
@@ -53,7 +52,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         print_result(context, &bucket, &reply);
     }
     if let Some(checked) = reply.versions.as_ref().filter(|checked| checked.not_kept > 0) {
-        return Err(Error::new(Kind::Damaged, damage(checked)).hint(format!("wizefs bucket versions {bucket}")));
+        return Err(Error::new(Kind::Damaged, checked.damage()).hint(format!("wizefs bucket versions {bucket}")));
     }
     if reply.foreign.is_empty() {
         return Ok(());
@@ -63,7 +62,6 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
 }
 
 fn print_result(context: &Context, bucket: &BucketName, reply: &RepairReply) {
-    Inexact::summarise(&reply.inexact).iter().for_each(|line| context.out.alert(line));
     let repaired = &reply.done.repaired;
     for path in repaired {
         context.out.done(&format!("{bucket}/{} has the recorded content again", path.text()));
@@ -73,17 +71,7 @@ fn print_result(context: &Context, bucket: &BucketName, reply: &RepairReply) {
     } else if reply.foreign.is_empty() && reply.versions.is_none() {
         context.out.done("nothing was damaged");
     }
-    match &reply.versions {
-        Some(checked) if checked.damaged == 0 => context.out.alert(&damage(checked)),
-        Some(checked) if checked.not_kept == 0 => context.out.done(&damage(checked)),
-        _ => {}
-    }
-    if let Some(folder) = &reply.saved {
-        context.out.alert(&format!("the replaced bytes are saved in {folder}"));
-    }
-    for path in &reply.foreign {
-        context
-            .out
-            .alert(&format!("{bucket}/{} stays as it is: it has bytes that did not come through wizefs", path.text()));
+    if let Some(healed) = reply.versions.as_ref().filter(|checked| checked.damaged > 0 && checked.not_kept == 0) {
+        context.out.done(&healed.damage());
     }
 }

@@ -1,12 +1,13 @@
 //! `wizefs restore`.
 
 mod download;
+pub(crate) mod undelete;
 mod unpack;
 
 pub(super) use download::{CheckedFolder, Needs};
 
 use super::{Context, complete, moment};
-use crate::api::{Inexact, RestoreLine, Restored, Skipped, WirePath, undo_command};
+use crate::api::{RestoreLine, Restored, Skipped, Warns, undo_command};
 use crate::client::{Client, ended_early, route};
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::Target;
@@ -230,16 +231,14 @@ pub(super) fn to_folder(
 }
 
 fn report(out: &Terminal, request: &Request<'_>, result: &Restored) -> Result<()> {
+    // With `--to`, this process has made the result.
+    out.hear(result.warnings());
     if out.json {
         out.document(result)?;
     } else {
         print_result(out, request, result)?;
     }
     expect_none_skipped(out, result)
-}
-
-fn changes(result: &Restored) -> u64 {
-    result.restored + result.removed + result.folders
 }
 
 /// `restore 1 file and remove 2`.
@@ -257,95 +256,18 @@ fn intention(args: &Args, planned: &Restored) -> String {
 }
 
 fn confirm(out: &Terminal, args: &Args, planned: &Restored) -> Result<()> {
-    if changes(planned) == 0 {
+    if planned.changes() == 0 {
         return Ok(());
     }
-    warn_of_limits(out, args, planned);
     let question = intention(args, planned).replacen("restore", "Restore", 1) + "?";
     if out.confirm(&question)? { Ok(()) } else { Err(Error::new(Kind::Failed, "nothing was restored")) }
-}
-
-fn named(paths: &[WirePath]) -> String {
-    let shown = |path: &WirePath| if path.text().is_empty() { "." } else { path.text() }.to_owned();
-    listed(&Vec::from_iter(paths.iter().map(shown)))
 }
 
 fn lacks_metadata(result: &Restored) -> bool {
     result.moment.snapshot.as_ref().is_some_and(|snapshot| snapshot.lacks_metadata)
 }
 
-/// Say what is not as it was, and what an undo cannot do.
-fn warn_of_limits(out: &Terminal, args: &Args, result: &Restored) {
-    moment::alert_if_erased(out, &result.bucket, result.moment.may_hide_files);
-    if result.is_folder && result.undo_by.is_none() {
-        moment::warn_if_mixed(out, &result.moment);
-    }
-    if let Some(other) = &result.other_path {
-        out.alert(&format!(
-            "this path had another file or folder then; today's was called {}/{}",
-            result.bucket,
-            other.text()
-        ));
-    }
-    if let Some(former) = &result.former_path {
-        out.warn(&format!("it was called {}/{} then", result.bucket, former.text()));
-    }
-    Inexact::summarise(&result.inexact).iter().for_each(|line| out.alert(line));
-    if lacks_metadata(result) {
-        out.warn("times and extended attributes may differ, because the version store was full at that time");
-    }
-    if !result.foreign.is_empty() {
-        out.alert(&format!("foreign or damaged, so nobody vouches for the content: {}", named(&result.foreign)));
-    }
-    if !result.were_open.is_empty() {
-        let paths = named(&result.were_open);
-        out.alert(&format!(
-            "being written at that moment, so the content may be an earlier or unfinished one: {paths}"
-        ));
-    }
-    if !result.journals.is_empty() {
-        out.alert(&format!(
-            "a database can be corrupt without its journal of the same moment: {}",
-            named(&result.journals)
-        ));
-        let when = if result.were_open.is_empty() { "" } else { ", from an earlier moment" };
-        out.hint(&format!("before you open it, restore its whole folder with --delete or --to{when}"));
-    }
-    if !result.other_access.is_empty() {
-        let effect = if args.to.is_some() { "missing in the copy" } else { "undone" };
-        out.warn(&format!("later changes of owners or permissions are {effect}: {}", named(&result.other_access)));
-    }
-    if !result.of_others.is_empty() {
-        let why = if args.undo.is_some() { "they have changed" } else { "other accounts have saved them" };
-        out.warn(&format!("not restored, because {why} since: {}", named(&result.of_others)));
-    }
-    if !result.beside.is_empty() {
-        out.warn(&format!("under a new name, because the old one is in use: {}", named(&result.beside)));
-    }
-    if result.lost > 0 {
-        let files = count(result.lost, "file");
-        let paths =
-            if result.lost_paths.is_empty() { String::new() } else { format!(": {}", named(&result.lost_paths)) };
-        out.alert(&format!("the bytes of {files} are given up for good, because they are not kept{paths}"));
-    }
-    if result.not_undone > result.lost && changes(result) > 0 {
-        let paths = count(result.not_undone - result.lost, "path");
-        out.warn(&format!("an undo cannot leave {paths} as before, because of changes outside wizefs"));
-    }
-}
-
 fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Result<()> {
-    warn_of_limits(out, request.args, result);
-    if result.newer > 0 {
-        out.warn(&format!("{} left, because --delete was not given", count(result.newer, "newer path")));
-    }
-    if result.excluded > 0 {
-        out.warn(&format!("{} left alone", count(result.excluded, "excluded path")));
-    }
-    if result.special > 0 {
-        let files = count(result.special, "special file");
-        out.warn(&format!("{files} left, because pipes, sockets and devices are removed only with their folder"));
-    }
     if result.dry_run {
         return out.line(&format!("would {}", intention(request.args, result)));
     }
@@ -362,7 +284,7 @@ fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Res
         && (result.moment.has_existed || !result.is_folder);
     let text = match &request.args.to {
         Some(folder) => format!("{what} {moment}: {done} to {}", folder.display()),
-        None if request.args.deleted && changes(result) == 0 && result.skipped.is_empty() => {
+        None if request.args.deleted && result.changes() == 0 && result.skipped.is_empty() => {
             format!("{what} has no such deleted files")
         }
         None if request.args.deleted => format!("{what}: {done}, each as it was last"),
@@ -373,7 +295,7 @@ fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Res
         None if !is_exact || !result.skipped.is_empty() => {
             format!("{what}: {done}, as {moment}")
         }
-        None if changes(result) == 0 => format!("{what} is as it was {moment}: nothing had to be changed"),
+        None if result.changes() == 0 => format!("{what} is as it was {moment}: nothing had to be changed"),
         None => format!("{what} is as it was {moment}: {done}"),
     };
     let is_partly_undone = request.args.undo.is_some() && !result.of_others.is_empty();
@@ -382,7 +304,6 @@ fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Res
     } else {
         out.warn(&text);
     }
-    moment::warn_if_pending(out, result.is_pending);
     if result.skipped.is_empty() {
         result.undo_hint().inspect(|undo| out.hint(undo));
     }

@@ -1,7 +1,7 @@
 //! Sends messages for `wizefs share` and `wizefs chat`, and says what became of them.
 
 use super::get;
-use crate::api::{Changed, Contacts, Delivery, FileAt, Message, Messages, NewMessage, OffsiteWarned, Stopping};
+use crate::api::{Changed, Contacts, Delivery, FileAt, Message, Messages, NewMessage, Stopping};
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
 use crate::features::mail::PASSPHRASE;
@@ -33,15 +33,13 @@ pub(super) fn file_at(target: &OsStr) -> Result<FileAt> {
 }
 
 /// Deliver and fetch once if this process is the node, because no other one does it.
-pub(super) fn exchange(out: &Terminal, client: &Client) -> Result<()> {
+pub(super) fn exchange(client: &Client) -> Result<()> {
     if !client.is_own() {
         return Ok(());
     }
     let done = client.call::<Messages>(Method::POST, "/v1/letters/exchange", None::<&()>);
     // After a signal, the node must not go on waiting for a box.
-    let done = done.inspect_err(|_| drop(client.call::<Stopping>(Method::POST, "/v1/stop", None::<&()>)))?;
-    done.problems.iter().for_each(|problem| out.alert(problem));
-    Ok(())
+    done.inspect_err(|_| drop(client.call::<Stopping>(Method::POST, "/v1/stop", None::<&()>))).map(drop)
 }
 
 /// Say how to get a first contact, and how to accept strangers.
@@ -104,11 +102,8 @@ pub(super) fn send(
     people.iter().try_for_each(|who| newest(who, 0).map(drop))?;
     let mut sent = Messages::of(Vec::new());
     for who in &people {
-        let reply = client.call::<OffsiteWarned<Messages>>(Method::POST, &conversation_uri(who), Some(new));
-        let OffsiteWarned { reply, offsite_warning } = reply.map_err(|error| after_others(error, &sent.messages))?;
-        if let Some(warning) = offsite_warning {
-            out.alert(&warning);
-        }
+        let reply = client.call::<Messages>(Method::POST, &conversation_uri(who), Some(new));
+        let reply = reply.map_err(|error| after_others(error, &sent.messages))?;
         sent.messages.extend(reply.messages);
         sent.problems = reply.problems;
     }
@@ -128,7 +123,7 @@ pub(super) fn send(
         written.push(path.display().to_string());
     }
     if sent.messages.iter().any(|message| message.state != Delivery::ByHand) {
-        exchange(out, client)?;
+        exchange(client)?;
     }
     for message in sent.messages.iter_mut().filter(|message| message.state != Delivery::ByHand) {
         if let Some(now) = newest(&message.who, RECENT)?.messages.into_iter().find(|now| now.id == message.id) {

@@ -39,8 +39,7 @@ pub struct Args {
 pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     let out = &context.out;
     if args.policy {
-        let found: NodePolicy =
-            super::offsite::alerted(out, context.with_node(|client| client.get("/v1/main/policy"))?);
+        let found: NodePolicy = context.with_node(|client| client.get("/v1/main/policy"))?;
         return if out.json { out.document(&found) } else { out.raw(found.policy.as_bytes()) };
     }
     let mut list: ShardList = match &args.show {

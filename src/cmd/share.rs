@@ -125,7 +125,7 @@ fn end(out: &Terminal, client: &Client, id: &str) -> Result<()> {
     };
     let uri = format!("{}/{}", conversation_uri(&message.who), message.id);
     let ended: Messages = client.call(Method::DELETE, &uri, None::<&()>)?;
-    exchange(out, client)?;
+    exchange(client)?;
     out.done(&format!("the share of {} with {} has ended", subject(message), who(message)));
     out.hint(match message.state {
         Delivery::ByHand => "the end is recorded, but the sealed file can still be opened",
@@ -136,7 +136,7 @@ fn end(out: &Terminal, client: &Client, id: &str) -> Result<()> {
 }
 
 fn list(out: &Terminal, client: &Client) -> Result<()> {
-    exchange(out, client)?;
+    exchange(client)?;
     let found: Messages = client.get("/v1/shares")?;
     let complete = super::expect_complete(&found.problems);
     if out.json {

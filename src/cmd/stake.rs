@@ -43,7 +43,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
         Some(amount) => client.call(Method::POST, "/v1/stake", Some(&NewStake { amount })),
         None if args.back => {
             let uri = format!("/v1/stake?force={}", args.force);
-            Ok(super::offsite::alerted(out, client.call(Method::DELETE, &uri, None::<&()>)?))
+            client.call(Method::DELETE, &uri, None::<&()>)
         }
         None => client.get("/v1/stake?newest=true"),
     })?;

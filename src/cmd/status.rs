@@ -2,7 +2,8 @@
 
 use super::{Context, agree, offsite, problems, shards, stake};
 use crate::api::{
-    BucketReply, BucketStatus, MountState, NodeLine, NodeRole, NotRecording, RequestList, StatusReply, Witness,
+    BucketReply, BucketStatus, MountState, NodeLine, NodeRole, NotRecording, RequestList, Safety, SafetyState,
+    StatusReply, Witness,
 };
 use crate::error::{Result, listed};
 use crate::node::health::differing_files;
@@ -22,10 +23,17 @@ pub struct Args {}
 /// # Errors
 /// As `Node::status`.
 pub fn run(context: &Context, _args: &Args) -> Result<()> {
-    let reply: StatusReply = context.with_node(|client| client.get("/v1/status"))?;
+    let has_verdict = context.out.is_read_by_person() && !context.out.json;
+    let (reply, safety) = context.with_node(|client| {
+        let reply: StatusReply = client.get("/v1/status")?;
+        // A node of an earlier version has no such route.
+        let safety = (has_verdict && !reply.buckets.is_empty()).then(|| client.get::<Safety>("/v1/safety").ok());
+        Ok((reply, safety.flatten()))
+    })?;
     if context.out.json {
         return context.out.document(&reply);
     }
+    safety.iter().try_for_each(|safety| show_safety(&context.out, safety))?;
     let staked = (reply.nodes.len() > 1).then(|| stake::if_staked(context)).flatten();
     show(&context.out, &reply, staked.is_some())?;
     if reply.nodes.len() > 1 {
@@ -33,6 +41,24 @@ pub fn run(context: &Context, _args: &Args) -> Result<()> {
     }
     problems::alert(&context.out, problems::of(&reply));
     Ok(())
+}
+
+/// The verdict of the page's first screen.
+fn show_safety(out: &Terminal, safety: &Safety) -> Result<()> {
+    let Safety { recording, check, backup, time, .. } = safety;
+    for (title, answer) in [("recording", recording), ("last check", check), ("backup", backup), ("timestamp", time)] {
+        let mark = match answer.state {
+            SafetyState::Ok => out.mark(true),
+            SafetyState::Bad => out.mark(false),
+            SafetyState::Warn => "!",
+            SafetyState::Busy | SafetyState::None => out.dash(),
+        };
+        let when = answer.time.as_ref().map_or_else(String::new, |time| format!(" {}", out.time(time)));
+        let next = answer.actions.first().filter(|_| answer.state != SafetyState::Ok);
+        let next = next.map_or_else(String::new, |action| format!("   ({})", out.pasted(&action.to_string())));
+        out.line(&format!("{mark} {title:<11} {}{when}{next}", answer.message))?;
+    }
+    out.line("")
 }
 
 fn show_requests(context: &Context) -> Result<()> {

@@ -1,7 +1,7 @@
 //! `wizefs sync`.
 
 use super::{Context, complete};
-use crate::api::{OffsiteStatus, ShardStatus, Snapshot, SyncReply};
+use crate::api::{OffsiteStatus, ShardStatus, SyncReply};
 use crate::client::segment;
 use crate::error::Result;
 use crate::terminal::count;
@@ -69,24 +69,10 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         if matches!(&offsite, Some(Ok(status)) if status.block < Some(reply.synced.height)) {
             offsite = Some(send());
         }
-        let anchor = || {
-            client
-                .call(Method::POST, "/v1/main/anchor", None::<&()>)
-                .map(|reply| super::offsite::alerted(&context.out, reply))
-        };
+        let anchor = || client.call(Method::POST, "/v1/main/anchor", None::<&()>);
         Ok((reply, offsite, args.main.then(anchor).transpose()?))
     })?;
-    let SyncReply { synced, not_recording, not_kept, dropped, snapshots } = &reply;
-    snapshots.iter().filter_map(Snapshot::flaw).for_each(|flaw| context.out.alert(&flaw));
-    not_kept.iter().for_each(|bucket| context.out.alert(&bucket.to_string()));
-    dropped.iter().for_each(|it| context.out.alert(&format!("{}: {}", it.bucket, it.dropped)));
-    not_recording.iter().for_each(|stopped| context.out.alert(&stopped.to_string()));
-    for path in &synced.open_writers {
-        context.out.alert(&format!("{path} is still being written, so its content is not final"));
-    }
-    for path in &synced.hashing {
-        context.out.alert(&format!("{path} is still being hashed, because most of it is holes; its size is recorded"));
-    }
+    let SyncReply { synced, not_recording, snapshots, .. } = &reply;
     let offsite = offsite.transpose()?;
     offsite.iter().for_each(|status| super::offsite::name_absent(&context.out, status));
     if context.out.json {

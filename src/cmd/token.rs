@@ -193,9 +193,9 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
 fn check_receiver(out: &Terminal, client: &Client, to: &str, yes: bool) -> Result<()> {
     // `give` itself says what is wrong with a name.
     let known = client.get::<api::TokenReceiver>(&format!("/v1/token-receivers/{}", segment(to.as_bytes())));
-    let Some(warning) = known.ok().and_then(|known| known.warning) else { return Ok(()) };
-    out.alert(&warning);
-    out.hint("wizefs token proof shows them that it is theirs; with wizefs token lend, it stays yours");
+    if known.ok().and_then(|known| known.warning).is_none() {
+        return Ok(());
+    }
     if !yes && out.is_interactive() && !out.confirm("give it all the same?")? {
         return Err(Error::new(Kind::Failed, "nothing was given"));
     }
@@ -214,9 +214,6 @@ fn mint(out: &Terminal, client: &Client, args: &MintArgs) -> Result<()> {
 }
 
 fn report(out: &Terminal, changed: &TokenChanged, done: &str, id: &str) -> Result<()> {
-    if changed.sent.block.is_none() {
-        out.alert("the change is accepted, but not final yet: wizefs sync says why");
-    }
     if out.json {
         return out.document(changed);
     }
@@ -292,9 +289,7 @@ fn list(out: &Terminal, client: &Client, owner: Option<&str>) -> Result<()> {
 }
 
 fn prove(out: &Terminal, client: &Client, token: &Token, output: Option<&Path>) -> Result<()> {
-    let (proof, warnings) = client.warned_text(&format!("/v1/tokens/{}/proof", token.sha256))?;
-    super::proof::warn_of_few_signatures(out, client, &String::from_utf8_lossy(&proof));
-    warnings.iter().for_each(|warning| out.alert(warning));
+    let proof = client.text(&format!("/v1/tokens/{}/proof", token.sha256))?;
     if let Some(path) = output {
         super::proof::replace(path, &proof, super::proof::STATE_PROOF)?;
         out.done(&format!("proof of who owns {}: {}", label(token), path.display()));

@@ -1,5 +1,6 @@
 //! `wizefs unmount`.
 
+use super::meant::{self, ForPart};
 use super::{Context, complete};
 use crate::api::{PastMount, PastMountList, Settings, Unmounted};
 use crate::client::{Client, segment};
@@ -44,7 +45,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     if let Some((name, block)) = args.origin.split_once('@') {
         return unmount_past(context, args, &BucketName::new(name)?, block);
     }
-    let name = BucketName::new(&args.origin)?;
+    let name = meant::bucket(context, &args.origin, ForPart::WholeBucket)?;
     if args.for_unit {
         return unmount_for_unit(context, args, &name);
     }

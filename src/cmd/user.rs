@@ -146,7 +146,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
             };
             (send(context, &format!("{}/permissions", uri(name)), &limits.applied_to(old)?)?, None)
         }
-        Action::List => (Warned { reply: list()?, warning: None }, None),
+        Action::List => (Warned::plain(list()?), None),
         Action::Remove { name } => {
             let users = context.with_node(|client| client.call(Method::DELETE, &uri(name), None::<&()>))?;
             (users, Some(format!("the token of {name} no longer works")))
@@ -159,9 +159,6 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
             (users, Some(done.to_owned()))
         }
     };
-    if let Some(warning) = &users.warning {
-        out.alert(warning);
-    }
     match done {
         _ if out.json => out.document(&users),
         Some(done) => {

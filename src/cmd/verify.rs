@@ -181,15 +181,15 @@ fn show(out: &Terminal, subject: &str, line: &VerifyLine) -> Result<()> {
     let at = |path: &VerifyPath| escape(&place(path));
     match line {
         VerifyLine::Ok(path) => out.line(&format!("{} {}", out.mark(true), at(path))),
-        VerifyLine::Damaged(path) => damaged(out, &at(path), path),
+        VerifyLine::Damaged(path) => damaged(out, &at(path), path).inspect(|()| advise_repair(out, &place(path))),
         VerifyLine::Missing(path) => {
             out.line(&format!("{} {}   is missing{}", out.mark(false), at(path), since(path)))?;
-            out.hint(&format!("if that is right, sign the removal: wizefs accept {}", pasted(place(path))));
+            advise(out, &place(path));
             Ok(())
         }
         VerifyLine::Foreign(path) => {
             out.line(&format!("{} {}   came from outside wizefs", out.mark(false), at(path)))?;
-            out.hint(&format!("if it is right, sign it: wizefs accept {}", pasted(place(path))));
+            advise(out, &place(path));
             Ok(())
         }
         VerifyLine::Pending(path) => {
@@ -202,6 +202,16 @@ fn show(out: &Terminal, subject: &str, line: &VerifyLine) -> Result<()> {
         VerifyLine::Summary(summary) => summarise(out, subject, summary),
         VerifyLine::Progress(_) => Ok(()),
     }
+}
+
+/// `repair` comes first, because it saves what it replaces.
+fn advise(out: &Terminal, place: &str) {
+    advise_repair(out, place);
+    out.hint(&format!("if the change is right, sign it: wizefs accept {}", pasted(place)));
+}
+
+fn advise_repair(out: &Terminal, place: &str) {
+    out.hint(&format!("to go back to what was recorded: wizefs repair {}", pasted(place)));
 }
 
 fn since(path: &VerifyPath) -> String {

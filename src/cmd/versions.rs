@@ -3,7 +3,7 @@
 use super::{Context, complete};
 use crate::api::VersionLine;
 use crate::client::segments;
-use crate::error::{Error, Kind, Result};
+use crate::error::Result;
 use crate::name::{Target, pasted};
 use crate::terminal::{Table, Terminal, short, size};
 use axum::http::Method;
@@ -32,8 +32,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     let target = super::real_path::target(context, &args.target)?;
     let Target { bucket, path, .. } = &target;
     if path.is_root() {
-        let error = Error::new(Kind::Usage, format!("{bucket} is a bucket: name a file in it"));
-        return Err(error.hint(format!("wizefs bucket versions {bucket} shows what it keeps")));
+        return Err(super::meant::needs_file(context, bucket));
     }
     let most = args.n.map_or_else(String::new, |n| format!("?n={n}"));
     let uri = format!("/v1/buckets/{bucket}/versions/{}{most}", segments(path.as_bytes()));

@@ -152,10 +152,6 @@ fn rotate(context: &Context, wallet: &str, pass: &PassArgs) -> Result<()> {
         client.call(Method::POST, &format!("/v1/wallets/{name}/rotate"), Some(&passphrase_of(context, &name, pass)?))
     })?;
     let (out, api::Rotated { sent, wallet: Line { name, .. } }) = (&context.out, &reply.rotated);
-    reply.warning.iter().for_each(|warning| out.alert(warning));
-    if sent.block.is_none() {
-        out.alert("the old key is valid until the change is final: wizefs sync says why it is not");
-    }
     if out.json {
         return out.document(&reply);
     }

@@ -4,7 +4,7 @@ mod others;
 
 use super::Context;
 use super::proof::replace;
-use crate::api::{self, ConsistencyReply};
+use crate::api::{self, Consistency};
 use crate::client::Client;
 use crate::error::{Error, Kind, Result};
 use crate::text_file;
@@ -62,11 +62,8 @@ fn witness(context: &Context, args: &Args, client: &Client) -> Result<()> {
     let old = old.map_err(|e| {
         Error::new(Kind::FileExists, format!("the file for the checkpoint: {e}")).hint("choose another name")
     })?;
-    let (note, warnings) = match old.as_ref().zip(kept.as_deref()) {
-        None => {
-            let (note, warnings) = client.warned_text("/log/checkpoint")?;
-            (String::from_utf8_lossy(&note).into_owned(), warnings)
-        }
+    let note = match old.as_ref().zip(kept.as_deref()) {
+        None => String::from_utf8_lossy(&client.text("/log/checkpoint")?).into_owned(),
         Some((old, kept)) => extended(client, old).map_err(|error| match error.kind {
             Kind::LedgerDamaged if is_altered(client, old, kept) => altered(),
             _ => error,
@@ -77,7 +74,6 @@ fn witness(context: &Context, args: &Args, client: &Client) -> Result<()> {
         replace(path, note.as_bytes(), old.as_ref().map_or("", |old| old.origin.as_str()))?;
     }
     let _reported: serde_json::Value = client.post_text("/v1/log/witnessed", &note)?;
-    warnings.iter().for_each(|warning| context.out.alert(warning));
     let since = old.as_ref().map(|old| old.size);
     match (&args.output, context.out.json) {
         (_, true) => context.out.document(&serde_json::json!({
@@ -124,7 +120,7 @@ fn altered() -> Error {
 }
 
 /// The present checkpoint, with a proof that it continues the saved one.
-fn extended(client: &Client, old: &Checkpoint) -> Result<(String, Vec<String>)> {
+fn extended(client: &Client, old: &Checkpoint) -> Result<String> {
     let rewritten = |why: &str| {
         let text = format!(
             "the history was rewritten: it does not continue the saved checkpoint of {} entries: {why}",
@@ -133,11 +129,11 @@ fn extended(client: &Client, old: &Checkpoint) -> Result<(String, Vec<String>)> 
         Error::new(Kind::LedgerDamaged, text)
             .hint("keep that checkpoint, because it proves that this ledger has been replaced")
     };
-    let reply: ConsistencyReply = match client.call(Method::GET, &format!("/v1/log/since/{}", old.size), None::<&()>) {
+    let reply: Consistency = match client.call(Method::GET, &format!("/v1/log/since/{}", old.size), None::<&()>) {
         Err(e) if e.kind == Kind::Usage => return Err(rewritten(&e.message)),
         other => other?,
     };
-    let proof = ConsistencyFile::parse(&reply.made.proof).map_err(|e| rewritten(&e.to_string()))?;
+    let proof = ConsistencyFile::parse(&reply.proof).map_err(|e| rewritten(&e.to_string()))?;
     proof.check(old).map_err(|e| rewritten(&e.to_string()))?;
-    Ok((proof.checkpoint, Vec::from_iter(reply.warning)))
+    Ok(proof.checkpoint)
 }

@@ -12,9 +12,11 @@ use crate::api::WARNING_FIELD;
 use crate::error::Result;
 use crate::node::Node;
 use crate::node::chain::second_history;
+use crate::node::cluster::Cluster;
 use crate::root::trial;
+use crate::warning::Warning;
 use axum::response::{AppendHeaders, IntoResponse, Response};
-use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
+use wizefs_ledger::{Policy, ProofFile, Trust};
 
 /// Which anchor the proofs of a shard get.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -37,7 +39,7 @@ impl Anchor {
 pub(crate) fn finish(node: &Node, proofs: &mut [&mut String], anchor: Anchor) -> Result<Confirmed> {
     let unsent = release(node)?;
 
-    let mut warnings: Vec<String> = Vec::new();
+    let mut warnings: Vec<Warning> = Vec::new();
     if anchor != Anchor::None {
         warnings
             .extend(Shards::of(node).anchor_proofs(proofs.iter_mut().map(|it| &mut **it), anchor == Anchor::Newest)?);
@@ -47,11 +49,20 @@ pub(crate) fn finish(node: &Node, proofs: &mut [&mut String], anchor: Anchor) ->
     warnings.extend(confirmed.warnings);
 
     warnings.extend(unsent.or_else(|| Offsite::of(node).secure_log()));
+    warnings.extend(proofs.first().and_then(|proof| few_signatures(node, proof)));
     Ok(Confirmed { warnings, ..confirmed })
 }
 
+/// The warning for a proof that does not satisfy the policy of its own chain.
+fn few_signatures(node: &Node, text: &str) -> Option<Warning> {
+    // A machine that is alone has no policy.
+    let policy = Policy::parse(&Cluster::of(node).policy().ok()?).ok()?;
+    let proof = ProofFile::parse(&text[text.rfind("c2sp.org/tlog-proof@v1\n")?..]).ok()?;
+    matches!(policy.judge(&proof.checkpoint), Ok(Trust::TooFewWitnesses(_))).then(crate::warning::too_few_signatures)
+}
+
 /// As [`finish`], for the proof that the log has only grown. It has no room for witnesses.
-pub(crate) fn finish_growth(node: &Node, proof: &mut String, anchor: Anchor) -> Result<Vec<String>> {
+pub(crate) fn finish_growth(node: &Node, proof: &mut String, anchor: Anchor) -> Result<Vec<Warning>> {
     let unsent = release(node)?;
     if anchor == Anchor::None {
         return Ok(Vec::from_iter(unsent));
@@ -62,7 +73,7 @@ pub(crate) fn finish_growth(node: &Node, proof: &mut String, anchor: Anchor) -> 
 }
 
 /// As [`finish`], for a checkpoint or a proof that leaves as it is.
-pub(crate) fn release(node: &Node) -> Result<Option<String>> {
+pub(crate) fn release(node: &Node) -> Result<Option<Warning>> {
     trial::expect_original(node.root().path())?;
     Ok(Offsite::of(node).secure_log())
 }
@@ -74,10 +85,6 @@ pub(crate) fn has_second_history(node: &Node) -> Result<bool> {
 }
 
 /// A reply that is only the text of some evidence, with the warnings in its headers.
-pub(crate) fn text_reply(text: String, warnings: impl IntoIterator<Item = String>) -> Response {
-    const ESCAPED: &AsciiSet = &CONTROLS.add(b'%').add(b',');
-
-    let fields =
-        warnings.into_iter().map(|warning| (WARNING_FIELD, utf8_percent_encode(&warning, ESCAPED).to_string()));
-    (AppendHeaders(Vec::from_iter(fields)), text).into_response()
+pub(crate) fn text_reply(text: String, warnings: &[Warning]) -> Response {
+    (AppendHeaders(crate::api::warning_fields(WARNING_FIELD, warnings)), text).into_response()
 }

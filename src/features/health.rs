@@ -8,6 +8,7 @@ pub(crate) mod failed_start;
 mod heartbeat;
 mod notify;
 mod routes;
+mod safety;
 mod settings;
 mod unclean;
 
@@ -101,12 +102,38 @@ impl<'a> Health<'a> {
     /// The status of the node and its features, with their problems.
     pub(crate) fn status(&self) -> Result<StatusReply> {
         let (status, list) = self.inspect();
-        Ok(StatusReply { problems: Some(list.problems), ..status? })
+        Ok(StatusReply { problems: Some(self.for_client(list.problems)), ..status? })
+    }
+
+    /// The answers to "are my files safe?".
+    pub(crate) fn safety(&self) -> Result<api::Safety> {
+        let (status, list) = self.inspect();
+        // To acknowledge a problem does not make the files safer.
+        let problems = self.for_client([list.problems, list.acknowledged].concat());
+        Ok(safety::judge(&status?, &WantedMounts::of(self.node).buckets()?, &problems))
+    }
+
+    /// The problems as the client of this thread may see them. Those of the owner's mail can name contacts.
+    fn for_client(&self, mut problems: Vec<Problem>) -> Vec<Problem> {
+        if crate::who::is_kept_from_mail() {
+            let is_mail_bucket = |name: &str| BucketName::new(name).is_ok_and(|name| self.node.is_mail(&name));
+            for problem in problems.iter_mut().filter(|it| it.is(Code::MAIL_FAILED) || is_mail_bucket(&it.subject)) {
+                problem.subject.clear();
+                "the owner's messages have a problem".clone_into(&mut problem.message);
+                "the owner can see it".clone_into(&mut problem.remedy);
+            }
+        }
+        problems
     }
 
     /// The problems as they are now. What cannot be read is one of them.
     pub(crate) fn list(&self) -> ProblemList {
-        self.inspect().1
+        let list = self.inspect().1;
+        ProblemList {
+            problems: self.for_client(list.problems),
+            acknowledged: self.for_client(list.acknowledged),
+            ..list
+        }
     }
 
     fn inspect(&self) -> (Result<StatusReply>, ProblemList) {

@@ -42,6 +42,7 @@ use crate::node::{Node, snapshots};
 use crate::offsite::settings::{self, Settings};
 use crate::offsite::{Slot, Stop};
 use crate::root::{Root, trial};
+use crate::warning::{self, Warning};
 use backup::Backup;
 use parking_lot::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -159,9 +160,9 @@ impl<'a> Offsite<'a> {
     }
 
     /// Upload a restriction at once. Returns a warning if a rescue would lift it.
-    pub(crate) fn secure_restriction(&self) -> Option<String> {
+    pub(crate) fn secure_restriction(&self) -> Option<Warning> {
         let error = self.flush().err()?;
-        Some(format!("the backup lacks this change, so a rescue would undo it: {error}; wizefs sync --offsite retries"))
+        Some(warning::backup_lacks_change(&error))
     }
 
     /// Refuse to show this log to a cosigner or a main chain if another root has taken its place, because they would then refuse that one.
@@ -179,11 +180,11 @@ impl<'a> Offsite<'a> {
     }
 
     /// Send the blocks and anchors so far, because somebody else is about to see them. Returns a warning if that fails.
-    pub(in crate::features) fn secure_log(&self) -> Option<String> {
+    pub(in crate::features) fn secure_log(&self) -> Option<Warning> {
         // The round reports rows that cannot be read.
         let is_sent = self.all().iter().any(|backup| backup.has_whole_log().unwrap_or(false));
         let error = if is_sent { None } else { self.flush().err() };
-        error.map(|error| format!("{}: {error}", api::UNSENT_PROOF))
+        error.map(|error| warning::backup_lacks_log(&error))
     }
 
     /// Make everything final, and send it to each store that is there.

@@ -82,10 +82,10 @@ impl<'a> Shards<'a> {
     /// The key of the main chain, or else that of this one. It checks the proofs of all shards.
     fn policy(&self) -> Result<api::Warned<api::NodePolicy>> {
         let failure = Uplink::of(*self)?.and_then(|uplink| uplink.confirm_key().err());
-        let warning = failure.map(|error| format!("this is the last known key of the main chain: {error}"));
+        let warning = failure.map(|error| crate::warning::main_key_unconfirmed(&error));
 
         let key = Uplink::of(*self)?.map_or_else(|| Cluster::of(self.node).proof_key(), |uplink| Ok(uplink.key))?;
-        Ok(api::Warned { reply: api::NodePolicy { v: api::V, policy: format!("{key}\n") }, warning })
+        Ok(api::Warned::new(api::NodePolicy { v: api::V, policy: format!("{key}\n") }, warning))
     }
 
     /// How far this chain is anchored, if it is a shard. Nobody is asked.

@@ -7,6 +7,7 @@ mod folder_picker;
 mod join;
 mod labels;
 mod relay;
+mod rescue;
 mod routes;
 mod samples;
 
@@ -20,6 +21,7 @@ use crate::node::Node;
 pub(crate) struct State {
     samples: samples::State,
     archives: Offers<archive::Selection>,
+    rehearsing: parking_lot::Mutex<()>,
 }
 
 /// The interface of a node.

@@ -11,6 +11,7 @@ use crate::error::{Error, Kind, Result};
 use crate::features::offsite::Offsite;
 use crate::http::access::{Access, Need};
 use crate::http::forward::Home;
+use crate::http::places::place;
 use crate::http::{blocking, body, content_stream};
 use crate::name::{BucketName, bucket_path};
 use crate::node::buckets::removal::Deletion;
@@ -88,7 +89,7 @@ impl Service {
                 home.call::<api::Changed>(Method::DELETE, &route, Body::empty()).await?.txid
             }
             (None, Change::Put(content)) => {
-                let _place = body::place().await?;
+                let _place = place().await?;
                 let mut content = SyncIoBridge::new(StreamReader::new(content));
                 blocking(move || node.put(&name, &path, None, &mut content)).await?.txid
             }

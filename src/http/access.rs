@@ -55,6 +55,10 @@ impl Access {
         Access(Some((Arc::clone(node), Arc::new(user))))
     }
 
+    pub(crate) fn of_user(node: &Arc<Node>, user: Option<User>) -> Access {
+        user.map(|user| Access::new(node, user)).unwrap_or_default()
+    }
+
     /// The limits that another node has sent with a request.
     pub(crate) fn forwarded(node: &Arc<Node>, client: &Actor) -> Access {
         let Some(permissions) = client.limits.clone() else { return Access::default() };

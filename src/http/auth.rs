@@ -204,24 +204,40 @@ fn opener(parts: &Parts, node: &Node) -> Option<Actor> {
     command.cloned().or_else(|| node.sessions().opener(bearer(&parts.headers).as_bytes()))
 }
 
-/// A request of the command line, of a session that it has opened, or with the role `owner`.
+/// Marks a refusal that a sign-in would end: `any`, or only that of the `owner`. A store that refuses a key has no such header.
+const SIGN_IN_FIELD: &str = "wizefs-sign-in";
+
+/// The refusal of a client who is not known to be the owner.
+pub(crate) struct NotOwner(Error);
+
+impl From<NotOwner> for Error {
+    fn from(refusal: NotOwner) -> Error {
+        refusal.0
+    }
+}
+
+impl IntoResponse for NotOwner {
+    fn into_response(self) -> Response {
+        ([(SIGN_IN_FIELD, "owner")], self.0).into_response()
+    }
+}
+
+/// A request of the command line, with the role `owner`, or of a session that the node's own account has opened.
 /// Anybody else could make a token with a colleague's name.
 pub(crate) struct Owner;
 
 impl FromRequestParts<Arc<Node>> for Owner {
-    type Rejection = Error;
+    type Rejection = NotOwner;
 
-    async fn from_request_parts(parts: &mut Parts, node: &Arc<Node>) -> Result<Owner, Error> {
-        if has_owner_token(parts) {
+    async fn from_request_parts(parts: &mut Parts, node: &Arc<Node>) -> Result<Owner, NotOwner> {
+        // That account can use `node.sock` as well.
+        let is_own = |opener: Actor| opener.via == "command" || opener.uid == Some(rustix::process::geteuid().as_raw());
+        if has_owner_token(parts) || opener(parts, node).is_some_and(is_own) {
             return Ok(Owner);
         }
-        opener(parts, node).filter(|opener| opener.via == "command").map(|_| Owner).ok_or_else(|| {
-            let error = Error::new(
-                Kind::Unauthorised,
-                "only the owner of this node changes its users or alerts, or erases names and notes",
-            );
-            error.hint("use the command line, or a session that wizefs ui has opened")
-        })
+        let text = "only the owner of this node changes its users or alerts, or erases names and notes";
+        let error = Error::new(Kind::Unauthorised, text);
+        Err(NotOwner(error.hint("use the command line, or a session that wizefs ui has opened")))
     }
 }
 
@@ -235,9 +251,9 @@ pub(crate) fn bearer(headers: &HeaderMap) -> &str {
 pub(crate) struct InPerson;
 
 impl FromRequestParts<Arc<Node>> for InPerson {
-    type Rejection = Error;
+    type Rejection = NotOwner;
 
-    async fn from_request_parts(parts: &mut Parts, node: &Arc<Node>) -> Result<InPerson, Error> {
+    async fn from_request_parts(parts: &mut Parts, node: &Arc<Node>) -> Result<InPerson, NotOwner> {
         if has_owner_token(parts) || opener(parts, node).is_some_and(|opener| opener.token_name().is_none()) {
             return Ok(InPerson);
         }
@@ -245,7 +261,7 @@ impl FromRequestParts<Arc<Node>> for InPerson {
             Kind::Unauthorised,
             "problems, contacts, boxes, relays, witnesses and stores are changed on the command line or in the interface",
         );
-        Err(error.hint("wizefs ui opens a session"))
+        Err(NotOwner(error.hint("wizefs ui opens a session")))
     }
 }
 
@@ -287,10 +303,11 @@ impl Guard {
     /// The reply to a client who may not use this node.
     pub(crate) fn login(&self, node: &Arc<Node>, request: &mut Request) -> Option<Response> {
         let Refusal { error, asks_for_token } = self.admit(node, request).err()?;
+        let sign_in = [(SIGN_IN_FIELD, "any")];
         if !asks_for_token {
-            return Some(error.into_response());
+            return Some((sign_in, error).into_response());
         }
-        let mut reply = super::failure(&error, StatusCode::UNAUTHORIZED);
+        let mut reply = (sign_in, super::failure(&error, StatusCode::UNAUTHORIZED)).into_response();
         // For a script of the interface, a browser would ask for a password.
         let mode = request.headers().get("sec-fetch-mode");
         if mode.is_none_or(|mode| mode == "navigate") {

@@ -1,9 +1,11 @@
 //! Tells a client that a reply lacks the newest changes. A streamed reply sends its headers at once, so the wait comes before it.
 
 use super::blocking;
-use crate::api::BEHIND_FIELD;
+use crate::api::{BEHIND_FIELD, warning_fields};
 use crate::name::BucketName;
 use crate::node::Node;
+use crate::warning;
+use axum::http::{HeaderName, HeaderValue};
 use axum::response::AppendHeaders;
 use std::sync::Arc;
 use wizefs_fs::BucketPath;
@@ -12,9 +14,9 @@ use wizefs_fs::BucketPath;
 pub(crate) async fn wait_for_queued(
     node: &Arc<Node>,
     scope: Option<(BucketName, BucketPath)>,
-) -> AppendHeaders<Option<(&'static str, String)>> {
+) -> AppendHeaders<Vec<(HeaderName, HeaderValue)>> {
     let node = Arc::clone(node);
     let waited = blocking(move || Ok(node.wait_for_queued(scope.as_ref().map(|(name, path)| (name, path))).0)).await;
-    let warning = waited.unwrap_or_else(|_| Some("the newest changes may not be recorded yet".to_owned()));
-    AppendHeaders(warning.map(|warning| (BEHIND_FIELD, warning)))
+    let behind = waited.unwrap_or_else(|error| Some(warning::behind(&error)));
+    AppendHeaders(warning_fields(BEHIND_FIELD, behind.as_slice()))
 }

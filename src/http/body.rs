@@ -12,9 +12,7 @@ use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use std::io::{self, Read};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
-use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::Instant;
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
@@ -28,32 +26,6 @@ struct Pace {
 }
 
 const PACE: Pace = Pace { grace: Duration::from_secs(30), bytes_per_second: 1024 };
-
-/// The most uploads at once, because each needs a worker thread.
-static UPLOADS: Semaphore = Semaphore::const_new(64);
-/// How long the queue of other uploads may stand still. They are not read while they wait.
-const PLACE_PATIENCE: Duration = Duration::from_secs(60);
-
-/// Wait for a place for an upload.
-///
-/// # Errors
-/// [`Kind::Overloaded`] if the queue stands still. A long queue on a slow machine is no reason.
-pub(crate) async fn place() -> Result<SemaphorePermit<'static>> {
-    /// The number of uploads that have got a place.
-    static ADMITTED: AtomicU64 = AtomicU64::new(0);
-    let mut turn = std::pin::pin!(UPLOADS.acquire());
-    loop {
-        let before = ADMITTED.load(Ordering::Relaxed);
-        match tokio::time::timeout(PLACE_PATIENCE, &mut turn).await {
-            Ok(Ok(place)) => {
-                ADMITTED.fetch_add(1, Ordering::Relaxed);
-                return Ok(place);
-            }
-            Err(_) if ADMITTED.load(Ordering::Relaxed) != before => {}
-            _ => return Err(Error::new(Kind::Overloaded, "too many uploads at once")),
-        }
-    }
-}
 
 /// Why the content of a PUT is not a complete file, or cannot be stored as it is, with the status for that.
 pub(crate) fn unfit(headers: &HeaderMap) -> Option<(Error, StatusCode)> {

@@ -1,6 +1,9 @@
 //! How downloads have ended. A browser does not tell a page why one has failed, so the page asks the node.
 
+use super::access::Access;
+use crate::api::{DownloadState, V, Warned};
 use crate::error::{Error, Kind, Result};
+use crate::warning::Warning;
 use axum::body::Body;
 use axum::response::Response;
 use futures_util::TryStreamExt;
@@ -12,30 +15,38 @@ use std::sync::{Arc, OnceLock};
 const MAX_RESULTS: usize = 256;
 
 /// The body of a running download holds a second reference.
-type Failure = Arc<OnceLock<Error>>;
+#[derive(Default)]
+struct Outcome {
+    failure: OnceLock<Error>,
+    warnings: OnceLock<Vec<Warning>>,
+}
 
 /// By the hash of the download's id, oldest first.
-static RESULTS: Mutex<VecDeque<(blake3::Hash, Failure)>> = Mutex::new(VecDeque::new());
+static RESULTS: Mutex<VecDeque<(blake3::Hash, Arc<Outcome>)>> = Mutex::new(VecDeque::new());
 
-/// Remember how this reply ends.
-pub(crate) async fn track(id: &[u8], reply: impl Future<Output = Response>) -> Response {
-    let failure = Failure::default();
+/// Remember how this reply ends. It ends early if the token that has asked for it loses its `access`.
+pub(crate) async fn track(id: &[u8], access: Access, reply: impl Future<Output = Response>) -> Response {
+    let outcome = Arc::<Outcome>::default();
     {
         let mut results = RESULTS.lock();
         if results.len() == MAX_RESULTS {
             results.pop_front();
         }
-        results.push_back((blake3::hash(id), Arc::clone(&failure)));
+        results.push_back((blake3::hash(id), Arc::clone(&outcome)));
     }
 
-    let reply = reply.await;
+    let reply = access.watch(reply.await);
     if let Some(error) = reply.extensions().get::<Error>() {
-        failure.get_or_init(|| error.clone());
+        outcome.failure.get_or_init(|| error.clone());
         return reply;
+    }
+    let warnings = crate::api::warnings_in_fields(reply.headers());
+    if !warnings.is_empty() {
+        outcome.warnings.get_or_init(|| warnings);
     }
 
     let note = move |error: &axum::Error| {
-        failure.get_or_init(|| cause_of(error));
+        outcome.failure.get_or_init(|| cause_of(error));
     };
     reply.map(|body| Body::from_stream(body.into_data_stream().inspect_err(note)))
 }
@@ -48,18 +59,27 @@ fn cause_of(error: &axum::Error) -> Error {
     }
 }
 
-/// Whether the download is still running, or `None` if it is not known.
+/// Keep the warnings of a download that has no place for them.
+pub(crate) fn warn(id: &[u8], warnings: Vec<Warning>) {
+    let hash = blake3::hash(id);
+    if let Some((_, outcome)) = RESULTS.lock().iter().find(|(known, _)| *known == hash) {
+        outcome.warnings.get_or_init(|| warnings);
+    }
+}
+
+/// Whether the download is still running, and its warnings.
 ///
 /// # Errors
 /// The one that has ended the download.
-pub(crate) fn is_running(id: &[u8]) -> Result<Option<bool>> {
+pub(crate) fn state(id: &[u8]) -> Result<Warned<DownloadState>> {
     let hash = blake3::hash(id);
     let results = RESULTS.lock();
-    let Some((_, failure)) = results.iter().find(|(known, _)| *known == hash) else { return Ok(None) };
+    let outcome = results.iter().find(|(known, _)| *known == hash).map(|(_, outcome)| outcome);
 
-    let is_running = Arc::strong_count(failure) > 1;
-    match failure.get() {
-        Some(error) => Err(error.clone()),
-        None => Ok(Some(is_running)),
+    let running = outcome.map(|outcome| Arc::strong_count(outcome) > 1);
+    if let Some(error) = outcome.and_then(|outcome| outcome.failure.get()) {
+        return Err(error.clone());
     }
+    let warnings = outcome.and_then(|outcome| outcome.warnings.get().cloned());
+    Ok(Warned::plain(DownloadState { v: V, running }).listing(warnings.unwrap_or_default()))
 }

@@ -1,9 +1,12 @@
 //! Downloads that a browser may fetch once and without a token, because it cannot send one with them.
 
+use super::access::Access;
+use crate::api::User;
 use crate::error::{Error, Kind, Result};
-use crate::node::Sessions;
+use crate::node::Node;
 use crate::random;
 use parking_lot::Mutex;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// How long the address of a download works.
@@ -11,8 +14,15 @@ const LIFETIME: Duration = Duration::from_secs(60);
 /// The most downloads that wait.
 const MAX_OFFERS: usize = 64;
 
-/// Each has the hash of its id, and the time when it was made.
-pub(crate) struct Offers<T>(Mutex<Vec<(blake3::Hash, Instant, T)>>);
+struct Offer<T> {
+    id: blake3::Hash,
+    made: Instant,
+    /// The token that has asked for it.
+    user: Option<User>,
+    download: T,
+}
+
+pub(crate) struct Offers<T>(Mutex<Vec<Offer<T>>>);
 
 impl<T> Default for Offers<T> {
     fn default() -> Self {
@@ -22,24 +32,25 @@ impl<T> Default for Offers<T> {
 
 impl<T> Offers<T> {
     /// Returns the id for its address.
-    pub(crate) fn add(&self, offer: T) -> Result<String> {
+    pub(crate) fn add(&self, access: &Access, download: T) -> Result<String> {
         let id = random::text().map_err(|e| Error::io(Kind::Internal, "cannot make an address", &e))?;
         let mut offers = self.0.lock();
-        offers.retain(|(_, since, _)| since.elapsed() < LIFETIME);
+        offers.retain(|offer| offer.made.elapsed() < LIFETIME);
         if offers.len() >= MAX_OFFERS {
             return Err(Error::new(Kind::Overloaded, "too many downloads wait to be fetched"));
         }
-        offers.push((blake3::hash(id.as_bytes()), Instant::now(), offer));
+        let user = access.user().cloned();
+        offers.push(Offer { id: blake3::hash(id.as_bytes()), made: Instant::now(), user, download });
         Ok(id)
     }
 
-    /// The offer with this id, which is used up.
-    pub(crate) fn take(&self, sessions: &Sessions, id: &[u8]) -> Result<T> {
+    /// The offer with this id, which is used up, and the access with which it was made.
+    pub(crate) fn take(&self, node: &Arc<Node>, id: &[u8]) -> Result<(T, Access)> {
         let hash = blake3::hash(id);
-        let found = self.0.lock().extract_if(.., |(known, ..)| *known == hash).next();
+        let found = self.0.lock().extract_if(.., |offer| offer.id == hash).next();
         found
-            .filter(|(_, since, _)| since.elapsed() < LIFETIME && !sessions.is_void(*since))
-            .map(|(.., offer)| offer)
+            .filter(|offer| offer.made.elapsed() < LIFETIME && !node.sessions().is_void(offer.made))
+            .map(|offer| (offer.download, Access::of_user(node, offer.user)))
             .ok_or_else(|| {
                 Error::new(Kind::NotFound, "this address works once, and only for a minute")
                     .hint("start the download again")

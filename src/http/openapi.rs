@@ -8,6 +8,7 @@ use super::gate::{Gate, bucket_segment, refuse};
 use super::v0_failure::{self, Failed};
 use crate::api::ErrorBody;
 use crate::node::Node;
+use crate::warning::Warning;
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, Request};
 use axum::handler::Handler;
@@ -246,7 +247,7 @@ impl About {
         self.optional_texts(&[("warning", says)])
     }
 
-    /// The same, with a second warning as in [`crate::api::OffsiteWarned`].
+    /// The same, with a second warning in `offsite_warning`.
     pub(crate) fn warnings(self, says: &str) -> About {
         self.optional_texts(&[("warning", says), ("offsite_warning", super::ABOUT_STORE)])
     }
@@ -456,5 +457,8 @@ fn reference<T: ToSchema>() -> utoipa::openapi::Ref {
 
 /// The types of failures, which no route refers to.
 pub(crate) fn failures() -> Routes {
-    Routes { schemas: vec![add_schemas::<ErrorBody>, add_schemas::<Failed>], ..Routes::default() }
+    Routes {
+        schemas: vec![add_schemas::<ErrorBody>, add_schemas::<Failed>, add_schemas::<Warning>],
+        ..Routes::default()
+    }
 }

@@ -55,6 +55,7 @@ use crate::peer::copying::Lack;
 use crate::problem::Problem;
 use crate::registry::BucketConf;
 use crate::runner::{ONLY, Pace, Worker, only_if};
+use crate::warning::Warning;
 use mirror::{Pass, Problems};
 use parking_lot::Mutex;
 use sink::{Follower, seen_row};
@@ -111,7 +112,7 @@ pub(super) struct State {
     /// What a bucket still lacked after a takeover had returned it to a snapshot.
     left_lacking: Mutex<BTreeMap<BucketId, crate::peer::copying::Lacking>>,
     /// What the last rescue or takeover of a bucket has to say.
-    warnings: Mutex<BTreeMap<BucketName, Vec<String>>>,
+    warnings: Mutex<BTreeMap<BucketName, Vec<Warning>>>,
     /// The inodes and contents that were saved before a foreign content replaced them.
     saved: Mutex<std::collections::BTreeSet<(u64, [u8; 32])>>,
 }

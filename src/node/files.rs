@@ -224,7 +224,9 @@ impl Node {
             Ok(number)
         })?;
         self.forget_findings(name, &[path.into()]);
-        Ok(api::Warned { reply: self.changed(&bucket, path, number)?, warning })
+        let changed = api::Warned::plain(self.changed(&bucket, path, number)?);
+        let listed = warning.as_ref().map(|what| crate::warning::accepted_with_damage(&format!("{name}/{path}"), what));
+        Ok(api::Warned { warning, ..changed }.listing(listed))
     }
 
     /// As [`Node::accept`], without sealing. Returns the number of the change.

@@ -17,6 +17,7 @@ use crate::api::StatusReply;
 use crate::clock::{MINUTE, SECOND, age, timestamp};
 use crate::error::Result;
 use crate::name::BucketName;
+use crate::problem::Action;
 use crate::problem::{Code, Problem};
 use crate::root;
 use parking_lot::Mutex;
@@ -50,7 +51,8 @@ pub(crate) fn blockers(node: &Node) -> Vec<Problem> {
 
     if let Some(why) = node.ledger.poisoned() {
         let message = format!("the ledger is damaged and accepts no changes: {why}");
-        found.push(Problem::new(Code::LEDGER_DAMAGED, "", message, "see the damage and its repair: wizefs integrity"));
+        let remedy = format!("see the damage and its repair: {}", Action::VerifyLedger);
+        found.push(Problem::new(Code::LEDGER_DAMAGED, "", message, remedy).offering([Action::VerifyLedger]));
     }
     if let Some(why) = node.ledger.failing() {
         found.push(Problem::new(

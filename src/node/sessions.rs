@@ -3,7 +3,7 @@
 //!
 //! Only hashes are kept, and only in memory: every session ends with the node.
 
-use crate::api::Actor;
+use crate::api::{Actor, User};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use parking_lot::Mutex;
@@ -28,6 +28,16 @@ pub struct Download {
     pub path: BucketPath,
 }
 
+/// A download with its circumstances.
+#[derive(Debug)]
+pub(crate) struct Offered {
+    pub(crate) download: Download,
+    /// Its WHEN, if it is of the past.
+    pub(crate) at: Option<String>,
+    /// The token that has asked for it.
+    pub(crate) user: Option<User>,
+}
+
 /// Who may use the services with a browser.
 #[derive(Debug, Default)]
 pub struct Sessions(Mutex<Kept>);
@@ -38,8 +48,7 @@ struct Kept {
     tickets: Vec<(blake3::Hash, Instant, bool, Actor)>,
     /// With when it was last used, and who has opened it.
     tokens: Vec<(blake3::Hash, Instant, Actor)>,
-    /// With its WHEN, if it is of the past.
-    downloads: Vec<(blake3::Hash, Instant, (Download, Option<String>))>,
+    downloads: Vec<(blake3::Hash, Instant, Offered)>,
     voided: Option<Instant>,
 }
 
@@ -178,25 +187,25 @@ impl Sessions {
     /// # Errors
     /// The kernel has no random numbers.
     pub fn download(&self, download: Download) -> Result<String> {
-        self.download_at(download, None)
+        self.offer(Offered { download, at: None, user: None })
     }
 
-    /// As [`Sessions::download`], for the file as it was at WHEN.
-    pub(crate) fn download_at(&self, download: Download, when: Option<String>) -> Result<String> {
+    /// As [`Sessions::download`], also for a file of the past, or for a named token.
+    pub(crate) fn offer(&self, offered: Offered) -> Result<String> {
         let ((text, hash), now) = (secret()?, Instant::now());
         let mut kept = self.0.lock();
         kept.forget_old(now);
-        kept.downloads.push((hash, now, (download, when)));
+        kept.downloads.push((hash, now, offered));
         Ok(text)
     }
 
     /// The file for such an id, which is used up.
     pub fn take_download(&self, id: &str) -> Option<Download> {
-        self.take_download_at(id).and_then(|(download, when)| when.is_none().then_some(download))
+        self.take_offer(id).filter(|offered| offered.at.is_none()).map(|offered| offered.download)
     }
 
-    /// As [`Sessions::take_download`], also for a file of the past, with its WHEN.
-    pub(crate) fn take_download_at(&self, id: &str) -> Option<(Download, Option<String>)> {
+    /// As [`Sessions::take_download`], for any offer.
+    pub(crate) fn take_offer(&self, id: &str) -> Option<Offered> {
         let hash = blake3::hash(id.as_bytes());
         let mut kept = self.0.lock();
         kept.forget_old(Instant::now());
@@ -218,7 +227,7 @@ impl Sessions {
 
     /// End the downloads from a bucket that is removed.
     pub(super) fn forget_downloads(&self, bucket: &BucketName) {
-        self.0.lock().downloads.retain(|(.., (download, _))| download.bucket != *bucket);
+        self.0.lock().downloads.retain(|(.., offered)| offered.download.bucket != *bucket);
     }
 }
 

@@ -115,7 +115,7 @@ impl<'a> Stake<'a> {
         let warning = Roles::of(self.node).check(Step::GiveUpVote, force)?;
         let fetch = (!nodes.is_staked()).then_some(StakeOp::Fetch);
         state(self.node, [StakeOp::Back].into_iter().chain(fetch).map(|op| Action::Stake(op).into()))?;
-        Ok(api::Warned { reply: self.show()?, warning })
+        Ok(api::Warned::new(self.show()?, warning))
     }
 
     fn abstains(&self, node: &NodeRecord) -> bool {

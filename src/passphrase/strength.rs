@@ -1,6 +1,7 @@
 //! Finds new passphrases that are weak, or are not the secret that their owner has meant. Existing ones are never judged.
 
 use crate::error::{Error, Kind, Result};
+use crate::warning::{self, Warning};
 use std::collections::BTreeSet;
 
 /// A passphrase with fewer characters is weak. `ui/src/screens/passphrase.tsx` has the same limits.
@@ -12,16 +13,14 @@ pub(super) const NO_SHELL: &str =
     "--extpass uses no shell, so quotes, variables and pipes are plain characters: put the command into a script";
 
 /// The warning for a new passphrase that is easy to guess.
-pub(crate) fn weakness(passphrase: &[u8]) -> Option<&'static str> {
+pub(crate) fn weakness(passphrase: &[u8]) -> Option<Warning> {
     let text = zeroize::Zeroizing::new(String::from_utf8_lossy(passphrase).into_owned());
     let text = text.trim();
     if text.chars().count() < LENGTH_MIN {
-        return Some(
-            "the passphrase is weak, because it is short: choose 12 characters or more, such as several words",
-        );
+        return Some(warning::short_passphrase());
     }
     let is_repetitive = text.chars().collect::<BTreeSet<_>>().len() < DIFFERENT_MIN;
-    is_repetitive.then_some("the passphrase is weak, because it repeats a few characters: choose several words")
+    is_repetitive.then(warning::repetitive_passphrase)
 }
 
 pub(super) fn has_shell_syntax(command: &str) -> bool {

@@ -192,9 +192,8 @@ async fn passphrase(State(node): State<Arc<Node>>, access: Access, uri: Uri, sen
         access.require_for_paths(&[&request.recovery])?;
         let name = bucket_at(&uri, 2)?;
         let changed = warn_if_weak(node.change_passphrase(&name, &request)?, Some(request.new.bytes()));
-        let api::Warned { reply, warning } =
-            Offsite::of(&node).after_erasure(changed, false, Some(ErasedIn { name: &name, is_deleted: false }));
-        Ok(api::OffsiteWarned { reply, offsite_warning: warning })
+        let erased_in = ErasedIn { name: &name, is_deleted: false };
+        Ok(changed.and_of_store(Offsite::of(&node).after_erasure((), false, Some(erased_in)).warning_list))
     })
     .await
 }
@@ -253,7 +252,7 @@ impl SyncQuery {
 
 async fn sync_one(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<SyncQuery>) -> Response {
     match bucket_at(&uri, 2) {
-        Ok(name) => answer(move || query.work(&node, Some(&name))).await,
+        Ok(name) => answer(move || query.work(&node, Some(&name)).map(api::Warned::of)).await,
         Err(error) => error.into_response(),
     }
 }
@@ -266,5 +265,5 @@ async fn compact(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 }
 
 async fn sync_all(State(node): State<Arc<Node>>, QueryParams(query): QueryParams<SyncQuery>) -> Response {
-    answer(move || query.work(&node, None)).await
+    answer(move || query.work(&node, None).map(api::Warned::of)).await
 }

@@ -120,7 +120,7 @@ fn body<T: DeserializeOwned>(sent: &Sent, complaint: &str) -> std::result::Resul
         _ => Plain::from(error),
     })?;
     let lower = object.into_iter().map(|(key, value)| (key.to_ascii_lowercase(), value)).collect();
-    serde_json::from_value(Value::Object(lower)).map_err(|_| bad(complaint))
+    serde_json::from_value(Value::Object(lower)).map_err(|error| bad(&format!("{complaint}: {error}")))
 }
 
 pub(super) async fn home(State(node): State<Arc<Node>>) -> Response {

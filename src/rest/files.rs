@@ -8,6 +8,7 @@ use crate::features::dav;
 use crate::http::access::Need;
 use crate::http::body::{QueryParams, Sent, Upload};
 use crate::http::openapi::{About, Changes, Routes, about};
+use crate::http::places::place;
 use crate::http::ranges::conditions;
 use crate::http::{answer, blocking, body, bucket_at, content, target};
 use crate::name::BucketName;
@@ -138,7 +139,7 @@ async fn list(
 ) -> Response {
     let mut reply = answer(move || {
         let (name, path) = target(&uri)?;
-        Ok(match (&past.at, past.deleted) {
+        let listing = match (&past.at, past.deleted) {
             (None, false) => api::Listing::Present(node.list_ordered(&name, &path, &query, order)?),
             (None, true) if past.recursive => api::Listing::Past(Box::new(
                 tree_at(&node, (&name, Scope::Saves(&path)), "now")?.list_deleted_files(&node, &path, &query, order)?,
@@ -150,7 +151,12 @@ async fn list(
                 tree_at(&node, (&name, Scope::of(&path)), when)?.list(&node, &path, &query, order)?,
             )),
             (Some(_), true) => return Err(Error::new(Kind::Usage, "deleted excludes at")),
-        })
+        };
+        let warnings = match &listing {
+            api::Listing::Past(past) => past.moment.warnings(&name),
+            api::Listing::Present(_) => Vec::new(),
+        };
+        Ok(api::Warned::plain(listing).listing(warnings))
     })
     .await;
     reply.headers_mut().insert("wizefs-time", (api::now_us() / 1000).into());
@@ -188,7 +194,7 @@ async fn store(
     headers: HeaderMap,
     content: Body,
 ) -> Response {
-    let _place = match body::place().await {
+    let _place = match place().await {
         Ok(place) => place,
         Err(error) => return error.into_response(),
     };
@@ -216,14 +222,12 @@ async fn store(
         });
         let (reply, fate) = upload.settle(stored)?;
 
-        let mut warnings: Vec<String> = Vec::new();
+        let mut warned = api::Warned::plain(reply);
         if !query.pending {
-            warnings.extend(Versions::of(&node).warning(&name, &path));
+            let pending = api::unless_final(warned.reply.block);
+            warned = warned.and(Versions::of(&node).warning(&name, &path)).listing(pending);
         }
-        if fate != Fate::Unversioned {
-            warnings.extend(fate.warning(&name, &path));
-        }
-        Ok(api::Warned { reply, warning: (!warnings.is_empty()).then(|| warnings.join("; ")) })
+        Ok(warned.and(fate.warning(&name, &path).filter(|_| fate != Fate::Unversioned)))
     })
     .await
 }
@@ -304,7 +308,8 @@ async fn remove(
         let (reply, fate) = noted(&node, (&name, &headers, query.pending), remove, |(removed, _)| {
             vec![(path.clone(), removed.txid.clone())]
         })?;
-        Ok(api::Warned { reply, warning: fate.warning(&name, &path) })
+        let pending = reply.txid.as_ref().and_then(|_| api::unless_final(reply.block));
+        Ok(api::Warned::new(reply, fate.warning(&name, &path)).listing(pending))
     })
     .await
 }
@@ -335,7 +340,7 @@ fn about_repair() -> About {
 
 async fn repair(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     match target(&uri) {
-        Ok((name, path)) => answer(move || verify::repair_all(&node, &name, &path)).await,
+        Ok((name, path)) => answer(move || verify::repair_all(&node, &name, &path).map(api::Warned::of)).await,
         Err(error) => error.into_response(),
     }
 }
@@ -350,7 +355,7 @@ async fn keep(State(node): State<Arc<Node>>, sent: Sent) -> Response {
     answer(move || {
         let api::KeepRequest { paths } = sent.json()?;
         let files: Vec<PathBuf> = paths.iter().map(|path| OsString::from_vec(path.bytes()).into()).collect();
-        Ok(api::KeepReply { v: api::V, warnings: node.guard_local_files(&files)? })
+        Ok(api::Warned::of(api::KeepReply { v: api::V, warnings: node.guard_local_files(&files)? }))
     })
     .await
 }
@@ -359,7 +364,11 @@ async fn accept(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap) -> 
     answer(move || {
         let (name, path) = target(&uri)?;
         let accept = || node.accept_with_warning(&name, &path);
-        noted(&node, (&name, &headers, false), accept, |accepted| vec![(path.clone(), accepted.reply.txid.clone())])
+        let accepted = noted(&node, (&name, &headers, false), accept, |accepted| {
+            vec![(path.clone(), accepted.reply.txid.clone())]
+        })?;
+        let pending = api::unless_final(accepted.reply.block);
+        Ok(accepted.listing(pending))
     })
     .await
 }
@@ -378,7 +387,7 @@ async fn accept_many(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap
 }
 
 async fn restore(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap, content: Body) -> Response {
-    let _place = match body::place().await {
+    let _place = match place().await {
         Ok(place) => place,
         Err(error) => return error.into_response(),
     };
@@ -388,7 +397,7 @@ async fn restore(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap, co
     }
     answer(move || {
         let restored = target(&uri).and_then(|(name, path)| FromCopy::of(&node, &name)?.with_copy(&path, &mut upload));
-        upload.settle(restored)
+        upload.settle(restored).map(api::Warned::of)
     })
     .await
 }

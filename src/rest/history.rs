@@ -5,7 +5,7 @@ use crate::api::{IntegrityLine, Replayed, VerifyLine, lines};
 use crate::error::Result;
 use crate::features::offsite::{ErasedIn, Offsite};
 use crate::http::access::{Access, Need};
-use crate::http::auth::Owner;
+use crate::http::auth::{NotOwner, Owner};
 use crate::http::behind::wait_for_queued;
 use crate::http::body::QueryParams;
 use crate::http::openapi::{About, Changes, Routes, about};
@@ -196,7 +196,7 @@ struct ForgetQuery {
 
 async fn forget(
     State(node): State<Arc<Node>>,
-    owner: Result<Owner>,
+    owner: Result<Owner, NotOwner>,
     uri: Uri,
     QueryParams(query): QueryParams<ForgetQuery>,
 ) -> Response {
@@ -214,18 +214,18 @@ async fn forget(
             owner?;
         }
 
-        let api::Warned { reply, warning } = node.forget_with_content(&txid, query.dry_run)?;
+        let api::Warned { reply, warning_list, .. } = node.forget_with_content(&txid, query.dry_run)?;
         let bucket = match transaction.as_ref().and_then(|it| it.file()) {
             Some(change) => node.ledger().bucket(&change.bucket).map_err(crate::node::errors::ledger)?,
             None => None,
         };
         let Some(bucket) = bucket else {
-            return Ok(Offsite::of(&node).after_erasure(reply, query.dry_run, None).and(warning));
+            return Ok(Offsite::of(&node).after_erasure(reply, query.dry_run, None).and(warning_list).with_derived());
         };
 
         let name = crate::name::BucketName::new(bucket.record.name.as_str())?;
         let erased_in = ErasedIn { name: &name, is_deleted: bucket.record.closed };
-        Ok(Offsite::of(&node).after_erasure(reply, query.dry_run, Some(erased_in)).and(warning))
+        Ok(Offsite::of(&node).after_erasure(reply, query.dry_run, Some(erased_in)).and(warning_list).with_derived())
     })
     .await
 }

@@ -1,6 +1,6 @@
 //! The checks that every request passes before its route: whether the client is allowed, and whether the node still answers.
 
-use crate::api::Actor;
+use crate::api::{Actor, UserRole};
 use crate::error::{Error, Kind};
 use crate::features::{dav, sites};
 use crate::http::access::{Access, Need};
@@ -80,7 +80,7 @@ pub(super) async fn site(node: Arc<Node>, name: Option<String>, request: Request
 /// Whether the client of a request is looked up: if it has limits, may lead to a transaction, or reads the owner's secrets.
 fn needs_client(request: &Request) -> bool {
     let path = request.uri().path();
-    let has_limits = Access::of(request.extensions()).is_filtered();
+    let has_limits = Access::of(request.extensions()).role().is_some_and(|role| role != UserRole::Owner);
     has_limits || !request.method().is_safe() || path.split('/').nth(4) == Some("export") || path == "/v1/alerts"
 }
 

@@ -99,7 +99,7 @@ async fn mount(
             None => mounts.mount(&name, &request)?,
         };
         verify::look_for_changes(&node, &name);
-        Ok(mounts.reply(mounted))
+        Ok(api::Warned::of(mounts.reply(mounted)))
     })
     .await
 }

@@ -141,7 +141,7 @@ async fn hand(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     let _when_client_goes = cancel.clone().drop_guard();
     answer(move || {
         let request: api::HandRequest = sent.json()?;
-        Copies::of(&node).hand(&bucket_at(&uri, 2)?, &request.node, request.force, cancel)
+        Copies::of(&node).hand(&bucket_at(&uri, 2)?, &request.node, request.force, cancel).map(api::Warned::of)
     })
     .await
 }
@@ -160,7 +160,12 @@ async fn set_copies(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Resp
 
 async fn add_address(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     let name = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
-    let added = async { Cluster::of(&node).add_address(&name, &sent.json::<api::AddressRequest>()?.at).await };
+    let added = async {
+        let api::AddressRequest { at } = sent.json()?;
+        let reply = Cluster::of(&node).add_address(&name, &at).await?;
+        let silent = reply.warning(&name, &at);
+        Ok::<_, crate::error::Error>(api::Warned::plain(reply).listing(silent))
+    };
     added.await.map_or_else(IntoResponse::into_response, |reply| json(&reply))
 }
 

@@ -33,7 +33,9 @@ pub(super) fn with_note(about: About) -> About {
 async fn add(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     answer(move || {
         let ((name, path), api::NewNote { text, txid }) = (target(&uri)?, sent.json()?);
-        Notes::of(&node).add(&name, (path, txid), &text)
+        let noted = Notes::of(&node).add(&name, (path, txid), &text)?;
+        let pending = api::unless_final(noted.block);
+        Ok(api::Warned::plain(noted).listing(pending))
     })
     .await
 }

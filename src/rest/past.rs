@@ -115,7 +115,10 @@ async fn moment(
     lines::working(move |watch| {
         let path = path.map(|path| bucket_path(path.as_bytes())).transpose()?;
         let scope = path.as_ref().map_or(Scope::Snapshot, Scope::Saves);
-        Ok(locate(&node, (&bucket_at(&uri, 2)?, scope), &query.at, &mut |progress| watch(progress))?.moment)
+        let name = bucket_at(&uri, 2)?;
+        let moment = locate(&node, (&name, scope), &query.at, &mut |progress| watch(progress))?.moment;
+        let warnings = moment.warnings(&name);
+        Ok(api::Warned::plain(moment).listing(warnings))
     })
     .await
 }
@@ -210,7 +213,12 @@ async fn mount(
     QueryParams(query): QueryParams<MomentQuery>,
     sent: Sent,
 ) -> Response {
-    answer(move || PastMounts::of(&node).mount(&bucket_at(&uri, 2)?, &query.at, &mount_request(&access, &sent)?)).await
+    answer(move || {
+        PastMounts::of(&node)
+            .mount(&bucket_at(&uri, 2)?, &query.at, &mount_request(&access, &sent)?)
+            .map(api::Warned::of)
+    })
+    .await
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]

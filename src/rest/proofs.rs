@@ -9,6 +9,7 @@ use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, segment, target};
 use crate::name::BucketName;
+use crate::node::chain::history::Names;
 use crate::node::chain::proofs::ProofRequest;
 use crate::node::past::{PastProof, PastTree, Pending, Scope};
 use crate::node::versions::unwatched;
@@ -98,7 +99,9 @@ async fn prove(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Quer
         let last =
             proof.iter().chain(&*state).find_map(|text| Checkpoint::unchecked(&dated_part(text)?.checkpoint).ok());
         dated.made.log_size = last.map_or(dated.made.log_size, |stated| stated.size);
-        Ok(api::DatedProof { confirmed: confirmed.is_confirmed, warnings: confirmed.warnings, ..dated })
+        let dated = api::DatedProof { confirmed: confirmed.is_confirmed, warnings: confirmed.warnings, ..dated };
+        let warnings = dated.all_warnings(&format!("{name}/{path}"));
+        Ok(api::Warned::plain(dated).listing(warnings))
     })
     .await
 }
@@ -143,8 +146,8 @@ async fn since(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Quer
             node.prove_since(size.map_err(|_| Error::new(Kind::Usage, "the size of a log must be a number"))?)?;
         let anchor = if query.anchor { Anchor::Newest } else { Anchor::None };
         let warnings = evidence::finish_growth(&node, &mut made.proof, anchor)?;
-        let warning = (!warnings.is_empty()).then(|| warnings.join("; "));
-        Ok(api::ConsistencyReply { made, warning })
+        let reply = api::ConsistencyReply { made, warning: crate::warning::field(&warnings) };
+        Ok(api::Warned::plain(reply).listing(warnings))
     })
     .await
 }
@@ -162,7 +165,7 @@ async fn witnessed(State(node): State<Arc<Node>>, sent: Sent) -> Response {
 
 async fn checkpoint(State(node): State<Arc<Node>>) -> Response {
     let note = node.ledger().checkpoint();
-    let reply = blocking(move || Ok(evidence::text_reply(note, evidence::release(&node)?))).await;
+    let reply = blocking(move || Ok(evidence::text_reply(note, evidence::release(&node)?.as_slice()))).await;
     ([(header::CACHE_CONTROL, "no-cache")], reply).into_response()
 }
 
@@ -202,11 +205,30 @@ fn hashes_or_entries(node: &Node, level: &str, number: u64, width: usize) -> Res
         return Ok(match bundle.map_err(errors::ledger)? {
             Bundle::Absent => None,
             Bundle::Erased { index } => Some(Tile::Erased(index)),
-            Bundle::Entries(bytes) => Some(Tile::Bytes(bytes)),
+            Bundle::Entries(bytes) => {
+                expect_no_mail(node, number, width)?;
+                Some(Tile::Bytes(bytes))
+            }
         });
     }
     let Some(level) = plain(level).filter(|level| *level < 64) else { return Ok(None) };
     Ok(node.ledger().tile(level as u8, number, width).map_err(errors::ledger)?.map(Tile::Bytes))
+}
+
+/// Refuse a bundle that would tell the client the names of contacts. No other bytes have the hashes of its entries.
+fn expect_no_mail(node: &Node, number: u64, width: usize) -> Result<()> {
+    if !crate::who::is_kept_from_mail() {
+        return Ok(());
+    }
+    let (first, mut names) = (number * FULL as u64, Names::default());
+    for index in first..first + width as u64 {
+        let Some(logged) = node.ledger().transaction_at(index).map_err(errors::ledger)? else { continue };
+        if names.is_withheld(node, &logged)? {
+            let error = Error::new(Kind::Unauthorised, format!("entry {index} is about the owner's messages"));
+            return Err(error.hint("the hashes of the log need no other role, but its entries need the role owner"));
+        }
+    }
+    Ok(())
 }
 
 /// A decimal number without leading zeros.

@@ -55,7 +55,7 @@ async fn restore(
                     lines.flush()
                 })?;
             // The changes are made, even if nobody reads the last line.
-            let _gone = lines.line(&RestoreLine::Done(Box::new(result)));
+            let _gone = lines.line(&api::Warned::of(result));
             Ok(())
         }),
         Err(error) => error.into_response(),

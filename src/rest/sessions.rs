@@ -9,7 +9,7 @@ use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{download_results, json, segment};
 use crate::name::bucket_path;
 use crate::node::past::Scope;
-use crate::node::{Download, Node};
+use crate::node::{Download, Node, Offered};
 use crate::rest::files::{self, FetchQuery};
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, Uri};
@@ -105,7 +105,7 @@ async fn offer(State(node): State<Arc<Node>>, access: Access, sent: Sent) -> Res
             None => asked.path.text().as_bytes().to_vec(),
         };
         let download = Download { bucket: asked.bucket, path: bucket_path(&bytes)? };
-        let id = node.sessions().download_at(download, at)?;
+        let id = node.sessions().offer(Offered { download, at, user: access.user().cloned() })?;
         Ok(api::DownloadAddress { v: api::V, url: format!("/v1/downloads/{id}") })
     })
     .await
@@ -113,14 +113,15 @@ async fn offer(State(node): State<Arc<Node>>, access: Access, sent: Sent) -> Res
 
 async fn fetch(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap) -> Response {
     let id = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
-    let Some((Download { bucket, path }, at)) = node.sessions().take_download_at(&id) else {
+    let Some(Offered { download: Download { bucket, path }, at, user }) = node.sessions().take_offer(&id) else {
         let error = Error::new(Kind::NotFound, "this address works once, and only for a minute");
         return error.hint("start the download again").into_response();
     };
+    let access = Access::of_user(&node, user);
     let content = files::content_at(node, (bucket, path), headers, FetchQuery { at, check_first: false });
-    download_results::track(id.as_bytes(), content).await
+    download_results::track(id.as_bytes(), access, content).await
 }
 
 async fn result(uri: Uri) -> Response {
-    reply(download_results::is_running(&segment(&uri, 3)).map(|running| api::DownloadState { v: api::V, running }))
+    reply(download_results::state(&segment(&uri, 3)))
 }

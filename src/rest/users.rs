@@ -5,7 +5,7 @@ use crate::config::file::{self, Setting};
 use crate::error::{Error, Kind, Result};
 use crate::features::offsite::Offsite;
 use crate::http::access::{Access, Need};
-use crate::http::auth::Owner;
+use crate::http::auth::{NotOwner, Owner};
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, segment};
@@ -59,10 +59,10 @@ async fn record(State(node): State<Arc<Node>>, _: Owner, sent: Sent) -> Response
     .await
 }
 
-async fn me(access: Access) -> Response {
+async fn me(access: Access, owner: Result<Owner, NotOwner>) -> Response {
     let name = access.user().map(|user| user.name.clone());
     let permissions = access.user().map(|user| user.permissions.clone()).unwrap_or_default();
-    crate::http::json(&api::Me { v: api::V, name, permissions })
+    crate::http::json(&api::Me { v: api::V, name, permissions, is_owner: owner.is_ok() })
 }
 
 /// A mistyped bucket is refused, because the token would get a later bucket of that name.
@@ -101,7 +101,7 @@ async fn set(State(node): State<Arc<Node>>, _: Owner, uri: Uri, sent: Sent) -> R
         let name = name_in(&uri);
         node.users().set(&name, permissions_in(&node, &name, &sent)?)?;
         node.sessions().void_downloads();
-        Ok(api::Warned { warning: Offsite::of(&node).secure_restriction(), reply: users(&node)? })
+        Ok(api::Warned::new(users(&node)?, Offsite::of(&node).secure_restriction()))
     })
     .await
 }
@@ -112,7 +112,7 @@ async fn remove(State(node): State<Arc<Node>>, _: Owner, uri: Uri) -> Response {
         node.users().remove(&name)?;
         node.sessions().end_of(&name);
         node.sessions().void_downloads();
-        Ok(api::Warned { warning: Offsite::of(&node).secure_restriction(), reply: users(&node)? })
+        Ok(api::Warned::new(users(&node)?, Offsite::of(&node).secure_restriction()))
     })
     .await
 }

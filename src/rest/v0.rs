@@ -10,8 +10,9 @@ use crate::http::access::Need;
 use crate::http::body::{Sent, Upload};
 use crate::http::form::Form;
 use crate::http::openapi::{Changes, Routes, about};
+use crate::http::places::place;
 use crate::http::v0_failure::failure;
-use crate::http::{blocking, body, bucket_at, content, json, rest_of};
+use crate::http::{blocking, bucket_at, content, json, rest_of};
 use crate::name::{BucketName, bucket_path};
 use crate::node::Node;
 use crate::node::buckets::removal::Deletion;
@@ -198,7 +199,7 @@ async fn state(Extract(node): Extract<Arc<Node>>, uri: Uri) -> Response {
 }
 
 async fn put(Extract(node): Extract<Arc<Node>>, uri: Uri, content: Body) -> Response {
-    let _place = match body::place().await {
+    let _place = match place().await {
         Ok(place) => place,
         Err(error) => return failure(&error),
     };
@@ -222,7 +223,7 @@ fn put_text(node: &Node, uri: &Uri, upload: &mut Upload) -> Result<(BucketName, 
 }
 
 async fn put_file(Extract(node): Extract<Arc<Node>>, uri: Uri, headers: HeaderMap, content: Body) -> Response {
-    let _place = match body::place().await {
+    let _place = match place().await {
         Ok(place) => place,
         Err(error) => return failure(&error),
     };

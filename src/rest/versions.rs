@@ -97,10 +97,14 @@ async fn configure(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Respo
         let reply = Versions::of(&node).configure(&name, &request, watch)?;
         Copies::of(&node).state_settings()?;
         node.seal_unless_stalled()?;
-        if request.mode.is_none_or(|mode| mode == api::VersionsMode::On) {
-            return Ok(api::Warned { reply, warning: None });
-        }
-        Ok(Offsite::of(&node).after_erasure(reply, false, Some(ErasedIn { name: &name, is_deleted: request.deleted })))
+
+        let nearly_full = reply.state.hold_warning(&name).filter(|_| request.space.is_some());
+        let erased_in = ErasedIn { name: &name, is_deleted: request.deleted };
+        let warned = match request.mode {
+            None | Some(api::VersionsMode::On) => api::Warned::plain(reply),
+            Some(_) => Offsite::of(&node).after_erasure(reply, false, Some(erased_in)),
+        };
+        Ok(warned.listing(nearly_full))
     })
     .await
 }
@@ -112,9 +116,8 @@ async fn hold(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 /// Any machine may begin a hold, because the home may be the one that is in question.
 async fn begin_hold(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     answer(move || {
-        let mut reply = Holds::of(&node).set(&bucket_at(&uri, 2)?, Some(&sent.json::<api::HoldRequest>()?.reason))?;
-        reply.warning = api::joined(reply.warning, Offsite::of(&node).secure_restriction());
-        Ok(reply)
+        let reply = Holds::of(&node).set(&bucket_at(&uri, 2)?, Some(&sent.json::<api::HoldRequest>()?.reason))?;
+        Ok(reply.and_also(Offsite::of(&node).secure_restriction()))
     })
     .await
 }
@@ -128,7 +131,13 @@ async fn exclusions(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 }
 
 async fn exclude(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
-    answer(move || Excluder::of(&node, &bucket_at(&uri, 2)?).change(&sent.json()?)).await
+    answer(move || {
+        let name = bucket_at(&uri, 2)?;
+        let reply = Excluder::of(&node, &name).change(&sent.json()?)?;
+        let excluded = (reply.excluded_files > 0).then(|| crate::warning::files_excluded(&name, reply.excluded_files));
+        Ok(api::Warned::plain(reply).listing(excluded))
+    })
+    .await
 }
 
 async fn check(State(node): State<Arc<Node>>, uri: Uri) -> Response {
@@ -166,13 +175,15 @@ async fn forget(
         if selection.by.is_some() && selection.since.is_none() {
             return Err(Error::new(Kind::Usage, "by needs since"));
         }
-        let warning = if query.dry_run { None } else { Versions::of(&node).check_erasure(&name, query.force)? };
-        let api::Warned { reply, warning: behind } =
+        let of_machines =
+            if query.dry_run { Vec::new() } else { Versions::of(&node).check_erasure(&name, query.force)? };
+        let api::Warned { reply, warning_list: behind, .. } =
             Versions::of(&node).forget_contents((&name, &path), (selection, query.dry_run), watch)?;
         Ok(Offsite::of(&node)
             .after_erasure(reply, query.dry_run, Some(ErasedIn { name: &name, is_deleted: false }))
-            .and(warning)
-            .and(behind))
+            .and(of_machines)
+            .and(behind)
+            .with_derived())
     };
     lines::working(work).await
 }

@@ -9,6 +9,7 @@ use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, segment};
 use crate::node::Node;
+use crate::warning;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
@@ -111,7 +112,10 @@ async fn send(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
 async fn rotate(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     answer(move || {
         let rotated = node.rotate(&name_in(&uri), &sent.json_or_default()?)?;
-        Ok(api::RotatedReply { rotated, warning: Shards::of(&node).pass_handovers() })
+        let pending = rotated.sent.block.is_none().then(warning::old_key_valid);
+        let unpassed = Shards::of(&node).pass_handovers();
+        let reply = api::RotatedReply { rotated, warning: warning::field(unpassed.as_slice()) };
+        Ok(api::Warned::plain(reply).listing(unpassed).listing(pending))
     })
     .await
 }

@@ -3,6 +3,7 @@
 use super::Root;
 use crate::error::{Error, Kind, Result};
 use crate::name::pasted;
+use crate::problem::Action;
 use crate::problem::{Code, Problem};
 use crate::terminal::size;
 use rustix::fs::{StatVfs, statvfs};
@@ -29,24 +30,25 @@ pub(crate) fn inspect(root: &Root) -> Vec<Problem> {
             for (path, mode) in exposed {
                 let name = path.file_name().unwrap_or_default().display();
                 let message = format!("others can read {}", path.display());
-                found.push(Problem::new(
-                    Code::KEYS_EXPOSED,
-                    name,
-                    message,
-                    format!("chmod {mode:o} {}", pasted(&path)),
-                ));
+                found.push(
+                    Problem::new(Code::KEYS_EXPOSED, name, message, format!("chmod {mode:o} {}", pasted(&path)))
+                        .offering([Action::Fix]),
+                );
             }
         }
     }
 
     if has_open_ports(root) {
         let message = "other users of this machine can use the ports, and so read and change every bucket";
-        found.push(Problem::new(
-            Code::PORTS_OPEN,
-            "",
-            message,
-            "close them from the next start of the node on: wizefs doctor --fix",
-        ));
+        found.push(
+            Problem::new(
+                Code::PORTS_OPEN,
+                "",
+                message,
+                format!("close them from the next start of the node on: {}", Action::Fix),
+            )
+            .offering([Action::Fix]),
+        );
     }
     found
 }

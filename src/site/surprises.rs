@@ -5,9 +5,8 @@ use super::links::{self, Purpose};
 use super::source::{Content, SourceFile};
 use super::sums::{MOST_FILES, MOST_SUMS};
 use super::{MOST_BYTES, is_page};
-use crate::error::listed;
 use crate::features::sites::redirects::{self, Redirects};
-use crate::terminal::size;
+use crate::warning::{self, Warning};
 use percent_encoding::percent_decode_str;
 use std::collections::BTreeSet;
 use url::Url;
@@ -85,26 +84,26 @@ impl<'a> Surprises<'a> {
     }
 
     /// A sentence for each other surprise.
-    pub(crate) fn warnings(&self) -> Vec<String> {
-        let all =
-            |names: &BTreeSet<String>| (!names.is_empty()).then(|| listed(&Vec::from_iter(names.iter().cloned())));
+    pub(crate) fn warnings(&self) -> Vec<Warning> {
+        let about = |names: &BTreeSet<String>, warn: fn(&[String]) -> Warning| {
+            (!names.is_empty()).then(|| warn(&Vec::from_iter(names.iter().cloned())))
+        };
         let lines: Vec<String> = self.rules.odd_lines.iter().map(ToString::to_string).collect();
         let has_top = self.paths.contains(&b"index.html"[..]) || self.rules.find("/").is_some();
         let sums: usize = self.paths.iter().map(|path| path.len() + LINE_BYTES).sum();
         let is_higher_up = |path: &String| path.match_indices('/').any(|(at, _)| self.has(&path[at..]));
-        let cause = if self.missing.iter().all(is_higher_up) { ", as if it was built for a subfolder" } else { "" };
+        let is_for_subfolder = self.missing.iter().all(is_higher_up);
         let warnings = [
-            (!has_top).then(|| "the site has no index.html, so its address shows no page".to_owned()),
-            all(&self.hosts)
-                .map(|hosts| format!("a site can load only its own files, and this one loads from {hosts}")),
-            all(&self.missing).map(|paths| format!("pages load files that the site lacks{cause}: {paths}")),
-            self.has_too_many_rules
-                .then(|| format!("_redirects has no effect, because it has more than {}", size(redirects::MOST_BYTES))),
-            (!lines.is_empty()).then(|| format!("these lines of _redirects have no effect: {}", listed(&lines))),
-            (self.bytes > MOST_BYTES)
-                .then(|| format!("nobody can follow this site, because it has more than {}", size(MOST_BYTES))),
-            (self.paths.len() > MOST_FILES || sums > MOST_SUMS)
-                .then(|| "nobody can follow this site, because the list of its files is too long".to_owned()),
+            (!has_top).then(warning::site_without_index),
+            about(&self.hosts, warning::site_loads_from_others),
+            about(
+                &self.missing,
+                if is_for_subfolder { warning::site_for_subfolder } else { warning::site_lacks_files },
+            ),
+            self.has_too_many_rules.then(|| warning::redirects_too_large(redirects::MOST_BYTES)),
+            (!lines.is_empty()).then(|| warning::redirects_ignored(&lines)),
+            (self.bytes > MOST_BYTES).then(|| warning::site_too_large(MOST_BYTES)),
+            (self.paths.len() > MOST_FILES || sums > MOST_SUMS).then(warning::site_too_many_files),
         ];
         warnings.into_iter().flatten().collect()
     }

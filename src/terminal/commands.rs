@@ -3,7 +3,7 @@
 /// The list of commands in the help, in the order in which a new user needs them.
 const GROUPS: [(&str, &str); 10] = [
     ("Common commands", "create mount unmount status log versions restore verify offsite export ui"),
-    ("Files", "list put get remove search diff sync repair accept forget"),
+    ("Files", "list put get remove undelete search diff sync repair accept forget"),
     ("Buckets", "bucket check compact delete"),
     ("Evidence", "proof witness note key"),
     ("Administration", "node stop login user problems doctor notify heartbeat"),
@@ -14,7 +14,7 @@ const GROUPS: [(&str, &str); 10] = [
     ("Help", "help completions man"),
 ];
 
-const ALIASES: [&str; 8] = ["c", "d", "g", "ls", "m", "p", "r", "u"];
+const ALIASES: [&str; 9] = ["backup", "c", "d", "g", "ls", "m", "p", "r", "u"];
 
 pub(crate) trait CommandList {
     /// Show the subcommands in groups, each with the first line of its own help.
@@ -35,7 +35,7 @@ impl CommandList for clap::Command {
                 // clap adds its own command `help` later.
                 let about = command.and_then(clap::Command::get_about).map(ToString::to_string);
                 text += &format!(
-                    "  {label:<12} {}\n",
+                    "  {label:<16} {}\n",
                     about.as_deref().unwrap_or("Explain a command, or the topic exit-codes")
                 );
             }

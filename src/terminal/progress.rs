@@ -7,8 +7,8 @@ use crate::name::escape;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use parking_lot::Mutex;
 use std::io::IsTerminal;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 use tokio::runtime::Runtime;
@@ -51,6 +51,27 @@ struct Counts {
     bar: Mutex<Option<ProgressBar>>,
 }
 
+/// The progress that has begun last.
+static NEWEST: Mutex<Weak<Counts>> = Mutex::new(Weak::new());
+
+/// As [`Progress::above`], for code that does not know whether there is a bar.
+pub(super) fn above_any(print: impl FnOnce()) {
+    let newest = NEWEST.lock().upgrade();
+    match newest {
+        Some(counts) => counts.above(print),
+        None => print(),
+    }
+}
+
+impl Counts {
+    fn above<T>(&self, print: impl FnOnce() -> T) -> T {
+        match &*self.bar.lock() {
+            Some(bar) => bar.suspend(print),
+            None => print(),
+        }
+    }
+}
+
 impl Progress {
     /// Show the progress of `what`. Without a signal handler or a thread, the work continues without it.
     pub fn start(out: &Terminal, what: impl Into<String>, measure: Measure, total: Option<u64>) -> Progress {
@@ -63,6 +84,7 @@ impl Progress {
             total: AtomicU64::new(total.unwrap_or(0)),
             bar: Mutex::new(None),
         });
+        *NEWEST.lock() = Arc::downgrade(&counts);
         let (stop, stopped) = oneshot::channel();
         let thread = match listen() {
             Ok((runtime, asked)) => {
@@ -96,10 +118,7 @@ impl Progress {
 
     /// Print above the bar.
     pub fn above<T>(&self, print: impl FnOnce() -> T) -> T {
-        match &*self.counts.bar.lock() {
-            Some(bar) => bar.suspend(print),
-            None => print(),
-        }
+        self.counts.above(print)
     }
 
     /// A function that adds to the bytes that are done, for a reader that counts while it reads.

@@ -25,6 +25,7 @@ pub fn repair(node: &Node, name: &BucketName, path: &BucketPath) -> Result<api::
 
 /// As [`repair`], and say what was saved and left. A file that fails keeps no other from its repair.
 pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> Result<api::RepairReply> {
+    let _marked = crate::who::repairing().act();
     node.accept_recreated_backing(name)?;
     let bucket = node.stored_bucket(name)?;
     let is_copy = Copies::of(node).is_copy(&bucket.id)?;

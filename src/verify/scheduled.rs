@@ -12,6 +12,7 @@ use crate::node::copies::Copies;
 use crate::node::health::check_times::{CheckTimes, Target};
 use crate::node::health::incidents;
 use crate::node::versions::Versions;
+use crate::problem::Action;
 use crate::problem::{Code, Problem};
 use crate::runner::{Pace, Worker, postponed};
 use crate::state_file;
@@ -39,19 +40,20 @@ pub(crate) static CHECKER: Worker<Node> = Worker {
     finish: None,
 };
 
-fn command(target: &Target) -> String {
+fn action(target: &Target) -> Action {
     match target {
-        Target::Files(name) => format!("wizefs verify {name}"),
-        Target::Versions(name) => format!("wizefs verify {name} --versions"),
-        Target::Ledger => "wizefs integrity".to_owned(),
+        Target::Files(name) => Action::Verify { bucket: name.clone() },
+        Target::Versions(name) => Action::VerifyVersions { bucket: name.clone() },
+        Target::Ledger => Action::VerifyLedger,
     }
 }
 
 fn failed(subject: &str, error: &Error) -> Problem {
     match subject.parse() {
         Ok(target) => {
-            let remedy = format!("remove the cause, and run: {}", command(&target));
+            let remedy = format!("remove the cause, and run: {}", action(&target));
             Problem::new(Code::CHECK_FAILED, subject, format!("the check of {subject} has failed: {error}"), remedy)
+                .offering([action(&target)])
         }
         // It is the failure of `due`, which has no subject.
         Err(_) => Problem::unreadable("checks", "checks", "nothing is checked", error),
@@ -99,9 +101,15 @@ impl Plan {
             _ if !self.was_checked => "there has been none".to_owned(),
             since_us => format!("the last one was at {}", timestamp(since_us)),
         };
-        let remedy =
-            if self.is_locked { format!("unlock it for a while: wizefs mount {target}") } else { command(target) };
-        Some(Problem::new(Code::CHECK_OVERDUE, target, format!("the check of {target} is overdue: {last}"), remedy))
+        let message = format!("the check of {target} is overdue: {last}");
+        Some(match target {
+            Target::Files(name) | Target::Versions(name) if self.is_locked => {
+                let unlock = Action::Mount { bucket: name.clone() };
+                Problem::new(Code::CHECK_OVERDUE, target, message, format!("unlock it for a while: {unlock}"))
+                    .offering([unlock])
+            }
+            _ => Problem::solved_by(action(target), Code::CHECK_OVERDUE, target, message),
+        })
     }
 }
 
@@ -133,7 +141,7 @@ pub(crate) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
 
     if node.verify_every() == 0 {
         let message = "nothing is checked regularly, so damage to files, versions or the ledger stays unnoticed";
-        found.push(Problem::new(Code::CHECKS_OFF, "", message, format!("wizefs verify --every {VERIFY_EVERY}")));
+        found.push(Problem::solved_by(Action::VerifyEvery { days: VERIFY_EVERY }, Code::CHECKS_OFF, "", message));
     }
     found
 }

@@ -6,6 +6,7 @@ use crate::config;
 use crate::error::{Error, Kind, Result};
 use crate::last_valid;
 use crate::name::pasted;
+use crate::problem::Action;
 use crate::problem::{Code, Problem};
 use crate::root::Root;
 use crate::text_file;
@@ -159,7 +160,7 @@ impl Users {
     pub(crate) fn problems(&self) -> Vec<Problem> {
         let without_role = |api::User { name, .. }| {
             let message = format!("the token of {name} has no role, so it can also erase history");
-            Problem::new(Code::TOKEN_WITHOUT_ROLE, &name, message, format!("wizefs user set {name} --role write"))
+            Problem::solved_by(Action::SetRole { user: name.clone() }, Code::TOKEN_WITHOUT_ROLE, &name, message)
         };
         match (self.list(), read(&self.path)) {
             (Ok(_), Err(error)) => {

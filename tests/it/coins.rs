@@ -335,6 +335,8 @@ fn complaints(chain: &Service, own: &str, address: &str, pubkey: &str) {
     check("/sign", json!({"txid": "00", "signatures": ["00".repeat(64)]}), "Could not get transaction by txid");
     check("/sign", json!({"txid": "00", "signatures": []}), "Please check your sign request");
     check("/send", json!({"from": own, "to": own, "amount": 1}), "Sender address is equal");
+    check("/send", json!({"from_address": own, "to_address": own, "amount": 1}), "Sender address is equal");
+    check("/send", json!({"from_address": own, "amount": 1}), "missing field `to`");
     assert_eq!(chain.ask("GET", "/wallet/nonsense", "", "").0, 400);
 }
 

@@ -67,6 +67,7 @@ mod large_tree;
 mod ledger_damage;
 mod log_monitor;
 mod lying_peer;
+mod meant;
 mod message_keys;
 mod monitoring;
 mod office;

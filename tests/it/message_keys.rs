@@ -72,7 +72,11 @@ fn campaign_from_an_encrypted_bucket_into_encrypted_messages() {
         ("the diagnosis\n", Some(true))
     );
     assert!(!["the diagnosis", "confidential", "result.txt"].iter().any(|text| has_on_disk(bob, text)));
-    assert!(!has_on_disk(ann, "the diagnosis"));
+    assert!(!["the diagnosis", "result.txt"].iter().any(|text| has_on_disk(ann, text)));
+    let shown = || messages(ann, "bob")[0]["files"][0]["name"].clone();
+    assert_eq!(shown(), "result.txt");
+    ann.run("unmount safe").expect(0);
+    assert_eq!(shown(), "encrypted-1");
 }
 
 // docs: MESSAGES#on-several-machines

@@ -45,7 +45,8 @@ const OWNERS: [(&str, &[&str]); 11] = [
     (".anchor_proofs(", &["features/evidence.rs"]),
     ("node.delete(", &["features/offsite/erasing.rs"]),
     // A route that is not declared through `Routes` is missing in the OpenAPI document, and is not forwarded.
-    (".route(", &["http/openapi.rs", "port/"]),
+    // A rescue answers the page while there is no node.
+    (".route(", &["http/openapi.rs", "port/", "cmd/offsite/rescue/for_page.rs"]),
     ("\"node.conf\"", &["config/file.rs"]),
     ("registry.remove_bucket(", &["node/buckets/removal.rs"]),
     ("lock().remove_bucket(", &[]),

@@ -5,7 +5,6 @@ use crate::api::{ExclusionsReply, ExclusionsRequest};
 use crate::cmd::{Context, complete, real_path};
 use crate::error::{Error, Kind, Result};
 use crate::node::exclusions::checked;
-use crate::terminal::count;
 use crate::text_file;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
@@ -68,11 +67,6 @@ pub(super) fn run(context: &Context, args: &ExcludeArgs) -> Result<()> {
     })?;
 
     let out = &context.out;
-    if reply.excluded_files > 0 {
-        let files = count(reply.excluded_files, "recorded file");
-        out.alert(&format!("from now on, changes of {files} get no versions and no backup; the earlier versions stay"));
-        out.hint(&format!("wizefs problems --ack files-excluded {name}"));
-    }
     if out.json {
         return out.document(&reply);
     }

@@ -2,7 +2,7 @@
 
 use crate::api::{HoldReply, HoldRequest, KeptSnapshot, VersionsMode, VersionsReply, VersionsRequest, VersionsState};
 use crate::client::segment;
-use crate::cmd::offsite::{alerted, erased_where};
+use crate::cmd::offsite::erased_where;
 use crate::cmd::{Context, complete, confirm_erasure, parse_size, real_path};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -105,19 +105,15 @@ pub(super) fn versions(context: &Context, args: &VersionsArgs) -> Result<()> {
         }
     }
     let progress = Progress::start(out, format!("keeping the contents of {name}"), Measure::Bytes, None);
-    let reply = context.with_node(|client| match is_change {
+    let reply: VersionsReply = context.with_node(|client| match is_change {
         true => client.work(Method::PUT, &uri, Some(&request), &progress),
         false => client.get(&uri),
     })?;
     drop(progress);
-    let reply: VersionsReply = alerted(out, reply);
     match args.deleted {
         _ if out.json => out.document(&reply)?,
         true => out.done(&format!("versions of each deleted {name} are {}", promise(&reply.state))),
         false => show(out, &reply)?,
-    }
-    if let Some(warning) = reply.state.hold_warning(&name).filter(|_| args.space.is_some()) {
-        out.alert(&warning);
     }
     match reply.state.problem {
         Some(problem) if is_change && reply.state.not_kept > 0 && reply.state.complete_since.is_none() => {
@@ -222,7 +218,6 @@ pub(super) fn hold(context: &Context, args: &HoldArgs) -> Result<()> {
         None if args.end => client.call(Method::DELETE, &uri(&name, "hold"), None::<&()>),
         None => client.get(&uri(&name, "hold")),
     })?;
-    reply.warning.iter().for_each(|warning| out.alert(warning));
     match &reply.hold {
         _ if out.json => return out.document(&reply),
         None if args.end => out.done(&format!("the hold of {name} has ended")),

@@ -1,6 +1,6 @@
 //! `wizefs mount --fg`. The command is a client of the node, so that a signal ends its own mount and no other.
 
-use super::{Args, Context, mount, print_result, quicker};
+use super::{Args, Context, first_reply, mount, print_result, quicker};
 use crate::api::{BucketStatus, Buckets, MountState};
 use crate::client::Client;
 use crate::cmd::{ended, unmount};
@@ -62,7 +62,7 @@ fn be_the_node(context: &Context, config: &Config, first: FirstMount, notify: Op
     context.warn_of_owner(config);
 
     let for_printing = Context { global: context.global.clone(), out: context.out };
-    let reporter = Reporter::foreground(move |ready| match serde_json::from_value(ready) {
+    let reporter = Reporter::foreground(move |ready| match first_reply(&for_printing, ready) {
         Ok(mounted) => {
             if let Err(e) = print_result(&for_printing, &mounted, notify) {
                 for_printing.out.error(&e);

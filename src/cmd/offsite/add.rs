@@ -1,6 +1,6 @@
 //! `wizefs offsite add`.
 
-use super::{Access, SAME_DISK};
+use super::Access;
 use crate::api::{AddOffsite, OffsiteAdded};
 use crate::atomic_file::Replacement;
 use crate::cmd::{Context, absolute};
@@ -163,15 +163,6 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
 
 fn show(context: &Context, args: &Args, added: &OffsiteAdded) -> Result<()> {
     let out = &context.out;
-    added.warnings.iter().for_each(|warning| out.alert(warning));
-    if !added.conditional {
-        out.alert(
-            "this store does not refuse a second write of a name, so two machines that write at once may not notice it",
-        );
-    }
-    if added.same_disk {
-        out.alert(SAME_DISK);
-    }
     if out.json {
         return out.document(added);
     }

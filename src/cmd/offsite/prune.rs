@@ -51,13 +51,6 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
         pruned = request(context, bucket.as_ref(), false)?;
     }
 
-    pruned.warnings.iter().for_each(|warning| out.alert(warning));
-    for name in &pruned.absent {
-        out.alert(&format!("{name} is away, so run this again when it is back"));
-    }
-    if pruned.unknown > 0 {
-        out.alert("objects that no step names stay, and may have contents of this bucket: wizefs offsite prune");
-    }
     match (all_described(&pruned), &bucket) {
         _ if out.json => return out.document(&pruned),
         (Some(deleted), _) if pruned.dry_run => return out.line(&format!("would delete {deleted}")),

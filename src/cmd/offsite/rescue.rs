@@ -1,6 +1,9 @@
 //! `wizefs offsite rescue`.
 
+mod for_page;
+
 use super::Access;
+use crate::api::Warns;
 use crate::api::{Rescued, StatusReply, Stopping};
 use crate::client::Client;
 use crate::cmd::{Context, integrity};
@@ -12,6 +15,7 @@ use crate::offsite::recovery::{Place, Recovery};
 use crate::offsite::settings::{Address, Settings};
 use crate::root::Root;
 use crate::terminal::{Measure, Progress, Terminal, count};
+use crate::warning;
 use axum::http::Method;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
@@ -42,6 +46,11 @@ pub(super) struct Args {
     /// Give the files their old user and group numbers, even if those have other names on this machine
     #[arg(long, conflicts_with = "trial")]
     keep_ids: bool,
+    /// A node runs this for its page: print JSON lines, and answer the page at --page-address while no node runs
+    #[arg(long, hide = true)]
+    for_page: bool,
+    #[arg(long, hide = true, requires = "for_page", conflicts_with = "trial")]
+    page_address: Option<std::net::SocketAddr>,
     #[command(flatten)]
     part: super::restore::Args,
     #[command(flatten)]
@@ -128,16 +137,16 @@ fn newest(out: &Terminal, args: &Args, recovery: &Recovery, places: &[Place]) ->
     for (at, (place, asked)) in places.iter().zip(asked).enumerate() {
         match asked {
             asked if at == best.map_or(0, |(_, best)| best) => chosen = Some(asked.map(|(_, source)| source)),
-            Ok((height, _)) => out.warn(&format!("{} is not used; it has block {height}", place.store)),
+            Ok((height, _)) => out.hear([warning::store_unused(&place.store, height)]),
             Err(error) => {
-                let message = format!("{} cannot be used, and may be newer: {error}", place.store);
+                let unusable = warning::store_may_be_newer(&place.store, &error);
                 let may_be_absent = place.store.starts_with('/') || args.trial || args.part.to.is_some();
                 if let Some((_, best)) = best.filter(|_| !may_be_absent) {
                     let without = format!("to go without it: --from {}", pasted(&places[best].store));
                     let hints = Vec::from_iter(error.hint.into_iter().chain([without]));
-                    return Err(Error::new(error.kind, message).hint(hints.join("; ")));
+                    return Err(Error::new(error.kind, unusable.message).hint(hints.join("; ")));
                 }
-                out.alert(&message);
+                out.hear([unusable]);
             }
         }
     }
@@ -173,6 +182,9 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     }
 
     expect_outside_buckets(&context.config()?.root)?;
+    if args.for_page {
+        return for_page::run(context, &from, args.page_address);
+    }
     make_way(context, &from)?;
     let progress = Progress::start(out, "rescuing", Measure::Bytes, None);
     let rescued = rescue(&context.config()?, &from, &|so_far| {
@@ -188,6 +200,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
         let error = Error { message: format!("the node does not run: {error}"), ..error };
         rescued.problem.get_or_insert(crate::api::ErrorBody::from(&error).error);
     }
+    out.hear(rescued.warnings());
     if out.json { out.document(&rescued) } else { show(out, &rescued) }?;
     let missing = || {
         format!(
@@ -222,36 +235,15 @@ fn show(out: &Terminal, rescued: &Rescued) -> Result<()> {
         let (buckets, files) = (count(rescued.buckets, "bucket"), count(rescued.files, "file"));
         out.done(&format!("{buckets}, {files}, all match the ledger; older versions are fetched when needed"));
     }
-    if rescued.excluded > 0 {
-        out.warn(&format!("the backup does not have {}", count(rescued.excluded, "excluded file")));
-    }
     rescued.lacks.iter().try_for_each(|line| out.line(&format!("lacks    {line}")))?;
-    rescued.warnings.iter().for_each(|warning| out.alert(warning));
-    rescued.moved.iter().for_each(|name| out.warn(&format!("the files of {name} are now in a folder inside the root")));
-    if rescued.unnamed > 0 {
-        let packs = count(rescued.unnamed, "pack");
-        out.warn(&format!(
-            "no step names {packs} in the store: its last upload was not finished, or this copy of the store is incomplete. They stay for 30 days"
-        ));
-    }
     if rescued.trial {
         out.done("this was a trial: the store is unchanged, and no node runs");
         out.hint("this root has the keys of the original, so remove its folder when you have looked at the files");
         return Ok(());
     }
-    match &rescued.problem {
-        Some(problem) => {
-            out.alert(&format!("this root is not backed up yet: {}", problem.message));
-            problem.hint.iter().for_each(|hint| out.hint(hint));
-        }
-        None => {
-            out.done(&format!("this root now backs up to {}, and the old machine cannot write there", rescued.store))
-        }
+    if rescued.problem.is_none() {
+        out.done(&format!("this root now backs up to {}, and the old machine cannot write there", rescued.store));
     }
     out.hint("alerts are not in the backup, so check them: wizefs notify, wizefs heartbeat");
-    if rescued.others {
-        out.warn("this machine changes nothing until it has compared its history with the other machines");
-        out.hint("if they are gone for good: wizefs recover");
-    }
     Ok(())
 }

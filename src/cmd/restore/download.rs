@@ -46,7 +46,7 @@ pub(super) fn into_folder(
         return Ok(Restored { lost, ..fetch(client, &request.uri("tree", true), |_| Ok(()))? });
     }
 
-    overwrite::keep_first(out, client, &replaced)?;
+    overwrite::keep_first(client, &replaced)?;
     let mut result = fetch(client, &request.uri("tree", false), |part| {
         match part {
             Part::Line(TreeLine::Start { bytes, blocked, decrypted, .. }) => {

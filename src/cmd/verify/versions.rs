@@ -4,7 +4,7 @@ use crate::api::{Buckets, PacksChecked};
 use crate::client::{Client, segment};
 use crate::error::{Kind, Result};
 use crate::name::BucketName;
-use crate::terminal::{Measure, Progress, Terminal, count, size};
+use crate::terminal::{Measure, Progress, Terminal, size};
 use axum::http::Method;
 
 /// Check the packs of one bucket or of all, and print the results. Returns the kind of the worst finding.
@@ -23,14 +23,14 @@ pub(super) fn check(out: &Terminal, client: &Client, bucket: Option<&BucketName>
         worst = (checked.damaged > 0).then_some(Kind::Damaged).or(worst).or(lacking);
         match checked.damaged {
             _ if out.json => out.document(&checked)?,
-            0 if lacking.is_some() => out.line(&format!("{} {}", out.mark(false), damage(&checked)))?,
+            0 if lacking.is_some() => out.line(&format!("{} {}", out.mark(false), checked.damage()))?,
             0 if out.quiet => {}
             0 if checked.bytes == 0 && checked.only_offsite > 0 => {}
             0 if checked.bytes == 0 => out.line(&format!("{} {name}: no contents are kept", out.dash()))?,
             0 => {
                 out.line(&format!("{} {name}: {} of kept contents, no damage", out.mark(true), size(checked.bytes)))?
             }
-            _ => out.line(&format!("{} {}", out.mark(false), damage(&checked)))?,
+            _ => out.line(&format!("{} {}", out.mark(false), checked.damage()))?,
         }
         if checked.only_offsite > 0 {
             out.warn(&format!("{name}: {} were not read, because they are only offsite", size(checked.only_offsite)));
@@ -38,16 +38,4 @@ pub(super) fn check(out: &Terminal, client: &Client, bucket: Option<&BucketName>
         }
     }
     Ok(worst)
-}
-
-/// What a check of packs has found and healed.
-pub(in crate::cmd) fn damage(checked: &PacksChecked) -> String {
-    if let (0, Some(problem)) = (checked.damaged, &checked.problem) {
-        return format!("{}: what is still kept has no damage, but {problem}", checked.bucket);
-    }
-    let rest = match checked.not_kept {
-        0 => "all are healed from the present files".to_owned(),
-        left => format!("after healing from the present files, it lacks {}", count(left, "version")),
-    };
-    format!("{}: the kept contents had {}; {rest}", checked.bucket, count(checked.damaged, "damaged piece"))
 }

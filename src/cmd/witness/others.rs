@@ -94,7 +94,7 @@ pub(super) fn run(context: &Context, what: &What) -> Result<()> {
         What::List { policy: false } => list(out, &call(Method::GET, "/v1/witnesses")?),
         What::Now => {
             let reply = context.with_node(|client| client.call(Method::POST, "/v1/witnesses", None::<&()>))?;
-            asked(out, &crate::cmd::offsite::alerted(out, reply))
+            asked(out, &reply)
         }
         What::Remove { name } => {
             let rest = call(Method::DELETE, &uri(name))?;

@@ -4,8 +4,9 @@ use super::dav_error;
 use super::entry::Meta;
 use crate::api;
 use crate::error::{Error, Kind};
+use crate::http::blocking;
 use crate::http::body::Upload;
-use crate::http::{blocking, body};
+use crate::http::places::{Place, place};
 use crate::name::BucketName;
 use crate::node::Conditions;
 use crate::node::Node;
@@ -14,7 +15,6 @@ use dav_server::fs::{DavFile, DavMetaData, FsError, FsFuture, OpenOptions};
 use futures_util::{FutureExt, StreamExt};
 use std::io::SeekFrom;
 use std::sync::Arc;
-use tokio::sync::SemaphorePermit;
 use tokio::sync::mpsc::{Sender, channel};
 use tokio::task::JoinHandle;
 use wizefs_fs::{BucketPath, Verified};
@@ -101,7 +101,7 @@ pub(super) struct Writing {
     sender: Option<Sender<Option<Bytes>>>,
     storing: Option<JoinHandle<crate::error::Result<api::Stored>>>,
     stored: Option<api::Stored>,
-    _place: SemaphorePermit<'static>,
+    _place: Place,
 }
 
 impl Writing {
@@ -112,7 +112,7 @@ impl Writing {
         options: &OpenOptions,
         conditions: Conditions,
     ) -> Result<Box<dyn DavFile>> {
-        let place = body::place().await.map_err(|error| dav_error(&error))?;
+        let place = place().await.map_err(|error| dav_error(&error))?;
         let (create, create_new) = (options.create, options.create_new);
         let (at, there) = ((name.clone(), path.clone()), Arc::clone(&node));
         // The parent must exist: RFC 4918 requires 409, and no new folders.

@@ -17,6 +17,7 @@ use crate::package::table::{self, AUDIT_HEAD, FILES_HEAD};
 use crate::package::times::{Statement, Times};
 use crate::package::trail::{Payload, Stored, Trail};
 use crate::package::{self, Format, manifest_line};
+use crate::warning::{self, Warning};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use sha2::{Digest, Sha256};
@@ -99,7 +100,7 @@ pub(super) fn write(export: &Export, choice: &Choice, sink: &mut dyn Sink) -> Re
     bag.text(package::REPORT, report.to_html(&facts, choice).as_bytes())?;
 
     let (txid, mut warnings) = bag.sign(&mut record)?;
-    warnings.extend(export.then.moment.lacks.as_ref().map(ToString::to_string));
+    warnings.extend(export.then.moment.lacked_saves());
     let confirming = choice.statements.iter().filter(|one| one.size > trail.last_index).map(|one| one.name.clone());
     let confirmed_by = confirming.collect::<BTreeSet<_>>().into_iter().collect();
     Ok(api::Exported {
@@ -296,7 +297,7 @@ impl Bag<'_> {
     }
 
     /// Write the tag manifest and what proves it. Returns the transaction of the export, and the warnings.
-    fn sign(&mut self, record: &mut ExportRecord) -> Result<(TxId, Vec<String>)> {
+    fn sign(&mut self, record: &mut ExportRecord) -> Result<(TxId, Vec<Warning>)> {
         let manifest = std::mem::take(&mut self.tags);
         let stamp = Witnesses::of(&self.export.node).stamp(manifest.as_bytes());
         record.sha256 = api::hex(&Sha256::digest(&manifest));
@@ -317,12 +318,14 @@ impl Bag<'_> {
         self.sink.finish().map_err(unwritten)?;
 
         let unstamped = (record.stamp.is_none() && Witnesses::of(&self.export.node).has_authority())
-            .then(|| format!("no authority has stamped the package itself, so it has no {}", package::STAMP));
+            .then(warning::package_not_stamped);
         let of_witnesses = signed.warnings.into_iter().chain(self.choice.warnings.iter().cloned());
-        // The result says who confirms the last change.
-        let of_witnesses = of_witnesses.filter(|warning| warning != Witnesses::NONE_ASKED);
-        let warnings: BTreeSet<String> =
-            of_witnesses.chain(unstamped).chain(self.export.advice(self.choice, &self.stated)?).collect();
-        Ok((signed.txid, warnings.into_iter().collect()))
+        // The result says who confirms the last change, and `package_undersigned` who has signed.
+        let said = [warning::no_witness_here(), warning::too_few_signatures()];
+        let of_witnesses = of_witnesses.filter(|warning| !said.contains(warning));
+
+        let all = of_witnesses.chain(unstamped).chain(self.export.advice(self.choice, &self.stated)?);
+        let by_message: BTreeMap<String, Warning> = all.map(|warning| (warning.message.clone(), warning)).collect();
+        Ok((signed.txid, by_message.into_values().collect()))
     }
 }

@@ -12,6 +12,7 @@ use crate::notary::Notary;
 use crate::package::excerpt::Date;
 use crate::package::times::{Dated, Judged, Statement};
 use crate::proof_check::{self, Trusted};
+use crate::warning::Warning;
 use crate::who::Records;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::ops::ControlFlow;
@@ -46,7 +47,7 @@ pub(super) struct Choice {
     pub(super) authors: HashSet<PublicKey>,
     /// The bytes of its entries.
     pub(super) bytes: u64,
-    pub(super) warnings: Vec<String>,
+    pub(super) warnings: Vec<Warning>,
     records: Records,
 }
 

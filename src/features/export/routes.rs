@@ -4,7 +4,7 @@ use super::Export;
 use super::bag::unwritten;
 use crate::acting;
 use crate::api::lines::{self, Lines};
-use crate::api::{self, ExportQuery, PackageFile, PackageLine};
+use crate::api::{self, ExportQuery, PackageFile, PackageLine, Warned, Warns};
 use crate::error::Result;
 use crate::http::access::{Access, Need};
 use crate::http::body::{QueryParams, Sent};
@@ -69,7 +69,8 @@ impl Request {
         Export::new(node, (&self.name, &self.path), &self.query)
     }
 
-    async fn reply(self, node: Arc<Node>) -> Result<Response> {
+    /// `download` is the id of its address, under which the warnings can be fetched afterwards.
+    async fn reply(self, node: Arc<Node>, download: Option<Vec<u8>>) -> Result<Response> {
         let (export, request) = blocking(move || Ok((self.export(node)?, self))).await?;
         if request.query.lines {
             return Ok(lines::mixed(move |lines| send_lines(&export, lines)));
@@ -77,9 +78,10 @@ impl Request {
         let top = format!("{}-evidence", request.name);
         let disposition = HeaderValue::from_str(&format!("attachment; filename=\"{top}.zip\"")).ok();
         let mut reply = lines::streamed(ZIP, move |lines| {
-            export
-                .write(&mut Archive::new(lines, &top, request.passphrase.as_ref().map(|secret| &secret[..])))
-                .map(drop)
+            let passphrase = request.passphrase.as_ref().map(|secret| &secret[..]);
+            let exported = export.write(&mut Archive::new(lines, &top, passphrase))?;
+            download.inspect(|id| download_results::warn(id, exported.warnings()));
+            Ok(())
         });
         reply.headers_mut().extend(disposition.map(|field| (header::CONTENT_DISPOSITION, field)));
         reply.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
@@ -100,7 +102,7 @@ async fn export(
         blocking(move || request.export(node).map(drop)).await?;
         return Ok(lines::streamed(ZIP, |_| Ok(())));
     }
-    request.reply(node).await
+    request.reply(node, None).await
 }
 
 /// The export is checked now, because a browser cannot say why a download has failed.
@@ -114,7 +116,7 @@ async fn offer(extract::State(node): Shared, access: Access, sent: Sent) -> Resp
         let request = Request { name: bucket, path: bucket_path(&path.bytes())?, query, passphrase };
         let export = request.export(Arc::clone(&node))?;
         export.read_contents()?;
-        let id = node.features().export.offers.add((Actors::current(), request))?;
+        let id = node.features().export.offers.add(&access, (Actors::current(), request))?;
         Ok(api::ExportAddress {
             v: api::V,
             url: format!("/v1/downloads/exports/{id}"),
@@ -128,16 +130,16 @@ async fn offer(extract::State(node): Shared, access: Access, sent: Sent) -> Resp
 
 async fn download(extract::State(node): Shared, uri: Uri) -> Result<Response> {
     let id = segment(&uri, 3);
-    let (client, request) = node.features().export.offers.take(node.sessions(), &id)?;
-    let reply = async { acting::scope(client, request.reply(node)).await.into_response() };
-    Ok(download_results::track(&id, reply).await)
+    let ((client, request), access) = node.features().export.offers.take(&node, &id)?;
+    let reply = async { acting::scope(client, request.reply(node, Some(id.clone()))).await.into_response() };
+    Ok(download_results::track(&id, access, reply).await)
 }
 
 fn send_lines(export: &Export, lines: &mut Lines) -> Result<()> {
     let mut sink = LineSink { lines, batch: Vec::new() };
     sink.line(&PackageLine::Start { bytes: export.bytes }).map_err(unwritten)?;
     let exported = export.write(&mut sink)?;
-    sink.line(&PackageLine::Done(Box::new(exported))).map_err(unwritten)
+    sink.line(&PackageLine::Done(Box::new(Warned::of(exported)))).map_err(unwritten)
 }
 
 struct LineSink<'a> {

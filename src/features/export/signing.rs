@@ -9,6 +9,7 @@ use crate::node::cluster::Cluster;
 use crate::node::errors;
 use crate::package::{GROWTH, PROOF, SIGNATURE};
 use crate::proof_check::dated_part;
+use crate::warning::{self, Warning};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use wizefs_ledger::transaction::Version;
@@ -17,14 +18,11 @@ use wizefs_ledger::{
     Trust, TxId,
 };
 
-const UNLOGGED: &str = "the other machines have not recorded this export, so this machine alone signs it";
-const REFUSED: &str = "too few cosigners or machines have signed, so the policy of wizefs witness list --policy refuses this package: export it again when they are back";
-
 /// The files that end a package.
 pub(super) struct Signed {
     pub(super) txid: TxId,
     pub(super) files: Vec<(&'static str, String)>,
-    pub(super) warnings: Vec<String>,
+    pub(super) warnings: Vec<Warning>,
 }
 
 fn not_final() -> Error {
@@ -50,7 +48,7 @@ impl Export {
         let mut signed = self.prove(self.then.id, size)?;
         signed.txid = Transaction::id(&bytes);
         signed.files.push((SIGNATURE, format!("extra {}\n", STANDARD.encode(bytes))));
-        signed.warnings.push(UNLOGGED.to_owned());
+        signed.warnings.push(warning::package_not_logged());
         Ok(signed)
     }
 
@@ -81,7 +79,7 @@ impl Export {
         if let Ok(Ok(policy)) = Witnesses::of(&self.node).policy().map(|text| Policy::parse(&text))
             && matches!(policy.judge(&note), Ok(Trust::TooFewWitnesses(_)))
         {
-            warnings.push(REFUSED.to_owned());
+            warnings.push(warning::package_undersigned());
         }
 
         let signed = Checkpoint::unchecked(&note).map_err(|_| not_final())?;

@@ -5,7 +5,7 @@ use super::choice::{Choice, change_in, visit};
 use super::contents::found;
 use super::part::above;
 use crate::api::NoteRecord;
-use crate::error::{Result, listed};
+use crate::error::Result;
 use crate::features::evidence;
 use crate::name::bucket_path;
 use crate::node::chain::notes::Notes;
@@ -14,6 +14,7 @@ use crate::node::snapshots::Snapshots;
 use crate::node::{Foreign, errors};
 use crate::package::exceptions::{Code, Exceptions};
 use crate::package::table;
+use crate::warning::{self, Warning};
 use std::collections::{BTreeSet, HashSet};
 use std::ops::ControlFlow;
 use wizefs_fs::BucketPath;
@@ -248,39 +249,25 @@ impl Export {
     }
 
     /// What the owner can do about some exceptions. This may name paths and machines that the package does not.
-    pub(super) fn advice(&self, choice: &Choice, stated: &Exceptions) -> Result<Vec<String>> {
+    pub(super) fn advice(&self, choice: &Choice, stated: &Exceptions) -> Result<Vec<Warning>> {
         let name = &self.then.name;
-        let mut advice: Vec<String> = Vec::new();
-        if let Some(path) = stated.items(Code::Differs).first().filter(|_| self.is_present) {
-            advice.push(format!("{name} differs from its history, for example at {path}: see wizefs verify {name}"));
-        }
-        if let Some(home) = self.unasked_home() {
-            advice.push(format!("{name} is changed on {home}: export it there to include its newest changes"));
-        }
-        if !stated.items(Code::Trashed).is_empty() {
-            advice.push("the contents of the trash are left out: empty the trash, or add --trash".to_owned());
-        }
-        if self.lacks_journal()? {
-            advice.push(
-                "this database has a journal beside it: export its folder, to include all transactions".to_owned(),
-            );
-        }
-        if let Some(other) = self.other_path()? {
-            advice.push(format!("this path had another file or folder then; today's was called {name}/{other}"));
-        }
-        if self.then.moment.is_earlier {
-            advice.push(format!("files were changing then, so this is the snapshot of {}", self.then.moment.time));
-        }
+        let differs = stated.items(Code::Differs).first().filter(|_| self.is_present);
+        let advice = [
+            differs.map(|path| warning::package_differs(name, path)),
+            self.unasked_home().map(|home| warning::package_not_from_home(name, &home)),
+            (!stated.items(Code::Trashed).is_empty()).then(warning::package_without_trash),
+            self.lacks_journal()?.then(warning::package_without_journal),
+            self.other_path()?.map(|other| warning::other_entry_then(&format!("{name}/{other}"))),
+            self.then.moment.is_earlier.then(|| warning::earlier_snapshot(&self.then.moment.time)),
+        ];
+        let mut advice = Vec::from_iter(advice.into_iter().flatten());
 
         let top = &self.top.stored_path;
         let outside =
             choice.paths.values().flatten().filter(|path| path.below(top).is_none() && top.below(path).is_none());
         let outside: BTreeSet<String> = outside.map(|path| self.shown(path)).collect();
         if !outside.is_empty() {
-            let names = listed(&Vec::from_iter(outside));
-            advice.push(format!(
-                "the history names paths outside this part ({names}): read audit.csv before you share it"
-            ));
+            advice.push(warning::package_names_other_paths(&Vec::from_iter(outside)));
         }
         Ok(advice)
     }

@@ -5,6 +5,7 @@ use super::Health;
 use crate::clock::{MINUTE, SECOND, age};
 use crate::error::{Error, Kind, Result};
 use crate::node::Node;
+use crate::problem::Action;
 use crate::problem::{Code, Problem};
 use crate::runner::{ONLY, Pace, Worker, only_if, postponed};
 use crate::web::{WebClient, web_url};
@@ -19,8 +20,10 @@ pub(in crate::features) static HEARTBEAT: Worker<Node> = Worker {
     due: |node, now_us| Health::of(node).is_heartbeat_due(now_us).map(only_if),
     run: |node, _| Health::of(node).beat_if_well(),
     problem: |_, error| {
-        let remedy = "check the address and the network, and try it: wizefs heartbeat --test";
+        let test = Action::TestAlerts { heartbeat: true };
+        let remedy = format!("check the address and the network, and try it: {test}");
         Problem::new(Code::HEARTBEAT_FAILED, "", format!("the heartbeat is not delivered: {error}"), remedy)
+            .offering([test])
     },
     finish: None,
 };

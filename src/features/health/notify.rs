@@ -6,6 +6,7 @@ use crate::clock::{MINUTE, SECOND, age, timestamp};
 use crate::error::{Error, Kind, Result};
 use crate::name::escape;
 use crate::node::Node;
+use crate::problem::Action;
 use crate::problem::{Code, Problem};
 use crate::runner::{ONLY, Pace, Worker, only_if, postponed};
 use rustix::fs::{MemfdFlags, SealFlags, fcntl_add_seals, memfd_create};
@@ -36,8 +37,10 @@ pub(in crate::features) static NOTIFIER: Worker<Node> = Worker {
     },
     run: |node, _| Health::of(node).deliver_due(),
     problem: |_, error| {
-        let remedy = "repair the command, and try it: wizefs notify --test";
+        let test = Action::TestAlerts { heartbeat: false };
+        let remedy = format!("repair the command, and try it: {test}");
         Problem::new(Code::NOTIFY_FAILED, "", format!("nobody is notified of problems: {error}"), remedy)
+            .offering([test])
     },
     finish: None,
 };

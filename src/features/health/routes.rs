@@ -17,6 +17,7 @@ pub(crate) fn routes() -> Routes {
     let hooks = |summary| about(summary).reply::<Alerts>();
     Routes::new()
         .get("/v1/problems", Need::Monitor, list, problems("What needs attention"))
+        .get("/v1/safety", Need::Monitor, safety, about("Whether the files are safe").reply::<crate::api::Safety>())
         .post(
             "/v1/problems/acknowledge",
             Need::Owner,
@@ -50,6 +51,10 @@ pub(crate) fn routes() -> Routes {
 
 async fn list(State(node): State<Arc<Node>>) -> Response {
     answer(move || Ok(Health::of(&node).list())).await
+}
+
+async fn safety(State(node): State<Arc<Node>>) -> Response {
+    answer(move || Health::of(&node).safety()).await
 }
 
 async fn acknowledge(State(node): State<Arc<Node>>, _: InPerson, sent: Sent) -> Response {

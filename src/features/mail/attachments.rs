@@ -3,7 +3,7 @@
 use super::Mail;
 use crate::api::{self, FileAt};
 use crate::error::{Error, Kind, Result};
-use crate::features::mail::format::content::FileNote;
+use crate::features::mail::format::content::{FileNote, Source};
 use crate::features::mail::format::letter::FILES;
 use crate::name::{BucketName, bucket_path};
 use crate::node::Node;
@@ -21,6 +21,8 @@ const GROUP_BYTES: u64 = 16 << 10;
 pub(super) struct Attachment<'a> {
     pub(super) note: FileNote,
     pub(super) mtime_ns: i64,
+    /// Present if its bucket is encrypted.
+    pub(super) source: Option<Source>,
     /// The bytes to seal.
     pub(super) content: Box<dyn Read + 'a>,
 }
@@ -117,6 +119,9 @@ impl<'a> Mail<'a> {
             let text = format!("{name}/{path} has {size} bytes, so this range does not exist");
             return Err(Error::new(Kind::Usage, text).hint("the first byte has the number 0"));
         }
+        let parts = note.name.split('/').count();
+        let source = is_encrypted.then(|| Source { txid: recorded.stored.txid.clone().unwrap_or_default(), parts });
+        let mtime_ns = recorded.mtime_ns;
         note.size = note.range.map_or(size, |[first, last]| last - first + 1);
         let is_known = note.range.is_none() && !is_encrypted;
         note.sha256 = if is_known { recorded.stored.sha256 } else { sha256(pieces(&content, note.range))? };
@@ -141,7 +146,7 @@ impl<'a> Mail<'a> {
             if let Some([first, last]) = note.range {
                 let slice = content.slice(first, last).map_err(errors::fs)?;
                 let note = FileNote { slice: Some(slice.len() as u64), ..note };
-                return Ok(Attachment { note, mtime_ns: recorded.mtime_ns, content: Box::new(Cursor::new(slice)) });
+                return Ok(Attachment { note, mtime_ns, source, content: Box::new(Cursor::new(slice)) });
             }
         }
         let (node, name, path, range) = (self.node, name.clone(), path.clone(), note.range);
@@ -150,7 +155,7 @@ impl<'a> Mail<'a> {
             let is_same = now.blake3 == recorded.blake3;
             if is_same { Ok(Box::new(pieces(&content, range).into_reader())) } else { Err(changed(&name, &path)) }
         };
-        Ok(Attachment { note, mtime_ns: recorded.mtime_ns, content: Box::new(Unopened { open, reader: None }) })
+        Ok(Attachment { note, mtime_ns, source, content: Box::new(Unopened { open, reader: None }) })
     }
 }
 

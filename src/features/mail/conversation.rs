@@ -7,9 +7,11 @@ use super::courier::Errand;
 use super::store::{Store, time_name};
 use crate::api::{self, Delivery};
 use crate::error::{Error, Kind, Result};
+use crate::features::mail::format::content::{FileNote, Source};
 use crate::features::mail::format::is_hex;
 use crate::features::mail::format::letter::{Note, NoteKind};
 use crate::features::mail::format::signed::Signed;
+use crate::node::chain::history::Names;
 
 /// The ending of the postmark.
 pub(super) const POSTED: &str = "posted";
@@ -38,6 +40,11 @@ impl<'a> Filed<'a> {
 
     pub(super) fn path_of(&self, kind: NoteKind) -> String {
         self.path(kind.ending())
+    }
+
+    /// The SHA-256 of the note in the letter, which other notes refer to.
+    pub(super) fn sent_sha256(&self) -> String {
+        self.note.sent.clone().unwrap_or_else(|| self.note.sha256())
     }
 
     /// Whether it came into this bucket at or after the time with this name.
@@ -105,6 +112,17 @@ impl Store<'_> {
         })
     }
 
+    /// The name under which a file was sent, while its bucket is unlocked. Otherwise the message is shown without it.
+    fn name_at(&self, source: &Source) -> Option<String> {
+        let logged = self.node.logged(&source.txid.parse().ok()?).ok()??;
+        self.node.unlocked_keys(&api::log_line::bucket_id(&logged)?)?;
+        let line = Names::default().line(self.node, &logged).ok()?;
+
+        let whole = format!("{}/{}", line.bucket?, line.path.text());
+        let parts: Vec<&str> = whole.split('/').collect();
+        Some(parts[parts.len().saturating_sub(source.parts)..].join("/"))
+    }
+
     /// A message as clients get it.
     pub(super) fn message(&self, filed: &Filed<'_>) -> Result<api::Message> {
         let Filed { person, note, .. } = filed;
@@ -113,10 +131,11 @@ impl Store<'_> {
         let ended = time_of(NoteKind::Ended)?.or_else(|| note.until.clone().filter(|_| note.is_over()));
         let (state, problem) =
             if mine && received.is_none() { self.delivery(filed)? } else { (Delivery::Received, None) };
+        let concealed = |file: &FileNote| file.source.clone().filter(|_| mine);
         let files = note.files.iter().map(|file| api::MessageFile {
-            name: file.name.clone(),
+            name: concealed(file).and_then(|source| self.name_at(&source)).unwrap_or_else(|| file.name.clone()),
             size: file.size,
-            sha256: file.sha256.clone(),
+            sha256: if concealed(file).is_some() { String::new() } else { file.sha256.clone() },
             range: file.range,
             proven: file.is_vouched_for(),
             at: (!mine && ended.is_none()).then(|| self.at(format!("{}/{}", files_of(person, &note.id), file.name))),

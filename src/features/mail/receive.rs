@@ -162,9 +162,9 @@ impl Me<'_> {
 
     /// Do what a note says about a stored message.
     fn apply(&self, filed: &Filed<'_>, note: &Signed<Note>) -> Result<(), Refusal> {
-        let is_about = note.re == Some(filed.note.sha256());
+        let is_about = note.re == Some(filed.sent_sha256());
         let fits = match note.kind {
-            NoteKind::Message => note.lines == filed.note.lines,
+            NoteKind::Message => note.sha256() == filed.sent_sha256(),
             NoteKind::Ended => is_about && filed.is_theirs(),
             NoteKind::Received | NoteKind::Removed => is_about && filed.note.to == note.from,
             NoteKind::Card => false,

@@ -6,8 +6,9 @@ use crate::api::{self, Boxes, ContactChanged, Messages};
 use crate::error::{Error, Kind, Result};
 use crate::http::access::Need;
 use crate::http::auth::InPerson;
-use crate::http::body::{QueryParams, Sent, Upload, place};
+use crate::http::body::{QueryParams, Sent, Upload};
 use crate::http::openapi::{Changes, Routes, about};
+use crate::http::places::place;
 use crate::http::{answer, blocking, failure, json, segment};
 use crate::node::Node;
 use axum::extract::{Request, State};
@@ -136,8 +137,8 @@ async fn send(State(node): Shared, uri: Uri, sent: Sent) -> Response {
         };
 
         let reply = crate::http::warn_if_weak(messages, new.passphrase.as_ref().map(api::Passphrase::bytes));
-        let offsite_warning = if new.files.is_empty() { None } else { crate::features::evidence::release(&node)? };
-        Ok(api::OffsiteWarned { reply, offsite_warning })
+        let unsent = if new.files.is_empty() { None } else { crate::features::evidence::release(&node)? };
+        Ok(reply.and_of_store(unsent).with_derived())
     })
     .await
 }
@@ -165,7 +166,12 @@ async fn open(State(node): Shared, request: Request) -> Result<Response> {
 }
 
 async fn exchange(State(node): Shared) -> Response {
-    answer(move || Mail::of(&node).exchange_mail()).await
+    answer(move || {
+        let done = Mail::of(&node).exchange_mail()?;
+        let failures = Vec::from_iter(done.problems.iter().map(|problem| crate::warning::box_failed(problem)));
+        Ok(api::Warned::plain(done).listing(failures))
+    })
+    .await
 }
 
 async fn boxes(State(node): Shared) -> Response {

@@ -8,6 +8,7 @@ use super::courier::Errand;
 use super::identity::Me;
 use crate::api::{self, NewMessage, PackageFile};
 use crate::error::{Error, Kind, Result};
+use crate::features::mail::format::content::Source;
 use crate::features::mail::format::letter::{self, Joined, NOTE_BYTES, Note, NoteKind};
 use crate::features::mail::format::signed::{Document, Signed};
 use crate::features::mail::format::zipped::Zipped;
@@ -53,6 +54,7 @@ impl Me<'_> {
             mtime_ns: Some(*mtime_ns),
         };
         let members: Vec<_> = attachments.iter().map(member).collect();
+        let sources: Vec<Option<Source>> = attachments.iter().map(|it| it.source.clone()).collect();
         let (files, contents): (Vec<_>, Vec<_>) = attachments.into_iter().map(|it| (it.note, it.content)).unzip();
         let (text, until) = (new.text.clone(), new.until.clone());
         let by_hand = new.by_hand || person.box_address().is_none();
@@ -81,9 +83,19 @@ impl Me<'_> {
             }
             (Reach::Age(recipient), None) => by_hand_to(sealing::recipient(recipient)?, &mut Joined(contents.into()))?,
         }
-        self.store.write(&filed.path_of(NoteKind::Message), &filed.note.lines)?;
+        self.store.write(&filed.path_of(NoteKind::Message), &self.to_keep(&filed.note, sources)?.lines)?;
         self.store.mail().mail_changed(&person.name, Some(&filed.note.id));
         self.store.message(&filed)
+    }
+
+    /// The note as it is stored here. Messages that are not encrypted get no name or hash from a bucket that is.
+    fn to_keep(&self, sent: &Signed<Note>, sources: Vec<Option<Source>>) -> Result<Signed<Note>> {
+        if sources.iter().all(Option::is_none) || self.store.node.bucket(&self.store.bucket)?.keys().is_some() {
+            return Ok(sent.clone());
+        }
+        let files = sent.files.iter().zip(sources).zip(1..);
+        let files = files.map(|((file, source), number)| source.map_or(file.clone(), |it| file.concealed(number, it)));
+        Signed::sign(Note { files: files.collect(), sent: Some(sent.sha256()), ..Note::clone(sent) }, &self.wallet)
     }
 
     /// Sign a note about a message, send it, and keep it beside the message, unless it is there already.
@@ -91,7 +103,7 @@ impl Me<'_> {
         if self.store.has(&filed.path_of(kind))? {
             return Ok(());
         }
-        let (id, re) = (filed.note.id.clone(), Some(filed.note.sha256()));
+        let (id, re) = (filed.note.id.clone(), Some(filed.sent_sha256()));
         let note = Signed::sign(Note { id, re, ..self.note(kind, filed.person.address())? }, &self.wallet)?;
         self.queue_notice(filed.person, &note)?;
         self.store.write(&filed.path_of(kind), &note.lines)

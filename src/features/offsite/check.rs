@@ -14,6 +14,7 @@ use crate::offsite::format::{Base, Changes, PackName, SPARE, StoredPack, step_na
 use crate::offsite::rebuild::Contents;
 use crate::offsite::waiting::Reason;
 use crate::offsite::{Listing, Slot, Stop, Store, Table, damaged};
+use crate::problem::Action;
 use crate::problem::{Code, Problem};
 use crate::root::{Root, trial};
 use crate::runner::{Pace, Worker};
@@ -426,9 +427,11 @@ impl Backup<'_> {
     }
 
     pub(super) fn note_damage(&self, checked: &OffsiteChecked) -> Result<()> {
-        let remedy = "find out why the store loses data, and check all of it: wizefs offsite check --read";
+        let check = Action::CheckBackup { read: true };
+        let remedy = format!("find out why the store loses data, and check all of it: {check}");
         let subject = if checked.lost.is_empty() { "" } else { "offsite" };
-        let problem = Problem::new(Code::REPLICA_DAMAGED, subject, described(checked, &self.title()), remedy);
+        let problem =
+            Problem::new(Code::REPLICA_DAMAGED, subject, described(checked, &self.title()), remedy).offering([check]);
         incidents::note(self.node, &problem, self.node.runner().now_us())
     }
 

@@ -10,10 +10,8 @@ use crate::node::versions::{Archives, NOTICE_DAYS};
 use crate::node::{errors, key_file};
 use crate::offsite::notes::{self, Erased, KEY_FILES};
 use crate::offsite::waiting::{DAYS, Waiting};
+use crate::warning::{self, Warning};
 use wizefs_ledger::{BucketId, Row};
-
-pub(super) const HIDES_DELETED: &str =
-    "the S3 bucket has versioning, so the provider keeps erased data until a lifecycle rule removes old versions";
 
 /// Where a person has erased something. Several buckets may have had one name.
 #[derive(Clone, Copy)]
@@ -66,10 +64,7 @@ impl Offsite<'_> {
             (_, Some(why)) => format!(", which is incomplete ({why})"),
             _ => String::new(),
         };
-        let warning = format!(
-            "for {DAYS} days, the offsite store keeps the backup of {name}{lacks}; to erase it now: wizefs offsite prune {name}"
-        );
-        Ok(deleted.and(Some(warning)))
+        Ok(deleted.and([warning::backup_keeps_bucket(name, DAYS.into(), &lacks)]))
     }
 
     /// The row with the key file of an encrypted bucket, so that no single pack can cost its backup.
@@ -81,7 +76,7 @@ impl Offsite<'_> {
 
     /// Let the stores follow an erasure in a bucket, unless it `is_dry_run`. The warning says what stays there.
     pub(crate) fn after_erasure<T>(&self, reply: T, is_dry_run: bool, bucket: Option<ErasedIn<'_>>) -> Warned<T> {
-        let mut warned = Warned { reply, warning: None };
+        let mut warned = Warned::plain(reply);
         if !self.is_used() || is_dry_run {
             return warned;
         }
@@ -95,10 +90,10 @@ impl Offsite<'_> {
     }
 
     /// A warning if a provider keeps what wizefs has deleted.
-    pub(super) fn hidden_deletions(&self) -> Option<String> {
+    pub(super) fn hidden_deletions(&self) -> Option<Warning> {
         // The upload has reported a row that cannot be read.
         let is_hidden = self.all().iter().any(|backup| backup.health().is_ok_and(|health| health.hides_deleted));
-        is_hidden.then(|| HIDES_DELETED.to_owned())
+        is_hidden.then(warning::store_hides_deleted)
     }
 
     /// The ids of the packs of all buckets that have had a name, and are deleted or not.
@@ -117,17 +112,15 @@ impl Backup<'_> {
     }
 
     /// The warning after an erasure. `round` is its upload, if that was tried.
-    fn what_stays(&self, round: Option<Result<()>>, bucket: Option<ErasedIn<'_>>) -> Option<String> {
+    fn what_stays(&self, round: Option<Result<()>>, bucket: Option<ErasedIn<'_>>) -> Option<Warning> {
         let Some(round) = round.filter(|_| !self.is_away()) else {
-            return Some(format!(
-                "{} is away, and still has what is erased here. It follows {NOTICE_DAYS} days after its return, or with wizefs offsite prune",
-                self.title()
-            ));
+            return Some(warning::store_away(&self.title(), NOTICE_DAYS.into()));
         };
-        match self.named(round.and_then(|()| self.expect_deleted()).and_then(|()| self.leftovers(bucket))) {
+        let stays = match self.named(round.and_then(|()| self.expect_deleted()).and_then(|()| self.leftovers(bucket))) {
             Ok(leftovers) => leftovers,
             Err(error) => Some(format!("{STILL_THERE}: {error}; wizefs sync --offsite tries again")),
-        }
+        };
+        stays.map(|stays| warning::store_keeps_erased(&stays))
     }
 
     pub(super) fn expect_deleted(&self) -> Result<()> {

@@ -11,20 +11,23 @@ use crate::node::errors;
 use crate::node::versions::COPY_IS_BEHIND;
 use crate::offsite::recovery::Recovery;
 use crate::offsite::settings::DEFAULT_AWAY;
-use crate::problem::{Code, Problem, retry};
+use crate::problem::Action;
+use crate::problem::{Code, Problem};
 use crate::terminal::{count, size};
 use std::time::Duration;
 
-const SYNC: &str = "wizefs sync --offsite";
+const SYNC: Action = Action::BackUp;
 /// The time in which a new disk should have got the versions of the others. That is two turns of each.
 const CARRYING: Duration = DAY.saturating_mul(30);
 
 /// A store with a name has had its leave already.
 pub(super) fn failed(subject: &str, error: &Error) -> Problem {
-    let remedy = retry(error.hint.as_deref(), SYNC);
     let patience = if error.kind == Kind::Unreachable && subject.is_empty() { DEFAULT_AWAY } else { Duration::ZERO };
     let message = format!("{}: {error}", format!("offsite {subject}").trim_end());
-    Problem { patience, ..Problem::new(Code::BACKUP_FAILED, subject, message, remedy) }
+    Problem {
+        patience,
+        ..Problem::solved_by(SYNC, Code::BACKUP_FAILED, subject, message).advising(error.hint.as_deref())
+    }
 }
 
 impl Offsite<'_> {
@@ -67,16 +70,19 @@ impl Offsite<'_> {
         if best.lag >= (HOUR + every).as_secs() {
             let hours = count(best.lag / HOUR.as_secs(), "hour");
             let is_any_there = best.stores.iter().any(|store| store.connected);
-            let remedy = match self.node.stalled_since_us() {
-                Some(_) => "let this machine reach the others, because only final changes are backed up".to_owned(),
-                None if is_any_there => SYNC.to_owned(),
-                None => format!("connect a store, and run: {SYNC}"),
-            };
-            found.push(behind(&format!("changes have waited {hours} for the offsite store"), &remedy));
+            let message = format!("changes have waited {hours} for the offsite store");
+            found.push(match self.node.stalled_since_us() {
+                Some(_) => {
+                    behind(&message, "let this machine reach the others, because only final changes are backed up")
+                }
+                None if is_any_there => Problem::solved_by(SYNC, Code::BACKUP_BEHIND, "", message),
+                None => behind(&message, &format!("connect a store, and run: {SYNC}")).offering([SYNC]),
+            });
         } else if !best.sending {
             found.push(behind("no node runs, so changes are not sent to the offsite store", "wizefs node"));
         } else if unfinished.is_some() {
-            found.push(behind("the first upload to the offsite store is not finished", SYNC));
+            let message = "the first upload to the offsite store is not finished";
+            found.push(Problem::solved_by(SYNC, Code::BACKUP_BEHIND, "", message));
         }
         Ok(found)
     }
@@ -97,7 +103,8 @@ impl Backup<'_> {
         if !status.lacks.is_empty() && !self.is_away() {
             let message = format!("{title} lacks {}", listed(&status.lacks));
             let problem =
-                Problem::new(Code::BACKUP_INCOMPLETE, &subject, message, format!("remove the cause, and run: {SYNC}"));
+                Problem::new(Code::BACKUP_INCOMPLETE, &subject, message, format!("remove the cause, and run: {SYNC}"))
+                    .offering([SYNC]);
             let is_copying = status.lacks.iter().all(|line| line.ends_with(COPY_IS_BEHIND));
             let presence = self.presence_of_homes(&status.lacks)?;
             found.push(if is_copying { presence.excuse(problem.after(10 * MINUTE)) } else { problem });
@@ -116,12 +123,18 @@ impl Backup<'_> {
         let tested_us = health.tested_us.unwrap_or(health.since_us);
         if age(self.node.runner().now_us(), tested_us) > check::INTERVAL + 3 * DAY + self.leave().unwrap_or_default() {
             let message = format!("{title} has passed no check since {}", timestamp(tested_us));
-            found.push(Problem::new(Code::BACKUP_UNCHECKED, &subject, message, "wizefs offsite check"));
+            found.push(Problem::solved_by(
+                Action::CheckBackup { read: false },
+                Code::BACKUP_UNCHECKED,
+                &subject,
+                message,
+            ));
         }
 
         if let Some(error) = health.undeleted.or(health.unswept) {
             let message = format!("{title} keeps objects that should be deleted: {}", error.message);
-            found.push(Problem::new(Code::BACKUP_LOCKED, &subject, message, retry(error.hint.as_deref(), SYNC)));
+            found
+                .push(Problem::solved_by(SYNC, Code::BACKUP_LOCKED, &subject, message).advising(error.hint.as_deref()));
         }
         found.extend(self.notice()?);
         Ok(found)

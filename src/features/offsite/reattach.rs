@@ -17,7 +17,7 @@ use crate::offsite::rebuild::Contents;
 use crate::offsite::settings::{Address, Settings};
 use crate::offsite::waiting::{DAYS, Reason, Waiting};
 use crate::offsite::{Listing, Stop, Store, Table, identity};
-use crate::terminal::size;
+use crate::warning::{self, Warning};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::atomic::Ordering;
 use wizefs_ledger::{Cause, Ledger, Standing};
@@ -83,7 +83,7 @@ impl Backup<'_> {
         stop: &Stop,
         takeover: Takeover,
         save: impl FnOnce() -> Result<()>,
-    ) -> Result<Vec<String>> {
+    ) -> Result<Vec<Warning>> {
         let _checking = lock(&self.state.checking, stop)?;
         let _writing = self.lock(stop)?;
         self.attach(store, stop, takeover, |position| {
@@ -173,7 +173,7 @@ impl Backup<'_> {
         stop: &Stop,
         takeover: Takeover,
         begin: impl FnOnce(&Position) -> Result<()>,
-    ) -> Result<Vec<String>> {
+    ) -> Result<Vec<Warning>> {
         let ledger = self.node.ledger();
         // A root that has removed its store has no position.
         let position = Position::load(ledger, self.slot).or_else(|_| Position::new())?;
@@ -183,7 +183,7 @@ impl Backup<'_> {
 
         let mut warnings = Vec::from_iter(self.accept_loss(&listing, takeover, stop)?);
         if matches!(found, Found::OutdatedRoot | Found::OtherWriter) && position.next > 0 {
-            warnings.push("repeat all holds, erasures and token removals that only the other root had".to_owned());
+            warnings.push(warning::store_of_other_root());
         }
         // A member of a cluster may only be behind the others.
         if drops_saves && ledger.standing() != Standing::Together {
@@ -204,21 +204,19 @@ impl Backup<'_> {
         let has_packs = self.doubt_unlisted(&listing)?;
         if found != Found::Current || !has_packs || !position.objects().iter().all(|name| listing.contains_key(name)) {
             journal.restart(steps.last().map_or(0, |last| last + 1))?;
-            warnings.push("the ledger is uploaded again".to_owned());
+            warnings.push(warning::ledger_uploaded_again());
         }
         self.forget_absent(&listing)?;
         super::deletion::retry_refused(ledger, self.slot)?;
         if !self.has_pending() && !journal.note_unknown(&listing)?.is_empty() {
-            warnings.push(format!(
-                "objects that this root does not use may contain erased data. They stay for {DAYS} days, or until: wizefs offsite prune"
-            ));
+            warnings.push(warning::store_has_unused_objects(DAYS.into()));
         }
 
         self.change_health(|health| health.stopped = None)?;
         let claimed = journal.finish_pending().and_then(|()| journal.claim());
         let claimed = claimed.and_then(|()| journal.take_back(&listing, &mut api::OffsiteChecked::default()));
         let claimed = claimed.and_then(|()| journal.replace_doubted(&listing));
-        warnings.extend(claimed.err().map(|error| format!("the store is not taken over yet: {error}")));
+        warnings.extend(claimed.err().map(|error| warning::store_not_taken_over(&error)));
         Ok(warnings)
     }
 
@@ -261,7 +259,7 @@ impl Backup<'_> {
     }
 
     /// Refuse a listing without versions that only the old copy has, unless that is a takeover. Returns the warning about them.
-    fn accept_loss(&self, listing: &Listing, takeover: Takeover, stop: &Stop) -> Result<Option<String>> {
+    fn accept_loss(&self, listing: &Listing, takeover: Takeover, stop: &Stop) -> Result<Option<Warning>> {
         let mut unlisted = self.wanted_packs()?;
         unlisted.retain(|pack, stored| !lists(listing, pack, stored));
         if unlisted.is_empty() {
@@ -278,12 +276,13 @@ impl Backup<'_> {
             return Ok(None);
         }
 
-        let bytes = size(lost.values().sum());
-        let text = format!("this copy lacks {bytes} of versions and deleted files that are not on this machine");
+        let lacking = warning::store_copy_lacks(lost.values().sum());
         if takeover == Takeover::None {
-            return Err(Error::new(Kind::NOT_KEPT, text).hint("finish the copy, or give them up with --take-over"));
+            return Err(
+                Error::new(Kind::NOT_KEPT, lacking.message).hint("finish the copy, or give them up with --take-over")
+            );
         }
-        lost.keys().try_for_each(|id| Holds::of(self.node).refuse(id)).map(|()| Some(text))
+        lost.keys().try_for_each(|id| Holds::of(self.node).refuse(id)).map(|()| Some(lacking))
     }
 
     /// Returns whether the listing has all packs.

@@ -28,6 +28,7 @@ use crate::offsite::settings::{self, RESCUE_FILE, Settings};
 use crate::offsite::small_files::SmallFiles;
 use crate::offsite::{Slot, Store};
 use crate::root::{Root, RootLock, trial};
+use crate::warning;
 use borsh::{BorshDeserialize, BorshSerialize};
 use files::Filled;
 use ledger::Source;
@@ -218,30 +219,25 @@ fn result(node: &Node, from: &Rescue, plan: Plan, filled: Filled) -> Result<Resc
     let named = from.recovery.places();
     if !from.is_trial && !named.is_empty() && named.iter().all(|place| place.store != from.settings.store) {
         let store = crate::name::pasted(&from.settings.store);
-        warnings.push(format!(
-            "the recovery file names another store, so update it: wizefs offsite add {store} --recovery FILE"
-        ));
+        warnings.push(warning::recovery_file_outdated(&store));
     }
 
     for other in Settings::readable(node.root()).iter().filter(|settings| settings.slot != Slot::FIRST) {
         let (name, store) = (&other.name, crate::name::pasted(&other.store));
         warnings.push(match other.is_folder() {
-            true => format!("the store {name} is continued when its disk is at {store}, unless it has newer saves"),
-            false => {
-                format!("the store {name} needs its key again: wizefs offsite add {store} --as {name} --keyfile FILE")
-            }
+            true => warning::store_continued(name, &store),
+            false => warning::store_needs_key(name, &store),
         });
     }
     if let Some(folder) = former_root::last_folder(node.root()) {
-        warnings.push(format!("the former ledger and keys of this root are in {}", folder.display()));
+        warnings.push(warning::former_root_kept(&folder.display()));
     }
 
     // A list that cannot be read admits nobody, and is in the list of problems.
     let mut users = node.users().list().unwrap_or_default();
     users.retain(|user| !user.removed && !user.expired);
     if !from.is_trial && !users.is_empty() {
-        let names = crate::error::listed(&Vec::from_iter(users.into_iter().map(|user| user.name)));
-        warnings.push(format!("the tokens of {names} work here, even if you have removed one after the last upload"));
+        warnings.push(warning::tokens_work_again(&Vec::from_iter(users.into_iter().map(|user| user.name))));
     }
 
     let (buckets, tip) = (node.buckets()?, node.ledger().tip().header);

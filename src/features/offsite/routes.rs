@@ -2,6 +2,7 @@
 
 use super::Offsite;
 use super::check::Depth;
+use crate::api::Warned;
 use crate::api::{self, Working, lines};
 use crate::http::access::Need;
 use crate::http::answer;
@@ -9,6 +10,7 @@ use crate::http::auth::InPerson;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::node::Node;
+use crate::offsite::waiting::DAYS;
 use axum::extract::State;
 use axum::response::Response;
 use serde::Deserialize;
@@ -79,11 +81,12 @@ async fn status(State(node): Shared) -> Response {
 }
 
 async fn add(State(node): Shared, _: InPerson, sent: Sent) -> Response {
-    answer(move || Offsite::of(&node).add(&sent.json()?)).await
+    answer(move || Offsite::of(&node).add(&sent.json()?).map(Warned::of)).await
 }
 
 async fn remove(State(node): Shared, _: InPerson, QueryParams(query): QueryParams<RemoveQuery>) -> Response {
-    lines::working(move |watch| Offsite::of(&node).remove(query.name.as_deref(), query.force, watch)).await
+    lines::working(move |watch| Offsite::of(&node).remove(query.name.as_deref(), query.force, watch).map(Warned::of))
+        .await
 }
 
 async fn sync(State(node): Shared, QueryParams(query): QueryParams<SyncQuery>) -> Response {
@@ -96,13 +99,19 @@ async fn flush(State(node): Shared) -> Response {
 
 async fn check(State(node): Shared, QueryParams(query): QueryParams<CheckQuery>) -> Response {
     let depth = if query.read { Depth::All } else { Depth::Share };
-    lines::working(move |watch| Offsite::of(&node).check(depth, watch)).await
+    lines::working(move |watch| {
+        let checked = Offsite::of(&node).check(depth, watch)?;
+        let unknown = &checked.unknown;
+        let expiring = (!unknown.is_empty()).then(|| crate::warning::unnamed_objects_expire(DAYS.into(), unknown));
+        Ok(Warned::plain(checked).listing(expiring))
+    })
+    .await
 }
 
 async fn prune(State(node): Shared, _: InPerson, QueryParams(query): QueryParams<PruneQuery>) -> Response {
     lines::working(move |watch| {
         let name = query.bucket.as_deref().map(crate::name::BucketName::new).transpose()?;
-        Offsite::of(&node).prune(name.as_ref(), query.dry_run, watch)
+        Offsite::of(&node).prune(name.as_ref(), query.dry_run, watch).map(Warned::of)
     })
     .await
 }

@@ -1,6 +1,5 @@
 //! Gives a root a store, and changes how it is reached.
 
-use super::erasing::HIDES_DELETED;
 use super::journal::{self, Batch, Health, Position};
 use super::reattach::{self, Takeover};
 use super::{Backup, Offsite};
@@ -12,6 +11,7 @@ use crate::offsite::credentials::Credentials;
 use crate::offsite::recovery::Recovery;
 use crate::offsite::settings::{self, Address, Settings};
 use crate::offsite::{Deleted, Slot, Stop, Store, Table, identity, notes};
+use crate::warning::{self, Warning};
 use crate::web::Certificates;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -205,7 +205,7 @@ impl Offsite<'_> {
             Addition::Changed => save()?,
         }
         if has_moved {
-            warnings.push("earlier recovery files name the old address, so a rescue with them needs --from".to_owned());
+            warnings.push(warning::store_moved());
         }
         let present = if is_first { Versions::of(self.node).keep_present()? } else { Vec::new() };
         self.all().iter().for_each(Backup::forget_rounds);
@@ -237,17 +237,19 @@ fn takeover_of(request: &AddOffsite) -> Takeover {
 }
 
 /// Try a test object, and note in the settings what it shows. Returns a warning.
-fn probe(store: &mut Store, settings: &mut Settings, addition: Addition) -> Result<Option<String>> {
+fn probe(store: &mut Store, settings: &mut Settings, addition: Addition) -> Result<Option<Warning>> {
     let probed = match store.probe() {
         // A full store must be attached before it can be emptied.
-        Err(error) if error.kind == Kind::NoSpace && addition != Addition::New => return Ok(Some(error.message)),
+        Err(error) if error.kind == Kind::NoSpace && addition != Addition::New => {
+            return Ok(Some(warning::store_full(&error)));
+        }
         probed => probed?,
     };
     settings.is_conditional = probed.is_conditional;
     Ok(match probed.deleted {
         Ok(Deleted::Gone) => None,
-        Ok(Deleted::Hidden) => Some(HIDES_DELETED.to_owned()),
-        Err(error) => Some(format!("the store refuses to delete, so erased data stays there: {error}")),
+        Ok(Deleted::Hidden) => Some(warning::store_hides_deleted()),
+        Err(error) => Some(warning::store_refuses_deletion(&error)),
     })
 }
 

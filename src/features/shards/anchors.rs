@@ -12,7 +12,8 @@ use crate::node::chain::second_history;
 use crate::node::cluster::Cluster;
 use crate::node::{Node, Role, errors};
 use crate::offsite::notes;
-use crate::problem::{Code, Problem, retry};
+use crate::problem::Action;
+use crate::problem::{Code, Problem};
 use crate::runner::{ONLY, Pace, Worker, only_if};
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
@@ -27,7 +28,6 @@ const MIN_INTERVAL: Duration = Duration::from_secs(1);
 const LAST_TIMEOUT: Duration = Duration::from_secs(4);
 /// How often an anchor is offered, if other machines of this shard come first.
 const TRIES: usize = 3;
-const SYNC: &str = "wizefs sync --main";
 pub(super) const ROWS: &str = "anchor";
 
 /// What an attempt to anchor has to reach.
@@ -58,8 +58,8 @@ pub(in crate::features) static ANCHORER: Worker<Node> = Worker {
 };
 
 fn failed(error: &Error) -> Problem {
-    let remedy = retry(error.hint.as_deref(), SYNC);
-    Problem::new(Code::ANCHOR_FAILED, "", format!("the last anchor has failed: {error}"), remedy)
+    let message = format!("the last anchor has failed: {error}");
+    Problem::solved_by(Action::Anchor, Code::ANCHOR_FAILED, "", message).advising(error.hint.as_deref())
 }
 
 impl Shards<'_> {
@@ -74,12 +74,12 @@ impl Shards<'_> {
             found.push(failed(&api::ErrorBody { error }.into()));
         } else if let Some(since_us) = waits_since.filter(|since| age(self.node.runner().now_us(), *since) > HOUR) {
             let message = format!("the changes since {} are not anchored", timestamp(since_us));
-            found.push(Problem::new(Code::ANCHOR_FAILED, "", message, SYNC));
+            found.push(Problem::solved_by(Action::Anchor, Code::ANCHOR_FAILED, "", message));
         }
 
         if shard.old_keys > 0 {
             let message = "a replaced key of a wallet may still spend on the main chain";
-            found.push(Problem::new(Code::ANCHOR_FAILED, "keys", message, SYNC));
+            found.push(Problem::solved_by(Action::Anchor, Code::ANCHOR_FAILED, "keys", message));
         }
         Ok(found)
     }

@@ -7,6 +7,7 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
 use crate::wallets;
+use crate::warning::{self, Warning};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use std::time::Instant;
@@ -76,12 +77,10 @@ impl Shards<'_> {
     }
 
     /// Tell the main chain about new keys, if this chain has one. Returns a warning if that fails.
-    pub(crate) fn pass_handovers(&self) -> Option<String> {
+    pub(crate) fn pass_handovers(&self) -> Option<Warning> {
         let passed =
             Uplink::of(*self).and_then(|it| it.map_or(Ok(()), |it| it.pass_handovers(Instant::now() + TIMEOUT)));
-        passed
-            .err()
-            .map(|error| format!("the old key still spends on the main chain, until wizefs sync --main works: {error}"))
+        passed.err().map(|error| warning::old_key_spends(&error))
     }
 }
 

@@ -96,7 +96,7 @@ impl Shards<'_> {
     }
 
     /// End the anchoring of this chain. It does not need the main chain for that.
-    pub(super) fn leave(&self) -> Result<api::LeftShard> {
+    pub(super) fn leave(&self) -> Result<api::Warned<api::LeftShard>> {
         let _changing = self.state.changing.lock();
         Cluster::of(self.node).ready_to_decide()?;
         let uplink = self.uplink()?;
@@ -111,7 +111,8 @@ impl Shards<'_> {
             }
         });
         let warning = told.err().map(|error| format!("{host} still lists {name}: {error}. To end that, run {there}"));
-        Ok(api::LeftShard { v: api::V, name: name.to_string(), own: true, warning })
+        let listed = warning.as_ref().map(|text| crate::warning::shard_still_listed(text));
+        Ok(api::Warned::plain(api::LeftShard { v: api::V, name: name.to_string(), own: true, warning }).listing(listed))
     }
 
     /// Put these buckets into the list of the main chain, in place of those that it had.

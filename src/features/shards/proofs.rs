@@ -9,6 +9,7 @@ use crate::node::cluster::Cluster;
 use crate::node::errors;
 use crate::offsite::notes::MAIN_CHAIN;
 use crate::proof_check::dated_part;
+use crate::warning::{self, Warning};
 use std::ops::ControlFlow;
 use std::time::Instant;
 use wizefs_ledger::shard::ProvenAnchor;
@@ -17,10 +18,6 @@ use wizefs_ledger::{Checkpoint, ConsistencyFile, ProofFile};
 
 fn size_of(note: &str) -> Result<u64> {
     Ok(Checkpoint::unchecked(note).map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?.size)
-}
-
-fn warning(error: &Error) -> String {
-    format!("this proof has no anchor, so the policy of the main chain may refuse it: {error}")
 }
 
 impl Shards<'_> {
@@ -33,14 +30,14 @@ impl Shards<'_> {
         &self,
         texts: impl IntoIterator<Item = &'t mut String>,
         newest: bool,
-    ) -> Result<Option<String>> {
+    ) -> Result<Option<Warning>> {
         let Some(uplink) = Uplink::with_newest_key(*self)? else { return Ok(None) };
         let texts: Vec<_> = texts.into_iter().filter_map(|text| Some((dated_part(text)?, text))).collect();
         let Some((last, _)) = texts.iter().max_by_key(|(dated, _)| dated.index) else { return Ok(None) };
         let (needed, own) = (last.index + 1, size_of(&last.checkpoint)?);
         let note = match uplink.anchored_note(needed, own, newest) {
             Ok(note) => note,
-            Err(error) => return Ok(Some(warning(&error))),
+            Err(error) => return Ok(Some(warning::proof_not_anchored(&error))),
         };
         let size = size_of(&note)?;
         // Witnesses confirm no earlier checkpoint. A single proof can carry that anchor beside its own checkpoint.
@@ -97,14 +94,14 @@ impl Shards<'_> {
     }
 
     /// As [`Shards::anchor_proofs`], for the proof that this log has only grown.
-    pub(in crate::features) fn anchor_growth(&self, text: &mut String) -> Result<Option<String>> {
+    pub(in crate::features) fn anchor_growth(&self, text: &mut String) -> Result<Option<Warning>> {
         let (Some(uplink), Ok(growth)) = (Uplink::with_newest_key(*self)?, ConsistencyFile::parse(text)) else {
             return Ok(None);
         };
         let own = size_of(&growth.checkpoint)?;
         let checkpoint = match uplink.anchored_note(own, own, true) {
             Ok(note) => note,
-            Err(error) => return Ok(Some(warning(&error))),
+            Err(error) => return Ok(Some(warning::proof_not_anchored(&error))),
         };
         let path =
             self.node.ledger().consistency_proof(growth.old, size_of(&checkpoint)?).map_err(errors::ledger)?.path;

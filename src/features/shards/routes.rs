@@ -97,7 +97,7 @@ async fn leave(State(node): Shared, _: InPerson) -> Response {
 }
 
 async fn sync(State(node): Shared) -> Response {
-    answer(move || Ok(api::Warned { reply: Shards::of(&node).sync()?, warning: Offsite::of(&node).secure_log() })).await
+    answer(move || Ok(api::Warned::new(Shards::of(&node).sync()?, Offsite::of(&node).secure_log()))).await
 }
 
 async fn show(State(node): Shared, sent: Sent) -> Response {

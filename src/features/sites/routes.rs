@@ -4,9 +4,10 @@ use super::Sites;
 use crate::api;
 use crate::error::Result;
 use crate::http::access::Need;
-use crate::http::body::{self, QueryParams, Sent, Upload};
+use crate::http::body::{QueryParams, Sent, Upload};
 use crate::http::form::Form;
 use crate::http::openapi::{Changes, Routes, about};
+use crate::http::places::place;
 use crate::http::{answer, blocking, bucket_at, json};
 use crate::name::bucket_path;
 use crate::node::Node;
@@ -65,7 +66,7 @@ async fn publish(
     headers: HeaderMap,
     content: Body,
 ) -> Result<Response> {
-    let _place = body::place().await?;
+    let _place = place().await?;
     let site = match blocking(move || Sites::of(&node).upload_site(bucket_at(&uri, 2)?)).await {
         Ok(site) => site,
         Err(error) => return Upload::of_body(content).refuse(error).await,
@@ -85,7 +86,7 @@ async fn publish(
         }
         site.publish(query.base.as_deref())
     });
-    Ok(json(&published.await?))
+    Ok(json(&api::Warned::of(published.await?)))
 }
 
 async fn change(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {

@@ -5,6 +5,7 @@ use crate::error::{Error, Kind, Result};
 use crate::features::mail::Mail;
 use crate::node::errors;
 use crate::wallets;
+use crate::warning::{self, Warning};
 use wizefs_ledger::{AddressHash, PublicKey};
 
 /// A wallet with a name.
@@ -35,15 +36,13 @@ impl Tokens<'_> {
     }
 
     /// Why a receiver could do nothing with a token, if that is known.
-    pub(super) fn receiver_warning(&self, text: &str) -> Result<Option<String>> {
+    pub(super) fn receiver_warning(&self, text: &str) -> Result<Option<Warning>> {
         let (address, key) = self.whom(text)?;
         if self.people()?.iter().any(|person| person.is_here && person.address == address) {
             return Ok(None);
         }
         let found = Mail::of(self.node).contacts_elsewhere().into_iter().find(|(_, known)| Some(*known) == key);
-        Ok(found.map(|(name, _)| {
-            format!("{name} has another chain, so their wizefs cannot see the token or pass it on, and you cannot take it back")
-        }))
+        Ok(found.map(|(name, _)| warning::receiver_on_other_chain(&name)))
     }
 
     /// The address that a name, a public key or an address means, and its key if that is known.

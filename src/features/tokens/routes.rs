@@ -122,7 +122,7 @@ async fn proof(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     let prove = move || {
         let mut proof = Tokens::of(&node).prove_token(&id_in(&uri)?)?;
         let confirmed = evidence::finish(&node, &mut [&mut proof], Anchor::usual(&node)?)?;
-        Ok(evidence::text_reply(proof, confirmed.warnings))
+        Ok(evidence::text_reply(proof, &confirmed.warnings))
     };
     blocking(prove).await.into_response()
 }
@@ -132,14 +132,19 @@ async fn change(action: TokenAction, State(node): State<Arc<Node>>, uri: Uri, se
         let (tokens, request): (_, api::TokenRequest) = (Tokens::of(&node), sent.json_or_default()?);
         let reply = tokens.change_token(&id_in(&uri)?, action, &request)?;
         let to = request.to.filter(|_| matches!(action, TokenAction::Give));
-        Ok(api::Warned { reply, warning: to.and_then(|to| tokens.receiver_warning(&to).ok()?) })
+        let pending = api::unless_final(reply.sent.block);
+        Ok(api::Warned::new(reply, to.and_then(|to| tokens.receiver_warning(&to).ok()?)).listing(pending))
     })
     .await
 }
 
 async fn receiver(State(node): State<Arc<Node>>, uri: Uri) -> Response {
-    let warning = move || Tokens::of(&node).receiver_warning(&String::from_utf8_lossy(&segment(&uri, 2)));
-    answer(move || Ok(api::TokenReceiver { v: api::V, warning: warning()? })).await
+    answer(move || {
+        let warning = Tokens::of(&node).receiver_warning(&String::from_utf8_lossy(&segment(&uri, 2)))?;
+        let reply = api::TokenReceiver { v: api::V, warning: crate::warning::field(warning.as_slice()) };
+        Ok(api::Warned::plain(reply).listing(warning))
+    })
+    .await
 }
 
 async fn prepare(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {

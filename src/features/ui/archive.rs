@@ -3,6 +3,7 @@
 use super::Ui;
 use crate::api::{self, PackageFile, lines};
 use crate::error::{Error, Kind, Result};
+use crate::http::access::Access;
 use crate::http::content::disposition;
 use crate::name::{BucketName, bucket_path};
 use crate::node::files::existing;
@@ -28,7 +29,11 @@ pub(super) struct Selection {
 
 impl Ui<'_> {
     /// Make the address of an archive. What can be checked is checked now, because a browser cannot say why a download has failed.
-    pub(super) fn offer_archive(&self, api::NewArchive { bucket, folder, paths }: api::NewArchive) -> Result<String> {
+    pub(super) fn offer_archive(
+        &self,
+        access: &Access,
+        api::NewArchive { bucket, folder, paths }: api::NewArchive,
+    ) -> Result<String> {
         let (open, folder) = (self.node.bucket(&bucket)?, bucket_path(&folder.bytes())?);
         let (fs, start) = (open.fs()?, folder.as_bytes().len() + usize::from(!folder.is_root()));
         let chosen = |path: &api::WirePath| {
@@ -60,7 +65,7 @@ impl Ui<'_> {
         drop(fs);
         entries.sort_unstable_by(|a, b| a.path.as_bytes().cmp(b.path.as_bytes()));
         entries.iter().try_for_each(|found| expect_fit(self.node, &bucket, found))?;
-        self.state.archives.add(Selection { bucket, start, name, entries })
+        self.state.archives.add(access, Selection { bucket, start, name, entries })
     }
 }
 

@@ -32,7 +32,7 @@ impl Ui<'_> {
             let error = Error::new(Kind::Usage, "this invitation is for a shard, which keeps its own history");
             return Err(error.hint(by_hand));
         }
-        self.may_join().map_err(|error| error.hint(by_hand))?;
+        self.expect_replaceable().map_err(|error| error.hint(by_hand))?;
         let joining = Joining { name, listen: peer::listen_for(Some(&invitation.address)), again: false };
         let host = peer::greet(self.node.root(), &invitation, &joining).await?;
         let node = self.node.to_arc();
@@ -41,7 +41,7 @@ impl Ui<'_> {
     }
 
     /// Whether this node can be replaced by one of another chain.
-    fn may_join(&self) -> Result<()> {
+    pub(super) fn expect_replaceable(&self) -> Result<()> {
         if Cluster::of(self.node).has_others() {
             return Err(Error::new(Kind::ConfigChange, "this machine keeps its history with others already"));
         }

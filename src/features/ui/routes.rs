@@ -4,7 +4,7 @@ use super::archive::ZIP;
 use super::{Ui, assets};
 use crate::api;
 use crate::http::access::{Access, Need};
-use crate::http::auth::InPerson;
+use crate::http::auth::{InPerson, Owner};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, bucket_at, download_results, json, segment};
@@ -71,6 +71,30 @@ pub(crate) fn routes() -> Routes {
                 .query::<PlacesQuery>()
                 .reply::<api::Places>(),
         )
+        .merge(routes_of_other_processes())
+}
+
+/// A command does the work of these.
+fn routes_of_other_processes() -> Routes {
+    Routes::new()
+        .post(
+            "/v1/offsite/rescue",
+            Need::Path,
+            Changes::NoBucket,
+            rescue,
+            about("Restore this empty node from a backup; it ends, and starts again")
+                .body::<api::NewRescue>()
+                .reply::<api::RescueBegun>(),
+        )
+        .post(
+            "/v1/offsite/rehearse",
+            Need::Path,
+            Changes::NoBucket,
+            rehearse,
+            about("Restore from a backup into a temporary folder, and compare the files")
+                .body::<api::NewRescue>()
+                .lines::<api::Working<api::Rescued>>(),
+        )
         .post(
             "/v1/nodes/join",
             Need::Owner,
@@ -87,15 +111,15 @@ async fn offer(State(node): State<Arc<Node>>, access: Access, sent: Sent) -> Res
     answer(move || {
         let new: api::NewArchive = sent.json()?;
         access.require(Need::Read, Some(&new.bucket))?;
-        Ui::of(&node).offer_archive(new).map(address)
+        Ui::of(&node).offer_archive(&access, new).map(address)
     })
     .await
 }
 
 async fn archive(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     let id = segment(&uri, 3);
-    match Ui::of(&node).state.archives.take(node.sessions(), &id) {
-        Ok(selection) => download_results::track(&id, async { selection.reply(node) }).await,
+    match Ui::of(&node).state.archives.take(&node, &id) {
+        Ok((selection, access)) => download_results::track(&id, access, async { selection.reply(node) }).await,
         Err(error) => error.into_response(),
     }
 }
@@ -145,6 +169,15 @@ struct PlacesQuery {
 
 async fn places(State(node): State<Arc<Node>>, QueryParams(query): QueryParams<PlacesQuery>) -> Response {
     answer(move || Ui::of(&node).places(&query.path)).await
+}
+
+async fn rescue(State(node): State<Arc<Node>>, _: Owner, sent: Sent) -> Response {
+    answer(move || Ui::of(&node).rescue(&sent.json()?)).await
+}
+
+async fn rehearse(State(node): State<Arc<Node>>, _: Owner, sent: Sent) -> crate::error::Result<Response> {
+    let request: api::NewRescue = sent.json()?;
+    Ok(api::lines::lines(move |lines| Ui::of(&node).rehearse(&request, lines)))
 }
 
 async fn join(State(node): State<Arc<Node>>, sent: Sent) -> Response {

@@ -4,14 +4,15 @@ use super::Witnesses;
 use crate::api::StatusReply;
 use crate::clock::{HOUR, MINUTE, age};
 use crate::error::Result;
-use crate::problem::{Code, Problem, retry};
+use crate::problem::Action;
+use crate::problem::{Code, Problem};
 
 pub(super) fn failed(name: &str, why: &str, hint: Option<&str>) -> Problem {
     let message = match name {
         "" => format!("no witness is asked: {why}"),
         _ => format!("the witness {name} does not confirm the log: {why}"),
     };
-    Problem::new(Code::WITNESS_FAILED, name, message, retry(hint, "wizefs witness now"))
+    Problem::solved_by(Action::AskWitnesses, Code::WITNESS_FAILED, name, message).advising(hint)
 }
 
 impl Witnesses<'_> {

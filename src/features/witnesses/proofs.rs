@@ -8,6 +8,7 @@ use crate::config::file::Witness;
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
 use crate::proof_check::dated_part;
+use crate::warning::{self, Warning};
 use std::time::{Duration, Instant};
 use wizefs_ledger::Checkpoint;
 use wizefs_ledger::proof::TimeLine;
@@ -23,14 +24,10 @@ pub(crate) struct Confirmed {
     /// Whether a witness confirms the entry of the first text.
     pub(crate) is_confirmed: bool,
     /// The witnesses that were asked in vain, and why.
-    pub(crate) warnings: Vec<String>,
+    pub(crate) warnings: Vec<Warning>,
 }
 
 impl Witnesses<'_> {
-    /// The warning on a machine without witnesses, if other machines have some.
-    pub(crate) const NONE_ASKED: &'static str =
-        "no witness confirms the time of this proof yet, and this machine asks none";
-
     /// Add the witnesses to a proof and its state proof, or to one alone. They have one checkpoint. A witness that has not confirmed
     /// their entries is asked now, and each cosigner is asked for the checkpoint.
     ///
@@ -48,7 +45,7 @@ impl Witnesses<'_> {
         let checkpoint = Checkpoint::unchecked(&note).map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?;
         let mut warnings = Vec::new();
         let all =
-            self.all().inspect_err(|error| warnings.push(format!("no witness is asked: {error}"))).unwrap_or_default();
+            self.all().inspect_err(|error| warnings.push(warning::witnesses_unreadable(error))).unwrap_or_default();
         let stored = |index| {
             let mut records = self.statements_for(index, &all)?;
             records.retain(|record| record.size <= checkpoint.size);
@@ -65,7 +62,7 @@ impl Witnesses<'_> {
                     cosignatures.extend(key.map(|_| String::from_utf8_lossy(&statement)));
                     fresh.push(Record { name, size: checkpoint.size, statement, txid: None, is_current: true });
                 }
-                Err(error) => warnings.push(unconfirmed(&name, &error.message)),
+                Err(error) => warnings.push(warning::witness_missing(&name, &error.message)),
             }
         }
         let mut confirmed = Vec::new();
@@ -75,14 +72,16 @@ impl Witnesses<'_> {
             records.extend(lacking.collect::<Vec<_>>());
             confirmed.push(!records.is_empty());
             let left_out = keep_best(&mut records).into_iter().filter(|record| record.is_current);
-            warnings.extend(left_out.map(|record| unconfirmed(&record.name, "a proof has room for four witnesses")));
+            warnings.extend(
+                left_out.map(|record| warning::witness_missing(&record.name, &"a proof has room for four witnesses")),
+            );
             *text += &(self.lines(records, &checkpoint)? + &cosignatures);
         }
         let is_confirmed = confirmed.first() == Some(&true);
         if !is_confirmed && warnings.is_empty() && !self.statements_for(0, &[])?.is_empty() {
-            warnings.push(Witnesses::NONE_ASKED.to_owned());
+            warnings.push(warning::no_witness_here());
         }
-        warnings.sort();
+        warnings.sort_by(|one, other| one.message.cmp(&other.message));
         warnings.dedup();
         Ok(Confirmed { is_confirmed, warnings })
     }
@@ -97,7 +96,7 @@ impl Witnesses<'_> {
     }
 
     /// The witnesses to ask, each with whether `records` lack it. Those that are left alone get a warning.
-    fn choose(&self, all: &[Witness], records: &[Record], warnings: &mut Vec<String>) -> Result<Vec<(Witness, bool)>> {
+    fn choose(&self, all: &[Witness], records: &[Record], warnings: &mut Vec<Warning>) -> Result<Vec<(Witness, bool)>> {
         let mut asked = Vec::new();
         for witness in all {
             let is_lacking = lack(records, &witness.name);
@@ -110,7 +109,7 @@ impl Witnesses<'_> {
                     if failure.is_fork
                         || witness.key.is_none() && !records.is_empty() && failure.is_recent(api::now_us()) =>
                 {
-                    warnings.push(unconfirmed(&witness.name, &failure.message));
+                    warnings.push(warning::witness_missing(&witness.name, &failure.message));
                 }
                 _ => asked.push((witness.clone(), is_lacking)),
             }
@@ -140,8 +139,4 @@ fn keep_best(records: &mut Vec<Record>) -> Vec<Record> {
 
 fn lack(records: &[Record], name: &str) -> bool {
     !records.iter().any(|record| record.is_current && record.name == name)
-}
-
-fn unconfirmed(name: &str, why: &str) -> String {
-    format!("the witness {name} is missing in this proof: {why}")
 }

@@ -61,7 +61,8 @@ async fn ask(State(node): State<Arc<Node>>) -> Response {
     answer(move || {
         let witnesses = Witnesses::of(&node);
         witnesses.ask_now(&witnesses.all()?)?;
-        Ok(api::Warned { warning: Offsite::of(&node).secure_log(), reply: witnesses.list()? })
+        let unsent = Offsite::of(&node).secure_log();
+        Ok(api::Warned::new(witnesses.list()?, unsent))
     })
     .await
 }

@@ -361,7 +361,7 @@ impl Node {
     }
 
     /// The keys of an encrypted bucket that is open and unlocked.
-    pub(in crate::node) fn unlocked_keys(&self, id: &BucketId) -> Option<Arc<BucketKeys>> {
+    pub(crate) fn unlocked_keys(&self, id: &BucketId) -> Option<Arc<BucketKeys>> {
         self.open_bucket(id).filter(|bucket| !self.has_lost_key(bucket))?.keys.clone()
     }
 

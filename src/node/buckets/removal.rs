@@ -69,7 +69,7 @@ impl Node {
         copies.set_dropped(&id, is_copy)?;
         copies.forget_problems(&id);
         copies.wake_copying();
-        Ok(api::Warned { reply, warning })
+        Ok(api::Warned::new(reply, warning))
     }
 
     /// Record the deletion of a bucket of this node. Its files go only after the chain has accepted that, unless `force`.

@@ -20,8 +20,8 @@ impl Node {
     /// # Errors
     /// [`Kind::Refused`] for a transaction that is unknown, pending, current or not about a file.
     pub fn forget(&self, txid: &str, dry_run: bool) -> Result<api::Forgotten> {
-        let api::Warned { reply, warning } = self.forget_with_content(txid, dry_run)?;
-        Behind(warning).log();
+        let api::Warned { reply, mut warning_list, .. } = self.forget_with_content(txid, dry_run)?;
+        Behind(warning_list.pop()).log();
         Ok(reply.forgotten)
     }
 
@@ -58,7 +58,7 @@ impl Node {
         let transaction = logged.map(|logged| Names::default().line(self, &logged)).transpose()?;
         let reply = |(index, block), content_stays| {
             let forgotten = api::Forgotten { v: api::V, txid: txid.to_string(), index, block, dry_run };
-            Ok(api::Warned { reply: api::ForgetReply { forgotten, content_stays, transaction }, warning })
+            Ok(api::Warned::new(api::ForgetReply { forgotten, content_stays, transaction }, warning))
         };
         if let Some(place) = Notes::of(self).forget(&txid, dry_run)? {
             return reply(place, None);

@@ -299,8 +299,11 @@ impl Node {
         let missing = || Error::new(Kind::NotFound, format!("there is no transaction {txid}"));
         let id: wizefs_ledger::Hash = txid.parse().map_err(|_| missing())?;
         let logged = self.ledger.transaction(&id).map_err(errors::ledger)?.ok_or_else(missing)?;
-        let bytes = logged.transaction.as_ref().map(|transaction| api::hex(&transaction.to_bytes()));
-        Ok(api::TransactionDetails { v: api::V, line: Names::default().line(self, &logged)?, bytes })
+        let mut names = Names::default();
+        let is_shown = !names.is_withheld(self, &logged)?;
+        let shown = logged.transaction.as_ref().filter(|_| is_shown);
+        let bytes = shown.map(|transaction| api::hex(&transaction.to_bytes()));
+        Ok(api::TransactionDetails { v: api::V, line: names.line(self, &logged)?, bytes })
     }
 
     /// Heads of at most `n` blocks below the height `before`, newest first.
@@ -380,6 +383,8 @@ pub(crate) struct Names {
     actors: Records,
     /// The index of the bucket whose lines get events.
     past: Option<Past>,
+    /// By bucket: whether it has mail that the client may not see.
+    withheld: HashMap<BucketId, bool>,
 }
 
 /// A bucket's name, and its keys if it is encrypted and unlocked.
@@ -416,6 +421,7 @@ impl Names {
             None => (None, None),
         };
         let mut line = match keys {
+            _ if self.is_withheld(node, logged)? => log_line::without_names(log_line::line(logged, bucket)),
             Some(keys) => log_line::line(&opened_transaction(&keys, logged), bucket),
             None => log_line::line(logged, bucket),
         };
@@ -424,6 +430,18 @@ impl Names {
         line.wallet = (line.author.as_deref() == Some(own.as_str())).then(|| wallets::DEFAULT.to_owned());
         line.node = line.author.as_ref().and_then(|author| self.node_of(node, author));
         Ok(line)
+    }
+
+    /// Whether the paths of a transaction are the names of contacts, and the client of this thread may not know those.
+    pub(crate) fn is_withheld(&mut self, node: &Node, logged: &Logged) -> Result<bool> {
+        let Some(id) = log_line::bucket_id(logged) else { return Ok(false) };
+        if let Some(is_withheld) = self.withheld.get(&id) {
+            return Ok(*is_withheld);
+        }
+        let name = self.known(node, id)?.0.and_then(|name| BucketName::new(&name).ok());
+        let is_withheld = crate::who::is_kept_from_mail() && name.is_some_and(|name| node.is_mail(&name));
+        self.withheld.insert(id, is_withheld);
+        Ok(is_withheld)
     }
 
     /// Add what the transaction alone does not say: the wallet of its key, and whether a change of a token or a key took effect.

@@ -5,6 +5,7 @@ use crate::name::BucketName;
 use crate::node::cluster::{self, Cluster};
 use crate::node::past::{has_pending, has_pending_snapshot};
 use crate::node::{Node, errors};
+use crate::warning::{self, Warning};
 use std::time::{Duration, Instant};
 use wizefs_fs::{BucketPath, Delay, Level, Waited};
 
@@ -14,7 +15,7 @@ const PATIENCE: Duration = Duration::from_secs(5);
 /// The warning for a query that goes on without the newest changes. It names no bucket, because the client may not see all.
 #[must_use]
 #[derive(Debug)]
-pub(crate) struct Behind(pub(crate) Option<String>);
+pub(crate) struct Behind(pub(crate) Option<Warning>);
 
 impl Behind {
     /// For a caller that has no place for a warning.
@@ -46,7 +47,7 @@ impl Node {
                 Delay::Ledger => "the ledger accepts no changes",
                 _ => "programs are changing many files",
             };
-            format!("the newest changes are not recorded yet, because {why}; wizefs sync waits for them")
+            warning::behind(&why)
         }))
     }
 
@@ -96,8 +97,6 @@ impl Node {
             fs.finish_copies();
             fs.wait_for(scope, Level::Saves).map_err(errors::fs)
         });
-        Behind(
-            waited.err().map(|error| format!("the newest saves are not recorded yet, so their versions stay: {error}")),
-        )
+        Behind(waited.err().map(|error| warning::saves_not_recorded(&error)))
     }
 }

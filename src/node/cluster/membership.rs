@@ -207,17 +207,18 @@ impl Cluster<'_> {
     pub(crate) fn remove_node(&self, name: &str, force: bool) -> Result<api::Warned<api::LeftNode>> {
         let nodes = self.node.ledger.nodes().unwrap_or_default();
         let Some(node) = nodes.list.iter().find(|node| node.name.as_str() == name && self.has_others()) else {
-            return Ok(api::Warned { reply: self.unlist(name)?, warning: None });
+            return Ok(api::Warned::plain(self.unlist(name)?));
         };
 
         let remove = || {
-            let warning = Roles::of(self.node).check(Step::Leave(node), force)?;
-            match (self.unlist(name), warning) {
+            let warnings = Roles::of(self.node).check(Step::Leave(node), force)?;
+            match self.unlist(name) {
                 // It takes effect when the others have agreed, and nobody is told then.
-                (Err(error), Some(warning)) if error.kind == Kind::NotFinal => {
-                    Err(Error { message: format!("{error}. Afterwards: {warning}"), ..error })
-                }
-                (reply, warning) => Ok(api::Warned { reply: reply?, warning }),
+                Err(error) if error.kind == Kind::NotFinal && !warnings.is_empty() => Err(Error {
+                    message: format!("{error}. Afterwards: {}", crate::warning::joined(&warnings)),
+                    ..error
+                }),
+                reply => Ok(api::Warned::new(reply?, warnings)),
             }
         };
         if node.wallet == *self.node.wallet.public() {

@@ -47,6 +47,6 @@ impl Cluster<'_> {
         });
         let height = recovered.await?;
         let given_up = others.iter().map(|node| node.name.clone()).collect();
-        Ok(api::Warned { reply: api::Recovered { v: api::V, height, given_up }, warning })
+        Ok(api::Warned::new(api::Recovered { v: api::V, height, given_up }, warning))
     }
 }

@@ -9,6 +9,7 @@ use crate::error::{Error, Kind, Result, listed};
 use crate::node::Node;
 use crate::node::cluster::Cluster;
 use crate::node::versions::Holds;
+use crate::warning::{self, Warning};
 use serde::{Deserialize, Serialize};
 use wizefs_ledger::{Bucket, BucketId, NodeRecord};
 
@@ -37,7 +38,7 @@ pub(crate) struct Risk {
 struct Findings {
     risks: Vec<Risk>,
     /// What the user must know, but cannot avoid.
-    warnings: Vec<String>,
+    warnings: Vec<Warning>,
 }
 
 pub(crate) struct Roles<'a> {
@@ -53,7 +54,7 @@ impl<'a> Roles<'a> {
     ///
     /// # Errors
     /// [`Kind::Refused`] for a risk without `force`, and under a hold; [`Kind::NotFinal`] without a quorum.
-    pub(crate) fn check(&self, step: Step<'_>, force: bool) -> Result<Option<String>> {
+    pub(crate) fn check(&self, step: Step<'_>, force: bool) -> Result<Vec<Warning>> {
         let mut found = Findings::default();
         self.check_quorum_now(step, force, &mut found)?;
 
@@ -73,13 +74,12 @@ impl<'a> Roles<'a> {
             Step::DropCopy(bucket) => self.find_lost_with_copy(bucket, &mut found)?,
         }
 
-        let mut lines: Vec<String> = found.risks.iter().map(|risk| risk.what.clone()).collect();
+        let lines: Vec<String> = found.risks.iter().map(|risk| risk.what.clone()).collect();
         if let Some(first) = found.risks.first().filter(|_| !force) {
             let error = Error::new(Kind::Refused, format!("nothing was changed: {}", listed(&lines)));
             return Err(error.hint(format!("{}. To accept that: --force", first.remedy)));
         }
-        lines.extend(found.warnings);
-        Ok((!lines.is_empty()).then(|| lines.join("; ")))
+        Ok(lines.iter().map(|risk| warning::risk_accepted(risk)).chain(found.warnings).collect())
     }
 
     /// Get the newest blocks. Without them, a statement would take effect at any later time, and a hold might be unknown here.
@@ -92,7 +92,7 @@ impl<'a> Roles<'a> {
             return Err(error);
         }
 
-        let what = format!("it is unknown whether another machine has begun a hold ({error})");
+        let what = warning::hold_unknown(&error);
         if !force {
             let error = Error::new(Kind::NotFinal, format!("nothing was changed: {what}"));
             return Err(error.hint("start the other machines. If this one needs the space now, wizefs delete and wizefs forget --content take --force"));

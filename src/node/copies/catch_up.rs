@@ -101,8 +101,9 @@ impl Copies<'_> {
             return Ok(false);
         }
 
-        if let Some(warning) = self.roll_back(name, bucket, true)? {
-            self.note_warnings(name, [warning])?;
+        let rolled_back = self.roll_back(name, bucket, true)?;
+        if !rolled_back.is_empty() {
+            self.note_warnings(name, rolled_back)?;
             is_whole = self.follow_home(name, bucket)?;
             if self.node.is_stopping() {
                 return Ok(false);

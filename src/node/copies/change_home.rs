@@ -11,6 +11,7 @@ use crate::node::copies::Readers;
 use crate::node::snapshots::Snapshots;
 use crate::node::stake::Requests;
 use crate::peer::copying::Lacking;
+use crate::warning::{self, Warning};
 use std::collections::btree_map::Entry;
 use std::time::{Duration, Instant};
 use tokio_util::sync::CancellationToken;
@@ -90,9 +91,10 @@ impl Copies<'_> {
             self.expect_takeover(&bucket, new, force)?;
             let is_undone = new.wallet != *self.node.wallet.public()
                 && Snapshots::of(self.node, &bucket.id).last_resort()?.is_some();
-            let warning =
-                format!("{name} returns to its last snapshot; on {node}, wizefs problems names the later changes");
-            (self.fetch_for(&bucket, new)?, is_undone.then_some(warning))
+            (
+                self.fetch_for(&bucket, new)?,
+                Vec::from_iter(is_undone.then(|| warning::returns_to_snapshot(name, &node))),
+            )
         };
 
         self.state_hand(name, &bucket, new)?;
@@ -113,7 +115,7 @@ impl Copies<'_> {
         if let Some(left) = self.state.left_lacking.lock().remove(&bucket.id).filter(|_| lacking.count > 0) {
             lacking = left;
         }
-        self.reply(name, new, &lacking, Vec::from_iter(warning))
+        self.reply(name, new, &lacking, warning)
     }
 
     /// Give the new home all that this one has. Returns the files that it lacks, and what else is lost.
@@ -123,7 +125,7 @@ impl Copies<'_> {
         bucket: &Bucket,
         new: &NodeRecord,
         force: bool,
-    ) -> Result<(Lacking, Option<String>)> {
+    ) -> Result<(Lacking, Vec<Warning>)> {
         let check = || Roles::of(self.node).check(Step::Hand(bucket, new), force);
         if force {
             return Ok((self.fetch_for(bucket, new)?, check()?));
@@ -201,7 +203,7 @@ impl Copies<'_> {
         name: &BucketName,
         new: &NodeRecord,
         lacking: &Lacking,
-        mut warnings: Vec<String>,
+        mut warnings: Vec<Warning>,
     ) -> Result<api::HandedReply> {
         let bucket = self.known(name)?;
         if bucket.record.owner != new.wallet {

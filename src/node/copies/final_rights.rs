@@ -15,6 +15,7 @@ use crate::node::health::incidents;
 use crate::node::past::top_folder;
 use crate::node::snapshots::{Rights, RightsAt, Snapshots};
 use crate::problem::{Code, Problem};
+use crate::warning::{self, Warning};
 use std::collections::BTreeMap;
 use wizefs_fs::{Replacing, Restoring, Source};
 use wizefs_ledger::{Bucket, Cause, Entry, FileOp, TreePath};
@@ -40,7 +41,7 @@ impl Copies<'_> {
         name: &BucketName,
         bucket: &Bucket,
         is_takeover: bool,
-    ) -> Result<Vec<String>> {
+    ) -> Result<Vec<Warning>> {
         let past = self.past_of(&bucket.id)?;
         let rights = RightsAt::new(self.node, &past, past.end())?;
         if is_takeover && rights.exact().is_none() {
@@ -49,7 +50,7 @@ impl Copies<'_> {
 
         let has_snapshot = Snapshots::of(self.node, &bucket.id).position(past.end())?.snapshot().is_some();
         if has_snapshot && rights.exact().is_none() && !Snapshots::of(self.node, &bucket.id).is_archive()? {
-            self.note_warnings(name, [format!("the store lacks the metadata of its last snapshot of {name}")])?;
+            self.note_warnings(name, [warning::store_lacks_metadata(name)])?;
         }
 
         let open = self.node.stored_bucket(name)?;
@@ -89,7 +90,7 @@ impl Copies<'_> {
         }
         Ok(inexact
             .iter()
-            .map(|(problem, paths)| format!("some entries have {problem}: {}", named(bucket, paths)))
+            .map(|(problem, paths)| warning::rights_inexact(&format!("{problem}: {}", named(bucket, paths))))
             .collect())
     }
 
@@ -103,7 +104,7 @@ impl Copies<'_> {
     pub(in crate::node) fn note_warnings(
         &self,
         name: &BucketName,
-        warnings: impl IntoIterator<Item = String>,
+        warnings: impl IntoIterator<Item = Warning>,
     ) -> Result<()> {
         let mut all = self.state.warnings.lock();
         let known = all.entry(name.clone()).or_default();
@@ -117,7 +118,7 @@ impl Copies<'_> {
             return Ok(());
         }
 
-        self.report_recovery(name, &known.join("; "))
+        self.report_recovery(name, &warning::joined(known))
     }
 
     pub(super) fn report_recovery(&self, name: &BucketName, warning: &str) -> Result<()> {
@@ -125,7 +126,7 @@ impl Copies<'_> {
         incidents::add(self.node, problem, self.node.runner.now_us())
     }
 
-    pub(crate) fn take_warnings(&self, name: &BucketName) -> Vec<String> {
+    pub(crate) fn take_warnings(&self, name: &BucketName) -> Vec<Warning> {
         self.state.warnings.lock().remove(name).unwrap_or_default()
     }
 }

@@ -8,6 +8,7 @@ use crate::node::cluster::Cluster;
 use crate::node::cluster::roaming::{Presence, if_it_sleeps};
 use crate::node::{Node, errors};
 use crate::offsite;
+use crate::problem::Action;
 use crate::problem::{Code, Problem};
 use crate::runner::{Pace, Worker, only_if};
 use std::time::Duration;
@@ -120,12 +121,14 @@ impl Copies<'_> {
             let name = bucket.record.name.as_str();
             if nodes.of(&bucket.record.owner).is_none() && self.is_copy(&bucket.id)? {
                 let message = format!("nobody can change {name}, because its home has left the cluster");
-                let remedy = format!("take it over: wizefs hand {name} {} --force", own.name);
-                found.push(Problem::new(Code::COPY_INCOMPLETE, name, message, remedy));
+                let action =
+                    Action::TakeOver { bucket: crate::name::BucketName::new(name)?, machine: own.name.to_string() };
+                let remedy = format!("take it over: {action}");
+                found.push(Problem::new(Code::COPY_INCOMPLETE, name, message, remedy).offering([action]));
             } else if is_only_place && bucket.record.owner == own.wallet && self.is_inherited(&bucket.id)? {
                 let message = format!("{name} has come from a machine that is gone, and now has no copy and no backup");
-                let remedy = "set up a backup on this machine: wizefs offsite add --help";
-                found.push(Problem::new(Code::BACKUP_INCOMPLETE, name, message, remedy));
+                let remedy = format!("set up a backup on this machine: {}", Action::AddBackup);
+                found.push(Problem::new(Code::BACKUP_INCOMPLETE, name, message, remedy).offering([Action::AddBackup]));
             }
         }
         Ok(found)

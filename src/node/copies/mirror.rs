@@ -20,6 +20,7 @@ use crate::name::BucketName;
 use crate::node::exclusions::Exclusions;
 use crate::node::versions::Versions;
 use crate::node::{Node, Replaced, errors};
+use crate::warning::{self, Warning};
 use index::Index;
 use moves::NewMoves;
 use std::collections::{BTreeMap, BTreeSet};
@@ -216,7 +217,7 @@ impl Mirror<'_> {
 }
 
 /// Keep the spare contents of a copy that becomes the home without all its files. Returns what the user must know.
-pub(super) fn save_spare(node: &Node, name: &BucketName) -> Result<Option<String>> {
+pub(super) fn save_spare(node: &Node, name: &BucketName) -> Result<Option<Warning>> {
     let spare = node.registry.lock().state_dir(name).join(SPARE);
     if !spare.read_dir().is_ok_and(|mut files| files.next().is_some()) {
         return Ok(None);
@@ -224,7 +225,7 @@ pub(super) fn save_spare(node: &Node, name: &BucketName) -> Result<Option<String
 
     let replaced = Replaced::new(node, name)?;
     replaced.take(&spare)?;
-    Ok(replaced.folder().map(|folder| format!("the contents that {name} had before its last changes are in {folder}")))
+    Ok(replaced.folder().map(|folder| warning::earlier_contents_saved(name, &folder)))
 }
 
 /// Delete what a bucket has only while it is a copy.

@@ -11,6 +11,7 @@ use crate::node::chain::marks::is_foreign;
 use crate::node::errors;
 use crate::node::health::check_times::{CheckTimes, Target};
 use crate::registry::BucketConf;
+use crate::warning::{self, Warning};
 use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
 use wizefs_ledger::TreePath;
@@ -88,10 +89,7 @@ impl Copies<'_> {
         let pass = Pass::new(self, &name, &bucket)?;
         sink::following(|| pass.run_for(&is_small).and_then(|_| pass.run()))?;
         if let Some(folder) = pass.replaced_folder() {
-            self.note_warnings(
-                &name,
-                [format!("files of {name} that were changed during the rescue are now in {folder}")],
-            )?;
+            self.note_warnings(&name, [warning::changed_during_rescue(&name, &folder)])?;
         }
         let problems = self.state.problems.lock().remove(&bucket.id).unwrap_or_default();
         Ok(problems.into_iter().map(|(path, error)| (format!("{name}/{path}"), error)).collect())
@@ -112,7 +110,7 @@ impl Copies<'_> {
     }
 
     /// A warning if files have come back that nobody vouches for. The next check lists them.
-    fn foreign_files(&self, name: &BucketName, bucket: &wizefs_ledger::Bucket) -> Result<Option<String>> {
+    fn foreign_files(&self, name: &BucketName, bucket: &wizefs_ledger::Bucket) -> Result<Option<Warning>> {
         let past = self.past_of(&bucket.id)?;
         let mut paths: Vec<String> = Vec::new();
         let walked = past.walk(&self.node.ledger, past.end(), &TreePath::root(), &mut |path, entry| {
@@ -125,7 +123,7 @@ impl Copies<'_> {
         }
 
         CheckTimes::of(self.node).request(&Target::Files(name.clone()));
-        Ok(Some(format!("these files were already foreign or damaged: {}", super::rollback::named(bucket, &paths))))
+        Ok(Some(warning::already_foreign(&super::rollback::named(bucket, &paths))))
     }
 
     /// The number of paths that were brought up to date since the node started.

@@ -13,6 +13,7 @@ use crate::node::health::mass_changes;
 use crate::node::snapshots::{Record, Snapshot, Snapshots};
 use crate::node::versions::Versions;
 use crate::notary::Notary;
+use crate::warning::{self, Warning};
 use std::collections::{BTreeMap, HashSet};
 use std::ops::ControlFlow;
 use wizefs_fs::sealed::KEY_FILE;
@@ -62,11 +63,13 @@ struct Rollback<'a> {
 
 impl Copies<'_> {
     /// Return to the last snapshot that is complete here, if programs have changed anything since. Returns what the user must know.
-    pub(super) fn roll_back(&self, name: &BucketName, bucket: &Bucket, has_files: bool) -> Result<Option<String>> {
+    pub(super) fn roll_back(&self, name: &BucketName, bucket: &Bucket, has_files: bool) -> Result<Vec<Warning>> {
         let snapshots = Snapshots::of(self.node, &bucket.id);
-        let Some(latest) = snapshots.latest()? else { return Ok(None) };
+        let Some(latest) = snapshots.latest()? else { return Ok(Vec::new()) };
         if !self.can_state(bucket, has_files) {
-            return self.advise_rollback(name, &bucket.id, "only if the other machines are lost too");
+            return self
+                .advise_rollback(name, &bucket.id, "only if the other machines are lost too")
+                .map(Vec::from_iter);
         }
         self.node.seal()?;
 
@@ -74,11 +77,11 @@ impl Copies<'_> {
         let mut rollback = Rollback { copies: self, bucket, snapshots, past, has_files, lacking: Vec::new() };
         rollback.lacking = rollback.find_lacking()?;
         if rollback.lacking.is_empty() && snapshots.ends_with_handover()? {
-            return Ok(None);
+            return Ok(Vec::new());
         }
 
         let _protection = Versions::of(self.node).protect(&bucket.id);
-        let mut warnings: Vec<String> = Vec::new();
+        let mut warnings: Vec<Warning> = Vec::new();
         if let Some(Choice { snapshot, differences, .. }) = rollback.choose()? {
             if !differences.is_empty() {
                 warnings.push(rollback.run(name, &snapshot, &differences)?);
@@ -87,16 +90,12 @@ impl Copies<'_> {
                 snapshots.unsure_paths(&snapshot)?.iter().map(|path| format!("{name}/{path}")).collect();
             if !unsure.is_empty() {
                 let paths = named(bucket, &unsure);
-                warnings.push(format!("the snapshot could not capture {paths}, which may not fit the other files"));
+                warnings.push(warning::not_in_snapshot(&paths));
             }
         } else if !snapshots.has_only_commands(latest.index..u64::MAX)? {
-            warnings.push(format!(
-                "{name} has no recent snapshot that is complete here, so files that were open may be inconsistent. \
-                 This takes the last snapshot that has a database: wizefs restore {name}/FOLDER --at {} --to DIR",
-                crate::clock::timestamp(latest.time_us)
-            ));
+            warnings.push(warning::no_recent_snapshot(name, &crate::clock::timestamp(latest.time_us)));
         }
-        Ok((!warnings.is_empty()).then(|| warnings.join("; ")))
+        Ok(warnings)
     }
 
     /// Where the node cannot return to a snapshot itself: the command that does, if that is needed.
@@ -105,11 +104,10 @@ impl Copies<'_> {
         name: &BucketName,
         id: &BucketId,
         when: &str,
-    ) -> Result<Option<String>> {
+    ) -> Result<Option<Warning>> {
         let snapshots = Snapshots::of(self.node, id);
         let Some(snapshot) = snapshots.last_resort()? else { return Ok(None) };
-        let command = format!("wizefs restore {name} --at {} --delete", snapshots.describe(name, &snapshot)?.short());
-        Ok(Some(format!("files of {name} that were open may be inconsistent; {when}, run: {command}")))
+        Ok(Some(warning::rollback_advised(name, &when, &snapshots.describe(name, &snapshot)?.short())))
     }
 
     /// State changes of a bucket that is still a copy, and make them final.
@@ -325,18 +323,13 @@ impl Rollback<'_> {
         Ok(differences)
     }
 
-    fn run(&self, name: &BucketName, snapshot: &Snapshot, differences: &[Difference]) -> Result<String> {
+    fn run(&self, name: &BucketName, snapshot: &Snapshot, differences: &[Difference]) -> Result<Warning> {
         let paths: Vec<String> = differences.iter().map(|difference| format!("{name}/{}", difference.path)).collect();
         let block = self.copies.node.height();
         let time = crate::clock::timestamp(snapshot.time_us);
-        let warning = format!(
-            "{name} is back at its snapshot of {time}. Later contents and permissions are undone: {}. wizefs diff {name} {} {block} lists them, \
-             and wizefs restore PATH --at {block} brings one back",
-            named(self.bucket, &paths),
-            self.snapshots.describe(name, snapshot)?.short(),
-        );
-
-        self.undo(name, snapshot, differences, &warning)?;
+        let described = self.snapshots.describe(name, snapshot)?;
+        let warning = warning::back_at_snapshot(name, &time, &described.short(), block, &named(self.bucket, &paths));
+        self.undo(name, snapshot, differences, &warning.message)?;
         self.copies.repeat(self.bucket, snapshot)?;
         Ok(warning)
     }

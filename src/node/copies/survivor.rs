@@ -2,7 +2,7 @@
 
 use super::{Copies, sink};
 use crate::api::{self, ForeignChange};
-use crate::error::{Error, Kind, Result, listed};
+use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::node::buckets::conf::bucket_id;
 use crate::node::buckets::identity::Backing;
@@ -13,6 +13,7 @@ use crate::node::{Foreign, errors, our_mounts};
 use crate::notary::bucket_key;
 use crate::registry::BucketConf;
 use crate::text_file;
+use crate::warning;
 use std::ffi::OsStr;
 use std::fs::File;
 use std::ops::ControlFlow;
@@ -198,8 +199,8 @@ impl Copies<'_> {
         }
         let warning = match self.paths_with_other_access(saved) {
             Ok(paths) if paths.is_empty() => return Ok(()),
-            Ok(paths) => format!("owners, ACLs or permissions differ from the last snapshot: {}", listed(&paths)),
-            Err(error) => format!("the owners and ACLs of {name} are not compared with the backup: {error}"),
+            Ok(paths) => warning::access_differs(&paths),
+            Err(error) => warning::access_not_compared(name, &error),
         };
         self.note_warnings(name, [warning])
     }

@@ -10,6 +10,7 @@ use crate::node::health::check_times::{CheckTimes, Target};
 use crate::node::health::incidents;
 use crate::node::versions::{Holds, Versions};
 use crate::node::{Node, OpenBucket, errors};
+use crate::problem::Action;
 use crate::problem::{Code, Problem};
 use crate::registry::BucketConf;
 use std::ops::ControlFlow;
@@ -193,7 +194,8 @@ impl<'n> Excluder<'n> {
             "if that was intended, acknowledge it. Otherwise: wizefs bucket exclude {} --remove PATTERN",
             pasted(name.as_str())
         );
-        incidents::add(node, Problem::new(Code::FILES_EXCLUDED, name, message, remedy), node.runner.now_us())?;
+        let problem = Problem::new(Code::FILES_EXCLUDED, name, message, remedy);
+        incidents::add(node, problem.offering([Action::SetVersions { bucket: name.clone() }]), node.runner.now_us())?;
         Ok(count)
     }
 

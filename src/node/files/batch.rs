@@ -4,9 +4,11 @@ use super::conditions::Conditions;
 use super::guard::Fate;
 use super::in_use::{InUse, IsLocked};
 use crate::api::{self, BatchAction, BatchRequest, EntryState, SeenEntry};
-use crate::error::{Error, Kind, Result, listed};
+use crate::error::MOST_NAMED;
+use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
 use crate::node::{Node, errors};
+use crate::warning::{self, Warning};
 use wizefs_fs::{BucketPath, FoundKind};
 
 struct Batch<'a> {
@@ -15,7 +17,7 @@ struct Batch<'a> {
     action: BatchAction,
     creates_folders: bool,
     in_use: InUse<'a>,
-    warnings: Vec<String>,
+    warnings: Vec<Warning>,
 }
 
 /// `report (2).txt`. A folder has no extension.
@@ -52,8 +54,10 @@ impl Node {
         }
 
         self.seal_or_keep()?;
-        let warning = (!batch.warnings.is_empty()).then(|| listed(&batch.warnings));
-        Ok(api::Warned { reply: api::BatchReply { v: api::V, left }, warning })
+        let mut warnings = batch.warnings;
+        let unnamed = warnings.drain(warnings.len().min(MOST_NAMED)..).count() as u64;
+        warnings.extend((unnamed > 0).then(|| warning::more(unnamed)));
+        Ok(api::Warned::new(api::BatchReply { v: api::V, left }, warnings))
     }
 }
 

@@ -7,6 +7,7 @@ use crate::name::{BucketName, bucket_path};
 use crate::node::chain::marks::Marks;
 use crate::node::versions::{Holds, Versions};
 use crate::node::{Node, OpenBucket, errors};
+use crate::warning::{self, Warning};
 use std::os::unix::ffi::OsStrExt;
 use std::path::PathBuf;
 use wizefs_fs::{AnyBucket, BucketPath, FoundKind, Purpose, Verified};
@@ -25,14 +26,14 @@ pub(crate) enum Fate {
 }
 
 impl Fate {
-    pub(crate) fn warning(&self, name: &BucketName, path: &BucketPath) -> Option<String> {
-        let rest = match self {
-            Fate::Kept => return None,
-            Fate::Saved(folder) => format!("came from outside wizefs and has no version, so it is saved in {folder}"),
-            Fate::Unversioned => format!("is gone for good, because {name} keeps no old versions of it"),
-            Fate::Gone => "is gone for good, because it had no kept version".to_owned(),
-        };
-        Some(format!("the former content of {name}/{path} {rest}"))
+    pub(crate) fn warning(&self, name: &BucketName, path: &BucketPath) -> Option<Warning> {
+        let path = format!("{name}/{path}");
+        match self {
+            Fate::Kept => None,
+            Fate::Saved(folder) => Some(warning::former_content_saved(&path, folder)),
+            Fate::Unversioned => Some(warning::former_content_unversioned(&path, name)),
+            Fate::Gone => Some(warning::former_content_gone(&path)),
+        }
     }
 }
 
@@ -105,8 +106,8 @@ impl Node {
     ///
     /// # Errors
     /// As [`Node::guard`]; the bucket of a path cannot be opened.
-    pub(crate) fn guard_local_files(&self, files: &[PathBuf]) -> Result<Vec<String>> {
-        let mut warnings: Vec<String> = Vec::new();
+    pub(crate) fn guard_local_files(&self, files: &[PathBuf]) -> Result<Vec<Warning>> {
+        let mut warnings: Vec<Warning> = Vec::new();
 
         for name in self.bucket_names() {
             // A bucket without its settings cannot keep anything, which is a problem of its own.

@@ -11,6 +11,7 @@ use crate::node::copies::Copies;
 use crate::node::mounts::guard::Guard;
 use crate::node::versions::Versions;
 use crate::node::{Node, WantedMounts};
+use crate::problem::Action;
 use crate::problem::{Code, Problem};
 use wizefs_fs::AnyBucket;
 
@@ -55,7 +56,8 @@ fn not_recording(stopped: &NotRecording) -> Problem {
     let problem = Problem::new(Code::NOT_RECORDING, &stopped.bucket, stopped.to_string(), remedy);
     match stopped.reason {
         NotRecordingReason::Mounting => problem.after(MINUTE),
-        _ => problem,
+        NotRecordingReason::Elsewhere => problem,
+        _ => problem.offering([Action::Mount { bucket: stopped.bucket.clone() }]),
     }
 }
 
@@ -110,10 +112,12 @@ pub(crate) fn differing_files(name: &BucketName, counts: [u64; 3]) -> Option<Pro
     }
 
     let message = format!("the last check of {name} found files that differ from the ledger: {}", parts.join(", "));
+    let (repair, accept) = (Action::Repair { bucket: name.clone() }, Action::Accept { bucket: name.clone() });
     let remedy = format!(
-        "wizefs verify {name} names them. To restore the recorded files: wizefs repair {name}. To keep the changes: wizefs accept {name} --all"
+        "wizefs verify {name} names them. To restore the recorded files: {repair}. To keep the changes: {accept}"
     );
-    Some(Problem { level: counts.iter().sum(), ..Problem::new(Code::FILES_DIFFER, name, message, remedy) })
+    let problem = Problem::new(Code::FILES_DIFFER, name, message, remedy).offering([repair, accept]);
+    Some(Problem { level: counts.iter().sum(), ..problem })
 }
 
 /// A drop is over when it is reported. So it is listed for a week, and each new one is announced again.
@@ -129,8 +133,12 @@ fn dropped_versions(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>
         return Ok(None);
     }
     let message = format!("{name}: {dropped} at {}", crate::clock::timestamp(time_us));
-    let remedy = format!("wizefs bucket versions {name} shows what is left, and --space SIZE allows more");
-    Ok(Some(Problem { level: time_us, ..Problem::new(Code::VERSIONS_DROPPED, name, message, remedy) }))
+    let settings = Action::SetVersions { bucket: name.clone() };
+    let remedy = format!("{settings} shows what is left, and --space SIZE allows more");
+    Ok(Some(Problem {
+        level: time_us,
+        ..Problem::new(Code::VERSIONS_DROPPED, name, message, remedy).offering([settings])
+    }))
 }
 
 fn versions(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
@@ -155,6 +163,7 @@ fn versions(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
         (false, None) => format!("wizefs versions {name}/PATH shows which versions of a file are kept"),
         _ => Versions::of(node).remedy(name)?,
     };
-    let problem = Problem::new(Code::VERSIONS_MISSING, name, format!("{name}: {why}"), remedy);
+    let problem = Problem::new(Code::VERSIONS_MISSING, name, format!("{name}: {why}"), remedy)
+        .offering([Action::SetVersions { bucket: name.clone() }]);
     Ok(Some(if Versions::of(node).is_storing(name)? { problem.after(10 * MINUTE) } else { problem }))
 }

@@ -9,14 +9,16 @@ mod survivors;
 use crate::api::{Actor, VersionsMode};
 use crate::clock::{HOUR, MINUTE, age, timestamp};
 use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, pasted};
+use crate::name::BucketName;
 use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
 use crate::node::versions::Versions;
 use crate::node::{Node, errors};
+use crate::problem::Action;
 use crate::problem::{Code, Problem};
 use crate::runner::{Pace, Worker, postponed};
 use crate::state_file;
+use crate::terminal::short;
 use crate::who::Records;
 use burst::THRESHOLD;
 use routine::Routine;
@@ -168,12 +170,9 @@ pub(super) fn inspect(node: &Node, name: &BucketName) -> Result<Option<Problem>>
     watch.bursts.retain(|burst| burst.first < node.ledger.size());
     let Some((first, later)) = watch.bursts.split_first() else { return Ok(None) };
 
-    let restore = |burst: &Burst, accounts: &[String]| -> Result<String> {
-        let mut command = format!("wizefs restore {name} --at {}", logged_at(node, burst.before)?.txid);
-        if !accounts.is_empty() {
-            command += &format!(" --by {}", pasted(accounts.join(",")));
-        }
-        Ok(command)
+    let restore = |burst: &Burst, accounts: &[String]| -> Result<Action> {
+        let at = logged_at(node, burst.before)?.txid.to_string();
+        Ok(Action::Restore { bucket: name.clone(), at, by: accounts.to_vec() })
     };
     let describe = |burst: &Burst| -> Result<String> {
         let account = account_at(node, burst.first)?;
@@ -181,8 +180,8 @@ pub(super) fn inspect(node: &Node, name: &BucketName) -> Result<Option<Problem>>
         let mut text =
             format!("{account} overwrote or deleted at least {} files in {name}, starting at {time}", burst.files);
         if let Some((files, before)) = burst.spared {
-            let txid = logged_at(node, before)?.txid;
-            text += &format!(", and {files} before a pause, which only --at {txid} brings back too");
+            let txid = logged_at(node, before)?.txid.to_string();
+            text += &format!(", and {files} before a pause, which only --at {} brings back too", short(&txid));
         }
         Ok(text)
     };
@@ -207,21 +206,24 @@ pub(super) fn inspect(node: &Node, name: &BucketName) -> Result<Option<Problem>>
         _ => "these accounts'",
     };
     let earliest = watch.bursts.iter().min_by_key(|burst| burst.before).unwrap_or(first);
-    let remedy = match Versions::of(node).state(name)?.mode {
-        VersionsMode::On => format!(
-            "if that was not intended, stop the program, restore, check the files and the owners of their folders, and acknowledge. \
-            This undoes {whose} changes since then, and with --delete also removes the new files: {}",
-            restore(earliest, &accounts)?
+    let (action, advice) = match Versions::of(node).state(name)?.mode {
+        VersionsMode::On => (
+            restore(earliest, &accounts)?,
+            format!(
+                "restore, check the files and the owners of their folders, and acknowledge. \
+                This undoes {whose} changes since then, and with --delete also removes the new files"
+            ),
         ),
-        _ => format!(
-            "if that was not intended, stop the program, and use your backup, because {name} keeps no versions. \
-            To keep them from now on: wizefs bucket versions {name} on"
+        _ => (
+            Action::KeepVersions { bucket: name.clone() },
+            format!("and use your backup, because {name} keeps no versions. To keep them from now on"),
         ),
     };
+    let remedy = format!("if that was not intended, stop the program, {advice}: {action}");
     // Another burst is news, and so are twice as many files.
     let files: usize = watch.bursts.iter().map(|burst| burst.files).sum();
     let level = later.last().unwrap_or(first).first + u64::from((files / THRESHOLD).max(1).ilog2());
-    Ok(Some(Problem { level, ..Problem::new(Code::MASS_CHANGE, name, message, remedy) }))
+    Ok(Some(Problem { level, ..Problem::new(Code::MASS_CHANGE, name, message, remedy).offering([action]) }))
 }
 
 /// Look at the last changes of an encrypted bucket while their names can be read.

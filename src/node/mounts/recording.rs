@@ -8,6 +8,7 @@ use crate::name::{BucketKind, BucketName};
 use crate::node::snapshots;
 use crate::node::versions::Versions;
 use crate::node::{Foreign, Role};
+use crate::problem::Action;
 use crate::problem::{Code, Problem};
 use std::time::Duration;
 
@@ -128,10 +129,9 @@ impl WantedMounts<'_> {
                 place.display(),
                 bypassing.join(", ")
             );
-            let remedy = format!(
-                "stop them, or in a shell run cd \"$PWD\". Then: wizefs accept {name} --all, and start them again"
-            );
-            return Some(Problem::new(Code::NOT_RECORDING, name, message, remedy));
+            let accept = Action::Accept { bucket: name.clone() };
+            let remedy = format!("stop them, or in a shell run cd \"$PWD\". Then: {accept}, and start them again");
+            return Some(Problem::new(Code::NOT_RECORDING, name, message, remedy).offering([accept]));
         }
 
         let wanted = self.place(name)?;

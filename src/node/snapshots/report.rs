@@ -9,6 +9,7 @@ use crate::node::buckets::conf::bucket_id;
 use crate::node::copies::Copies;
 use crate::node::versions::Versions;
 use crate::node::{Node, errors};
+use crate::problem::Action;
 use crate::problem::{Code, Problem};
 use crate::registry::BucketConf;
 use std::ops::ControlFlow;
@@ -166,8 +167,12 @@ pub(crate) fn inspect(node: &Node, bucket: &BucketReply) -> Result<Option<Proble
         return Ok(None);
     }
 
-    let (message, remedy) = if !Record::are_allowed(&node.ledger) {
-        (format!("{name} gets no snapshots, because the chain has older rules"), "update wizefs on all machines".into())
+    let incomplete = |message: String, remedy: &str| Problem::new(Code::SNAPSHOT_INCOMPLETE, name, message, remedy);
+    let problem = if !Record::are_allowed(&node.ledger) {
+        incomplete(
+            format!("{name} gets no snapshots, because the chain has older rules"),
+            "update wizefs on all machines",
+        )
     } else if let Some(snapshot) = &bucket.snapshot
         && let Some(mut flaw) = snapshot.flaw()
     {
@@ -176,15 +181,14 @@ pub(crate) fn inspect(node: &Node, bucket: &BucketReply) -> Result<Option<Proble
             flaw = format!("the last snapshot of {name} could not capture encrypted files ({})", snapshot.unsure.len());
         }
         if snapshot.unsure.is_empty() {
-            (flaw, "free some space on the disk of the root folder".to_owned())
+            incomplete(flaw, "free some space on the disk of the root folder")
         } else {
-            (
-                flaw,
-                format!("wizefs sync {name} retries; if that fails, restart the programs that have these files open"),
-            )
+            let sync = Action::Sync { bucket: name.clone() };
+            let remedy = format!("{sync} retries; if that fails, restart the programs that have these files open");
+            incomplete(flaw, &remedy).offering([sync])
         }
     } else {
         return Ok(None);
     };
-    Ok(Some(Problem::new(Code::SNAPSHOT_INCOMPLETE, name, message, remedy).after(MINUTE)))
+    Ok(Some(problem.after(MINUTE)))
 }

@@ -14,6 +14,7 @@ use crate::node::cluster::roles::{Roles, Step};
 use crate::node::copies::Copies;
 use crate::node::past::{PastTree, Pending, Scope};
 use crate::node::{PastMounts, errors};
+use crate::warning::{self, Warning};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use wizefs_fs::BucketPath;
 use wizefs_ledger::{BucketId, FileBody, FileOp, Past, Replaced, Transaction, TreePath, TxId};
@@ -241,28 +242,25 @@ impl Versions<'_> {
     }
 
     /// Check that versions of a bucket may be erased. The warning names the other machines that keep their own.
-    pub(crate) fn check_erasure(&self, name: &BucketName, force: bool) -> Result<Option<String>> {
+    pub(crate) fn check_erasure(&self, name: &BucketName, force: bool) -> Result<Vec<Warning>> {
         let id = self.named(name)?;
-        let mut warnings = Vec::from_iter(Roles::of(self.node).check(Step::Erase(&id), force)?);
+        let mut warnings = Roles::of(self.node).check(Step::Erase(&id), force)?;
 
         if let Some(bucket) = self.node.ledger.bucket(&id).map_err(errors::ledger)? {
             if Copies::of(self.node).is_frozen(&self.node.ledger.nodes().unwrap_or_default(), &id)? {
-                warnings.push(format!(
-                    "this copy no longer follows, so its folder keeps removed files until: wizefs delete {name} --copy"
-                ));
+                warnings.push(warning::stays_in_frozen_copy(name));
             }
             let machines = Copies::of(self.node).machines_with_any_files(&bucket)?;
-            let others: Vec<&str> = machines
+            let others: Vec<String> = machines
                 .iter()
                 .filter(|node| node.wallet != *self.node.wallet.public())
-                .map(|node| node.name.as_str())
+                .map(|node| node.name.to_string())
                 .collect();
             if !others.is_empty() {
-                warnings
-                    .push(format!("each machine keeps its own versions, so erase them on {} too", others.join(", ")));
+                warnings.push(warning::stays_on_machines(&others));
             }
         }
-        Ok((!warnings.is_empty()).then(|| warnings.join("; ")))
+        Ok(warnings)
     }
 
     /// Erase replaced contents of the documents at or below `path`.
@@ -305,7 +303,7 @@ impl Versions<'_> {
         let bytes = repository.packs.bytes();
         // A content may be on its way from another machine.
         if dry_run || bytes == 0 && !repository.has_store() && self.node.ledger.nodes().is_none() {
-            return Ok(api::Warned { reply, warning });
+            return Ok(api::Warned::new(reply, warning));
         }
 
         let _paused = PastMounts::of(self.node).before_erasure(&id)?;
@@ -322,6 +320,6 @@ impl Versions<'_> {
 
         job.state_tombstones();
         reply.freed = bytes.saturating_sub(repository.packs.bytes());
-        Ok(api::Warned { reply, warning })
+        Ok(api::Warned::new(reply, warning))
     }
 }

@@ -7,6 +7,7 @@ use crate::name::BucketName;
 use crate::node::chain::waiting::Behind;
 use crate::node::cluster::Cluster;
 use crate::node::{Node, errors};
+use crate::warning;
 use wizefs_fs::BucketPath;
 use wizefs_ledger::stake::records::hold_key;
 use wizefs_ledger::{Body, BucketId, Draft, Pair, Statement, TxId};
@@ -64,7 +65,7 @@ impl<'n> Holds<'n> {
 
     /// # Errors
     /// [`Kind::BucketUnknown`].
-    pub(crate) fn show(&self, name: &BucketName) -> Result<api::HoldReply> {
+    pub(crate) fn show(&self, name: &BucketName) -> Result<api::Warned<api::HoldReply>> {
         Cluster::of(self.node).try_for_newest();
         let id = self.bucket(name)?;
         let hold = self.get(&id)?;
@@ -72,9 +73,7 @@ impl<'n> Holds<'n> {
         let versions = Versions::of(self.node);
         let warning = match hold {
             None => None,
-            Some(_) if versions.mode(&id) == api::VersionsMode::Off => {
-                Some(format!("this machine keeps no versions of {name}: wizefs bucket versions {name} on"))
-            }
+            Some(_) if versions.mode(&id) == api::VersionsMode::Off => Some(warning::hold_without_versions(name)),
             // This must begin no job, because `set` has the turn.
             Some(_) => match versions.repository(&id).and_then(|repository| versions.state_of(&repository)) {
                 Ok(state) => state.hold_warning(name),
@@ -82,14 +81,14 @@ impl<'n> Holds<'n> {
                 Err(_) => None,
             },
         };
-        Ok(api::HoldReply { v: api::V, bucket: name.clone(), hold, warning })
+        Ok(api::HoldReply::warned(name.clone(), hold, Vec::from_iter(warning)))
     }
 
     /// Begin a hold, or end it without a `reason`. It is final when this returns.
     ///
     /// # Errors
     /// [`Kind::Refused`] if there is a hold with another reason already, or none to end; [`Kind::NotFinal`].
-    pub(crate) fn set(&self, name: &BucketName, reason: Option<&str>) -> Result<api::HoldReply> {
+    pub(crate) fn set(&self, name: &BucketName, reason: Option<&str>) -> Result<api::Warned<api::HoldReply>> {
         if reason.is_some_and(|reason| reason.trim().is_empty() || reason.len() > MAX_REASON) {
             return Err(
                 Error::new(Kind::Usage, format!("the reason of a hold has 1 to {MAX_REASON} bytes")).without_hint()
@@ -103,7 +102,7 @@ impl<'n> Holds<'n> {
         let repository = Versions::of(self.node).repository(&id)?;
         // No sweep that has not seen the hold ends after this call.
         let _turn = repository.turn();
-        match (self.show(name)?.hold, reason) {
+        match (self.show(name)?.reply.hold, reason) {
             (Some(hold), Some(reason)) if hold.reason == reason => return self.show(name),
             (Some(hold), Some(_)) => {
                 let error = Error::new(Kind::Refused, format!("{name} is under a hold already: {}", hold.reason));
@@ -117,7 +116,6 @@ impl<'n> Holds<'n> {
         let draft = |pair| Draft { time_us: api::now_us(), statement: Statement::KeyValue(pair) };
         self.node.record_and_seal(pairs.into_iter().map(draft).collect())?;
 
-        let reply = self.show(name)?;
-        Ok(api::HoldReply { warning: reply.warning.or(behind), ..reply })
+        Ok(self.show(name)?.and_also(behind))
     }
 }

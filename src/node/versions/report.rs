@@ -11,6 +11,7 @@ use crate::name::BucketName;
 use crate::node::copies::Copies;
 use crate::node::{PastMounts, Role, errors};
 use crate::terminal::{count, size};
+use crate::warning::{self, Warning};
 use wizefs_fs::BucketPath;
 use wizefs_ledger::BucketId;
 
@@ -272,8 +273,11 @@ impl Versions<'_> {
                 count(tally.lost.count, "established or held content")
             )
         });
-        let message =
-            api::joined(problem(&repository, &tally, tally.unreported), lost).filter(|_| !job.bucket.record.closed);
+        let message = problem(&repository, &tally, tally.unreported)
+            .into_iter()
+            .chain(lost)
+            .reduce(|one, other| format!("{one}; {other}"));
+        let message = message.filter(|_| !job.bucket.record.closed);
         // If this fails, they are named again.
         drop(repository.save_tally(&Tally { unreported: 0, ..tally.clone() }, Vec::new()));
         Ok(message.map(|message| api::NotKept {
@@ -284,15 +288,14 @@ impl Versions<'_> {
     }
 
     /// A sentence for whoever has just stored a file, if its content should be kept and is not.
-    pub(crate) fn warning(&self, name: &BucketName, path: &BucketPath) -> Option<String> {
+    pub(crate) fn warning(&self, name: &BucketName, path: &BucketPath) -> Option<Warning> {
         let bucket = self.node.bucket(name).ok().filter(|bucket| self.mode(&bucket.id) != VersionsMode::Off)?;
         let entry = self.node.ledger.entry(&bucket.id, &bucket.tree_path(path).ok()?).ok()??;
         let (size, blake3) = entry.leaf()?.content.file()?;
         let is_kept = || blake3.is_none_or(|blake3| self.is_kept(&bucket.id, size, &blake3).unwrap_or(false));
         let is_kept = is_kept() || self.tend(&bucket.id, Effort::Changes).is_ok() && is_kept();
         // After an error, it is better to warn.
-        (!is_kept && self.lacks_needed_copies(name).unwrap_or(true)).then(|| {
-            format!("{name}/{path} is recorded, but its content is not kept: wizefs bucket versions {name} says why")
-        })
+        (!is_kept && self.lacks_needed_copies(name).unwrap_or(true))
+            .then(|| warning::content_not_kept(&format!("{name}/{path}"), name))
     }
 }

@@ -2,6 +2,8 @@
 
 use super::{office, user};
 use crate::rest::Service;
+use crate::root::TestRoot;
+use crate::share::introduce;
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -10,7 +12,7 @@ use std::net::TcpStream;
 const ANY: &str =
     "/ POST/ /healthz /readyz /openapi.json /ui /v1/me /v1/status /v1/events POST/v1/sessions POST/v1/sessions/open
     DELETE/v1/sessions/own /v1/downloads /v1/downloads/archives /v1/downloads/exports /v1/downloads/results";
-const MONITOR: &str = "/metrics /v1/problems /v1/samples /check POST/state";
+const MONITOR: &str = "/metrics /v1/problems /v1/safety /v1/samples /check POST/state";
 const READ: &str = "B/changes B/diff B/entries B/exclusions B/export B/files B/findings B/hold B/log B/moment B/proof B/slice B/tree B/verify
     B/versions /buckets/{bucket}/state /buckets/{bucket}/files /v1/buckets /v1/search POST/v1/downloads POST/v1/archives
     POST/v1/exports /log/checkpoint /v1/log/policy /v1/log/since /v1/nodes/policy /v1/main/policy /v1/stake POSTB/verify/{path}";
@@ -112,7 +114,14 @@ fn the_owner_can_use_all_routes_and_a_token_without_a_role_names_no_path() {
         if route.path != "/v1/stop" {
             assert_eq!(
                 is_refusal(&route.ask(&rest, &old, "absent")),
-                ["/v1/places", "/v1/keep", "/v1/buckets/{bucket}/backing"].contains(&route.path.as_str()),
+                [
+                    "/v1/places",
+                    "/v1/keep",
+                    "/v1/buckets/{bucket}/backing",
+                    "/v1/offsite/rescue",
+                    "/v1/offsite/rehearse"
+                ]
+                .contains(&route.path.as_str()),
                 "{}",
                 route.path
             );
@@ -142,6 +151,51 @@ fn a_bucket_in_a_query_or_a_body_is_checked_too() {
 
     let note = rest.ask("POST", "/v1/buckets/docs/notes", &ann, &json!({"text": "x", "txid": put["txid"]}).to_string());
     assert!(note.0 >= 400 && !note.1.contains("payroll") && !note.1.contains("salary"), "{note:?}");
+}
+
+#[test]
+fn only_the_owner_gets_the_names_of_contacts() {
+    let (rest, other) = (office(), TestRoot::new());
+    introduce(&rest.root, "whistleblower", &other);
+    rest.root.shell("wizefs share docs/a.txt whistleblower -o letter; wizefs sync");
+    let log = rest.root.run("log messages --json").expect(0).json_lines();
+    let entry = log.iter().find(|line| line["path"].to_string().contains("whistleblower")).unwrap();
+    let size = rest.root.run("status --json").json()["ledger"]["transactions"].clone();
+    let places = [
+        format!("/v1/transactions/{}", entry["txid"].as_str().unwrap()),
+        format!("/v1/blocks/{}", entry["block"]),
+        format!("/log/tile/entries/000.p/{size}"),
+        "/v1/search?pattern=*".to_owned(),
+        "/v1/log".to_owned(),
+    ];
+    let has_name = |(_, _, body): (u16, String, Vec<u8>)| String::from_utf8_lossy(&body).contains("whistleblower");
+
+    let owner = user(&rest.root, "owner --role owner");
+    assert!(has_name(rest.exchange("GET", "/v1/log", &owner, b"")));
+    for limits in ["monitor --role monitor", "reader --role read", "writer --role write"] {
+        let who = user(&rest.root, limits);
+        for place in &places {
+            assert!(!has_name(rest.exchange("GET", place, &who, b"")), "{limits}: {place}");
+        }
+        for route in Route::all(&rest).iter().filter(|route| route.method == "GET") {
+            assert!(!route.ask(&rest, &who, "messages").1.contains("whistleblower"), "{limits}: {}", route.path);
+        }
+    }
+}
+
+#[test]
+fn the_address_of_a_download_ends_with_its_token() {
+    let rest = office();
+    let ann = user(&rest.root, "ann --role read");
+    let offer = || {
+        let reply = rest.ask("POST", "/v1/downloads", &ann, &json!({"bucket": "docs", "path": "a.txt"}).to_string());
+        serde_json::from_str::<Value>(&reply.1).unwrap()["url"].as_str().unwrap().to_owned()
+    };
+
+    assert_eq!(rest.ask("GET", &offer(), "", ""), (200, "text".to_owned()));
+    let url = offer();
+    rest.root.run("user remove ann").expect(0);
+    assert!(rest.ask("GET", &url, "", "").0 >= 400);
 }
 
 #[test]

@@ -157,7 +157,7 @@ fn a_restore_names_restrictions_that_came_later() {
     with_acls(
         r#"chmod 755 m; mkdir -p m/hr/year; echo good | tee m/f m/g; setfacl -m u:1234:r m/f; at=$(take)
         chmod 700 m/hr; echo bad | tee m/f m/g; mv m/f m/f.locked; take; setfacl -x u:1234 m/f.locked; take
-        wizefs restore s --at $at --to all 2>&1 | says 'missing in the copy: hr$'
+        wizefs restore s --at $at --to all 2>&1 | says 'undone: hr$'
         wizefs restore s/hr/year --at $at --to year; [ $(stat -c %a year) = 700 ]
         wizefs restore s --at $at --delete 2>&1 | says 'undone: f; hr$'"#,
     );

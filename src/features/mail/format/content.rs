@@ -28,9 +28,27 @@ pub(crate) struct FileNote {
     pub(crate) proof: Option<String>,
     /// What opens the commitment in that proof, if the file is in an encrypted bucket.
     pub(crate) open: Option<String>,
+    /// Only in a note that the sender keeps: where the name is, if it is encrypted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) source: Option<Source>,
+}
+
+/// A file of an encrypted bucket.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Source {
+    /// The transaction that has its path.
+    pub(crate) txid: String,
+    /// The name in the letter has so many of the last parts of `ORIGIN/PATH`.
+    pub(crate) parts: usize,
 }
 
 impl FileNote {
+    /// The same without anything that an encrypted bucket hides. `number` tells it from the other files of its note.
+    pub(crate) fn concealed(&self, number: usize, source: Source) -> FileNote {
+        let (name, sha256) = (format!("encrypted-{number}"), "0".repeat(64));
+        FileNote { name, sha256, open: None, source: Some(source), ..self.clone() }
+    }
+
     pub(super) fn is_valid(&self) -> bool {
         let is_path = BucketPath::new(self.name.as_str()).is_ok_and(|path| !path.is_root());
         let fits = |[first, last]: [u64; 2]| first <= last && Some(last - first) == self.size.checked_sub(1);

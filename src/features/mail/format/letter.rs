@@ -79,6 +79,9 @@ pub(crate) struct Note {
     pub(crate) until: Option<String>,
     pub(crate) by_hand: bool,
     pub(crate) files: Vec<FileNote>,
+    /// Only in a note that the sender keeps in place of the one that was sent: the SHA-256 of that one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) sent: Option<String>,
     /// Read it with [`Note::call`].
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "call_if_known")]
     pub(crate) call: Option<Call>,

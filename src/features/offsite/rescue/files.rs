@@ -3,7 +3,7 @@
 use super::super::round::{LACKS, ROOT_PATH};
 use super::{Plan, Rescue, former_root, surroundings};
 use crate::api::ChangeKind;
-use crate::error::{Error, Kind, Result, listed};
+use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName, pasted};
 use crate::node::buckets::conf::bucket_id;
 use crate::node::copies::{Copies, Needs};
@@ -13,8 +13,9 @@ use crate::offsite::Slot;
 use crate::offsite::format::SmallFile;
 use crate::offsite::small_files::{self, SmallFiles, TOP};
 use crate::registry::BucketConf;
-use crate::terminal::{count, size};
+use crate::terminal::size;
 use crate::text_file;
+use crate::warning::{self, Warning};
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::ops::ControlFlow;
@@ -33,7 +34,7 @@ pub(super) struct Filled {
     pub(super) newer: u64,
     /// Whether the last upload lacked something.
     pub(super) is_incomplete: bool,
-    pub(super) warnings: Vec<String>,
+    pub(super) warnings: Vec<Warning>,
 }
 
 struct Filler<'a> {
@@ -66,19 +67,16 @@ pub(super) fn fill_all(node: &Node, plan: &mut Plan, from: &Rescue) -> Result<Fi
 
     if !filler.missing_accounts.is_empty() {
         let accounts = Vec::from_iter(std::mem::take(&mut filler.missing_accounts)).join(", ");
-        filler
-            .filled
-            .warnings
-            .push(format!("create these accounts with their old numbers, because they own files: {accounts}"));
+        filler.filled.warnings.push(warning::accounts_missing(&accounts));
     }
     let lacks = filler.files.get(LACKS).map(|file| String::from_utf8_lossy(&file.bytes)).unwrap_or_default();
     filler.filled.is_incomplete = !lacks.is_empty();
-    filler.filled.warnings.extend(lacks.lines().map(|line| format!("the last upload was incomplete: {line}")));
+    filler.filled.warnings.extend(lacks.lines().map(|line| warning::upload_incomplete(&line)));
 
     let invalid = crate::config::file::invalid_path(node.root().path());
     if invalid.exists() {
         let advice = format!("correct {}, rename it to node.conf, and restart the node", invalid.display());
-        filler.filled.warnings.push(format!("the saved settings are invalid, so the defaults apply: {advice}"));
+        filler.filled.warnings.push(warning::settings_invalid(&advice));
     }
     Ok(filler.filled)
 }
@@ -129,7 +127,7 @@ impl Filler<'_> {
             copies.take_back(&conf).map(|()| conf)?
         } else if may_adopt && !self.is_in_old_root(name) && copies.has_survived(saved, &identity)? {
             copies.take_back(saved)?;
-            self.filled.warnings.push(format!("{name} uses its surviving folder {} again", saved.originpath.display()));
+            self.filled.warnings.push(warning::folder_survived(name, &saved.originpath.display()));
             saved.clone()
         } else {
             copies.begin_refill(&BucketConf { adopted: may_adopt, ..saved.clone() })?
@@ -139,9 +137,7 @@ impl Filler<'_> {
         }
         if may_adopt && !conf.adopted && saved.originpath.exists() {
             let path = saved.originpath.display();
-            self.filled
-                .warnings
-                .push(format!("{path} is not used for {name}, so work there is neither recorded nor backed up"));
+            self.filled.warnings.push(warning::folder_not_used(name, &path));
         }
 
         let history = (!self.from.is_trial).then_some("history.json");
@@ -172,10 +168,8 @@ impl Filler<'_> {
         let (name, differences) = (&conf.origin, Copies::of(self.node).count_differences(conf)?);
         if differences > 0 {
             self.filled.newer += differences;
-            self.filled.warnings.push(format!(
-                "{name} has {} that the backup lacks, and they cannot be read yet: mount it, and run wizefs accept {name} --all",
-                count(differences, "change")
-            ));
+            let advice = format!(", and they cannot be read yet: mount it, and run wizefs accept {name} --all");
+            self.filled.warnings.push(warning::newer_than_backup(name, differences, &advice));
         }
         Ok(())
     }
@@ -200,9 +194,7 @@ impl Filler<'_> {
 
         let archives = Archives::of(self.node);
         if !archives.was_stored(&bucket_id(saved)?)? {
-            self.filled
-                .warnings
-                .push(format!("{name} is now a folder without a passphrase, because the store lacks its archive"));
+            self.filled.warnings.push(warning::archive_missing(name));
             return Ok(None);
         }
 
@@ -261,11 +253,9 @@ impl Filler<'_> {
         } else {
             format!("keep them with wizefs accept {name} --all, or list them with wizefs verify {name}")
         };
-        self.filled.warnings.push(format!("{name} has {} that the backup lacks: {advice}", count(newer, "change")));
+        self.filled.warnings.push(warning::newer_than_backup(name, newer, &format!(": {advice}")));
         if !removed.is_empty() {
-            self.filled
-                .warnings
-                .push(format!("removed since the backup, and still kept as versions: {}", listed(&removed)));
+            self.filled.warnings.push(warning::removed_since_backup(&removed));
         }
         self.filled.newer += newer;
         Ok(())

@@ -1,8 +1,8 @@
 //! What a rescued bucket depends on outside its own files: parent folders, a disk, a mountpoint, and the targets of links.
 
 use crate::api::MountRequest;
-use crate::error::{Error, Kind, Result, listed};
-use crate::name::{BucketName, pasted};
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::copies::Copies;
 use crate::node::snapshots::blocked_by;
@@ -11,6 +11,7 @@ use crate::offsite::format::SmallFile;
 use crate::offsite::small_files::{self, SmallFiles};
 use crate::registry::BucketConf;
 use crate::text_file;
+use crate::warning::{self, Warning};
 use std::ops::ControlFlow;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
@@ -40,7 +41,7 @@ pub(super) fn make_parents(files: &SmallFiles, saved: &BucketConf) {
 }
 
 /// Keep the accounts out of an adopted folder that its parents kept out on the old machine. Returns a warning if that was necessary.
-pub(super) fn protect_as_parents_did(files: &SmallFiles, conf: &BucketConf) -> Result<Option<String>> {
+pub(super) fn protect_as_parents_did(files: &SmallFiles, conf: &BucketConf) -> Result<Option<Warning>> {
     let mut blocked_before = 0;
     let mut blocked_now = 0;
     for (file, folder) in small_files::tops(&conf.origin, &conf.originpath).into_iter().skip(1) {
@@ -50,21 +51,17 @@ pub(super) fn protect_as_parents_did(files: &SmallFiles, conf: &BucketConf) -> R
 
     let is_changed = revoke(&conf.originpath, blocked_before & !blocked_now)?;
     let path = conf.originpath.display();
-    Ok(is_changed
-        .then(|| format!("{path} has fewer permissions, because a parent folder was private on the old machine")))
+    Ok(is_changed.then(|| warning::fewer_permissions(&path)))
 }
 
 /// A warning if an adopted folder is written to another disk than before, because its own is not mounted.
-pub(super) fn absent_disk(name: &BucketName, identity: &[u8]) -> Result<Option<String>> {
+pub(super) fn absent_disk(name: &BucketName, identity: &[u8]) -> Result<Option<Warning>> {
     let Some(disk) = Copies::absent_disk(identity)? else { return Ok(None) };
-    Ok(Some(format!(
-        "{name} was on a disk at {}, where nothing is mounted now. If that disk has survived: wizefs stop, mount it, and wizefs mount {name} --new-backing",
-        disk.display()
-    )))
+    Ok(Some(warning::disk_absent(name, &disk.display())))
 }
 
 /// Restore the options with which a bucket is mounted at start. Returns a warning if its mountpoint is missing.
-pub(super) fn restore_mount(node: &Node, conf: &BucketConf, file: &SmallFile) -> Result<Option<String>> {
+pub(super) fn restore_mount(node: &Node, conf: &BucketConf, file: &SmallFile) -> Result<Option<Warning>> {
     let name = &conf.origin;
     // The node reports a damaged file when it starts.
     let request: MountRequest = text_file::json(&file.bytes).unwrap_or_default();
@@ -75,11 +72,11 @@ pub(super) fn restore_mount(node: &Node, conf: &BucketConf, file: &SmallFile) ->
 
     // It is not created, because the backup does not have the permissions of its parents.
     let Some(path) = request.mountpoint.filter(|path| !path.exists()) else { return Ok(None) };
-    Ok(Some(format!("the mountpoint of {name} is missing: mkdir -p {}; wizefs mount {name} --at-start", pasted(&path))))
+    Ok(Some(warning::mountpoint_missing(name, &path.display())))
 }
 
 /// A warning if a bucket has absolute symbolic links, through which a program in a trial could change the original.
-pub(super) fn absolute_links(node: &Node, conf: &BucketConf) -> Result<Option<String>> {
+pub(super) fn absolute_links(node: &Node, conf: &BucketConf) -> Result<Option<Warning>> {
     let mut links: Vec<String> = Vec::new();
     let visited = node.ledger().entries(&bucket_id(conf)?, &mut |path, entry| {
         if let Some(Content::Symlink { target }) = entry.leaf().map(|leaf| &leaf.content)
@@ -91,6 +88,5 @@ pub(super) fn absolute_links(node: &Node, conf: &BucketConf) -> Result<Option<St
     });
     visited.map_err(errors::ledger)?;
 
-    Ok((!links.is_empty())
-        .then(|| format!("these symbolic links lead out of the trial, perhaps to live files: {}", listed(&links))))
+    Ok((!links.is_empty()).then(|| warning::links_leave_trial(&links)))
 }

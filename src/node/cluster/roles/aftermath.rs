@@ -5,6 +5,7 @@ use crate::error::Result;
 use crate::node::copies::Readers;
 use crate::node::errors;
 use crate::node::versions::Versions;
+use crate::warning;
 use wizefs_ledger::NodeRecord;
 
 impl Roles<'_> {
@@ -15,11 +16,9 @@ impl Roles<'_> {
         for bucket in ledger.buckets().map_err(errors::ledger)? {
             let name = &bucket.record.name;
             if bucket.record.owner == node.wallet {
-                found
-                    .warnings
-                    .push(format!("{name} has no home now; on a remaining machine: wizefs hand {name} NODE --force"));
+                found.warnings.push(warning::no_home(name));
             } else if readers.is_private(&bucket.id)? && readers.all(&nodes, &bucket)? == std::slice::from_ref(node) {
-                found.warnings.push(format!("{name} has no copy now; on its home: wizefs bucket readers {name} NODE"));
+                found.warnings.push(warning::no_copy(name));
             }
         }
         if node.wallet != *self.node.wallet.public() {
@@ -27,15 +26,11 @@ impl Roles<'_> {
         }
 
         if crate::offsite::settings::is_set(&self.node.root) {
-            found.warnings.push(
-                "the backup of this machine gets no more changes; on a remaining one: wizefs offsite add".to_owned(),
-            );
+            found.warnings.push(warning::backup_left_behind());
         }
         for id in Versions::of(self.node).all() {
             if let Some(bucket) = ledger.bucket(&id).map_err(errors::ledger)?.filter(|bucket| bucket.record.closed) {
-                found
-                    .warnings
-                    .push(format!("this machine may have the last versions of the deleted {}", bucket.record.name));
+                found.warnings.push(warning::last_versions_here(&bucket.record.name));
             }
         }
         Ok(())

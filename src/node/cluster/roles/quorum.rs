@@ -4,6 +4,7 @@ use super::{Findings, Risk, Roles};
 use crate::api::NodeRole;
 use crate::error::{Error, Kind, Result};
 use crate::node::cluster::Cluster;
+use crate::warning;
 use wizefs_ledger::{NodeRecord, Nodes, Role};
 
 impl Roles<'_> {
@@ -90,9 +91,7 @@ impl Roles<'_> {
                     remedy: format!("wait until they have arrived, or run wizefs recover on {name}"),
                 });
             } else if highest > own {
-                found
-                    .warnings
-                    .push(format!("{name} had final blocks up to {highest}, and those after {own} are given up"));
+                found.warnings.push(warning::blocks_given_up(name, highest, own));
             }
         }
     }

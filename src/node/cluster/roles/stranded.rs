@@ -11,6 +11,7 @@ use crate::node::files::foreign::Foreign;
 use crate::node::versions::{Holds, Versions};
 use crate::peer::copying::Item;
 use crate::terminal::count;
+use crate::warning::{self, Warning};
 use wizefs_fs::BucketPath;
 use wizefs_ledger::{Bucket, NodeRecord};
 
@@ -64,7 +65,7 @@ impl Roles<'_> {
         let erased = copies.erased_but_kept_on(bucket, new)?;
         if !erased.is_empty() {
             let versions = described(bucket, &erased, "erased version");
-            found.warnings.push(format!("{node} can still restore {versions}; repeat wizefs forget --content there"));
+            found.warnings.push(warning::erased_versions_elsewhere(&node, &versions));
         }
         Ok(())
     }
@@ -131,7 +132,7 @@ impl Roles<'_> {
             }
             // A stranger's own files must not protect it from its removal.
             let risks = self.stranded_there(node, &mut found.warnings)?;
-            found.warnings.extend(risks.into_iter().map(|risk| risk.what));
+            found.warnings.extend(risks.iter().map(|risk| warning::risk_accepted(&risk.what)));
         } else if cluster.reachable_others().contains(node) {
             match cluster.runtime()?.block_on(cluster.links().stranded::<Vec<Risk>>(node.number)) {
                 Ok(risks) => found.risks.extend(risks),
@@ -143,14 +144,14 @@ impl Roles<'_> {
             }
         } else {
             found.risks.extend(self.stranded_there(node, &mut found.warnings)?);
-            found.warnings.push(format!("{} could not be asked for old versions that only it has", node.name));
+            found.warnings.push(warning::machine_not_asked(&node.name));
         }
 
         Ok(())
     }
 
     /// The buckets of which a machine that cannot be asked may have the only complete files.
-    fn stranded_there(&self, node: &NodeRecord, warnings: &mut Vec<String>) -> Result<Vec<Risk>> {
+    fn stranded_there(&self, node: &NodeRecord, warnings: &mut Vec<Warning>) -> Result<Vec<Risk>> {
         let copies = Copies::of(self.node);
         let mut remaining = copies.heard_others();
         remaining.extend(self.node.ledger.nodes().unwrap_or_default().of(self.node.wallet.public()).cloned());
@@ -168,10 +169,7 @@ impl Roles<'_> {
             if let Some(reader) = machines.first()
                 && !Readers::of(self.node).includes(&bucket.id, own)?
             {
-                warnings.push(format!(
-                    "this machine may not ask whether {} has all files of the private {name}",
-                    reader.name
-                ));
+                warnings.push(warning::reader_not_asked(&reader.name, &name));
             } else if !copies.wait_for_any(&bucket, &machines) {
                 risks.push(Risk {
                     what: format!("no reachable machine besides {} has all files of {name}", node.name),
@@ -356,9 +354,7 @@ impl Roles<'_> {
                 Some(other) => found
                     .risks
                     .push(Risk { what, remedy: format!("run wizefs recover on {}, and join again here", other.name) }),
-                None => found.warnings.push(format!(
-                    "{what}; when the others have joined again, run wizefs repair before you change any"
-                )),
+                None => found.warnings.push(warning::repair_after_recovery(&what)),
             }
         }
 
@@ -368,13 +364,10 @@ impl Roles<'_> {
                 || line.copies.iter().any(|copy| copy.node == own && copy.state == CopyState::Complete)
         };
         let buckets = Copies::of(self.node).copy_list()?.buckets;
-        let lacking: Vec<&str> =
-            buckets.iter().filter(|line| !is_here(line)).map(|line| line.bucket.as_str()).collect();
+        let lacking: Vec<String> =
+            buckets.iter().filter(|line| !is_here(line)).map(|line| line.bucket.to_string()).collect();
         if !lacking.is_empty() {
-            found.warnings.push(format!(
-                "this machine lacks files of {}; before a takeover, let the surviving machines return: wizefs join INVITATION --again",
-                lacking.join(", ")
-            ));
+            found.warnings.push(warning::copies_incomplete(&lacking));
         }
         Ok(())
     }

@@ -1,0 +1,168 @@
+//! Replies with their warnings, and the warnings that follow from the fields of a reply.
+
+mod derived;
+
+use crate::warning::{self, Warning};
+use axum::http::{HeaderMap, HeaderName, HeaderValue};
+use percent_encoding::{AsciiSet, CONTROLS, percent_decode, utf8_percent_encode};
+use serde::{Deserialize, Serialize};
+
+/// Each header of this name has one [`Warning`] as JSON, percent-encoded. It is for replies that are not JSON, or are streamed.
+pub(crate) const WARNING_LIST_FIELD: &str = "wizefs-warning-list";
+
+/// A reply whose fields may call for warnings.
+pub(crate) trait Warns {
+    fn warnings(&self) -> Vec<Warning>;
+}
+
+/// A reply with its warnings.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Warned<T> {
+    #[serde(flatten)]
+    pub(crate) reply: T,
+    /// The messages of some warnings, for programs that were written before the list.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) warning: Option<String>,
+    /// The same for those about the store, in replies whose `warning` is about a passphrase.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) offsite_warning: Option<String>,
+    /// A command gets these from its client, which takes them out of every reply.
+    #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) warning_list: Vec<Warning>,
+}
+
+impl<T: Warns> Warned<T> {
+    pub(crate) fn of(reply: T) -> Warned<T> {
+        let warnings = reply.warnings();
+        Warned::plain(reply).listing(warnings)
+    }
+}
+
+impl<T> Warned<T> {
+    pub(crate) fn plain(reply: T) -> Warned<T> {
+        Warned { reply, warning: None, offsite_warning: None, warning_list: Vec::new() }
+    }
+
+    /// A reply that has the field `warning` too.
+    pub(crate) fn new(reply: T, warnings: impl IntoIterator<Item = Warning>) -> Warned<T> {
+        Warned::plain(reply).and(warnings)
+    }
+
+    /// Add warnings to the list only.
+    pub(crate) fn listing(mut self, more: impl IntoIterator<Item = Warning>) -> Warned<T> {
+        self.warning_list.extend(more);
+        self
+    }
+
+    /// Add warnings to the list, and to the field `warning`.
+    pub(crate) fn and(mut self, more: impl IntoIterator<Item = Warning>) -> Warned<T> {
+        let more = Vec::from_iter(more);
+        self.warning = extended(self.warning, &more);
+        self.listing(more)
+    }
+
+    /// Add warnings to the list, and to the field `offsite_warning`.
+    pub(crate) fn and_of_store(mut self, more: impl IntoIterator<Item = Warning>) -> Warned<T> {
+        let more = Vec::from_iter(more);
+        self.offsite_warning = extended(self.offsite_warning, &more);
+        self.listing(more)
+    }
+
+    /// Add the warnings that follow from the reply.
+    pub(crate) fn with_derived(self) -> Warned<T>
+    where
+        T: Warns,
+    {
+        let warnings = self.reply.warnings();
+        self.listing(warnings)
+    }
+}
+
+/// The warning for a change that is in no block, although its request has waited for one.
+pub(crate) fn unless_final(block: Option<u64>) -> Option<Warning> {
+    block.is_none().then(warning::not_final)
+}
+
+fn extended(text: Option<String>, more: &[Warning]) -> Option<String> {
+    text.into_iter().chain(warning::field(more)).reduce(|first, second| format!("{first}; {second}"))
+}
+
+/// What any reply may say about its warnings.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Heard {
+    warning_list: Vec<Warning>,
+    warning: Option<String>,
+    offsite_warning: Option<String>,
+    warnings: Vec<String>,
+}
+
+/// The warnings in a JSON document. A node of an earlier release sends only their messages.
+pub(crate) fn warnings_in(json: &[u8]) -> Vec<Warning> {
+    // Most lines of a long reply are not parsed twice.
+    if !str::from_utf8(json).is_ok_and(|text| text.contains("warning")) {
+        return Vec::new();
+    }
+    // A reply that is no such object has no warnings.
+    let Heard { warning_list, warning, offsite_warning, warnings } = serde_json::from_slice(json).unwrap_or_default();
+    if !warning_list.is_empty() {
+        return warning_list;
+    }
+    warning.iter().chain(&offsite_warning).chain(&warnings).map(|message| warning::other(message)).collect()
+}
+
+/// The headers for these warnings: that of the list, and the released one with the message.
+pub(crate) fn warning_fields(released: &'static str, warnings: &[Warning]) -> Vec<(HeaderName, HeaderValue)> {
+    const ESCAPED: &AsciiSet = &CONTROLS.add(b'%').add(b',');
+
+    let mut fields: Vec<(HeaderName, HeaderValue)> = Vec::new();
+    for warning in warnings {
+        let json = serde_json::to_string(warning).unwrap_or_default();
+        for (name, text) in [(released, &warning.message), (WARNING_LIST_FIELD, &json)] {
+            // Percent-encoded text is a valid value.
+            let value = HeaderValue::from_str(&utf8_percent_encode(text, ESCAPED).to_string());
+            fields.extend(value.map(|value| (HeaderName::from_static(name), value)));
+        }
+    }
+    fields
+}
+
+/// The reverse of [`warning_fields`].
+pub(crate) fn warnings_in_fields(headers: &HeaderMap) -> Vec<Warning> {
+    let texts = |name| headers.get_all(name).iter().map(|field| percent_decode(field.as_bytes()).decode_utf8_lossy());
+    if headers.contains_key(WARNING_LIST_FIELD) {
+        return texts(WARNING_LIST_FIELD).filter_map(|json| serde_json::from_str(&json).ok()).collect();
+    }
+    texts(super::WARNING_FIELD).chain(texts(super::BEHIND_FIELD)).map(|message| warning::other(&message)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn released_fields_stay_beside_the_list() {
+        let (weak, unsent) = (warning::short_passphrase(), warning::backup_lacks_log(&"no route"));
+        let reply = Warned::new(json!({"v": 1}), [weak.clone()]).and_of_store([unsent.clone()]);
+        let sent = serde_json::to_value(reply.listing([warning::not_final()])).unwrap();
+
+        assert_eq!((&sent["warning"], &sent["offsite_warning"]), (&json!(weak.message), &json!(unsent.message)));
+        assert_eq!(warnings_in(sent.to_string().as_bytes()), [weak, unsent, warning::not_final()]);
+        assert_eq!(serde_json::to_string(&Warned::new(json!({"v": 1}), None)).unwrap(), r#"{"v":1}"#);
+    }
+
+    #[test]
+    fn the_warnings_of_an_earlier_node_are_heard() {
+        let heard = warnings_in(br#"{"warning":"one","warnings":["two"]}"#);
+        assert_eq!(heard, [warning::other(&"one"), warning::other(&"two")]);
+        assert_eq!(warnings_in(br#"{"path":"warning","severity":"warning"}"#), []);
+    }
+
+    #[test]
+    fn each_warning_passes_through_headers() {
+        let all = [warning::samples(), vec![warning::other(&"Büro, 100 %\n")]].concat();
+        let headers = HeaderMap::from_iter(warning_fields(super::super::WARNING_FIELD, &all));
+        assert_eq!(warnings_in_fields(&headers), all);
+    }
+}

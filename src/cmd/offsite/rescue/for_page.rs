@@ -1,0 +1,175 @@
+//! A rescue that a node runs for its page. No node runs during a real one, so this process answers the page meanwhile.
+
+use super::make_way;
+use crate::api::{ErrorBody, Progress, RescueBegun, Rescued, V, Warned, Warns, Working};
+use crate::cmd::Context;
+use crate::config::{Listen, ListenArgs};
+use crate::error::{Error, Kind, Result};
+use crate::features::offsite::{Rescue, rescue};
+use crate::http::json;
+use crate::terminal::warnings::heard;
+use axum::Router;
+use axum::extract::State;
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use axum::routing::get;
+use parking_lot::{Condvar, Mutex};
+use std::cell::Cell;
+use std::net::SocketAddr;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::runtime::Runtime;
+
+/// The shortest time between two lines of progress.
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(200);
+/// How long a result waits for a page that may be closed.
+const FETCH_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long a failed rescue waits for its owner to connect a disk or free some space.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(24 * 3600);
+/// The last answer needs a moment to leave this process.
+const LINGER: Duration = Duration::from_millis(200);
+
+const NOTHING: Progress = Progress { files: 0, bytes: 0 };
+
+pub(super) fn run(context: &Context, from: &Rescue, address: Option<SocketAddr>) -> Result<()> {
+    // A node has no umask, and this process has inherited that.
+    rustix::process::umask(rustix::fs::Mode::from_raw_mode(0o022));
+    match address {
+        Some(address) => replace_node(context, from, address),
+        None => rehearse(context, from),
+    }
+}
+
+/// Print the progress and the result. If the node no longer reads them, this ends.
+fn rehearse(context: &Context, from: &Rescue) -> Result<()> {
+    let printed = Cell::new(Instant::now());
+    let rescued = rescue(&context.config()?, from, &|progress| {
+        if printed.get().elapsed() < PROGRESS_INTERVAL {
+            return ControlFlow::Continue(());
+        }
+        printed.set(Instant::now());
+        match print(context, &Working::<()>::Progress { progress }) {
+            Ok(()) => ControlFlow::Continue(()),
+            Err(_) => ControlFlow::Break(()),
+        }
+    })?;
+    print(context, &with_warnings(rescued))
+}
+
+fn print(context: &Context, line: &impl serde::Serialize) -> Result<()> {
+    let text = serde_json::to_string(line).map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
+    context.out.raw(format!("{text}\n").as_bytes())
+}
+
+/// The choice of the store has its own warnings.
+fn with_warnings(rescued: Rescued) -> Warned<Rescued> {
+    let warnings = rescued.warnings();
+    Warned::plain(rescued).listing(heard()).listing(warnings)
+}
+
+fn replace_node(context: &Context, from: &Rescue, address: SocketAddr) -> Result<()> {
+    // While the node runs, it can still show a wrong file or key.
+    from.expect_store()?;
+    let id = crate::random::text().map_err(|e| Error::io(Kind::Internal, "cannot make an address", &e))?;
+    let url = format!("/v1/rescues/{id}");
+    print(context, &RescueBegun { v: V, url: url.clone() })?;
+
+    let rescued = make_way(context, from).and_then(|()| rescue_behind(context, from, address, &url));
+    // Also after a failure, because the page has nobody else to ask. The addresses of other services are in the environment.
+    let listen = ListenArgs { listen: Some(Listen::On(address)), ..ListenArgs::default() };
+    context.with_lasting_node(&listen, |_| Ok(())).and(rescued)
+}
+
+/// Rescue, as often as the page asks for it, while this process has the address of the node.
+fn rescue_behind(context: &Context, from: &Rescue, address: SocketAddr, url: &str) -> Result<()> {
+    let board = Arc::new(Board { step: Mutex::new(Step::Working(NOTHING)), changed: Condvar::new() });
+    let _server = serve(address, url, Arc::clone(&board))?;
+    loop {
+        let rescued = rescue(&context.config()?, from, &|progress| {
+            board.show(Step::Working(progress));
+            ControlFlow::Continue(())
+        });
+        match rescued {
+            Ok(rescued) => {
+                board.show_for(Step::Done(Box::new(with_warnings(rescued))), FETCH_TIMEOUT);
+                std::thread::sleep(LINGER);
+                return Ok(());
+            }
+            Err(error) if !board.show_for(Step::Failed(error.clone()), RETRY_TIMEOUT) => return Err(error),
+            Err(_) => {}
+        }
+    }
+}
+
+/// What the page is told.
+enum Step {
+    Working(Progress),
+    Failed(Error),
+    Done(Box<Warned<Rescued>>),
+}
+
+struct Board {
+    step: Mutex<Step>,
+    /// The page has fetched the result, or has asked for another attempt.
+    changed: Condvar,
+}
+
+impl Board {
+    fn show(&self, step: Step) {
+        *self.step.lock() = step;
+    }
+
+    /// Returns whether the page has reacted in time.
+    fn show_for(&self, step: Step, timeout: Duration) -> bool {
+        let mut shown = self.step.lock();
+        *shown = step;
+        !self.changed.wait_for(&mut shown, timeout).timed_out()
+    }
+}
+
+/// The server ends with its runtime. Only the path `url`, which is a secret of the page, gives details.
+fn serve(address: SocketAddr, url: &str, board: Arc<Board>) -> Result<Runtime> {
+    let failed = |e: std::io::Error| Error::io(Kind::Background, format!("cannot listen on {address}"), &e);
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().map_err(failed)?;
+    let listener = runtime.block_on(tokio::net::TcpListener::bind(address)).map_err(failed)?;
+    let routes = Router::new().route(url, get(step).post(retry)).route("/ui/", get(reloaded)).fallback(busy);
+    runtime.spawn(axum::serve(listener, routes.with_state(board)).into_future());
+    Ok(runtime)
+}
+
+async fn step(State(board): State<Arc<Board>>) -> Response {
+    match &*board.step.lock() {
+        Step::Working(progress) => json(&Working::<()>::Progress { progress: *progress }),
+        // With the status 200, the page can tell this from an answer of a node.
+        Step::Failed(error) => json(&ErrorBody::from(error)),
+        Step::Done(rescued) => {
+            board.changed.notify_all();
+            json(rescued)
+        }
+    }
+}
+
+async fn retry(State(board): State<Arc<Board>>) -> StatusCode {
+    let mut step = board.step.lock();
+    if matches!(*step, Step::Failed(_)) {
+        *step = Step::Working(NOTHING);
+        board.changed.notify_all();
+    }
+    StatusCode::NO_CONTENT
+}
+
+/// For a browser that has lost its page.
+async fn reloaded(State(board): State<Arc<Board>>) -> Response {
+    let text = match *board.step.lock() {
+        Step::Failed(_) => {
+            "Restoring from the backup has failed. To continue it, run: wizefs offsite rescue RECOVERY-FILE"
+        }
+        _ => "wizefs is restoring your files from the backup. This page loads again by itself.",
+    };
+    (StatusCode::SERVICE_UNAVAILABLE, [(header::REFRESH, "5")], text).into_response()
+}
+
+async fn busy() -> Error {
+    Error::new(Kind::Stopping, "wizefs is restoring from a backup")
+}
