@@ -2,11 +2,10 @@ import {
   $,
   Ask,
   ChangePassphrase,
-  Chart,
+  Checkpoint,
   Command,
   Conflict,
   Dialog,
-  Export,
   FromOthers,
   Icon,
   J,
@@ -19,20 +18,17 @@ import {
   PassphraseField,
   PatternField,
   ProblemLine,
-  ProblemTitle,
-  Problems,
   Said,
   Stopped,
   Time,
   Title,
   Trouble,
   Unlock,
-  UnshownFailure,
   WITNESSES,
-  Warning,
   _,
   a,
   access,
+  announce,
   applyScheme,
   ask,
   awaited,
@@ -41,6 +37,7 @@ import {
   connect,
   decode,
   digest,
+  dismiss,
   endAll,
   followAddress,
   followCalls,
@@ -49,9 +46,9 @@ import {
   goOn,
   goneSince,
   hasCalled,
-  hasUnsent,
+  hasOthers,
+  hasScreen,
   inBase64,
-  isOfBackup,
   labelOf,
   language,
   link,
@@ -59,25 +56,26 @@ import {
   loadStatus,
   may,
   maySee,
-  missesChanges,
   notice,
   number,
+  ofChanges,
+  ofScreen,
   patternsIn,
   plainLabelOf,
   post,
   reply,
   report,
-  request,
+  rescuing,
   retry,
   route,
   s,
   safe,
   saveAs,
   setLabel,
-  showWarning,
   signIn,
   size,
   t,
+  unshown,
   uploading,
   useData,
   useLabels,
@@ -96,35 +94,65 @@ import {
 var GROUPS = [
   [null, ["folders", "backup", "check"]],
   ["people", ["messages", "sites", "tokens"]],
-  ["history", ["ledger", "computers", "wallet"]],
-  ["computer", ["status", "settings"]]
+  ["computer", ["status", "computers", "ledger", "wallet", "settings"]]
 ];
+var RARE = ["sites", "tokens", "ledger", "wallet"];
+var usedPlaces = async () => {
+  const [{ sites }, { tokens }, { wallets }] = await Promise.all([
+    ask("/v1/sites"),
+    ask("/v1/tokens?n=1"),
+    ask("/v1/wallets")
+  ]);
+  const counts = [
+    ["sites", sites.length],
+    ["tokens", tokens.length],
+    ["wallet", wallets.length - 1]
+  ];
+  return counts.filter(([, count]) => count > 0).map(([place]) => place);
+};
 var Menu = () => {
   const [isWhole, setWhole] = s(false);
+  const [used, setUsed] = s([]);
   const unread = useUnread();
-  const { screen } = route.value;
-  const here = screen in t.screens ? screen : screen === "token" ? "tokens" : "folders";
+  const { screen: screen2 } = route.value;
+  const here = screen2 in t.screens ? screen2 : screen2 === "token" ? "tokens" : "folders";
+  useData(async () => may("owner") && setUsed(await usedPlaces()), [RARE.includes(here) && here], false);
+  const isUsed = (place) => used.includes(place) || place === "ledger" && hasOthers.value;
+  const isHidden = (place) => RARE.includes(place) && place !== here && !isUsed(place);
+  const groups = GROUPS.map(([group, all]) => [group, all.filter((it) => maySee(it) && !isHidden(it))]);
+  const hidden = RARE.filter((place) => maySee(place) && isHidden(place));
+  const entry = (id) => /* @__PURE__ */ a(
+    "a",
+    {
+      href: link(id),
+      "aria-describedby": id === "messages" && unread > 0 ? "unread" : void 0,
+      "aria-current": here === id ? "page" : void 0,
+      onClick: () => setWhole(false),
+      children: [
+        /* @__PURE__ */ a(Icon, { name: id }),
+        t.screens[id],
+        id === "messages" && unread > 0 && /* @__PURE__ */ a("span", { class: "badge", id: "unread", "aria-hidden": "true", "aria-label": t.mail.unread(unread), children: unread })
+      ]
+    },
+    id
+  );
   return /* @__PURE__ */ a("nav", { "aria-label": t.menu, class: isWhole ? "menu whole" : "menu", children: [
     /* @__PURE__ */ a("b", { children: "wizefs" }),
-    GROUPS.filter(([, places]) => places.some(maySee)).map(([group, places]) => /* @__PURE__ */ a($, { children: [
-      group && /* @__PURE__ */ a("small", { children: t.groups[group] }),
-      places.filter(maySee).map((id) => /* @__PURE__ */ a(
-        "a",
-        {
-          href: link(id),
-          "aria-describedby": id === "messages" && unread > 0 ? "unread" : void 0,
-          "aria-current": here === id ? "page" : void 0,
-          onClick: () => setWhole(false),
-          children: [
-            /* @__PURE__ */ a(Icon, { name: id }),
-            t.screens[id],
-            id === "messages" && unread > 0 && /* @__PURE__ */ a("span", { class: "badge", id: "unread", "aria-hidden": "true", "aria-label": t.mail.unread(unread), children: unread })
-          ]
-        },
-        id
-      ))
+    groups.map(([group, places]) => /* @__PURE__ */ a($, { children: [
+      group && places.length > 0 && /* @__PURE__ */ a("small", { children: t.groups[group] }),
+      places.map(entry)
     ] }, group)),
-    /* @__PURE__ */ a("button", { type: "button", "aria-expanded": isWhole, onClick: () => setWhole(!isWhole), children: isWhole ? t.close : t.more })
+    /* @__PURE__ */ a(
+      "button",
+      {
+        type: "button",
+        class: hidden.length > 0 ? "has-more" : "",
+        "aria-expanded": isWhole,
+        onClick: () => setWhole(!isWhole),
+        children: isWhole ? t.less : t.more
+      }
+    ),
+    isWhole && hidden.map(entry)
   ] });
 };
 
@@ -179,8 +207,8 @@ var Recovery = ({ bucket, next }) => {
 };
 
 // src/screens/add-folder.tsx
-var nameFor = (place2, taken2) => {
-  const plain = place2.normalize("NFKD").replace(/\p{M}/gu, "").replaceAll("ß", "ss").replace(/[^A-Za-z0-9._-]+/g, "-").replace(/^[.-]+|-+$/g, "").slice(0, 60);
+var nameFor = (place, taken2) => {
+  const plain = place.normalize("NFKD").replace(/\p{M}/gu, "").replaceAll("ß", "ss").replace(/[^A-Za-z0-9._-]+/g, "-").replace(/^[.-]+|-+$/g, "").slice(0, 60);
   const first = plain || "folder";
   let name = first;
   for (let count = 2; taken2.includes(name); count += 1) name = `${first}-${count}`;
@@ -284,12 +312,12 @@ var Choose = ({ wanted: wanted2 }) => {
     [path],
     false
   );
-  const choose = (place2) => run(async () => {
-    const name = place2.split("/").at(-1) ?? "";
+  const choose = (place) => run(async () => {
+    const name = place.split("/").at(-1) ?? "";
     const origin = nameFor(name, await taken());
     await post("/v1/buckets?detached=true&mount=true", {
       origin,
-      from: place2,
+      from: place,
       exclude: wanted2.exclude,
       ...keyOf(wanted2)
     });
@@ -297,7 +325,7 @@ var Choose = ({ wanted: wanted2 }) => {
     leave(origin, wanted2, "begun");
   });
   const waits = busy || wanted2.encrypts && !wanted2.passphrase;
-  const places = data?.places.filter((place2) => !(wanted2.encrypts && place2.archive)) ?? [];
+  const places = data?.places.filter((place) => !(wanted2.encrypts && place.archive)) ?? [];
   const label = wanted2.encrypts ? t.encryptFolder : t.recordFolder;
   return /* @__PURE__ */ a("section", { class: "choose", children: [
     /* @__PURE__ */ a(Trouble, { failure: unread, again: () => setPath("") }),
@@ -307,16 +335,16 @@ var Choose = ({ wanted: wanted2 }) => {
         /* @__PURE__ */ a("code", { children: safe(data.path) })
       ] }),
       /* @__PURE__ */ a(Trouble, { failure }),
-      /* @__PURE__ */ a("ul", { class: "places", children: places.map((place2) => /* @__PURE__ */ a(
+      /* @__PURE__ */ a("ul", { class: "places", children: places.map((place) => /* @__PURE__ */ a(
         OnePlace,
         {
-          place: place2,
-          label: label(safe(place2.name)),
-          open: () => setPath(place2.path),
-          choose: () => choose(place2.path),
+          place,
+          label: label(safe(place.name)),
+          open: () => setPath(place.path),
+          choose: () => choose(place.path),
           busy: waits
         },
-        place2.path
+        place.path
       )) }),
       places.length === 0 && /* @__PURE__ */ a("p", { children: t.noPlaces }),
       data.usable && /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: waits, onClick: () => choose(data.path), children: label(safe(data.path.split("/").at(-1) ?? "")) }),
@@ -324,128 +352,11 @@ var Choose = ({ wanted: wanted2 }) => {
     ] })
   ] });
 };
-var OnePlace = ({ place: place2, label, open, choose, busy }) => {
-  const name = safe(place2.name);
+var OnePlace = ({ place, label, open, choose, busy }) => {
+  const name = safe(place.name);
   return /* @__PURE__ */ a("li", { children: [
-    place2.archive ? /* @__PURE__ */ a("span", { children: name }) : /* @__PURE__ */ a("button", { type: "button", class: "plain", onClick: open, children: name }),
-    place2.used ? /* @__PURE__ */ a(Mark, { state: "none", children: t.alreadyHere }) : /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: choose, "aria-label": label, children: t.record })
-  ] });
-};
-
-// src/screens/status.tsx
-var Status = () => {
-  const { data, failure, reload } = useData(loadStatus, []);
-  const node = data?.node;
-  const ledger = data?.ledger;
-  const list = useProblems();
-  return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a(Title, { children: t.screens.status }),
-    /* @__PURE__ */ a(Trouble, { failure, again: reload }),
-    /* @__PURE__ */ a(Problems, { list }),
-    /* @__PURE__ */ a(FromOthers, {}),
-    node && ledger && /* @__PURE__ */ a("dl", { children: [
-      /* @__PURE__ */ a("div", { children: [
-        /* @__PURE__ */ a("dt", { children: t.version }),
-        /* @__PURE__ */ a("dd", { children: node.version })
-      ] }),
-      /* @__PURE__ */ a("div", { children: [
-        /* @__PURE__ */ a("dt", { children: t.runsSince }),
-        /* @__PURE__ */ a("dd", { children: node.since && /* @__PURE__ */ a(Time, { of: node.since }) })
-      ] }),
-      /* @__PURE__ */ a("div", { children: [
-        /* @__PURE__ */ a("dt", { children: t.transactions }),
-        /* @__PURE__ */ a("dd", { children: number(ledger.transactions) })
-      ] }),
-      /* @__PURE__ */ a("div", { children: [
-        /* @__PURE__ */ a("dt", { children: t.waitingNow }),
-        /* @__PURE__ */ a("dd", { children: number(ledger.pending + ledger.unsettled) })
-      ] })
-    ] }),
-    data && /* @__PURE__ */ a(Checkpoint, { status: data, done: reload }),
-    /* @__PURE__ */ a(Day, {}),
-    may("owner") && list.data && /* @__PURE__ */ a(DoctorList, { listed: list.data.problems })
-  ] });
-};
-var Checkpoint = ({ status, done }) => {
-  const { busy, failure, run } = useWork();
-  const { witnessed, witnessed_time: time } = status.ledger;
-  const keep = () => run(async () => {
-    const reply2 = await request("/log/checkpoint");
-    showWarning({ warning: decodeURIComponent(reply2.headers.get("wizefs-warning") ?? "") });
-    const note = await reply2.text();
-    saveAs(`checkpoint-${(/* @__PURE__ */ new Date()).toISOString().slice(0, 10)}.txt`, note, "text/plain");
-    await request("/v1/log/witnessed", { method: "POST", body: note });
-    done();
-  });
-  if (!may("owner")) return null;
-  return /* @__PURE__ */ a("section", { class: "card", children: [
-    /* @__PURE__ */ a("h2", { children: t.checkpoint }),
-    /* @__PURE__ */ a("p", { children: t.checkpointWhy }),
-    /* @__PURE__ */ a("p", { children: typeof witnessed === "number" ? /* @__PURE__ */ a(Mark, { state: "ok", children: [
-      t.checkpointKept(number(witnessed)),
-      " ",
-      time && /* @__PURE__ */ a(Time, { of: time })
-    ] }) : /* @__PURE__ */ a(Mark, { state: "warn", children: t.checkpointNone }) }),
-    typeof witnessed === "number" && /* @__PURE__ */ a("p", { children: t.checkpointWhere }),
-    /* @__PURE__ */ a(Trouble, { failure }),
-    /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: keep, children: t.keepCheckpoint })
-  ] });
-};
-var Day = () => {
-  const { data, failure } = useData(() => ask("/v1/samples"), []);
-  const samples = data?.samples ?? [];
-  const charts = [
-    [t.recordedChart, (sample) => sample.transactions, number],
-    [t.waitingChart, (sample) => sample.pending + sample.unsettled, number],
-    [t.memoryChart, (sample) => sample.memory, size],
-    [t.diskChart, (sample) => sample.free, size]
-  ];
-  return /* @__PURE__ */ a("section", { "aria-label": t.lastDay, children: [
-    /* @__PURE__ */ a("h2", { children: t.lastDay }),
-    /* @__PURE__ */ a(Trouble, { failure }),
-    /* @__PURE__ */ a("div", { class: "charts", children: charts.map(([title, value, show]) => /* @__PURE__ */ a(
-      Chart,
-      {
-        title,
-        points: samples.map((sample) => ({ time: sample.time, value: value(sample) })),
-        show
-      },
-      title
-    )) })
-  ] });
-};
-var STATES = { ok: "ok", fixed: "ok", warning: "warn", error: "bad" };
-var Findings = ({ checks }) => /* @__PURE__ */ a("ul", { class: "results", children: checks.map((check) => /* @__PURE__ */ a("li", { children: [
-  /* @__PURE__ */ a(Mark, { state: STATES[check.status] ?? "none", children: t.checks[check.check] ?? check.check }),
-  /* @__PURE__ */ a(NodeText, { children: [
-    safe(check.message),
-    check.hint && /* @__PURE__ */ a($, { children: [
-      /* @__PURE__ */ a("br", {}),
-      /* @__PURE__ */ a("small", { children: safe(check.hint) })
-    ] })
-  ] })
-] }, check.check + check.message)) });
-var DoctorList = ({ listed }) => {
-  const keys = listed.map(({ code, subject }) => code + subject);
-  const { data, failure, reload } = useData(() => ask("/v1/doctor"), keys, false);
-  const { busy, failure: unfixed, run } = useWork();
-  const fix = () => run(async () => {
-    await post("/v1/doctor/fix");
-    reload();
-  });
-  const checks = data?.checks ?? [];
-  const bad = checks.filter((check) => STATES[check.status] !== "ok");
-  const unlisted = bad.filter((check) => !listed.some(({ message }) => message === check.message));
-  const fine = checks.filter((check) => STATES[check.status] === "ok");
-  return /* @__PURE__ */ a("section", { "aria-label": t.doctor, children: [
-    /* @__PURE__ */ a("h2", { children: t.doctor }),
-    /* @__PURE__ */ a(Trouble, { failure: failure ?? unfixed, again: reload }),
-    unlisted.length > 0 && /* @__PURE__ */ a(Findings, { checks: unlisted }),
-    bad.length > 0 && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: fix, children: t.fix }),
-    fine.length > 0 && /* @__PURE__ */ a("details", { children: [
-      /* @__PURE__ */ a("summary", { children: t.checksFine(fine.length) }),
-      /* @__PURE__ */ a(Findings, { checks: fine })
-    ] })
+    place.archive ? /* @__PURE__ */ a("span", { children: name }) : /* @__PURE__ */ a("button", { type: "button", class: "plain", onClick: open, children: name }),
+    place.used ? /* @__PURE__ */ a(Mark, { state: "none", children: t.alreadyHere }) : /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: choose, "aria-label": label, children: t.record })
   ] });
 };
 
@@ -507,103 +418,67 @@ var LoginOffer = () => {
   ] });
 };
 
+// src/use-later.ts
+var useLater = () => {
+  const [later, setLater] = s(null);
+  y(() => void import("./later.js").then(setLater, (error) => report(notice(error))), []);
+  return later;
+};
+
 // src/screens/safety.tsx
+var titles = t.health.titles;
+var answers = t.safety.answers;
+var textOf = ({ code, count, message }) => {
+  const text2 = answers[code] ?? titles[code] ?? message;
+  return typeof text2 === "string" ? text2 : text2(count);
+};
 var Tile = ({ title, answer, children }) => /* @__PURE__ */ a("li", { class: "tile", children: [
   /* @__PURE__ */ a("small", { children: title }),
-  /* @__PURE__ */ a("p", { children: answer }),
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: answer.state, children: [
+    textOf(answer),
+    " ",
+    answer.time && /* @__PURE__ */ a(Time, { of: answer.time })
+  ] }) }),
   children
 ] });
-var said = (state, text2, time) => /* @__PURE__ */ a(Mark, { state, children: [
-  text2,
-  " ",
-  time && /* @__PURE__ */ a(Time, { of: time })
-] });
-var byTime = (one, other) => Date.parse(one) - Date.parse(other);
-var ForAll = ({ label, names, work, reload }) => {
+var bucketsOf = ({ actions }) => actions.flatMap((it) => "bucket" in it ? it.bucket : []);
+var ForAll = ({ label, answer, work, reload }) => {
   const { busy, failure, run } = useWork();
+  const begin2 = () => run(() => Promise.all(bucketsOf(answer).map((name) => work(name))).finally(reload));
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a(
-      "button",
-      {
-        type: "button",
-        class: "plain",
-        disabled: busy,
-        onClick: () => run(() => Promise.all(names.map((name) => work(name))).finally(reload)),
-        children: label
-      }
-    ),
+    /* @__PURE__ */ a("button", { type: "button", class: "plain", disabled: busy, onClick: begin2, children: label }),
     /* @__PURE__ */ a(Trouble, { failure })
   ] });
 };
-var Recording = ({ folders, problems, reload }) => {
-  const stopped = (folders.not_recording ?? []).filter(({ reason }) => reason !== "elsewhere");
-  const unmounted = stopped.filter(({ reason }) => reason !== "passphrase").map(({ bucket }) => bucket);
-  const mounted = folders.buckets.filter(({ state, home }) => state === "mounted" && !home).length;
-  const problem = problems.find(
-    ({ code, severity }) => severity === "error" || ["not-recording", "stray-files", "mount-differs", "mass-change", "files-excluded"].includes(code)
-  );
-  const isPartial = !!folders.mounted_elsewhere?.length || !!folders.not_imported?.length || folders.buckets.some(({ importing }) => importing);
-  let answer = mounted > 0 ? said("ok", t.safety.on(mounted)) : said("none", t.safety.noneMounted);
-  let step = /* @__PURE__ */ a("a", { href: link("ledger"), children: t.safety.seeChanges });
-  if (stopped.length > 0 && problem?.severity !== "error") {
-    answer = said("warn", t.safety.off(stopped.length));
-    step = unmounted.length > 0 ? /* @__PURE__ */ a(ForAll, { label: t.safety.resume, names: unmounted, work: connect, reload }) : /* @__PURE__ */ a("small", { children: t.safety.seeBelow });
-  } else if (problem) {
-    answer = /* @__PURE__ */ a(ProblemTitle, { problem });
-    step = /* @__PURE__ */ a("a", { href: link("status"), children: t.safety.fix });
-  } else if (isPartial) {
-    answer = said("warn", t.safety.partial);
-    step = /* @__PURE__ */ a("small", { children: t.safety.seeBelow });
-  }
-  return /* @__PURE__ */ a(Tile, { title: t.safety.recording, answer, children: step });
+var RecordingStep = ({ answer, reload }) => {
+  if (answer.code in titles) return /* @__PURE__ */ a("a", { href: link("status"), children: t.safety.fix });
+  if (answer.actions.length > 0)
+    return /* @__PURE__ */ a(ForAll, { label: t.safety.resume, answer, work: connect, reload });
+  if (answer.state === "warn") return /* @__PURE__ */ a("small", { children: t.safety.seeBelow });
+  return /* @__PURE__ */ a("a", { href: link("ledger"), children: t.safety.seeChanges });
 };
 var verify = (name) => post(`/v1/buckets/${name}/verify`);
-var LastCheck = ({ folders: { buckets }, problems, reload }) => {
-  const differing = buckets.find(({ checked }) => checked && checked.damaged + checked.missing + checked.foreign > 0);
-  const problem = problems.find(
-    ({ area, code }) => area === "checks" || ["files-differ", "versions-damaged", "versions-missing"].includes(code)
-  );
-  const locked = buckets.filter((bucket) => bucket.locked).length;
-  const times = buckets.flatMap(({ checked }) => checked?.time ?? []).toSorted(byTime);
-  let answer = said("ok", t.safety.passed, times[0]);
-  let step = /* @__PURE__ */ a(ForAll, { label: t.safety.checkAll, names: buckets.map(({ origin }) => origin), work: verify, reload });
-  if (differing) {
-    answer = said("warn", t.safety.differences);
-    step = /* @__PURE__ */ a("a", { href: link("findings", differing.origin), children: t.safety.fix });
-  } else if (problem) {
-    answer = /* @__PURE__ */ a(ProblemTitle, { problem });
-    step = /* @__PURE__ */ a("a", { href: link("status"), children: t.safety.fix });
-  } else if (locked > 0) answer = said("none", t.safety.locked(locked));
-  else if (times.length < buckets.length) answer = said("none", t.safety.unchecked(buckets.length - times.length));
-  return /* @__PURE__ */ a(Tile, { title: t.safety.check, answer, children: step });
+var CheckStep = ({ answer, reload }) => {
+  if (answer.code in titles) return /* @__PURE__ */ a("a", { href: link("status"), children: t.safety.fix });
+  if (answer.code === "differences") return /* @__PURE__ */ a("a", { href: link("findings", ...bucketsOf(answer)), children: t.safety.fix });
+  return /* @__PURE__ */ a(ForAll, { label: t.safety.checkAll, answer, work: verify, reload });
 };
-var backupOf = ({ status, problems }) => {
-  const { offsite } = status;
-  const problem = problems.find(isOfBackup);
-  if (offsite?.problem) return said("bad", t.health.titles["backup-failed"]);
-  if (problem) return /* @__PURE__ */ a(ProblemTitle, { problem });
-  if (!offsite) return said("warn", t.safety.noBackup);
-  if (offsite.lacks.length > 0) return said("warn", t.health.titles["backup-incomplete"]);
-  if (missesChanges(status)) return said("warn", t.safety.unrecorded);
-  if (offsite.same_disk) return said("warn", t.safety.sameDisk);
-  return offsite.tested ? said("ok", t.safety.tested, offsite.tested) : said("warn", t.safety.untested);
+var Safety = ({ answers: all, reload }) => {
+  const { recording, check, backup, time } = all;
+  const needsWitness = time.actions.some((action) => action.do === "add-witness");
+  return /* @__PURE__ */ a("ul", { class: "tiles", "aria-label": t.safety.title, children: [
+    /* @__PURE__ */ a(Tile, { title: t.safety.recording, answer: recording, children: /* @__PURE__ */ a(RecordingStep, { answer: recording, reload }) }),
+    /* @__PURE__ */ a(Tile, { title: t.safety.check, answer: check, children: /* @__PURE__ */ a(CheckStep, { answer: check, reload }) }),
+    /* @__PURE__ */ a(Tile, { title: t.screens.backup, answer: backup, children: /* @__PURE__ */ a("a", { href: link("backup"), children: backup.code === "no-backup" ? t.safety.addBackup : t.safety.manageBackup }) }),
+    /* @__PURE__ */ a(Tile, { title: t.safety.time, answer: time, children: /* @__PURE__ */ a("a", { href: WITNESSES, children: needsWitness ? t.safety.addWitness : t.safety.manageWitnesses }) })
+  ] });
 };
-var timeOf = ({ status: { witnesses = [] }, problems }) => {
-  const problem = problems.find(({ code }) => code === "witness-failed");
-  const newest = witnesses.flatMap((witness) => witness.confirmed_time ?? []).toSorted(byTime).at(-1);
-  if (problem) return /* @__PURE__ */ a(ProblemTitle, { problem });
-  if (!newest) return said("warn", t.safety.unconfirmed);
-  if (witnesses.some(({ unconfirmed }) => unconfirmed === 0)) return said("ok", t.safety.confirmed, newest);
-  return said("busy", t.safety.confirmedBefore, newest);
-};
-var Safety = (props) => /* @__PURE__ */ a("ul", { class: "tiles", "aria-label": t.safety.title, children: [
-  /* @__PURE__ */ a(Recording, { ...props }),
-  /* @__PURE__ */ a(LastCheck, { ...props }),
-  /* @__PURE__ */ a(Tile, { title: t.screens.backup, answer: backupOf(props), children: /* @__PURE__ */ a("a", { href: link("backup"), children: props.status.offsite ? t.safety.manageBackup : t.safety.addBackup }) }),
-  /* @__PURE__ */ a(Tile, { title: t.safety.time, answer: timeOf(props), children: /* @__PURE__ */ a("a", { href: WITNESSES, children: props.status.witnesses?.length ? t.safety.manageWitnesses : t.safety.addWitness }) })
-] });
 
 // src/screens/folders.tsx
+var Export = (props) => {
+  const later = useLater();
+  return later && /* @__PURE__ */ a(later.Export, { path: "", ...props });
+};
 var Folders = () => {
   const { data, failure, reload } = useData(loadBuckets, []);
   const status = useData(loadStatus, []);
@@ -611,6 +486,7 @@ var Folders = () => {
   if (may("owner") && (data?.buckets.length === 0 || isAdding.value))
     return /* @__PURE__ */ a($, { children: [
       /* @__PURE__ */ a(Overview, { folders: null, status, reload }),
+      data?.buckets.length === 0 && !isAdding.value && !hasOthers.value && /* @__PURE__ */ a(FromBackup, {}),
       /* @__PURE__ */ a(AddFolder, {})
     ] });
   return /* @__PURE__ */ a($, { children: [
@@ -640,14 +516,20 @@ var Folders = () => {
   ] });
 };
 var Overview = ({ folders, status, reload }) => {
+  const isShown = may("owner") && !!folders;
+  const safety = useData(async () => isShown ? ask("/v1/safety") : null, [isShown]);
   const list = useProblems(status.reload);
-  const problems = !list.failure && list.data && [...list.data.problems, ...list.data.acknowledged ?? []];
+  y(safety.reload, [folders, list.data]);
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a(ProblemLine, { list }),
-    folders && /* @__PURE__ */ a(Trouble, { failure: status.failure, again: status.reload }),
-    may("owner") && folders && problems && status.data && !status.failure && /* @__PURE__ */ a(Safety, { folders, status: status.data, problems, reload })
+    folders && /* @__PURE__ */ a(Trouble, { failure: status.failure ?? safety.failure, again: status.reload }),
+    safety.data && !safety.failure && !list.failure && /* @__PURE__ */ a(Safety, { answers: safety.data, reload })
   ] });
 };
+var FromBackup = () => /* @__PURE__ */ a("section", { class: "banner", "aria-label": t.fromBackup, children: [
+  /* @__PURE__ */ a("p", { children: t.fromBackupWhy }),
+  /* @__PURE__ */ a("button", { type: "button", onClick: () => rescuing.value = { step: "asking" }, children: t.fromBackup })
+] });
 var Differences = ({ origin, checked }) => {
   const { data, failure } = useData(() => ask(`/v1/buckets/${origin}/changes`), [origin, checked], false);
   if (!data && !failure) return null;
@@ -686,7 +568,7 @@ var Card = ({ bucket, stopped, left, bypass, kept, reload }) => {
   const close = () => setAsks(null);
   const { origin, kind, state } = bucket;
   const act = (work) => () => run(() => work().then(reload));
-  const request2 = (what, json) => act(() => post(`/v1/buckets/${origin}/${what}`, json));
+  const request = (what, json) => act(() => post(`/v1/buckets/${origin}/${what}`, json));
   const button = (question, label) => /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks(question), children: label });
   const isConnected = state === "mounted";
   const isEncrypted = typeof bucket.locked === "boolean";
@@ -703,7 +585,7 @@ var Card = ({ bucket, stopped, left, bypass, kept, reload }) => {
           {
             type: "button",
             disabled: busy,
-            onClick: request2("unmount?not_at_start=true&unless_configured=true"),
+            onClick: request("unmount?not_at_start=true&unless_configured=true"),
             children: isEncrypted ? t.lock : t.disconnect
           }
         ),
@@ -712,12 +594,12 @@ var Card = ({ bucket, stopped, left, bypass, kept, reload }) => {
         isEncrypted && /* @__PURE__ */ a("a", { class: "button", href: link("recovery", origin, "folders"), children: t.saveRecovery }),
         /* @__PURE__ */ a("a", { class: "button", href: link("versions", origin), children: t.keeping.title }),
         !bucket.locked && button("export", t.evidence.title),
-        kind === "lz" && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: request2("compact"), children: t.compact }),
+        kind === "lz" && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: request("compact"), children: t.compact }),
         !bucket.home && button("delete", t.deleteFolder)
       ] })
     ] }),
     asks === "label" && /* @__PURE__ */ a(Rename, { bucket: origin, close }),
-    asks === "export" && /* @__PURE__ */ a(Export, { bucket: origin, path: "", isEncrypted, close }),
+    asks === "export" && /* @__PURE__ */ a(Export, { bucket: origin, isEncrypted, close }),
     asks === "passphrase" && /* @__PURE__ */ a(ChangePassphrase, { bucket: origin, close }),
     asks === "delete" && /* @__PURE__ */ a(Delete, { bucket, versions: kept?.versions, close, done: reload })
   ] });
@@ -794,7 +676,7 @@ var Delete = ({ bucket, versions, close, done }) => {
   const send = (event) => {
     event.preventDefault();
     run(async () => {
-      showWarning(await ask(`/v1/buckets/${bucket.origin}?unmount=true`, { method: "DELETE" }));
+      await ask(`/v1/buckets/${bucket.origin}?unmount=true`, { method: "DELETE" });
       close();
       done();
     });
@@ -842,6 +724,16 @@ var SignIn = () => {
   ] });
 };
 
+// src/unshown-failure.tsx
+var UnshownFailure = () => {
+  const [failure] = unshown.value;
+  if (!failure) return null;
+  return /* @__PURE__ */ a("div", { children: [
+    /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
+    /* @__PURE__ */ a("button", { type: "button", onClick: () => dismiss(failure), children: t.dismiss })
+  ] });
+};
+
 // src/upload-bar.tsx
 var NOTICE_TIME = 1e4;
 var Names = ({ names }) => /* @__PURE__ */ a("ul", { class: "names", tabIndex: 0, children: [...new Set(names)].map((name) => /* @__PURE__ */ a("li", { children: safe(name) }, name)) });
@@ -855,7 +747,9 @@ var UnlessTyping = ({ children }) => {
 var UploadBar = () => {
   const now = uploading.value;
   y(() => {
-    if (!now || now.done < now.files || now.failures.length + now.warnings.length > 0) return void 0;
+    if (!now || now.done < now.files) return void 0;
+    announce(now.warnings);
+    if (now.failures.length > 0) return void 0;
     const timer = setTimeout(() => {
       if (uploading.value === now) uploading.value = null;
     }, NOTICE_TIME);
@@ -876,10 +770,6 @@ var UploadBar = () => {
         /* @__PURE__ */ a(Names, { names: alike.map(({ job }) => job.path) })
       ] }, kind);
     }),
-    now.warnings.length > 0 && /* @__PURE__ */ a("div", { class: "failed", children: [
-      /* @__PURE__ */ a(Mark, { state: "warn", children: t.keeping.problem }),
-      /* @__PURE__ */ a(NodeText, { children: /* @__PURE__ */ a(Names, { names: now.warnings }) })
-    ] }),
     isDone && now.failures.length > 0 && /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: retry, children: t.tryAgain }),
     /* @__PURE__ */ a("button", { type: "button", class: "plain", onClick: cancel, children: isDone ? t.close : t.cancel }),
     now.asked && /* @__PURE__ */ a(UnlessTyping, { children: /* @__PURE__ */ a(
@@ -911,7 +801,7 @@ var LATER = /* @__PURE__ */ new Map([
     ({ Deleted }, bucket, path) => /* @__PURE__ */ a(Deleted, { bucket, folder: path.slice(0, -1).join("/"), picked: path.join("/") })
   ],
   ["file", ({ Files }, bucket, path) => /* @__PURE__ */ a(Files, { bucket, path: path.join("/"), isFile: true }, bucket)],
-  ["findings", ({ Findings: Findings2 }, bucket) => /* @__PURE__ */ a(Findings2, { bucket }, bucket)],
+  ["findings", ({ Findings }, bucket) => /* @__PURE__ */ a(Findings, { bucket }, bucket)],
   ["folders", ({ Files }, bucket, path) => /* @__PURE__ */ a(Files, { bucket, path: path.join("/"), isFile: false }, bucket)],
   ["ledger", ({ Ledger }, kind, [id = ""]) => /* @__PURE__ */ a(Ledger, { kind, id })],
   ["messages", ({ Conversation, Messages }, who) => who ? /* @__PURE__ */ a(Conversation, { who }, who) : /* @__PURE__ */ a(Messages, {})],
@@ -926,39 +816,35 @@ var LATER = /* @__PURE__ */ new Map([
   ["search", ({ Search }, text2, [file = ""]) => /* @__PURE__ */ a(Search, { text: decode(text2), file: decode(file) }, text2)],
   ["settings", ({ Settings }) => /* @__PURE__ */ a(Settings, {})],
   ["sites", ({ Sites }) => /* @__PURE__ */ a(Sites, {})],
+  ["status", ({ Status }) => /* @__PURE__ */ a(Status, {})],
   ["token", ({ OneToken }, id) => /* @__PURE__ */ a(OneToken, { id }, id)],
   ["tokens", ({ Tokens }, after) => /* @__PURE__ */ a(Tokens, { after })],
   ["versions", ({ Versions }, bucket) => /* @__PURE__ */ a(Versions, { bucket }, bucket)],
   ["wallet", ({ Wallet }, name) => /* @__PURE__ */ a(Wallet, { name })]
 ]);
-var LaterScreen = () => {
+var LaterScreen = ({ screen: screen2 }) => {
   const { data, failure } = useData(() => import("./later.js"), [], false);
-  const { screen, rest } = route.value;
-  const [first = "", ...others] = rest;
-  return (data && LATER.get(screen)?.(data, first, others)) ?? /* @__PURE__ */ a(Trouble, { failure, again: () => location.reload() });
+  const [first = "", ...others] = route.value.rest;
+  return (data && LATER.get(screen2)?.(data, first, others)) ?? /* @__PURE__ */ a(Trouble, { failure, again: () => location.reload() });
 };
 var Later = ({ part }) => {
-  const [later, setLater] = s(null);
-  y(() => void import("./later.js").then(setLater, (error) => report(notice(error))), []);
-  const Part = later?.[part];
-  return Part ? /* @__PURE__ */ a(Part, {}) : null;
+  const Loaded = useLater()?.[part];
+  return Loaded ? /* @__PURE__ */ a(Loaded, {}) : null;
 };
 var Screen = () => {
   useLabels();
-  const { screen, rest } = route.value;
+  const { screen: screen2, rest } = route.value;
   const [bucket = "", ...path] = rest;
-  if (!maySee(screen)) return may("read") ? /* @__PURE__ */ a(Folders, {}) : /* @__PURE__ */ a(Status, {});
-  switch (screen) {
+  if (!maySee(screen2)) return may("read") ? /* @__PURE__ */ a(Folders, {}) : /* @__PURE__ */ a(LaterScreen, { screen: "status" });
+  switch (screen2) {
     case "add":
       return /* @__PURE__ */ a(AddFolder, {});
     case "begun":
       return /* @__PURE__ */ a(Begun, { bucket });
     case "recovery":
       return /* @__PURE__ */ a(Recovery, { bucket, next: path[0] === "begun" ? "begun" : "folders" });
-    case "status":
-      return /* @__PURE__ */ a(Status, {});
     default:
-      return LATER.has(screen) && (bucket || screen !== "folders") ? /* @__PURE__ */ a(LaterScreen, {}) : /* @__PURE__ */ a(Folders, {});
+      return LATER.has(screen2) && (bucket || screen2 !== "folders") ? /* @__PURE__ */ a(LaterScreen, { screen: screen2 }) : /* @__PURE__ */ a(Folders, {});
   }
 };
 var SearchField = () => {
@@ -1008,14 +894,22 @@ var Gone = () => {
 };
 var Closed = () => {
   const { busy, failure, run } = useWork();
+  if (access.value === "open") return null;
+  if (access.value === "asking")
+    return /* @__PURE__ */ a("main", { id: "main", children: [
+      /* @__PURE__ */ a(Gone, {}),
+      /* @__PURE__ */ a("p", { role: "status", children: t.loading })
+    ] });
   const isUsed = access.value === "used";
+  const needsOwner = access.value === "owner";
   return /* @__PURE__ */ a("main", { id: "main", class: "closed", children: [
-    /* @__PURE__ */ a(Title, { children: isUsed ? t.linkUsed : t.noSession }),
+    /* @__PURE__ */ a(Title, { children: isUsed ? t.linkUsed : needsOwner ? t.needsOwner : t.noSession }),
     /* @__PURE__ */ a("p", { children: isUsed ? t.linkUsedText : t.noSessionText }),
-    hasUnsent.value && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.keepTab }) }),
-    /* @__PURE__ */ a(Command, { text: hasUnsent.value ? "wizefs ui --print" : "wizefs ui" }),
+    hasScreen.value && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.keepTab }) }),
+    /* @__PURE__ */ a(Command, { text: hasScreen.value ? "wizefs ui --print" : "wizefs ui" }),
     /* @__PURE__ */ a(Trouble, { failure }),
     !isUsed && /* @__PURE__ */ a(SignIn, {}),
+    needsOwner && /* @__PURE__ */ a("button", { type: "button", onClick: goOn, children: t.cancel }),
     isUsed && /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(endAll), children: t.signOutAll }),
       /* @__PURE__ */ a("button", { type: "button", onClick: goOn, children: t.goOn })
@@ -1030,12 +924,7 @@ var shortcut = (event) => {
 };
 addEventListener("keydown", shortcut);
 var App = () => {
-  if (access.value === "asking")
-    return /* @__PURE__ */ a("main", { id: "main", children: [
-      /* @__PURE__ */ a(Gone, {}),
-      /* @__PURE__ */ a("p", { role: "status", children: t.loading })
-    ] });
-  if (access.value !== "open") return /* @__PURE__ */ a(Closed, {});
+  if (!hasScreen.value) return null;
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("a", { class: "skip", href: "#main", onClick: skip, children: t.skip }),
     /* @__PURE__ */ a(Menu, {}),
@@ -1047,9 +936,11 @@ var App = () => {
       /* @__PURE__ */ a(Gone, {}),
       /* @__PURE__ */ a(UnshownFailure, {}),
       hasCalled.value && /* @__PURE__ */ a(Later, { part: "Calls" }),
+      ofScreen.value.length > 0 && /* @__PURE__ */ a(Later, { part: "WarningsOfScreen" }),
       /* @__PURE__ */ a(Screen, {}),
       wanted.value && /* @__PURE__ */ a(Later, { part: "Restore" }),
-      /* @__PURE__ */ a(Warning, {})
+      rescuing.value && /* @__PURE__ */ a(Later, { part: "Rescuing" }),
+      ofChanges.value.length > 0 && /* @__PURE__ */ a(Later, { part: "WarningsOfChanges" })
     ] })
   ] });
 };
@@ -1061,9 +952,18 @@ var skip = (event) => {
 // src/main.tsx
 document.documentElement.lang = language;
 applyScheme();
-var place = document.createElement("div");
-place.id = "app";
-document.body.replaceChildren(place);
+var [screen, door] = [document.createElement("div"), document.createElement("div")];
+screen.id = "app";
+door.id = "app";
+access.subscribe((now) => {
+  const place = now === "open" ? screen : door;
+  if (place.isConnected) return;
+  document.body.replaceChildren(place);
+  for (const dialog of place.querySelectorAll("dialog")) {
+    dialog.close();
+    dialog.showModal();
+  }
+});
 var RETRY_INTERVAL = 2e3;
 var start = async () => {
   try {
@@ -1081,4 +981,5 @@ addEventListener("hashchange", ({ oldURL }) => {
   if (location.hash.startsWith("#ticket=")) begin(new URL(oldURL).hash).catch(notice);
 });
 void start();
-J(/* @__PURE__ */ a(App, {}), place);
+J(/* @__PURE__ */ a(App, {}), screen);
+J(/* @__PURE__ */ a(Closed, {}), door);

@@ -3,13 +3,15 @@ import {
   A,
   Ask,
   AskButton,
-  Axes,
+  Checkpoint,
   Choose,
   Command,
   Conflict,
   CopyButton,
   Dialog,
   Failure,
+  FromOthers,
+  Headline,
   Icon,
   Keeping,
   LANGUAGE,
@@ -18,8 +20,8 @@ import {
   Mark,
   Moment,
   More,
-  MoreOfFolder,
   NodeText,
+  PassphraseField,
   PatternField,
   ProblemTitle,
   Said,
@@ -35,7 +37,9 @@ import {
   _,
   __export,
   a,
+  access,
   all,
+  announce,
   ask,
   atQuery,
   awaited,
@@ -43,10 +47,13 @@ import {
   canRestore,
   chosen,
   clock,
+  connect,
+  dayAndClock,
   decode,
   digest,
   download,
   downloadArchive,
+  downloadFrom,
   dropped,
   encode,
   endAll,
@@ -56,13 +63,13 @@ import {
   go,
   goneSince,
   hasCalled,
-  hasUnsent,
   iconOf,
   inBase64,
   incoming,
   isOfBackup,
   isUnread,
   join,
+  keyOf,
   labelOf,
   language,
   last,
@@ -83,6 +90,8 @@ import {
   notice,
   now,
   number,
+  ofChanges,
+  ofScreen,
   parent,
   pastLink,
   pathOf,
@@ -93,6 +102,7 @@ import {
   recentCalls,
   region,
   request,
+  rescuing,
   ringsHidden,
   route,
   routeOf,
@@ -105,7 +115,6 @@ import {
   setScheme,
   sha256,
   short,
-  showWarning,
   signOut,
   size,
   start,
@@ -115,6 +124,7 @@ import {
   useChange,
   useData,
   useFolder,
+  useProblems,
   useProgress,
   useWork,
   wanted,
@@ -125,25 +135,25 @@ import {
 } from "./shared.js";
 
 // src/actors.ts
-var account = (name, uid, words6) => name ?? (typeof uid === "number" ? words6.account(uid) : null);
-var nameOf = (actor, words6) => {
-  if (actor.via === "others") return words6.others;
-  const user = account(actor.user, actor.uid, words6);
-  const login = account(actor.login_user, actor.login === actor.uid ? null : actor.login, words6);
-  const way = user ? null : words6.via[actor.via] ?? actor.via;
-  const token = actor.user && typeof actor.uid !== "number" && words6.token;
-  const more = [actor.program ?? way, login && words6.login(login), token].filter(Boolean).join(", ");
-  return `${user ?? words6.somebody}${actor.node ? `@${actor.node}` : ""}${more && ` (${more})`}`;
+var account = (name, uid, words9) => name ?? (typeof uid === "number" ? words9.account(uid) : null);
+var nameOf = (actor, words9) => {
+  if (actor.via === "others") return words9.others;
+  const user = account(actor.user, actor.uid, words9);
+  const login = account(actor.login_user, actor.login === actor.uid ? null : actor.login, words9);
+  const way = user ? null : words9.via[actor.via] ?? actor.via;
+  const token = actor.user && typeof actor.uid !== "number" && words9.token;
+  const more = [actor.program ?? way, login && words9.login(login), token].filter(Boolean).join(", ");
+  return `${user ?? words9.somebody}${actor.node ? `@${actor.node}` : ""}${more && ` (${more})`}`;
 };
-var personOf = (actor, words6) => nameOf({ ...actor, program: null }, words6);
-var namesOf = (actors, words6) => [...new Set(actors.map((actor) => nameOf(actor, words6)))].join(", ");
+var personOf = (actor, words9) => nameOf({ ...actor, program: null }, words9);
+var namesOf = (actors, words9) => [...new Set(actors.map((actor) => nameOf(actor, words9)))].join(", ");
 
 // src/proof/bytes.ts
 var text = new TextEncoder();
 var hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 
 // src/proof/path.ts
-var bytesOf = (path) => Uint8Array.from(path, (char) => char.charCodeAt(0));
+var bytesOf = (path2) => Uint8Array.from(path2, (char) => char.charCodeAt(0));
 
 // src/proof/times.ts
 var HOUR = 3600;
@@ -157,7 +167,7 @@ var HIDDEN = /[\\\p{Cc}\u2028-\u202e\u2066-\u2069]/u;
 var strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 var LATEST = 253402207200;
 var inHex = (bytes, mark2) => hex(bytes).toUpperCase().replace(/../g, `${mark2}$&`);
-var visible = (path, mark2) => path.replace(CHARACTER, (chars) => {
+var visible = (path2, mark2) => path2.replace(CHARACTER, (chars) => {
   const bytes = bytesOf(chars);
   try {
     const character = strict.decode(bytes);
@@ -167,9 +177,9 @@ var visible = (path, mark2) => path.replace(CHARACTER, (chars) => {
   }
 });
 var DATE_OR_TRUTH = /^(true|false|(?=.*\d)[\d .,/-]*(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[\d .,/-]*)$/i;
-var guarded = (shown) => /^[ =+\-@']|^(?=.*\d)[\d .,:/+\-%$()eE]*$/.test(shown) || DATE_OR_TRUTH.test(shown) ? `'${shown}` : shown;
-var shownPath = (path) => visible(path, "\\x");
-var pathCell = (path) => guarded(shownPath(path));
+var guarded = (shown2) => /^[ =+\-@']|^(?=.*\d)[\d .,:/+\-%$()eE]*$/.test(shown2) || DATE_OR_TRUTH.test(shown2) ? `'${shown2}` : shown2;
+var shownPath = (path2) => visible(path2, "\\x");
+var pathCell = (path2) => guarded(shownPath(path2));
 var textCell = (said) => guarded(said.replace(new RegExp(HIDDEN, "gu"), (character) => inHex(text.encode(character), "\\x")));
 var timeCell = (seconds) => utc(Math.min(Math.floor(seconds), LATEST));
 var rowOf = (cells, isOld = false) => `${cells.map((cell) => (isOld ? /[,"]/ : /[,;"]/).test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell).join(",")}\r`;
@@ -199,10 +209,10 @@ var changesIn = async (url, { start: start2, end: end3 }, most = Infinity) => {
   }
   return [...found.values()];
 };
-var peopleOf = ({ line: line2 }, words6) => line2.by?.map((actor) => personOf(actor, words6)) ?? [];
+var peopleOf = ({ line: line2 }, words9) => line2.by?.map((actor) => personOf(actor, words9)) ?? [];
 var COLUMNS = ["time", "operation", "path", "from", "size", "sha256", "who", "cause", "note", "block", "txid"];
 var nameCell = (text2, base64) => base64 ? pathCell(atob(base64)) : textCell(text2 ?? "");
-var tableOf = (changes, words6) => {
+var tableOf = (changes, words9) => {
   const rows = changes.toReversed().map(({ line: line2, notes }) => [
     timeCell(Date.parse(line2.time) / 1e3),
     line2.op,
@@ -210,7 +220,7 @@ var tableOf = (changes, words6) => {
     nameCell(line2.from, line2.from_b64),
     String(line2.size ?? ""),
     line2.sha256 ?? "",
-    textCell(namesOf(line2.by ?? [], words6)),
+    textCell(namesOf(line2.by ?? [], words9)),
     line2.cause ?? "",
     textCell((["note", "hold"].includes(line2.op) ? [line2] : notes).map(({ target }) => target).join(" | ")),
     String(line2.block ?? ""),
@@ -253,7 +263,11 @@ var kindOf = ({ line: line2 }) => {
   if (!plain) return "other";
   return line2.event?.kind ?? plain;
 };
-var authorOf = ({ line: line2 }) => JSON.stringify([line2.cause === "foreign", line2.by?.map(({ user, uid, node }) => [user, uid, node])]);
+var markOf = ({ by = [] }) => {
+  if (by.some(({ repair: repair2 }) => repair2)) return "repaired";
+  return by.some(({ restore: restore2 }) => typeof restore2 === "number") ? "restored" : null;
+};
+var authorOf = ({ line: line2 }) => JSON.stringify([line2.cause === "foreign", markOf(line2), line2.by?.map(({ user, uid, node }) => [user, uid, node])]);
 var belongTogether = (newer, older) => authorOf(newer) === authorOf(older) && Math.abs(Date.parse(newer.line.time) - Date.parse(older.line.time)) <= MAX_PAUSE;
 var isUnhashed = ({ line: line2 }) => line2.op === "put" && !line2.blake3 && !line2.target;
 var oldestOf = (story) => story.changes.at(-1) ?? story.main;
@@ -289,6 +303,8 @@ var storiesOf = (changes) => {
     stories.push(story);
     if (document2 !== null) oldest.set(document2, story);
   }
+  for (const story of stories.filter(({ kind }) => WRITES.includes(kind)))
+    story.kind = markOf(story.main.line) ?? story.kind;
   return stories;
 };
 var runsOf = (stories, goTogether) => {
@@ -321,7 +337,8 @@ __export(de_files_exports, {
   compare: () => compare,
   editor: () => editor,
   exclusions: () => exclusions,
-  list: () => list
+  list: () => list,
+  versions: () => versions
 });
 var list = {
   tick: (name) => `${name} auswählen`,
@@ -376,7 +393,7 @@ var activity = {
   last: "Letzter Tag",
   person: "Person",
   everybody: "Alle",
-  changes: (count, shown) => `${shown} ${count === 1 ? "Änderung" : "Änderungen"}`,
+  changes: (count, shown2) => `${shown2} ${count === 1 ? "Änderung" : "Änderungen"}`,
   onlyNewest: (count) => `Nur die neuesten ${count} dieses Zeitraums wurden gelesen. Die Tabelle enthält alle`,
   perDays: (days) => days === 1 ? "Änderungen pro Tag" : `Änderungen pro ${days} Tage`,
   somebody: "Jemand",
@@ -384,6 +401,8 @@ var activity = {
     created: ["hat", "angelegt"],
     saved: ["hat", "gespeichert"],
     touched: ["hat die Eigenschaften von", "geändert"],
+    restored: ["hat", "wiederhergestellt"],
+    repaired: ["hat", "repariert"],
     moved: ["hat", "verschoben"],
     trashed: ["hat", "in den Papierkorb verschoben"],
     deleted: ["hat", "gelöscht"]
@@ -396,12 +415,14 @@ var activity = {
     created: "angelegt",
     saved: "gespeichert",
     touched: "mit neuen Eigenschaften",
+    restored: "wiederhergestellt",
+    repaired: "repariert",
     moved: "verschoben",
     trashed: "in den Papierkorb verschoben",
     deleted: "gelöscht"
   },
   steps: (count) => `${count} Schritte`,
-  temporary: (count, shown) => `${shown} ${count === 1 ? "Änderung" : "Änderungen"} an Sperrdateien und temporären Dateien`,
+  temporary: (count, shown2) => `${shown2} ${count === 1 ? "Änderung" : "Änderungen"} an Sperrdateien und temporären Dateien`,
   undo: "Ab hier rückgängig machen",
   save: "Als CSV exportieren",
   file: (name) => `${name} Änderungen.csv`
@@ -411,8 +432,15 @@ var exclusions = {
   text: "Ausgeschlossene Dateien erhalten keine Versionen, keine Kopien und keine Sicherung. Ihre Änderungen werden weiter aufgezeichnet, und jedes Nachweispaket nennt die Muster.",
   examples: "Zum Beispiel: node_modules für jeden Ordner dieses Namens, *.iso für eine Dateiart, oder /build nur ganz oben.",
   recorded: "Passen aufgezeichnete Dateien, bleiben ihre früheren Versionen, und wizefs meldet ein Problem, bis Sie es zur Kenntnis nehmen.",
-  remove: "Wieder einschließen",
-  leftAlone: (count) => `Ausgeschlossene Einträge bleiben unverändert (${count}).`
+  remove: "Wieder einschließen"
+};
+var versions = {
+  saved: "Gespeichert",
+  touched: "Eigenschaften geändert",
+  restored: "Wiederhergestellt",
+  repaired: "Repariert",
+  preview: "Vorschau",
+  all: "Alle Versionen zeigen"
 };
 
 // src/texts/en-files.ts
@@ -422,7 +450,8 @@ __export(en_files_exports, {
   compare: () => compare2,
   editor: () => editor2,
   exclusions: () => exclusions2,
-  list: () => list2
+  list: () => list2,
+  versions: () => versions2
 });
 var list2 = {
   tick: (name) => `Select ${name}`,
@@ -477,7 +506,7 @@ var activity2 = {
   last: "Last day",
   person: "Person",
   everybody: "Everybody",
-  changes: (count, shown) => `${shown} ${count === 1 ? "change" : "changes"}`,
+  changes: (count, shown2) => `${shown2} ${count === 1 ? "change" : "changes"}`,
   onlyNewest: (count) => `Only the newest ${count} of this period were read. The table has all`,
   perDays: (days) => days === 1 ? "Changes per day" : `Changes per ${days} days`,
   somebody: "Somebody",
@@ -486,6 +515,8 @@ var activity2 = {
     created: ["created", ""],
     saved: ["saved", ""],
     touched: ["changed the properties of", ""],
+    restored: ["restored", ""],
+    repaired: ["repaired", ""],
     moved: ["moved", ""],
     trashed: ["moved", "to the trash"],
     deleted: ["deleted", ""]
@@ -498,12 +529,14 @@ var activity2 = {
     created: "created",
     saved: "saved",
     touched: "with new properties",
+    restored: "restored",
+    repaired: "repaired",
     moved: "moved",
     trashed: "moved to the trash",
     deleted: "deleted"
   },
   steps: (count) => `${count} steps`,
-  temporary: (count, shown) => `${shown} ${count === 1 ? "change" : "changes"} to lock files and temporary files`,
+  temporary: (count, shown2) => `${shown2} ${count === 1 ? "change" : "changes"} to lock files and temporary files`,
   undo: "Undo from here",
   save: "Export CSV",
   file: (name) => `${name} changes.csv`
@@ -513,12 +546,81 @@ var exclusions2 = {
   text: "Excluded files get no versions, copies or backup. Their changes are still recorded, and every evidence package lists the patterns.",
   examples: "For example: node_modules for each folder of that name, *.iso for a kind of file, or /build only at the top.",
   recorded: "If recorded files match, their earlier versions stay, and wizefs reports a problem until you acknowledge it.",
-  remove: "Include again",
-  leftAlone: (count) => `Excluded entries stay as they are (${count}).`
+  remove: "Include again"
+};
+var versions2 = {
+  saved: "Saved",
+  touched: "Properties changed",
+  restored: "Restored",
+  repaired: "Repaired",
+  preview: "Preview",
+  all: "Show all versions"
 };
 
 // src/texts/files.ts
 var words = language === "de" ? de_files_exports : en_files_exports;
+
+// src/chart.tsx
+var WIDTH = 300;
+var HEIGHT = 80;
+var ROWS = 24;
+var path = (points, most) => {
+  const first = Date.parse(points[0]?.time ?? "");
+  const span = Date.parse(points.at(-1)?.time ?? "") - first || 1;
+  const at = ({ time, value }) => {
+    const x = (Date.parse(time) - first) / span * WIDTH;
+    const y3 = HEIGHT - value / most * (HEIGHT - 4) - 2;
+    return `${x.toFixed(1)} ${y3.toFixed(1)}`;
+  };
+  return `M${points.map(at).join("L")}`;
+};
+var Axes = ({ top, bottom, first, last: last2, children }) => /* @__PURE__ */ a("div", { class: "axes", "aria-hidden": "true", children: [
+  /* @__PURE__ */ a("div", { children: [
+    /* @__PURE__ */ a("small", { children: top }),
+    /* @__PURE__ */ a("small", { children: bottom })
+  ] }),
+  children,
+  /* @__PURE__ */ a("div", { children: [
+    /* @__PURE__ */ a("small", { children: first }),
+    /* @__PURE__ */ a("small", { children: last2 })
+  ] })
+] });
+var Chart = ({ title, points, show }) => {
+  const values = points.map((point) => point.value);
+  const most = Math.max(1, ...values);
+  const step = Math.max(1, Math.ceil(points.length / ROWS));
+  const now2 = points.at(-1);
+  return /* @__PURE__ */ a("figure", { class: "chart", children: [
+    /* @__PURE__ */ a("figcaption", { children: [
+      title,
+      " ",
+      /* @__PURE__ */ a("b", { children: now2 ? show(now2.value) : "–" })
+    ] }),
+    points.length > 1 && /* @__PURE__ */ a(
+      Axes,
+      {
+        top: show(most),
+        bottom: show(0),
+        first: dayAndClock(points[0]?.time ?? ""),
+        last: dayAndClock(now2?.time ?? ""),
+        children: /* @__PURE__ */ a("svg", { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", children: /* @__PURE__ */ a("path", { d: path(points, most), "vector-effect": "non-scaling-stroke" }) })
+      }
+    ),
+    /* @__PURE__ */ a("details", { children: [
+      /* @__PURE__ */ a("summary", { children: t.asTable }),
+      /* @__PURE__ */ a("table", { children: [
+        /* @__PURE__ */ a("thead", { children: /* @__PURE__ */ a("tr", { children: [
+          /* @__PURE__ */ a("th", { scope: "col", children: t.when }),
+          /* @__PURE__ */ a("th", { scope: "col", children: title })
+        ] }) }),
+        /* @__PURE__ */ a("tbody", { children: points.filter((_2, at) => at % step === 0).map((point) => /* @__PURE__ */ a("tr", { children: [
+          /* @__PURE__ */ a("td", { children: exact(point.time) }),
+          /* @__PURE__ */ a("td", { children: show(point.value) })
+        ] }, point.time)) })
+      ] })
+    ] })
+  ] });
+};
 
 // src/screens/activity-chart.tsx
 var MAX_BARS = 92;
@@ -552,8 +654,8 @@ var signature = (line2) => line2.wallet === OWN ? t.signedHere : t.signedBy(sign
 var verb = (line2) => t.ops[line2.op] ?? line2.op;
 var OF_SHARD = /* @__PURE__ */ new Set(["shard", "anchor", "shard-show", "shard-end"]);
 var sizeOf = (op, value) => op === "anchor" ? t.entries(value, number(value)) : size(value);
-var What = ({ line: line2 }) => /* @__PURE__ */ a($, { children: [
-  /* @__PURE__ */ a("b", { children: line2.token && line2.sha256 ? /* @__PURE__ */ a("a", { href: link("token", line2.sha256), children: verb(line2) }) : verb(line2) }),
+var What = ({ line: line2, words: words9 }) => /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a("b", { children: line2.token && line2.sha256 ? /* @__PURE__ */ a("a", { href: link("token", line2.sha256), children: verb(line2) }) : words9 ?? verb(line2) }),
   line2.from && /* @__PURE__ */ a($, { children: [
     " ",
     t.from(safe(line2.from))
@@ -665,9 +767,9 @@ var OneNote = ({ line: line2 }) => /* @__PURE__ */ a("p", { class: "note", child
     /* @__PURE__ */ a(By, { line: line2 })
   ] })
 ] });
-var NewNote = ({ bucket, path, changes, done }) => {
-  const [text2, setText] = useDraft(`${fileUrl(bucket, path)}/note`, "");
-  const [txid, setTxid] = useDraft(`${fileUrl(bucket, path)}/note-about`, "");
+var NewNote = ({ bucket, path: path2, changes, done }) => {
+  const [text2, setText] = useDraft(`${fileUrl(bucket, path2)}/note`, "");
+  const [txid, setTxid] = useDraft(`${fileUrl(bucket, path2)}/note-about`, "");
   const { busy, failure, run } = useWork();
   const type = (typed) => {
     if (!typed) setTxid("");
@@ -677,7 +779,7 @@ var NewNote = ({ bucket, path, changes, done }) => {
   const send2 = (event) => {
     event.preventDefault();
     run(async () => {
-      await post(routeOf(bucket, "notes", path), { text: text2.trim(), txid: txid || void 0 });
+      await post(routeOf(bucket, "notes", path2), { text: text2.trim(), txid: txid || void 0 });
       type("");
       done();
     });
@@ -708,13 +810,13 @@ var NewNote = ({ bucket, path, changes, done }) => {
 };
 
 // src/screens/activity-rows.tsx
-var ROWS = 100;
+var ROWS2 = 100;
 var MAX_NOTES = 3;
 var above = (it) => `${it}`.replace(/[^/]*$/, "");
-var crosses = (folder, { op, path, from }) => {
+var crosses = (folder, { op, path: path2, from }) => {
   const isInside = (it) => `${it}/`.startsWith(`${decode(folder)}/`);
-  if (!folder || op !== "rename" || isInside(path) && isInside(from)) return false;
-  return isInside(path) || isInside(from) || above(path) !== above(from);
+  if (!folder || op !== "rename" || isInside(path2) && isInside(from)) return false;
+  return isInside(path2) || isInside(from) || above(path2) !== above(from);
 };
 var Clock = ({ line: line2 }) => /* @__PURE__ */ a("time", { dateTime: line2.time, title: exact(line2.time), children: clock(line2.time) });
 var peopleIn = ({ by = [] }) => {
@@ -728,10 +830,10 @@ var Foreign = ({ line: line2 }) => line2.cause === "foreign" ? /* @__PURE__ */ a
 ] }) : null;
 var Folded = ({ summary, items, row }) => {
   const [most, setMost] = s(0);
-  return /* @__PURE__ */ a("details", { onToggle: (event) => setMost(event.currentTarget.open ? ROWS : 0), children: [
+  return /* @__PURE__ */ a("details", { onToggle: (event) => setMost(event.currentTarget.open ? ROWS2 : 0), children: [
     /* @__PURE__ */ a("summary", { children: summary }),
     most > 0 && /* @__PURE__ */ a("ol", { children: items.slice(0, most).map(row) }),
-    most > 0 && items.length > most && /* @__PURE__ */ a("button", { type: "button", onClick: () => setMost(most + ROWS), children: t.past.older })
+    most > 0 && items.length > most && /* @__PURE__ */ a("button", { type: "button", onClick: () => setMost(most + ROWS2), children: t.past.older })
   ] });
 };
 var transaction = ({ line: line2 }) => /* @__PURE__ */ a("li", { children: [
@@ -856,13 +958,13 @@ var rowsOf = (place, stories) => {
 
 // src/dav.ts
 var kinds = { 404: "file-missing", 405: "file-exists", 412: "file-exists", 423: "busy", 507: "no-space" };
-var entriesOf = async (bucket, path, query = "") => (await ask(`/v1/buckets/${bucket}/entries/${path}${query}`)).entries;
-var makeFolder = async (bucket, path) => {
-  await request(`/dav/${bucket}/${path}`, { method: "MKCOL", kinds });
+var entriesOf = async (bucket, path2, query = "") => (await ask(`/v1/buckets/${bucket}/entries/${path2}${query}`)).entries;
+var makeFolder = async (bucket, path2) => {
+  await request(`/dav/${bucket}/${path2}`, { method: "MKCOL", kinds });
 };
-var makeFolders = async (bucket, path) => {
+var makeFolders = async (bucket, path2) => {
   let made = "";
-  for (const name of path.split("/")) {
+  for (const name of path2.split("/")) {
     made = join(made, name);
     try {
       await makeFolder(bucket, made);
@@ -893,6 +995,737 @@ var AsItWas = ({ bucket, folder, label, time }) => {
         /* @__PURE__ */ a("input", { type: "datetime-local", name: "time", defaultValue: first, max: "9998-12-31T23:59", required: true })
       ] }),
       read > 0 && /* @__PURE__ */ a(Mark, { state: "busy", children: t.past.reading(number(read)) })
+    ] })
+  ] });
+};
+
+// src/screens/own-key.tsx
+var OwnKey = ({ vkey }) => {
+  const [isOpen, setOpen] = s(false);
+  const load4 = async () => isOpen ? (await import("./proof.js")).fingerprintOf(vkey) : "";
+  const { data, failure } = useData(load4, [vkey, isOpen], false);
+  return /* @__PURE__ */ a("details", { onToggle: (event) => setOpen(event.currentTarget.open), children: [
+    /* @__PURE__ */ a("summary", { children: t.ownKey }),
+    /* @__PURE__ */ a("p", { children: t.ownKeyText }),
+    /* @__PURE__ */ a("p", { children: [
+      t.checker.fingerprint,
+      " ",
+      /* @__PURE__ */ a("b", { children: data })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a(Command, { text: vkey })
+  ] });
+};
+
+// src/texts/de-package.ts
+var de = {
+  drop: "Um ein Beweispaket zu prüfen, legen Sie sein Zip-Archiv und den Schlüssel des Besitzers ab.",
+  choose: "Oder legen Sie den Ordner eines Beweispakets unten ab, oder wählen Sie ihn aus. Ihr Browser nennt das vielleicht Hochladen, aber nichts wird gesendet:",
+  unpack: "Ist es ein Beweispaket? Dann ist sein Zip-Archiv unvollständig, oder es ist entpackt: Geben Sie den ganzen Ordner in das zweite Feld.",
+  unsupported: "Dieses Archiv ist verschlüsselt oder so komprimiert, dass ein Browser es nicht lesen kann. Entpacken Sie es, etwa mit 7-Zip, und wählen Sie den Ordner.",
+  stages: {
+    list: "Die Dateien werden gesucht",
+    log: "Die Signaturen im Protokoll werden geprüft",
+    tables: "Die Tabellen werden mit dem Protokoll verglichen",
+    files: "Die Dateien werden verglichen",
+    times: "Die Zeugen werden geprüft"
+  },
+  nameless: "Ein leerer Ordner",
+  noPackage: "Das ist kein Paket. Wählen Sie den Ordner mit bagit.txt.",
+  unreadable: "Eine Datei des Pakets kann nicht gelesen werden, deshalb gibt es kein Ergebnis. Beginnen Sie neu. Unter Windows hilft vielleicht ein kürzerer Pfad.",
+  invalid: "Dieses Paket ist nicht gültig",
+  nothingConfirmed: "Nichts darin ist bestätigt: weder der Unterzeichner noch die Dateien, die hier nicht stehen.",
+  unusedKey: (name) => `Dieses Ergebnis beruht nicht auf dem Schlüssel in ${name}. Wenn Sie ihn meinten, beginnen Sie neu und geben Sie nur ihn an`,
+  row: (table, row) => `Zeile ${row} von ${table}`,
+  why: {
+    "line-ends": (name) => `${name} hat nur andere Zeilenenden, wie nach git oder einer Übertragung im Textmodus.`,
+    ambiguous: (name) => `${name} ist doppelt vorhanden, oder Programme würden es verschieden entpacken.`,
+    encoding: (name) => `${name} hat einen Namen in einer Codepage, der nicht genau einen signierten Namen ergibt.`,
+    stray: () => "Das Archiv hat Bytes außerhalb seiner Dateien, also können Programme es verschieden entpacken.",
+    missing: (name) => `${name} fehlt.`,
+    added: (name) => `${name} gehört nicht zum Paket.`,
+    changed: (name) => `${name} ist nicht das, was signiert wurde: Der Inhalt ist ein anderer.`,
+    malformed: (name) => `${name} ist abgeschnitten, wurde verändert oder braucht ein neueres Prüfprogramm.`,
+    notInLog: (name) => `${name} stammt nicht aus dem Protokoll, das signiert wurde.`,
+    untrue: (name) => `${name} sagt nicht, was das Protokoll sagt.`,
+    badTime: (name) => `Was ein Zeuge in ${name} über die Zeit sagt, ist falsch.`,
+    badSignature: (name) => `Eine Signatur in ${name} passt nicht zu dem Schlüssel, den Sie angegeben haben.`
+  },
+  notCovered: (count) => `Systemdateien, die diese Prüfung nicht erfasst: ${count}`,
+  files: (count) => count === 1 ? "1 Datei" : `${count.toLocaleString("de")} Dateien`,
+  untrusted: "Die Teile dieses Pakets passen zusammen, aber jeder kann es erstellt haben",
+  claims: (name, files) => `Es enthält angeblich ${files} des Ordners ${name}.`,
+  exactly: (name, change, files) => `Das ist genau der Ordner ${name} nach Änderung ${change}, mit ${files}. Keine frühere Änderung fehlt.`,
+  recorded: (name, files) => `Das Paket enthält ${files}, genau wie im Ordner ${name} aufgezeichnet`,
+  tables: "files.csv und audit.csv sagen, was das Protokoll sagt",
+  unmet: "Die Teile dieses Pakets passen zusammen, aber es fehlen Signaturen, die Ihre Richtlinie verlangt",
+  partial: "In diesem Paket fehlen Dateien. Die Ausnahmen nennen sie",
+  hash: "Hash des Pakets:",
+  member: (name, address) => `Mitglied ${name} (${address})`,
+  signers: (authors, exporter) => `Aufgezeichnet von ${authors}; exportiert von ${exporter}`,
+  unlogged: "Das geprüfte Protokoll hat den Verlauf, aber nicht diesen Export: Nur der Absender hat signiert, wo er endet",
+  exceptionsTitle: "Ausnahmen",
+  none: "Keine.",
+  more: (count) => `und ${count} weitere`,
+  exceptions: {
+    "old-format": "Ein älteres wizefs hat dieses Paket erstellt, deshalb nennt es weder einen gewählten Zeitpunkt noch spätere Änderungen oder bekannte Abweichungen",
+    "earlier-moment": "Das ist der Ordner zu einem früheren Zeitpunkt, also vielleicht nicht sein heutiger Stand",
+    "later-changes": "Änderungen nach diesem Zeitpunkt, die das Paket nicht zeigt",
+    "changed-later": "Dateien, die später geändert, verschoben oder gelöscht wurden",
+    "later-notes": "Notizen nach diesem Zeitpunkt, die das Paket nicht zeigt",
+    deleted: "Der Ordner wurde vor dem Export gelöscht",
+    namesakes: "Andere Ordner mit demselben Namen, die das Paket nicht zeigt",
+    "other-path": "Beim Export hatte eine andere Datei oder ein anderer Ordner diesen Pfad",
+    "second-history": "Ein Gegenzeichner, eine Hauptkette oder eine Sicherung hat einen anderen Verlauf dieses Protokolls gesehen",
+    differs: "Pfade, die beim Export beschädigt oder außerhalb von wizefs geändert waren",
+    "not-compared": "Der exportierende Computer konnte den Ordner nicht mit dem Verlauf vergleichen, also können neue Änderungen fehlen",
+    "not-final": "Änderungen und Notizen, die noch nicht endgültig waren und fehlen",
+    part: "Das ist ein Teil des Ordners, und nur der Absender sagt, dass er vollständig ist",
+    "around-part": "Weitere Änderungen und Notizen zu den Pfaden dieses Teils oder zu Ordnern darüber, die das Paket nicht zeigt",
+    exclusions: "Muster für Pfade, die ausgeschlossen sind oder waren. Ihre Inhalte werden weder aufbewahrt noch geprüft",
+    excluded: "Dateien, die fehlen, weil sie ausgeschlossen sind",
+    trashed: "Dateien, die fehlen, weil sie im Papierkorb sind",
+    damaged: "Dateien, die fehlen, weil sie beschädigt sind",
+    "not-kept": "Dateien, die fehlen, weil ihr Inhalt nicht verfügbar ist",
+    unprovable: "Dateien, die fehlen, weil eine Änderung in ihrem Verlauf gelöscht ist",
+    "left-out": "Dateien, die ohne Begründung fehlen",
+    unlisted: "Dateien, die der Verlauf hat, die aber im Paket fehlen",
+    withheld: "Gelöschte oder zurückgehaltene Änderungen",
+    gaps: "Pfade mit einer früheren Änderung, die gelöscht ist oder nicht gezeigt wird",
+    "withheld-notes": "Gelöschte oder zurückgehaltene Notizen",
+    erasures: "Der Ordner hat gelöschte Änderungen oder Notizen, die diese Dateien betreffen können",
+    foreign: "Dateien von außerhalb von wizefs, für die niemand einsteht",
+    accepted: "Dateien von außerhalb von wizefs, die der Besitzer bestätigt hat",
+    recovered: "Dateien, die nach einem Absturz gefunden wurden",
+    "outside-changes": "Weitere Änderungen, die von außerhalb von wizefs kamen oder nach einem Absturz gefunden wurden",
+    unfinished: "Dateien, die gerade geschrieben wurden und unvollständig sein können",
+    "not-snapshot": "Das ist kein Snapshot, also können geöffnete Dateien inkonsistent sein",
+    encrypted: "Der Ordner ist verschlüsselt, also sind die Namen der Dateien nur Angaben des Besitzers",
+    "no-author": "Änderungen und Notizen ohne aufgezeichneten Benutzer",
+    unconfirmed: "Einträge, deren Zeit nur die Uhr des Besitzers angibt",
+    "confirmed-late": "Einträge, die mehr als einen Tag nach dem Datum des Besitzers bestätigt wurden",
+    "dated-ahead": "Einträge, die mehr als einen Tag vor dem Datum des Besitzers bestätigt wurden",
+    backwards: "Einträge, die früher datiert sind als die vorige Änderung"
+  },
+  ownersClock: (created, changed, exported) => `Nach der Uhr des Besitzers: angelegt ${created}, letzte gezeigte Änderung ${changed}, exportiert ${exported}`,
+  witness: (name, by) => `Was der Besitzer in den Tabellen „${name}“ nennt, ist ${by}`,
+  fromOwner: "dessen Schlüssel mit dem Schlüssel des Besitzers kam",
+  uncheckedDates: (name) => `Einige Zeiten von ${name} in den Tabellen sind ungeprüft, weil Sie deren Schlüssel nicht angegeben haben`,
+  unchecked: (name, count, all2) => `Verlassen Sie sich nicht auf die Zeiten des Zeugen „${name}“ in den Tabellen. Ungeprüfte Aussagen: ${count} von ${all2}`,
+  sealed: (time, by) => `Das Paket selbst existierte spätestens ${time}, sagt ${by}`,
+  checked: (time) => `Geprüft am ${time}, nach der Uhr dieses Computers`,
+  print: "Ergebnis drucken",
+  notShown: "Was das nicht zeigt",
+  limits: [
+    "Dass sich der Ordner seit dem Export nicht geändert hat, oder dass die Ausnahmen vollständig sind, wenn der Besitzer wizefs verändert hat.",
+    "Dass die Inhalte wahr sind oder wer sie geschrieben hat. Benutzer, Programme und Notizen sind Angaben des Computers des Besitzers.",
+    "Dass der Besitzer kein zweites Protokoll hat. Dagegen spricht nur ein Zeuge in Ihrer Richtlinie oder ein Prüfpunkt, den Sie aufbewahrt haben.",
+    "Dass report.html und bag-info.txt wahr sind. Das sind Texte des Absenders, und nur ihre Hashes wurden verglichen."
+  ],
+  hiddenLinks: "Dass nichts neben diesen Dateien liegt. Ein Browser verbirgt Verknüpfungen und manche ungewöhnlichen Namen vor dieser Seite; wizefs verify sieht sie."
+};
+
+// src/texts/de-warnings.ts
+var de_warnings_exports = {};
+__export(de_warnings_exports, {
+  warnings: () => warnings
+});
+var warnings = {
+  other: "wizefs hat eine Warnung gesendet.",
+  more: "Weitere Warnungen: {count}",
+  "not-final": "Die Änderung ist angenommen, aber noch nicht endgültig.",
+  behind: "Die neuesten Änderungen sind noch nicht aufgezeichnet.",
+  "short-passphrase": "Die Passphrase ist kurz. Wählen Sie mindestens 12 Zeichen, etwa mehrere Wörter.",
+  "repetitive-passphrase": "Die Passphrase wiederholt wenige Zeichen. Wählen Sie mehrere Wörter.",
+  "former-content-saved": "Der frühere Inhalt von {path} kam von außerhalb von wizefs und liegt jetzt in {folder}.",
+  "former-content-unversioned": "Der frühere Inhalt von {path} ist endgültig weg, weil der Ordner keine Versionen davon aufbewahrt.",
+  "former-content-gone": "Der frühere Inhalt von {path} ist endgültig weg, weil keine Version aufbewahrt war.",
+  "content-not-kept": "{path} ist aufgezeichnet, aber der Inhalt wird nicht als Version aufbewahrt.",
+  "accepted-with-damage": "{path} ist übernommen, war aber beschädigt.",
+  "versions-missing": "Einige Versionen von {bucket} werden nicht aufbewahrt.",
+  "versions-dropped": "Alte Versionen von {bucket} wurden verworfen, um Platz zu schaffen.",
+  "versions-damaged": "Einige Versionen sind beschädigt oder fehlen.",
+  "hold-without-versions": "Dieser Computer bewahrt keine Versionen von {bucket} auf, also schützt die Sperre keine.",
+  "hold-nearly-full": "Der Platz für Versionen von {bucket} ist fast voll, und eine Sperre verwirft nichts. Erlauben Sie mehr Platz.",
+  "files-excluded": "Aufgezeichnete Dateien, deren Änderungen ab jetzt weder Versionen noch eine Sicherung bekommen: {count}. Ihre früheren Versionen bleiben.",
+  "replaced-bytes-saved": "Die ersetzten Daten liegen in {folder}.",
+  "foreign-file-stays": "{path} bleibt, wie es ist, weil es Daten von außerhalb von wizefs enthält.",
+  "not-recording": "{bucket} wird nicht aufgezeichnet.",
+  "still-written": "{path} wird noch geschrieben, also ist der Inhalt nicht endgültig.",
+  "still-hashed": "Von {path} ist bisher nur die Größe aufgezeichnet.",
+  "snapshot-incomplete": "Der Snapshot von {bucket} ist unvollständig.",
+  "mount-bypassed": "Diese Programme waren schon vorher in {folder}, daher werden ihre Änderungen nicht aufgezeichnet. Starten Sie sie neu.",
+  "own-path-not-recorded": "Arbeit direkt in {folder} bekommt weder Versionen noch eine Sicherung.",
+  "clock-went-back": "Die Uhr wurde von {time_from} auf {time_to} zurückgestellt, daher kann diese Zeit einen anderen Moment meinen.",
+  "dated-by-author": "Nur die Uhr des Urhebers datiert die letzte Änderung. Die Abstimmenden haben sie am {time} signiert.",
+  "earlier-snapshot": "Zu dieser Zeit wurden Dateien geändert, daher ist dies der Snapshot von {time}.",
+  "not-a-snapshot": "Dies ist kein Snapshot, daher passen geöffnete Dateien vielleicht nicht zusammen.",
+  "between-snapshots": "Dies ist kein Snapshot, daher passen geöffnete Dateien vielleicht nicht zusammen.",
+  "snapshot-lacks-saves": "Dem Snapshot fehlen die letzten Stände dieser Dateien.",
+  "changes-erased": "Änderungen wurden gelöscht, daher können Dateien fehlen, die der Ordner damals hatte.",
+  "newest-not-final": "Die neuesten Änderungen sind hier gespeichert und noch nicht endgültig.",
+  "other-entry-then": "Unter diesem Pfad lag damals etwas anderes. Das heutige hieß {path}.",
+  "former-name": "Es hieß damals {path}.",
+  "content-before-writing": "{path} wurde damals gerade geschrieben, daher ist dies der Inhalt davor.",
+  "content-unfinished": "{path} wurde damals gerade geschrieben, daher kann dieser Inhalt unfertig sein.",
+  "version-foreign": "Diese Version von {path} kam von außerhalb von wizefs.",
+  "metadata-inexact": "Diese Einträge haben nicht alle Besitzer, Rechte oder Zeiten zurückbekommen.",
+  "metadata-not-kept": "Zeiten und erweiterte Attribute können abweichen, weil der Platz für Versionen damals voll war.",
+  "restored-foreign": "Diese Inhalte kamen von außerhalb von wizefs oder waren beschädigt, daher bürgt niemand für sie.",
+  "restored-while-written": "Diese Dateien wurden damals gerade geschrieben, daher kann ihr Inhalt älter oder unfertig sein.",
+  "journal-differs": "Eine Datenbank kann ohne ihr Journal vom selben Moment defekt sein. Stellen Sie ihren ganzen Ordner wieder her, bevor Sie sie öffnen.",
+  "later-access-undone": "Spätere Änderungen von Besitzern oder Rechten werden rückgängig gemacht.",
+  "changed-since": "Diese werden nicht wiederhergestellt, weil sie seitdem geändert wurden.",
+  "restored-beside": "Diese kommen unter neuem Namen zurück, weil der alte vergeben ist.",
+  "bytes-given-up": "Dateien, deren jetziger Inhalt endgültig aufgegeben wird, weil er nicht aufbewahrt ist: {count}",
+  "undo-inexact": "Pfade, die sich wegen Änderungen außerhalb von wizefs nicht genau rückgängig machen lassen: {count}",
+  "newer-left": "Neuere Dateien und Ordner, die bleiben: {count}",
+  "excluded-left": "Ausgeschlossene Pfade, die unverändert bleiben: {count}",
+  "special-left": "Pipes, Sockets und Geräte, die bleiben: {count}",
+  "stays-for-repair": "Versionen, die bleiben, weil auch {path} ihren Inhalt hat oder für eine Reparatur braucht: {count}",
+  "saves-not-recorded": "Die neuesten Stände sind noch nicht aufgezeichnet, daher bleiben ihre Versionen.",
+  "stays-in-trash": "Inhalte bleiben im Papierkorb oder in Sicherungsdateien. Löschen Sie diese, und wiederholen Sie den Vorgang.",
+  "stays-in-deleted-folder": "Versionen eines gelöschten Ordners gleichen Namens bleiben. Benennen Sie den jetzigen Ordner kurz um, und wiederholen Sie den Vorgang.",
+  "stays-in-moved-file": "Versionen verschobener Dateien bleiben, etwa die von {path}.",
+  "stays-in-other-file": "Der Inhalt bleibt, weil auch {path} ihn hat.",
+  "stays-in-frozen-copy": "Diese Kopie von {bucket} folgt nicht mehr dem Original und behält entfernte Dateien, bis Sie sie löschen.",
+  "stays-on-machines": "Jeder Computer hat eigene Versionen. Löschen Sie sie auch auf diesen.",
+  "backup-lacks-change": "Der Sicherung fehlt diese Änderung. Eine Wiederherstellung daraus würde sie rückgängig machen.",
+  "backup-lacks-log": "Der Sicherung fehlt das Ende des Protokolls. Ein wiederhergestelltes Protokoll schiene dem zu widersprechen.",
+  "backup-keeps-bucket": "Die Sicherung behält {bucket} noch {days} Tage.",
+  "store-away": "Eine Sicherung ist nicht angeschlossen und hat noch, was hier gelöscht ist. Sie folgt {days} Tage nach ihrer Rückkehr.",
+  "store-keeps-erased": "Die Sicherung hat vielleicht noch, was hier gelöscht ist.",
+  "store-hides-deleted": "Der S3-Bucket ist versioniert. Der Anbieter behält Gelöschtes, bis eine Lifecycle-Regel es entfernt.",
+  "store-refuses-deletion": "Die Sicherung verweigert das Löschen, daher bleiben gelöschte Daten dort.",
+  "store-full": "Die Sicherung ist voll.",
+  "store-unconditional": "Dieser Dienst lässt Überschreiben zu. Zwei Computer, die gleichzeitig schreiben, bemerken das vielleicht nicht.",
+  "store-on-same-disk": "Die Sicherung liegt auf derselben Festplatte wie Ihre Dateien, im Arbeitsspeicher oder in einem Container. Sie ginge mit ihnen verloren.",
+  "store-moved": "Frühere Wiederherstellungsdateien nennen die alte Adresse der Sicherung.",
+  "store-copy-lacks": "Dieser Kopie der Sicherung fehlen {bytes} an Versionen und gelöschten Dateien, die nicht auf diesem Computer sind.",
+  "store-of-other-root": "Wiederholen Sie alle Sperren, Löschungen und entzogenen Tokens, die nur der andere Computer hatte.",
+  "ledger-uploaded-again": "Das Protokoll wird neu hochgeladen.",
+  "store-has-unused-objects": "Unbenutzte Objekte in der Sicherung können gelöschte Daten enthalten. Sie bleiben {days} Tage.",
+  "store-not-taken-over": "Die Sicherung ist noch nicht übernommen.",
+  "store-not-pruned": "{store} ist nicht angeschlossen. Wiederholen Sie dies, wenn sie zurück ist.",
+  "unnamed-objects-stay": "Unbenutzte Objekte bleiben in der Sicherung und können Inhalte dieses Ordners haben.",
+  "unnamed-objects-expire": "Die Sicherung benutzt diese Objekte nicht, daher werden sie in {days} Tagen gelöscht.",
+  "versions-only-in-store": "{bytes} an Versionen liegen jetzt nur noch in dieser Sicherung.",
+  "versions-overfull": "{bucket} hat mehr Versionen als Platz. Die ältesten werden verworfen, wenn ihre Tage um sind.",
+  "differs-from-ledger": "{path} weicht von der Aufzeichnung ab. Der Nachweis zeigt nur den aufgezeichneten Inhalt.",
+  "witness-missing": "Der Zeuge {witness} fehlt in diesem Nachweis.",
+  "witnesses-unreadable": "Kein Zeuge wird gefragt.",
+  "no-witness-here": "Noch kein Zeuge bestätigt die Zeit dieses Nachweises, und dieser Computer fragt keinen.",
+  "too-few-signatures": "Zu wenige Computer haben diesen Nachweis signiert. Erstellen Sie ihn neu, wenn die meisten erreichbar sind.",
+  "proof-not-anchored": "Dieser Nachweis hat keinen Anker, daher lehnt ihn der Schlüssel der Hauptkette vielleicht ab.",
+  "main-key-unconfirmed": "Dies ist der letzte bekannte Schlüssel der Hauptkette, die nicht antwortet.",
+  "package-exception": "Das Paket nennt eine Ausnahme.",
+  "package-differs": "Der Ordner weicht von seiner Aufzeichnung ab, etwa bei {path}. Das Paket enthält das Aufgezeichnete.",
+  "package-not-from-home": "Dieser Ordner wird auf {home} geändert. Exportieren Sie ihn dort, um die neuesten Änderungen aufzunehmen.",
+  "package-without-trash": "Die Inhalte des Papierkorbs fehlen.",
+  "package-without-journal": "Neben dieser Datenbank liegt ein Journal. Exportieren Sie ihren Ordner, um alle Transaktionen aufzunehmen.",
+  "package-names-other-paths": "Das Paket nennt auch diese Pfade außerhalb dieses Ordners, mit ihren Notizen. Lesen Sie audit.csv, bevor Sie es weitergeben.",
+  "package-not-stamped": "Kein Zeitstempeldienst hat das Paket selbst gestempelt.",
+  "package-not-logged": "Die anderen Computer haben diesen Export nicht aufgezeichnet, daher signiert ihn dieser allein.",
+  "package-undersigned": "Zu wenige Zeugen oder Computer haben dieses Paket signiert. Exportieren Sie es neu, wenn sie zurück sind.",
+  "risk-accepted": "Dieser Schritt gibt etwas auf.",
+  "hold-unknown": "Es ist unbekannt, ob ein anderer Computer eine Sperre gesetzt hat.",
+  "blocks-given-up": "{machine} hatte endgültige Blöcke bis {highest}. Die nach {kept} werden aufgegeben.",
+  "erased-versions-elsewhere": "{machine} kann gelöschte Versionen noch wiederherstellen. Löschen Sie sie auch dort.",
+  "machine-not-asked": "{machine} konnte nicht nach alten Versionen gefragt werden, die nur dort liegen.",
+  "reader-not-asked": "Dieser Computer darf nicht fragen, ob {machine} alle Dateien des privaten Ordners {bucket} hat.",
+  "repair-after-recovery": "Hier fehlen Dateien. Reparieren Sie sie, wenn die anderen wieder beigetreten sind, bevor Sie etwas ändern.",
+  "copies-incomplete": "Diesem Computer fehlen Dateien dieser Ordner. Lassen Sie die übrigen Computer wieder beitreten, bevor Sie sie übernehmen.",
+  "no-home": "Kein Computer kann {bucket} jetzt ändern. Übernehmen Sie den Ordner auf einem der übrigen.",
+  "no-copy": "{bucket} hat jetzt keine Kopie mehr.",
+  "backup-left-behind": "Die Sicherung dieses Computers bekommt keine Änderungen mehr. Richten Sie auf einem der übrigen eine ein.",
+  "last-versions-here": "Dieser Computer hat vielleicht die letzten Versionen des gelöschten Ordners {bucket}.",
+  "returns-to-snapshot": "{bucket} kehrt zum letzten Snapshot zurück. Die Probleme von {machine} nennen die späteren Änderungen.",
+  "home-lacks-file": "Auf {machine} fehlt {path}.",
+  "address-silent": "{machine} antwortet gerade nicht unter {address}, aber die Adresse ist gespeichert.",
+  "shard-still-listed": "Die Hauptkette führt diesen Shard noch.",
+  "back-at-snapshot": "{bucket} steht wieder auf dem Snapshot von {time}. Spätere Änderungen dieser Dateien sind rückgängig gemacht und bleiben in ihren Versionen.",
+  "not-in-snapshot": "Der Snapshot konnte einige Dateien nicht erfassen. Sie passen vielleicht nicht zu den anderen.",
+  "no-recent-snapshot": "{bucket} hat hier keinen neuen Snapshot, daher passen geöffnete Dateien vielleicht nicht zusammen. Der letzte ist von {time}.",
+  "rollback-advised": "Geöffnete Dateien von {bucket} passen vielleicht nicht zusammen. Stellen Sie den letzten Snapshot des Ordners wieder her.",
+  "earlier-contents-saved": "Die Inhalte, die {bucket} vor den letzten Änderungen hatte, liegen in {folder}.",
+  "changed-during-rescue": "Dateien von {bucket}, die inzwischen geändert wurden, liegen jetzt in {folder}.",
+  "store-lacks-metadata": "Der Sicherung fehlen die Besitzer und Rechte von {bucket}.",
+  "rights-inexact": "Einige Einträge haben nicht alle Besitzer oder Rechte zurückbekommen.",
+  "already-foreign": "Einige Dateien waren schon außerhalb von wizefs geändert oder beschädigt.",
+  "access-differs": "Besitzer oder Rechte dieser Einträge weichen vom letzten Snapshot ab.",
+  "access-not-compared": "Besitzer und Rechte von {bucket} sind nicht mit der Sicherung verglichen.",
+  "accounts-missing": "Einige Dateien gehören Konten, die es auf diesem Computer nicht gibt. Legen Sie sie mit ihren alten Nummern an.",
+  "upload-incomplete": "Die letzte Sicherung war unvollständig.",
+  "settings-invalid": "Die gesicherten Einstellungen sind ungültig, daher gelten die Vorgaben.",
+  "folder-survived": "{bucket} benutzt wieder seinen erhaltenen Ordner {folder}.",
+  "folder-not-used": "{folder} wird nicht für {bucket} benutzt. Arbeit dort wird weder aufgezeichnet noch gesichert.",
+  "folder-moved": "Die Dateien von {bucket} liegen jetzt im Datenordner von wizefs.",
+  "archive-missing": "{bucket} ist jetzt ein Ordner ohne Passphrase, weil der Sicherung das Archiv fehlt.",
+  "newer-than-backup": "Änderungen in {bucket}, die der Sicherung fehlen: {count}",
+  "removed-since-backup": "Diese wurden seit der Sicherung entfernt und sind noch als Versionen aufbewahrt.",
+  "fewer-permissions": "{folder} hat weniger Rechte, weil ein Ordner darüber auf dem alten Computer privat war.",
+  "disk-absent": "{bucket} lag auf einer Festplatte unter {folder}, die jetzt nicht angeschlossen ist.",
+  "mountpoint-missing": "{bucket} war unter {folder} verbunden, was es hier nicht gibt.",
+  "links-leave-trial": "Diese Verknüpfungen führen aus der Probe hinaus, vielleicht zu echten Dateien.",
+  "recovery-file-outdated": "Ihre Wiederherstellungsdatei nennt eine andere Sicherung. Speichern Sie sie neu.",
+  "store-continued": "Die Sicherung {name} wird fortgesetzt, wenn ihre Festplatte unter {store} ist und keine neueren Stände hat.",
+  "store-needs-key": "Die Sicherung {name} braucht wieder ihren Zugangsschlüssel.",
+  "store-unused": "{store} wird nicht benutzt, weil eine andere Sicherung mindestens so neu ist.",
+  "store-may-be-newer": "{store} ist nicht benutzbar und vielleicht neuer.",
+  "former-root-kept": "Das frühere Protokoll und die Schlüssel dieses Computers liegen in {folder}.",
+  "tokens-work-again": "Diese Tokens gelten hier, auch wenn Sie eines nach der letzten Sicherung entzogen haben.",
+  "excluded-not-backed-up": "Ausgeschlossene Dateien, die nicht in der Sicherung sind: {count}",
+  "packs-unnamed": "Die letzte Sicherung wurde nicht fertig, oder diese Kopie davon ist unvollständig.",
+  "not-backed-up-yet": "Dieser Computer wird noch nicht gesichert.",
+  "waits-for-others": "Dieser Computer ändert nichts, bis er sein Protokoll mit den anderen verglichen hat.",
+  "box-failed": "Ein Postfach ist zurzeit nicht nutzbar.",
+  "left-out-of-message": "In dieser Nachricht fehlt etwas.",
+  "site-without-index": "Die Website hat keine index.html, daher zeigt ihre Adresse keine Seite.",
+  "site-loads-from-others": "Eine Website darf nur eigene Dateien laden, und diese lädt von anderen Servern.",
+  "site-lacks-files": "Seiten laden Dateien, die der Website fehlen.",
+  "site-for-subfolder": "Seiten laden Dateien, die der Website fehlen, als wäre sie für einen Unterordner gebaut.",
+  "redirects-too-large": "_redirects wirkt nicht, weil die Datei größer als {bytes} ist.",
+  "redirects-ignored": "Diese Zeilen von _redirects wirken nicht.",
+  "site-too-large": "Niemand kann dieser Website folgen, weil sie größer als {bytes} ist.",
+  "site-too-many-files": "Niemand kann dieser Website folgen, weil die Liste ihrer Dateien zu lang ist.",
+  "receiver-on-other-chain": "{name} hat ein anderes Protokoll und kann dies weder sehen noch weitergeben, und Sie können es nicht zurückholen.",
+  "old-key-valid": "Der alte Schlüssel gilt, bis die Änderung endgültig ist.",
+  "old-key-spends": "Der alte Schlüssel kann auf der Hauptkette noch zahlen, bis zum nächsten Anker."
+};
+
+// src/texts/en-package.ts
+var en = {
+  drop: "To check an evidence package, drop its zip archive and the key of its owner.",
+  choose: "Or drop the folder of an evidence package below, or choose it. Your browser may call that an upload, but nothing is sent:",
+  unpack: "Is it an evidence package? Then its zip archive is incomplete, or it is unpacked: give its whole folder to the second field.",
+  unsupported: "This archive is encrypted, or compressed in a way that a browser cannot read. Unpack it, for example with 7-Zip, and choose its folder.",
+  stages: {
+    list: "Looking for the files",
+    log: "Checking the signatures in the ledger",
+    tables: "Comparing the tables with the ledger",
+    files: "Comparing the files",
+    times: "Checking the witnesses"
+  },
+  nameless: "An empty folder",
+  noPackage: "This is not a package. Choose the folder that has bagit.txt.",
+  unreadable: "A file of the package cannot be read, so there is no verdict. Start over. On Windows, a shorter path may help.",
+  invalid: "This package is not valid",
+  nothingConfirmed: "Nothing in it is confirmed: neither its signer, nor the files that are not listed.",
+  unusedKey: (name) => `This verdict does not rest on the key in ${name}. If you meant that one, start over and give no other`,
+  row: (table, row) => `Row ${row} of ${table}`,
+  why: {
+    "line-ends": (name) => `${name} differs only in its line ends, as after git or a transfer in text mode.`,
+    ambiguous: (name) => `${name} is there twice, or programs would unpack it differently.`,
+    encoding: (name) => `${name} has a name in a code page that does not give exactly one signed name.`,
+    stray: () => "The archive has bytes outside its members, so programs may unpack it differently.",
+    missing: (name) => `${name} is missing.`,
+    added: (name) => `${name} does not belong to the package.`,
+    changed: (name) => `${name} is not what was signed: its content differs.`,
+    malformed: (name) => `${name} is cut off, was changed, or needs a newer checker.`,
+    notInLog: (name) => `${name} is not from the ledger that was signed.`,
+    untrue: (name) => `${name} does not say what the ledger says.`,
+    badTime: (name) => `What a witness says about the time in ${name} is wrong.`,
+    badSignature: (name) => `A signature in ${name} is wrong for the key that you gave.`
+  },
+  notCovered: (count) => `System files that are not covered by this check: ${count}`,
+  files: (count) => count === 1 ? "1 file" : `${count.toLocaleString("en")} files`,
+  untrusted: "The parts of this package fit together, but anybody can have made it",
+  claims: (name, files) => `It claims to have ${files} of the folder ${name}.`,
+  exactly: (name, change, files) => `This is exactly the folder ${name} after change ${change}, with ${files}. No earlier change is missing.`,
+  recorded: (name, files) => `The package has ${files}, exactly as recorded in the folder ${name}`,
+  tables: "files.csv and audit.csv say what the ledger says",
+  unmet: "The parts of this package fit together, but it lacks signatures that your policy requires",
+  partial: "This package leaves out files. The exceptions name them",
+  hash: "Package hash:",
+  member: (name, address) => `the member ${name} (${address})`,
+  signers: (authors, exporter) => `Recorded by ${authors}; exported by ${exporter}`,
+  unlogged: "The trusted ledger has the history, but not this export: only the exporter has signed where it ends",
+  exceptionsTitle: "Exceptions",
+  none: "None.",
+  more: (count) => `and ${count} more`,
+  exceptions: {
+    "old-format": "An older wizefs made this package, so it does not report a chosen moment, later changes or known differences",
+    "earlier-moment": "This is the folder at an earlier moment, which may not be its present state",
+    "later-changes": "Changes after that moment, which the package does not show",
+    "changed-later": "Files that were changed, moved or removed later",
+    "later-notes": "Notes after that moment, which the package does not show",
+    deleted: "The folder was deleted before the export",
+    namesakes: "Other folders with the same name, which the package does not show",
+    "other-path": "Another file or folder had this path at the time of the export",
+    "second-history": "A cosigner, a main chain or a backup has seen another history of this log",
+    differs: "Paths that were damaged or changed outside wizefs at the time of the export",
+    "not-compared": "The exporting machine could not compare the folder with its history, so recent changes may be missing",
+    "not-final": "Changes and notes that were not final yet, and are left out",
+    part: "This is a part of the folder, and only the exporter says that it is complete",
+    "around-part": "Other changes and notes about the paths of this part, or the folders above it, which the package does not show",
+    exclusions: "Patterns of paths that are or were excluded, so that their contents are neither kept nor checked",
+    excluded: "Files left out because they are excluded",
+    trashed: "Files left out because they are in the trash",
+    damaged: "Files left out because they are damaged",
+    "not-kept": "Files left out because their content is not available",
+    unprovable: "Files left out because a change that leads to them is erased",
+    "left-out": "Files left out without a reason",
+    unlisted: "Files that the history has, but the package lacks",
+    withheld: "Changes that are erased or withheld",
+    gaps: "Paths with an earlier change that is erased or not shown",
+    "withheld-notes": "Notes that are erased or withheld",
+    erasures: "The folder has erased changes or notes, which may concern these files",
+    foreign: "Files from outside wizefs, for which nobody vouches",
+    accepted: "Files from outside wizefs, which the owner has accepted",
+    recovered: "Files that were found after a crash",
+    "outside-changes": "Other changes that came from outside wizefs, or were found after a crash",
+    unfinished: "Files that were being written, and may be unfinished",
+    "not-snapshot": "This is not a snapshot, so files that were open may be inconsistent",
+    encrypted: "The folder is encrypted, so the names of its files are only the owner's word",
+    "no-author": "Changes and notes without a recorded user",
+    unconfirmed: "Entries for which only the owner's clock says when",
+    "confirmed-late": "Entries that were confirmed more than a day after the owner's date",
+    "dated-ahead": "Entries that were confirmed more than a day before the owner's date",
+    backwards: "Entries that are dated before the previous change"
+  },
+  ownersClock: (created, changed, exported) => `By the owner's clock: created ${created}, last change shown ${changed}, exported ${exported}`,
+  witness: (name, by) => `What the owner calls "${name}" in the tables is ${by}`,
+  fromOwner: "whose key came with the owner's key",
+  uncheckedDates: (name) => `Some times of ${name} in the tables are not checked, because you have not given their key`,
+  unchecked: (name, count, all2) => `Do not rely on the times of the witness "${name}" in the tables. Unchecked statements: ${count} of ${all2}`,
+  sealed: (time, by) => `The package itself existed by ${time}, says ${by}`,
+  checked: (time) => `Checked on ${time}, by the clock of this computer`,
+  print: "Print this verdict",
+  notShown: "What this does not show",
+  limits: [
+    "That the folder has not changed since the export, or that the exceptions are complete if the owner has modified wizefs.",
+    "That the contents are true, or who wrote them. Users, programs and notes are the word of the owner's computer.",
+    "That the owner has no second history. Only a cosigner in your policy, or a checkpoint that you kept, speaks against that.",
+    "That report.html and bag-info.txt are true. They are texts of the exporter, and only their hashes were compared."
+  ],
+  hiddenLinks: "That nothing lies beside these files. A browser hides links and some odd names from this page; wizefs verify sees them."
+};
+
+// src/texts/en-warnings.ts
+var en_warnings_exports = {};
+__export(en_warnings_exports, {
+  warnings: () => warnings2
+});
+var warnings2 = {
+  other: "wizefs has sent a warning.",
+  more: "Further warnings: {count}",
+  "not-final": "The change is accepted, but not final yet.",
+  behind: "The newest changes are not recorded yet.",
+  "short-passphrase": "The passphrase is short. Choose 12 characters or more, such as several words.",
+  "repetitive-passphrase": "The passphrase repeats a few characters. Choose several words.",
+  "former-content-saved": "The former content of {path} came from outside wizefs, so it is saved in {folder}.",
+  "former-content-unversioned": "The former content of {path} is gone for good, because its folder keeps no versions of it.",
+  "former-content-gone": "The former content of {path} is gone for good, because it had no kept version.",
+  "content-not-kept": "{path} is recorded, but its content is not kept as a version.",
+  "accepted-with-damage": "{path} is accepted, but it was damaged.",
+  "versions-missing": "Some versions of {bucket} are not kept.",
+  "versions-dropped": "Old versions of {bucket} were dropped to make room.",
+  "versions-damaged": "Some versions are damaged or missing.",
+  "hold-without-versions": "This computer keeps no versions of {bucket}, so the hold protects none.",
+  "hold-nearly-full": "The space for versions of {bucket} is nearly full, and a hold drops nothing. Allow more space.",
+  "files-excluded": "Recorded files whose changes get no versions and no backup from now on: {count}. Their earlier versions stay.",
+  "replaced-bytes-saved": "The replaced bytes are saved in {folder}.",
+  "foreign-file-stays": "{path} stays as it is, because it has bytes that did not come through wizefs.",
+  "not-recording": "{bucket} is not recording.",
+  "still-written": "{path} is still being written, so its content is not final.",
+  "still-hashed": "Only the size of {path} is recorded so far.",
+  "snapshot-incomplete": "The snapshot of {bucket} is incomplete.",
+  "mount-bypassed": "These programs were in {folder} before, so their changes are not recorded. Restart them.",
+  "own-path-not-recorded": "Work in {folder} itself gets no versions and no backup.",
+  "clock-went-back": "The clock went back from {time_from} to {time_to}, so this time may mean another moment.",
+  "dated-by-author": "Only the clock of its author dates the last change. The voters signed it on {time}.",
+  "earlier-snapshot": "Files were changing at that time, so this is the snapshot of {time}.",
+  "not-a-snapshot": "This is not a snapshot, so files that were open may not fit together.",
+  "between-snapshots": "This is not a snapshot, so files that were open may not fit together.",
+  "snapshot-lacks-saves": "The snapshot lacks the last saves of these files.",
+  "changes-erased": "Changes were erased, so files that the folder had then may be missing.",
+  "newest-not-final": "The newest changes are stored here, and are not final yet.",
+  "other-entry-then": "This path had another file or folder then. Today’s was called {path}.",
+  "former-name": "It was called {path} then.",
+  "content-before-writing": "{path} was being written then, so this is the content that it had before.",
+  "content-unfinished": "{path} was being written then, so this content may be unfinished.",
+  "version-foreign": "This version of {path} did not come through wizefs.",
+  "metadata-inexact": "These entries have not got all their owners, permissions or times back.",
+  "metadata-not-kept": "Times and extended attributes may differ, because the space for versions was full then.",
+  "restored-foreign": "These contents came from outside wizefs or were damaged, so nobody vouches for them.",
+  "restored-while-written": "These files were being written then, so their content may be an earlier or unfinished one.",
+  "journal-differs": "A database can be corrupt without its journal of the same moment. Restore its whole folder before you open it.",
+  "later-access-undone": "Later changes of owners or permissions are undone.",
+  "changed-since": "These are not restored, because they have changed since.",
+  "restored-beside": "These come back under a new name, because the old one is in use.",
+  "bytes-given-up": "Files whose present bytes are given up for good, because they are not kept: {count}",
+  "undo-inexact": "Paths that an undo cannot leave as before, because of changes outside wizefs: {count}",
+  "newer-left": "Newer files and folders that stay: {count}",
+  "excluded-left": "Excluded paths that stay as they are: {count}",
+  "special-left": "Pipes, sockets and devices that stay: {count}",
+  "stays-for-repair": "Versions that stay, because {path} has their content too, or needs it for a repair: {count}",
+  "saves-not-recorded": "The newest saves are not recorded yet, so their versions stay.",
+  "stays-in-trash": "Contents stay in the trash or in backup files. Delete those, and erase again.",
+  "stays-in-deleted-folder": "Versions of a deleted folder of the same name stay. To erase them, rename the present folder for a moment, and erase again.",
+  "stays-in-moved-file": "Versions of files that were moved away stay, such as those of {path}.",
+  "stays-in-other-file": "The content stays, because {path} has it too.",
+  "stays-in-frozen-copy": "This copy of {bucket} no longer follows its home, so it keeps removed files until you delete it.",
+  "stays-on-machines": "Each computer keeps its own versions, so erase them on these too.",
+  "backup-lacks-change": "The backup lacks this change, so a restore from it would undo the change.",
+  "backup-lacks-log": "The backup lacks the end of the ledger, so a restored ledger would seem to contradict this.",
+  "backup-keeps-bucket": "The backup keeps {bucket} for {days} days.",
+  "store-away": "A backup is not connected, and still has what is erased here. It follows {days} days after its return.",
+  "store-keeps-erased": "The backup may still have what is erased here.",
+  "store-hides-deleted": "The S3 bucket has versioning, so the provider keeps erased data until a lifecycle rule removes it.",
+  "store-refuses-deletion": "The backup refuses to delete, so erased data stays there.",
+  "store-full": "The backup is full.",
+  "store-unconditional": "This service lets objects be overwritten, so two computers that write at once may not notice it.",
+  "store-on-same-disk": "The backup is on the same disk as your files, in memory, or inside a container. It would be lost with them.",
+  "store-moved": "Earlier recovery files name the old address of the backup.",
+  "store-copy-lacks": "This copy of the backup lacks {bytes} of versions and deleted files that are not on this computer.",
+  "store-of-other-root": "Repeat all holds, erasures and removals of tokens that only the other computer had.",
+  "ledger-uploaded-again": "The ledger is uploaded again.",
+  "store-has-unused-objects": "Unused objects in the backup may contain erased data. They stay for {days} days.",
+  "store-not-taken-over": "The backup is not taken over yet.",
+  "store-not-pruned": "{store} is not connected. Do this again when it is back.",
+  "unnamed-objects-stay": "Unused objects stay in the backup, and may have contents of this folder.",
+  "unnamed-objects-expire": "The backup does not use these objects, so they are deleted in {days} days.",
+  "versions-only-in-store": "{bytes} of versions are now only in that backup.",
+  "versions-overfull": "{bucket} has more versions than its space, so the oldest are dropped when their days are over.",
+  "differs-from-ledger": "{path} differs from what was recorded. The proof shows only the recorded content.",
+  "witness-missing": "The witness {witness} is missing in this proof.",
+  "witnesses-unreadable": "No witness is asked.",
+  "no-witness-here": "No witness confirms the time of this proof yet, and this computer asks none.",
+  "too-few-signatures": "Too few computers have signed this proof. Make it again when most of them are reachable.",
+  "proof-not-anchored": "This proof has no anchor, so the key of the main chain may refuse it.",
+  "main-key-unconfirmed": "This is the last known key of the main chain, which does not answer.",
+  "package-exception": "The package states an exception.",
+  "package-differs": "The folder differs from its history, for example at {path}. The package has what was recorded.",
+  "package-not-from-home": "This folder is changed on {home}. Export it there to include its newest changes.",
+  "package-without-trash": "The contents of the trash are left out.",
+  "package-without-journal": "This database has a journal beside it. Export its folder, to include all transactions.",
+  "package-names-other-paths": "The package also names these paths outside this folder, with their notes. Read its audit.csv before you share it.",
+  "package-not-stamped": "No authority has stamped the package itself.",
+  "package-not-logged": "The other computers have not recorded this export, so this one alone signs it.",
+  "package-undersigned": "Too few witnesses or computers have signed this package. Export it again when they are back.",
+  "risk-accepted": "This step gives something up.",
+  "hold-unknown": "It is unknown whether another computer has begun a hold.",
+  "blocks-given-up": "{machine} had final blocks up to {highest}. Those after {kept} are given up.",
+  "erased-versions-elsewhere": "{machine} can still restore erased versions. Erase them there too.",
+  "machine-not-asked": "{machine} could not be asked for old versions that only it has.",
+  "reader-not-asked": "This computer may not ask whether {machine} has all files of the private folder {bucket}.",
+  "repair-after-recovery": "Files are missing here. When the others have joined again, repair them before you change any.",
+  "copies-incomplete": "This computer lacks files of these folders. Let the surviving computers join again before you take them over.",
+  "no-home": "No computer can change {bucket} now. Take it over on a remaining one.",
+  "no-copy": "{bucket} has no copy now.",
+  "backup-left-behind": "The backup of this computer gets no more changes. Set one up on a remaining computer.",
+  "last-versions-here": "This computer may have the last versions of the deleted folder {bucket}.",
+  "returns-to-snapshot": "{bucket} returns to its last snapshot. The problems of {machine} name the later changes.",
+  "home-lacks-file": "{machine} lacks {path}.",
+  "address-silent": "{machine} does not answer at {address} now, but the address is saved.",
+  "shard-still-listed": "The main chain still lists this shard.",
+  "back-at-snapshot": "{bucket} is back at its snapshot of {time}. Later changes of these files are undone, and stay in their versions.",
+  "not-in-snapshot": "The snapshot could not capture some files, which may not fit the others.",
+  "no-recent-snapshot": "{bucket} has no recent snapshot here, so files that were open may not fit together. The last one is of {time}.",
+  "rollback-advised": "Files of {bucket} that were open may not fit together. Restore the folder to its last snapshot.",
+  "earlier-contents-saved": "The contents that {bucket} had before its last changes are in {folder}.",
+  "changed-during-rescue": "Files of {bucket} that were changed meanwhile are now in {folder}.",
+  "store-lacks-metadata": "The backup lacks the owners and permissions of {bucket}.",
+  "rights-inexact": "Some entries have not got all their owners or permissions back.",
+  "already-foreign": "Some files had already been changed outside wizefs, or were damaged.",
+  "access-differs": "The owners or permissions of these entries differ from the last snapshot.",
+  "access-not-compared": "The owners and permissions of {bucket} are not compared with the backup.",
+  "accounts-missing": "Some files belong to accounts that this computer lacks. Create them with their old numbers.",
+  "upload-incomplete": "The last backup was incomplete.",
+  "settings-invalid": "The saved settings are invalid, so the defaults apply.",
+  "folder-survived": "{bucket} uses its surviving folder {folder} again.",
+  "folder-not-used": "{folder} is not used for {bucket}, so work there is neither recorded nor backed up.",
+  "folder-moved": "The files of {bucket} are now in the data folder of wizefs.",
+  "archive-missing": "{bucket} is now a folder without a passphrase, because the backup lacks its archive.",
+  "newer-than-backup": "Changes in {bucket} that the backup lacks: {count}",
+  "removed-since-backup": "These were removed since the backup, and are still kept as versions.",
+  "fewer-permissions": "{folder} has fewer permissions, because a folder above it was private on the old computer.",
+  "disk-absent": "{bucket} was on a disk at {folder}, which is not connected now.",
+  "mountpoint-missing": "{bucket} was mounted at {folder}, which does not exist here.",
+  "links-leave-trial": "These links lead out of the rehearsal, perhaps to live files.",
+  "recovery-file-outdated": "Your recovery file names another backup, so save it again.",
+  "store-continued": "The backup {name} is continued when its disk is at {store}, unless it has newer saves.",
+  "store-needs-key": "The backup {name} needs its access key again.",
+  "store-unused": "{store} is not used, because another backup is at least as new.",
+  "store-may-be-newer": "{store} cannot be used, and may be newer.",
+  "former-root-kept": "The former ledger and keys of this computer are in {folder}.",
+  "tokens-work-again": "These tokens work here, even if you have removed one after the last backup.",
+  "excluded-not-backed-up": "Excluded files that the backup does not have: {count}",
+  "packs-unnamed": "The last backup was not finished, or this copy of it is incomplete.",
+  "not-backed-up-yet": "This computer is not backed up yet.",
+  "waits-for-others": "This computer changes nothing until it has compared its history with the others.",
+  "box-failed": "A mailbox cannot be used for now.",
+  "left-out-of-message": "Something is missing in this message.",
+  "site-without-index": "The site has no index.html, so its address shows no page.",
+  "site-loads-from-others": "A site can load only its own files, and this one loads from other hosts.",
+  "site-lacks-files": "Pages load files that the site lacks.",
+  "site-for-subfolder": "Pages load files that the site lacks, as if it was built for a subfolder.",
+  "redirects-too-large": "_redirects has no effect, because it has more than {bytes}.",
+  "redirects-ignored": "These lines of _redirects have no effect.",
+  "site-too-large": "Nobody can follow this site, because it has more than {bytes}.",
+  "site-too-many-files": "Nobody can follow this site, because the list of its files is too long.",
+  "receiver-on-other-chain": "{name} has another ledger, so they can neither see this nor pass it on, and you cannot take it back.",
+  "old-key-valid": "The old key is valid until the change is final.",
+  "old-key-spends": "The old key can still spend on the main chain, until the next anchor."
+};
+
+// src/texts/warnings.ts
+var warnings3 = (language === "de" ? de_warnings_exports : en_warnings_exports).warnings;
+var exceptions = (language === "de" ? de : en).exceptions;
+
+// src/screens/warnings.tsx
+var MOST = 50;
+var shown = (name, value) => {
+  if (typeof value === "number") return name === "bytes" ? size(value) : number(value);
+  const text2 = String(value);
+  return name.startsWith("time") && !Number.isNaN(Date.parse(text2)) ? local(text2) : safe(text2);
+};
+var sentenceOf = (code, values) => {
+  const exception = exceptions[values.exception ?? ""];
+  if (exception) return values.count ? `${exception}: ${number(values.count)}` : exception;
+  return warnings3[code]?.replace(/\{(\w+)\}/g, (_2, name) => shown(name, values[name])) ?? null;
+};
+var One = ({ warning: { code, message, minor, values: given } }) => {
+  const values = given;
+  const { items = [], count = 0 } = values;
+  const sentence3 = sentenceOf(code, values);
+  const detail = sentence3 === null || values.detail ? message : null;
+  return /* @__PURE__ */ a("li", { "data-warning": code, children: [
+    /* @__PURE__ */ a(Mark, { state: minor ? "none" : "warn", children: sentence3 ?? warnings3["other"] }),
+    items.length > 0 && // It scrolls, so the keyboard must reach it.
+    /* @__PURE__ */ a("ul", { class: "names", tabIndex: 0, children: [
+      items.map((item) => /* @__PURE__ */ a("li", { children: safe(item) }, item)),
+      !values.exception && count > items.length && /* @__PURE__ */ a("li", { children: t.andMore(number(count - items.length)) })
+    ] }),
+    detail && /* @__PURE__ */ a(NodeText, { children: /* @__PURE__ */ a("small", { children: safeText(detail) }) })
+  ] });
+};
+var Warnings = ({ of }) => of?.length ? /* @__PURE__ */ a("ul", { class: "warnings", children: [
+  of.slice(0, MOST).map((warning) => /* @__PURE__ */ a(One, { warning }, keyOf(warning))),
+  of.length > MOST && /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a("details", { children: [
+    /* @__PURE__ */ a("summary", { children: t.andMore(number(of.length - MOST)) }),
+    /* @__PURE__ */ a(Warnings, { of: of.slice(MOST) })
+  ] }) })
+] }) : null;
+var WarningsOfScreen = () => /* @__PURE__ */ a("div", { class: "banner", role: "status", children: /* @__PURE__ */ a(Warnings, { of: ofScreen.value }) });
+var close = () => {
+  ofChanges.value = [];
+};
+var WarningsOfChanges = () => /* @__PURE__ */ a(Dialog, { title: t.warning, close, children: /* @__PURE__ */ a(Warnings, { of: ofChanges.value }) });
+
+// src/screens/export.tsx
+var MOST_BYTES2 = 99;
+var LACKING = /* @__PURE__ */ new Set(["not-kept", "busy", "damaged"]);
+var MoreOfFolder = (place) => {
+  const { folder } = useFolder(place.bucket);
+  const [exports, setExports] = s(false);
+  if (!folder || folder.locked) return null;
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a(More, { label: t.moreOf(nameOf2(place)), isSmall: true, children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setExports(true), children: t.evidence.title }) }),
+    exports && /* @__PURE__ */ a(Export, { ...place, isEncrypted: folder.locked === false, close: () => setExports(false) })
+  ] });
+};
+var nameOf2 = ({ bucket, path: path2 }) => path2 ? join(labelOf(bucket), safe(decode(path2))) : labelOf(bucket);
+var Export = ({ close: close3, ...props }) => {
+  const [begun, setBegun] = s(null);
+  return /* @__PURE__ */ a(Dialog, { title: t.evidence.title, close: close3, children: [
+    begun ? /* @__PURE__ */ a(Saving, { ...begun }) : /* @__PURE__ */ a(Question, { ...props, done: setBegun }),
+    /* @__PURE__ */ a(ForRecipient, {})
+  ] });
+};
+var Question = ({ isEncrypted, done, ...place }) => {
+  const { bucket, path: path2, moment } = place;
+  const [encrypts, setEncrypts] = s(isEncrypted);
+  const [trash, setTrash] = s(false);
+  const [chosen2, setChosen] = s(randomPassphrase);
+  const { busy, failure, run } = useWork();
+  const [closed] = s(() => new AbortController());
+  y(() => () => closed.abort(), []);
+  const passphrase = encrypts ? chosen2.normalize("NFC") : null;
+  const isTooLong = new TextEncoder().encode(passphrase ?? "").length > MOST_BYTES2;
+  const send2 = (event) => {
+    event.preventDefault();
+    const partial = event.submitter?.getAttribute("name") === "partial";
+    const json = { bucket, ...named(path2), at: moment?.at ?? null, partial, trash, passphrase };
+    run(async () => {
+      const address = await ask("/v1/exports", { method: "POST", json, signal: closed.signal });
+      done({ passphrase, partial, saving: downloadFrom(address) });
+    });
+  };
+  const words9 = t.evidence;
+  const lacks = !!failure && LACKING.has(failure.kind);
+  return /* @__PURE__ */ a("form", { onSubmit: send2, autocomplete: "off", children: [
+    /* @__PURE__ */ a("p", { children: [
+      words9.explained(nameOf2(place)),
+      " ",
+      moment && words9.asOf(local(moment.time)),
+      " ",
+      path2 && words9.part
+    ] }),
+    may("owner") && /* @__PURE__ */ a(Confirmed, {}),
+    isEncrypted && /* @__PURE__ */ a("p", { children: words9.plain }),
+    !path2 && /* @__PURE__ */ a(Tick, { label: words9.withTrash, is: trash, set: setTrash }),
+    /* @__PURE__ */ a(Tick, { label: words9.encrypt, is: encrypts, set: setEncrypts }),
+    encrypts && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a(PassphraseField, { label: t.passphrase, value: chosen2, change: setChosen, isNew: true, isShown: true }),
+      /* @__PURE__ */ a(Weakness, { passphrase: chosen2 }),
+      /* @__PURE__ */ a("p", { role: "status", children: isTooLong ? /* @__PURE__ */ a(Mark, { state: "bad", children: words9.tooLong }) : /* @__PURE__ */ a("small", { children: words9.encryptText }) })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure: lacks ? new Failure(failure.kind, failure.message) : failure, isOpen: true }),
+    lacks && /* @__PURE__ */ a("p", { children: words9.partialText }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy || isTooLong, children: words9.now }),
+      lacks && /* @__PURE__ */ a("button", { type: "submit", name: "partial", disabled: isTooLong, children: words9.partial }),
+      /* @__PURE__ */ a("span", { role: "status", children: busy && /* @__PURE__ */ a(Mark, { state: "busy", children: words9.working }) })
+    ] })
+  ] });
+};
+var Confirmed = () => {
+  const { data } = useData(() => ask("/v1/witnesses"), []);
+  if (!data) return null;
+  const working = data.witnesses.filter(({ problem: problem2 }) => !problem2).map(({ name }) => name);
+  if (working.length > 0) return /* @__PURE__ */ a("p", { children: t.evidence.asked(working.join(", ")) });
+  return /* @__PURE__ */ a("p", { children: [
+    /* @__PURE__ */ a(Mark, { state: "warn", children: data.witnesses.length > 0 ? t.evidence.witnessesFail : t.evidence.noWitness }),
+    " ",
+    /* @__PURE__ */ a("a", { href: WITNESSES, children: t.witnesses.title })
+  ] });
+};
+var Saving = ({ passphrase, partial, saving }) => {
+  const [warnings4, setWarnings] = s(null);
+  const { busy, failure, run } = useWork();
+  const first = _(null);
+  y(() => first.current?.focus(), []);
+  y(() => run(() => saving.then((all2) => first.current ? setWarnings(all2) : announce(all2))), []);
+  const state = partial || warnings4?.length ? "warn" : "ok";
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("p", { ref: first, tabIndex: -1, role: "status", children: [
+      busy && /* @__PURE__ */ a(Mark, { state: "busy", children: t.evidence.saving }),
+      warnings4 && /* @__PURE__ */ a(Mark, { state, children: partial ? t.evidence.begunPartial : t.evidence.begun })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
+    /* @__PURE__ */ a(Warnings, { of: warnings4 ?? [] }),
+    passphrase && /* @__PURE__ */ a("p", { children: t.evidence.keepPassphrase }),
+    passphrase && /* @__PURE__ */ a(Command, { text: passphrase })
+  ] });
+};
+var ForRecipient = () => {
+  const { data, failure, reload } = useData(() => ask("/v1/log/policy"), [], false);
+  const words9 = t.evidence;
+  const vkey = /^(?:log )?(\S+\+\S+)/m.exec(data?.policy ?? "")?.[1];
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("h3", { children: words9.recipient }),
+    /* @__PURE__ */ a("p", { children: words9.keyText }),
+    /* @__PURE__ */ a(Trouble, { failure, again: reload }),
+    data && /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => saveAs("log.policy", data.policy), children: words9.saveKey }),
+      /* @__PURE__ */ a(CopyButton, { text: data.policy, label: words9.copyKey })
+    ] }),
+    vkey && /* @__PURE__ */ a(OwnKey, { vkey }),
+    /* @__PURE__ */ a("p", { children: [
+      words9.checkText,
+      " ",
+      /* @__PURE__ */ a("a", { href: "/ui/check.html", download: "check.html", children: words9.saveChecker })
     ] })
   ] });
 };
@@ -958,10 +1791,10 @@ var Rows = ({ total, load: load4, needs, columns, row, first, isLive = true }) =
     };
   });
   const last2 = Math.min(near.last, pages - 1);
-  const shown = Array.from({ length: Math.max(0, last2 - near.first + 1) }, (_2, at) => near.first + at);
+  const shown2 = Array.from({ length: Math.max(0, last2 - near.first + 1) }, (_2, at) => near.first + at);
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("tbody", { ref: start2, children: /* @__PURE__ */ a(Space, { columns, height: between(0, near.first) }) }),
-    shown.map((page) => {
+    shown2.map((page) => {
       const from = page * PAGE;
       if (page === 0 && first)
         return /* @__PURE__ */ a("tbody", { "data-page": page, children: first.map(row) }, page);
@@ -997,7 +1830,7 @@ var NONE = /* @__PURE__ */ new Map();
 var MAX_SEARCHED = 5e3;
 var range = async (load4, end3, start2) => {
   const within = (entries) => {
-    const rows = [start2, end3].map(({ path }) => entries.findIndex((entry) => pathOf(entry) === path));
+    const rows = [start2, end3].map(({ path: path2 }) => entries.findIndex((entry) => pathOf(entry) === path2));
     return rows.includes(-1) ? null : entries.slice(Math.min(...rows), Math.max(...rows) + 1);
   };
   const unmoved = within(await load4(Math.min(start2.row, end3.row), Math.abs(start2.row - end3.row) + 1));
@@ -1035,12 +1868,12 @@ var useSelection = (list5, load4) => {
   };
   const keepOnly = (kept2) => {
     const wanted2 = new Set(kept2);
-    setTicked((old) => ({ ...old, paths: new Map([...old.paths].filter(([path]) => wanted2.has(path))) }));
+    setTicked((old) => ({ ...old, paths: new Map([...old.paths].filter(([path2]) => wanted2.has(path2))) }));
   };
   return {
     paths,
     toggle,
-    tickAll: async (total, shown) => set(shown.length === total ? shown : await loadAll(load4, total), true),
+    tickAll: async (total, shown2) => set(shown2.length === total ? shown2 : await loadAll(load4, total), true),
     keepOnly
   };
 };
@@ -1105,18 +1938,21 @@ var Columns = ({
     head("name", t.name, ""),
     head("size", t.size, "num"),
     head("modified", timeLabel, "wide"),
-    /* @__PURE__ */ a("th", { scope: "col", children: t.state }),
+    /* @__PURE__ */ a("th", { scope: "col", class: "state", children: t.state }),
     hasMenu && /* @__PURE__ */ a("td", {})
   ] }) });
 };
-var nameOf2 = (path) => safe(decode(last(path)));
-var Cells = ({ entry, name = nameOf2(pathOf(entry)), href, time }) => {
+var nameOf3 = (path2) => safe(decode(last(path2)));
+var Cells = ({ entry, name = nameOf3(pathOf(entry)), href, time }) => {
   const isFolder = entry.kind === "directory";
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("th", { scope: "row", children: /* @__PURE__ */ a("a", { href, "aria-label": isFolder ? `${name}/` : void 0, children: [
-      /* @__PURE__ */ a(Icon, { name: iconOf(entry.kind, name) }),
-      name
-    ] }) }),
+    /* @__PURE__ */ a("th", { scope: "row", children: [
+      /* @__PURE__ */ a("a", { href, "aria-label": isFolder ? `${name}/` : void 0, children: [
+        /* @__PURE__ */ a(Icon, { name: iconOf(entry.kind, name) }),
+        name
+      ] }),
+      /* @__PURE__ */ a("small", { class: "slim", children: /* @__PURE__ */ a(Time, { of: time }) })
+    ] }),
     /* @__PURE__ */ a("td", { class: "num", children: isFolder ? "" : size(entry.size) }),
     /* @__PURE__ */ a("td", { class: "wide", children: /* @__PURE__ */ a(Time, { of: time }) })
   ] });
@@ -1271,16 +2107,16 @@ var Diff = class _Diff {
       }
     }
   }
-  addToPath(path, added, removed, oldPosInc, options) {
-    const last2 = path.lastComponent;
+  addToPath(path2, added, removed, oldPosInc, options) {
+    const last2 = path2.lastComponent;
     if (last2 && !options.oneChangePerToken && last2.added === added && last2.removed === removed) {
       return {
-        oldPos: path.oldPos + oldPosInc,
+        oldPos: path2.oldPos + oldPosInc,
         lastComponent: { count: last2.count + 1, added, removed, previousComponent: last2.previousComponent }
       };
     } else {
       return {
-        oldPos: path.oldPos + oldPosInc,
+        oldPos: path2.oldPos + oldPosInc,
         lastComponent: { count: 1, added, removed, previousComponent: last2 }
       };
     }
@@ -1636,7 +2472,6 @@ var NAME = /^(voice|video)-\d{8}T\d{6}Z-[0-9a-f]{4}\.(webm|m4a|mp4)$/;
 var drafts2 = y2(/* @__PURE__ */ new Map());
 var setDraft = (who, draft) => {
   drafts2.value = new Map(drafts2.value).set(who, draft);
-  hasUnsent.value = [...drafts2.value.values()].some(Boolean);
 };
 var recorded = (name) => NAME.exec(name)?.[1];
 var nameFor = (video, type) => {
@@ -1684,18 +2519,18 @@ var sendDraft = async (who, { content, name }, folder) => {
   }
   discard(who);
 };
-addEventListener("beforeunload", (event) => hasUnsent.value && warn(event));
+addEventListener("beforeunload", (event) => [...drafts2.value.values()].some(Boolean) && warn(event));
 
 // src/screens/editor.tsx
 var keep = (url, draft) => keepDraft(`${url}/text`, draft && { value: draft, isChanged: isChanged(draft) });
 var kept = (url) => draftOf(`${url}/text`);
-var hasDraft = (bucket, path) => !!kept(fileUrl(bucket, path));
-var beginDraft = (bucket, path, file, tag) => keep(fileUrl(bucket, path), { typed: linesOf(file.text).join("\n"), file, tag });
+var hasDraft = (bucket, path2) => !!kept(fileUrl(bucket, path2));
+var beginDraft = (bucket, path2, file, tag) => keep(fileUrl(bucket, path2), { typed: linesOf(file.text).join("\n"), file, tag });
 var isChanged = ({ typed, file }) => typed !== linesOf(file.text).join("\n");
-var Editor = ({ bucket, path, label, present: present2, done }) => {
+var Editor = ({ bucket, path: path2, label, present: present2, done }) => {
   const { busy, failure, run } = useWork();
   const [asks, setAsks] = s(false);
-  const url = fileUrl(bucket, path);
+  const url = fileUrl(bucket, path2);
   const draft = kept(url);
   if (!draft) return null;
   const foreign = foreignCharacter(draft.file, draft.typed);
@@ -1706,7 +2541,7 @@ var Editor = ({ bucket, path, label, present: present2, done }) => {
   const save = () => run(async () => {
     const headers = { "if-match": tag };
     const body = writeText(draft.file, draft.typed);
-    showWarning(await ask(`${url}?seen_ms=${nodeTime()}`, { method: "PUT", body, headers }).finally(done));
+    await ask(`${url}?seen_ms=${nodeTime()}`, { method: "PUT", body, headers }).finally(done);
     keep(url, null);
   });
   return /* @__PURE__ */ a("div", { class: "edit", children: [
@@ -1728,7 +2563,7 @@ var Editor = ({ bucket, path, label, present: present2, done }) => {
     /* @__PURE__ */ a(Trouble, { failure }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "button", class: isOvertaken ? "danger" : "main", disabled: busy || !!foreign, onClick: save, children: isOvertaken ? words.editor.replace : t.save }),
-      (failure || foreign || isOvertaken || !present2) && !busy && /* @__PURE__ */ a("button", { type: "button", onClick: () => saveAs(decode(last(path)), draft.typed), children: words.editor.download }),
+      (failure || foreign || isOvertaken || !present2) && !busy && /* @__PURE__ */ a("button", { type: "button", onClick: () => saveAs(decode(last(path2)), draft.typed), children: words.editor.download }),
       /* @__PURE__ */ a("button", { type: "button", onClick: () => isChanged(draft) && !isSaved ? setAsks(true) : discard2(), children: t.cancel })
     ] }),
     asks && /* @__PURE__ */ a(
@@ -1764,19 +2599,19 @@ var TYPES = {
   mp4: ["film", "video/mp4"],
   webm: ["film", "video/webm"]
 };
-var MOST = 256 << 20;
+var MOST2 = 256 << 20;
 var TEXT = 256 << 10;
 var EDITABLE = 1 << 20;
 var contentOf = (reply) => reply.arrayBuffer().catch((error) => {
   throw new Failure("broken-off", String(error));
 });
-var load = async (bucket, path, bytes, at) => {
-  const name = last(path).toLowerCase();
+var load = async (bucket, path2, bytes, at) => {
+  const name = last(path2).toLowerCase();
   const [usual, media] = TYPES[name.split(".").at(-1) ?? ""] ?? ["text", "text/plain"];
-  const kind = recorded(last(path)) === "voice" ? "sound" : usual;
-  const url = fileUrl(bucket, path) + (at ? `?${atQuery(at)}` : "");
+  const kind = recorded(last(path2)) === "voice" ? "sound" : usual;
+  const url = fileUrl(bucket, path2) + (at ? `?${atQuery(at)}` : "");
   if (kind !== "text") {
-    if (bytes > MOST || kind === "pdf" && !navigator.pdfViewerEnabled) return null;
+    if (bytes > MOST2 || kind === "pdf" && !navigator.pdfViewerEnabled) return null;
     const content = await contentOf(await request(url));
     return { kind, url: URL.createObjectURL(new Blob([content], { type: media })), file: null, tag: null };
   }
@@ -1785,15 +2620,15 @@ var load = async (bucket, path, bytes, at) => {
   const file = readText(new Uint8Array(await contentOf(reply)), isWhole);
   return file && { kind, url: "", file, tag: isWhole && !at ? reply.headers.get("etag") : null };
 };
-var Preview = ({ bucket, path, bytes, blake3, at, plays }) => {
-  const [shown, setShown] = s();
+var Preview = ({ bucket, path: path2, bytes, blake3, at, plays }) => {
+  const [shown2, setShown] = s();
   const [failure, setFailure] = s(null);
   const [loads, setLoads] = s(0);
   const [isWhole, setWhole] = s(false);
   y(() => {
     let [isWanted, url] = [true, ""];
     setFailure(null);
-    load(bucket, path, bytes, at).then(
+    load(bucket, path2, bytes, at).then(
       (found) => {
         url = found?.url ?? "";
         if (isWanted) setShown(found);
@@ -1805,24 +2640,24 @@ var Preview = ({ bucket, path, bytes, blake3, at, plays }) => {
       isWanted = false;
       URL.revokeObjectURL(url);
     };
-  }, [bucket, path, blake3, at, loads]);
+  }, [bucket, path2, blake3, at, loads]);
   const reload = () => {
     setShown(void 0);
     setLoads(loads + 1);
   };
-  const name = t.previewOf(safe(decode(last(path))));
-  if (!at && hasDraft(bucket, path))
-    return /* @__PURE__ */ a(Editor, { bucket, path, label: name, present: shown ?? null, done: reload });
+  const name = t.previewOf(safe(decode(last(path2))));
+  if (!at && hasDraft(bucket, path2))
+    return /* @__PURE__ */ a(Editor, { bucket, path: path2, label: name, present: shown2 ?? null, done: reload });
   if (failure) return /* @__PURE__ */ a(Trouble, { failure, again: reload });
-  if (!shown)
-    return /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: shown === void 0 ? t.loading : t.noPreview }) });
-  const { file, tag, kind } = shown;
-  const content = /* @__PURE__ */ a(Content, { label: name, shown, bytes, plays: !!plays });
+  if (!shown2)
+    return /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: shown2 === void 0 ? t.loading : t.noPreview }) });
+  const { file, tag, kind } = shown2;
+  const content = /* @__PURE__ */ a(Content, { label: name, shown: shown2, bytes, plays: !!plays });
   return /* @__PURE__ */ a($, { children: [
-    isWhole ? /* @__PURE__ */ a(Dialog, { title: safe(decode(last(path))), close: () => setWhole(false), children: /* @__PURE__ */ a("div", { class: "whole-window", children: content }) }) : content,
+    isWhole ? /* @__PURE__ */ a(Dialog, { title: safe(decode(last(path2))), close: () => setWhole(false), children: /* @__PURE__ */ a("div", { class: "whole-window", children: content }) }) : content,
     /* @__PURE__ */ a("div", { class: "row", children: [
       kind !== "sound" && !plays && /* @__PURE__ */ a("button", { type: "button", onClick: () => setWhole(true), children: t.enlarge }),
-      may("write") && file && tag && /* @__PURE__ */ a("button", { type: "button", onClick: () => beginDraft(bucket, path, file, tag), children: t.edit })
+      may("write") && file && tag && /* @__PURE__ */ a("button", { type: "button", onClick: () => beginDraft(bucket, path2, file, tag), children: t.edit })
     ] })
   ] });
 };
@@ -1877,18 +2712,18 @@ var Sides = ({ old, now: now2, differs }) => {
   ] });
 };
 var rowOf2 = (pair) => typeof pair === "number" ? /* @__PURE__ */ a("tr", { children: /* @__PURE__ */ a("td", { colSpan: 2, class: "gap", children: words.compare.equalLines(number(pair)) }) }) : /* @__PURE__ */ a(Sides, { ...pair });
-var Compare = ({ bucket, path, version, versions, close }) => {
-  const placeOf2 = (txid2) => versions.findIndex((one) => one.txid === txid2);
-  const at = placeOf2(version.txid);
-  const [txid, setTxid] = s((versions[at + 1] ?? versions[at - 1])?.txid);
-  const other = versions[placeOf2(txid)] ?? version;
-  const [old, now2] = placeOf2(txid) > at ? [other, version] : [version, other];
-  const { data, failure } = useData(() => compare3(fileUrl(bucket, path), old, now2), [old.txid, now2.txid], false);
-  const title = words.compare.title(safe(decode(last(path))));
-  return /* @__PURE__ */ a(Dialog, { title, close, children: [
+var Compare = ({ bucket, path: path2, version, versions: versions3, close: close3 }) => {
+  const placeOf4 = (txid2) => versions3.findIndex((one) => one.txid === txid2);
+  const at = placeOf4(version.txid);
+  const [txid, setTxid] = s((versions3[at + 1] ?? versions3[at - 1])?.txid);
+  const other = versions3[placeOf4(txid)] ?? version;
+  const [old, now2] = placeOf4(txid) > at ? [other, version] : [version, other];
+  const { data, failure } = useData(() => compare3(fileUrl(bucket, path2), old, now2), [old.txid, now2.txid], false);
+  const title = words.compare.title(safe(decode(last(path2))));
+  return /* @__PURE__ */ a(Dialog, { title, close: close3, children: [
     /* @__PURE__ */ a("label", { class: "compare", children: [
       words.compare.with(local(version.time)),
-      /* @__PURE__ */ a("select", { value: txid, onChange: (event) => setTxid(event.currentTarget.value), children: versions.toSpliced(at, 1).map((one) => /* @__PURE__ */ a("option", { value: one.txid, children: [
+      /* @__PURE__ */ a("select", { value: txid, onChange: (event) => setTxid(event.currentTarget.value), children: versions3.toSpliced(at, 1).map((one) => /* @__PURE__ */ a("option", { value: one.txid, children: [
         local(one.time),
         ", ",
         size(one.size ?? 0)
@@ -1927,41 +2762,41 @@ var Difference = ({ entry }) => {
     ranges.length > 0 && /* @__PURE__ */ a(Bar, { ranges, size: entry.size })
   ] });
 };
-var restoreWith = async (bucket, path, copy) => {
+var restoreWith = async (bucket, path2, copy) => {
   try {
-    return JSON.parse(await upload(`/v1/buckets/${bucket}/restore/${path}`, copy)).saved ?? null;
+    return JSON.parse(await upload(`/v1/buckets/${bucket}/restore/${path2}`, copy)).saved ?? null;
   } catch (error) {
     throw failureOf(error).kind === "precondition" ? new Failure("other-copy", copy.name) : error;
   }
 };
-var repair = async (bucket, path) => (await post(`/v1/buckets/${bucket}/repair/${path}`)).saved ?? null;
+var repair = async (bucket, path2) => (await post(`/v1/buckets/${bucket}/repair/${path2}`)).saved ?? null;
 var Saved = ({ place }) => place ? /* @__PURE__ */ a($, { children: [
   t.replacedSaved,
   " ",
   /* @__PURE__ */ a("code", { children: safe(place) })
 ] }) : /* @__PURE__ */ a($, { children: t.restore.repaired });
-var Damage = ({ bucket, path, entry }) => {
+var Damage = ({ bucket, path: path2, entry }) => {
   const { busy, failure, run } = useWork();
   const input = _(null);
   const [outcome, setOutcome] = s(null);
   if (entry.state !== "damaged" && entry.state !== "foreign") return outcome && /* @__PURE__ */ a("p", { role: "status", children: outcome });
-  const checkAgain = () => post(`/v1/buckets/${bucket}/verify/${path}`);
+  const checkAgain = () => post(`/v1/buckets/${bucket}/verify/${path2}`);
   const accept2 = () => run(async () => {
-    const { warning } = await post(`/v1/buckets/${bucket}/accept/${path}`);
-    setOutcome(warning ? /* @__PURE__ */ a(Mark, { state: "warn", children: safe(warning) }) : null);
+    await post(`/v1/buckets/${bucket}/accept/${path2}`);
+    setOutcome(null);
     await checkAgain();
   });
   const replace = (work2) => run(async () => {
     setOutcome(/* @__PURE__ */ a(Saved, { place: await work2() }));
     await checkAgain();
   });
-  const restore = (file) => file && replace(() => restoreWith(bucket, path, file));
+  const restore2 = (file) => file && replace(() => restoreWith(bucket, path2, file));
   const isDamaged = entry.state === "damaged";
   return /* @__PURE__ */ a("section", { class: "damage", "aria-label": t.state, children: [
     /* @__PURE__ */ a(Difference, { entry }),
     /* @__PURE__ */ a(Trouble, { failure }),
     may("owner") && /* @__PURE__ */ a("div", { class: "row", children: [
-      isDamaged && /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => replace(() => repair(bucket, path)), children: t.restore.repair }),
+      isDamaged && /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => replace(() => repair(bucket, path2)), children: t.restore.repair }),
       entry.blake3 && /* @__PURE__ */ a(
         "button",
         {
@@ -1981,72 +2816,57 @@ var Damage = ({ bucket, path, entry }) => {
         type: "file",
         hidden: true,
         "aria-label": t.haveRightCopy,
-        onChange: (event) => restore(event.currentTarget.files?.[0])
+        onChange: (event) => restore2(event.currentTarget.files?.[0])
       }
     )
   ] });
 };
 
 // src/screens/make-proof.tsx
+var SHOWN = { showsWarnings: true };
 var escape = (text2) => text2.replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`);
 var onePage = async (name, proof, vkey) => {
   const page = await (await request("/ui/check.html")).text();
   const open = proof.open ? ` data-open="${escape(proof.open)}"` : "";
   const given = `<div hidden id="given" data-proof="${escape(proof.proof ?? "")}" data-state="${escape(proof.state ?? "")}"${open}></div>`;
   const facts = [t.proofOf(name), t.proofMade(exact((/* @__PURE__ */ new Date()).toISOString())), t.proofKey(vkey)];
-  const shown = facts.map((fact) => `<p>${escape(fact)}</p>`).join("");
-  return page.replace('<div id="checker">', () => `${given}${shown}<div id="checker">`);
+  const shown2 = facts.map((fact) => `<p>${escape(fact)}</p>`).join("");
+  return page.replace('<div id="checker">', () => `${given}${shown2}<div id="checker">`);
 };
 var ofPast = async (url, { at, txid, hasState }) => {
-  const proof = await ask(`${url}&${atQuery(at)}&state=${hasState}`);
+  const proof = await ask(`${url}&${atQuery(at)}&state=${hasState}`, SHOWN);
   if (proof.txid !== txid) throw new Failure("internal", `the proof is about ${proof.txid}, and not about ${txid}`);
   return proof;
 };
-var make = async (bucket, path, past) => {
+var make = async (bucket, path2, past) => {
   const { ledger, buckets, nodes = [] } = await ask("/v1/status");
   const vkey = nodes.length > 1 && (await ask("/v1/stake")).key || ledger.vkey;
   const isEncrypted = buckets.some(({ origin, locked }) => origin === bucket && typeof locked === "boolean");
-  const url = `/v1/buckets/${bucket}/proof/${path}?open=${isEncrypted}`;
+  const url = `/v1/buckets/${bucket}/proof/${path2}?open=${isEncrypted}`;
   if (past) return { vkey, newest: await ofPast(url, past), first: null };
-  const newest2 = await ask(`${url}&state=true`);
+  const newest2 = await ask(`${url}&state=true`, SHOWN);
   return {
     vkey,
     newest: newest2,
-    first: newest2.unchanged_since ? await ask(`${url}&first=true`) : null
+    first: newest2.unchanged_since ? await ask(`${url}&first=true`, SHOWN) : null
   };
 };
-var Confirmed = ({ proof }) => /* @__PURE__ */ a($, { children: [
+var Confirmed2 = ({ proof }) => /* @__PURE__ */ a($, { children: [
   proof.confirmed ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "ok", children: t.witnesses.proofConfirmed }) }) : /* @__PURE__ */ a("p", { children: [
     /* @__PURE__ */ a(Mark, { state: "warn", children: t.witnesses.proofUnconfirmed }),
     " ",
     /* @__PURE__ */ a("a", { href: WITNESSES, children: t.witnesses.title })
   ] }),
-  proof.warnings?.map((warning) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: safe(warning) }) }, warning))
+  /* @__PURE__ */ a(Warnings, { of: proof.warning_list })
 ] });
-var OwnKey = ({ vkey }) => {
-  const [isOpen, setOpen] = s(false);
-  const load4 = async () => isOpen ? (await import("./proof.js")).fingerprintOf(vkey) : "";
-  const { data, failure } = useData(load4, [vkey, isOpen], false);
-  return /* @__PURE__ */ a("details", { onToggle: (event) => setOpen(event.currentTarget.open), children: [
-    /* @__PURE__ */ a("summary", { children: t.ownKey }),
-    /* @__PURE__ */ a("p", { children: t.ownKeyText }),
-    /* @__PURE__ */ a("p", { children: [
-      t.checker.fingerprint,
-      " ",
-      /* @__PURE__ */ a("b", { children: data })
-    ] }),
-    /* @__PURE__ */ a(Trouble, { failure }),
-    /* @__PURE__ */ a(Command, { text: vkey })
-  ] });
-};
-var MakeProof = ({ bucket, path, past, close }) => {
+var MakeProof = ({ bucket, path: path2, past, close: close3 }) => {
   const [hasState, setHasState] = s(false);
-  const load4 = () => make(bucket, path, past && { ...past, hasState });
-  const { data: made, failure } = useData(load4, [bucket, path, past, hasState], !past);
+  const load4 = () => make(bucket, path2, past && { ...past, hasState });
+  const { data: made, failure } = useData(load4, [bucket, path2, past, hasState], !past);
   const [wantsFirst, setWantsFirst] = s(false);
   const data = wantsFirst && made?.first || made?.newest;
   const { busy, failure: unsaved, run } = useWork();
-  const plain = decode(last(path));
+  const plain = decode(last(path2));
   const name = safe(plain);
   const vkey = made?.vkey ?? "";
   const saveFiles = () => {
@@ -2060,13 +2880,13 @@ var MakeProof = ({ bucket, path, past, close }) => {
   const savePage = () => run(async () => {
     if (data) saveAs(`${plain}.proof.html`, await onePage(name, data, vkey), "text/html");
   });
-  return /* @__PURE__ */ a(Dialog, { title: t.makeProof, close, children: [
+  return /* @__PURE__ */ a(Dialog, { title: t.makeProof, close: close3, children: [
     /* @__PURE__ */ a("p", { children: t.proofShows(name) }),
     made?.first?.time && /* @__PURE__ */ a(Tick, { label: t.proofFirst(local(made.first.time)), is: wantsFirst, set: setWantsFirst }),
     past && !hasState && /* @__PURE__ */ a("p", { children: t.past.proofOfVersion }),
     past?.hasState && /* @__PURE__ */ a(Tick, { label: t.past.proveState, is: hasState, set: setHasState }),
     data?.time && /* @__PURE__ */ a("p", { children: t.proofDate(local(data.time)) }),
-    data && /* @__PURE__ */ a(Confirmed, { proof: data }),
+    data && /* @__PURE__ */ a(Confirmed2, { proof: data }),
     data?.open && /* @__PURE__ */ a("p", { children: t.proofOpens }),
     /* @__PURE__ */ a(Trouble, { failure: failure ?? unsaved }),
     /* @__PURE__ */ a("div", { class: "row", children: [
@@ -2112,24 +2932,24 @@ var TokenLink = ({ sha256: sha2562 }) => {
     ownerOf(data)
   ] });
 };
-var Mint = ({ bucket, path, close }) => {
+var Mint = ({ bucket, path: path2, close: close3 }) => {
   const { data } = useData(() => ask("/v1/buckets"), [], false);
   const isEncrypted = data?.buckets.some(({ origin, locked }) => origin === bucket && typeof locked === "boolean");
   const send2 = async (field) => {
     const wanted2 = {
       bucket,
-      ...named(path),
+      ...named(path2),
       title: field("title"),
       seats: Number(field("seats")),
       open: field("open") !== ""
     };
     go("token", (await post("/v1/tokens", wanted2)).sha256);
   };
-  return /* @__PURE__ */ a(Ask, { title: t.tokens.mint, action: t.tokens.mintNow, send: send2, close, children: [
+  return /* @__PURE__ */ a(Ask, { title: t.tokens.mint, action: t.tokens.mintNow, send: send2, close: close3, children: [
     /* @__PURE__ */ a("p", { children: t.tokens.mintText }),
     /* @__PURE__ */ a("label", { children: [
       t.tokens.title,
-      /* @__PURE__ */ a("input", { name: "title", required: true, defaultValue: decode(last(path)) })
+      /* @__PURE__ */ a("input", { name: "title", required: true, defaultValue: decode(last(path2)) })
     ] }),
     /* @__PURE__ */ a("label", { children: [
       t.tokens.seats,
@@ -2143,13 +2963,13 @@ var Mint = ({ bucket, path, close }) => {
 };
 
 // src/screens/version.tsx
-var bringBack = ({ bucket, path }, at, time) => {
-  wanted.value = { bucket, path, at, time, isFolder: false, next: link("file", bucket, path) };
+var bringBack = ({ bucket, path: path2 }, at, time) => {
+  wanted.value = { bucket, path: path2, at, time, isFolder: false, next: link("file", bucket, path2) };
 };
-var DownloadVersion = ({ bucket, path, at }) => {
+var DownloadVersion = ({ bucket, path: path2, at }) => {
   const { busy, failure, run } = useWork();
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => download(bucket, path, at)), children: t.download }),
+    /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => download(bucket, path2, at)), children: t.download }),
     /* @__PURE__ */ a(Trouble, { failure })
   ] });
 };
@@ -2162,40 +2982,58 @@ var Note = ({ line: line2, version }) => {
   return isForeign(line2) ? /* @__PURE__ */ a("small", { children: t.past.foreignText }) : null;
 };
 var isForeign = (line2) => line2.cause === "foreign" && line2.op !== "accept";
-var VersionActions = ({ bucket, path, line: line2, version, readable, mayRestore }) => {
+var Content2 = ({ bucket, path: path2, line: line2, close: close3 }) => /* @__PURE__ */ a(Dialog, { title: t.past.versionOf(safe(decode(last(path2))), local(line2.time)), close: close3, children: [
+  /* @__PURE__ */ a("p", { children: size(line2.size ?? 0) }),
+  /* @__PURE__ */ a(Preview, { bucket, path: path2, bytes: line2.size ?? 0, blake3: line2.blake3 ?? null, at: line2.txid }),
+  /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a(DownloadVersion, { bucket, path: path2, at: line2.txid }) })
+] });
+var VersionActions = ({ bucket, path: path2, line: line2, version, readable, mayRestore }) => {
   const [shows, setShows] = s(null);
-  const close = () => setShows(null);
+  const [hasDetails, setDetails] = s(false);
+  const close3 = () => setShows(null);
   const time = local(line2.time);
   const action = (label, act) => /* @__PURE__ */ a("button", { type: "button", class: "plain", "aria-label": t.past.ofVersion(label, time), onClick: act, children: label });
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("div", { children: /* @__PURE__ */ a(Note, { line: line2, version }) }),
     /* @__PURE__ */ a("div", { class: "actions", children: [
-      line2.blake3 && (version?.kept || version?.present) && action(t.past.open, () => setShows("content")),
+      line2.blake3 && (version?.kept || version?.present) && action(words.versions.preview, () => setShows("content")),
       version && isReadable(version) && readable.length > 1 && action(words.compare.action, () => setShows("compare")),
-      mayRestore && version?.kept && !version.present && action(t.past.bringBack, () => bringBack({ bucket, path }, line2.txid, line2.time)),
-      line2.blake3 && version && action(t.makeProof, () => setShows("proof")),
+      mayRestore && version?.kept && !version.present && action(t.past.bringBack, () => bringBack({ bucket, path: path2 }, line2.txid, line2.time)),
       /* @__PURE__ */ a(
-        "a",
+        "button",
         {
-          href: pastLink(bucket, line2.time, parent(pathOf(line2))),
-          "aria-label": t.past.ofVersion(t.past.folderThen, time),
-          children: t.past.folderThen
+          type: "button",
+          class: "plain soft",
+          "aria-expanded": hasDetails,
+          "aria-label": t.past.ofVersion(t.details, time),
+          onClick: () => setDetails(!hasDetails),
+          children: t.details
         }
       )
     ] }),
-    shows === "content" && /* @__PURE__ */ a(Dialog, { title: t.past.versionOf(safe(decode(last(path))), time), close, children: [
-      /* @__PURE__ */ a("p", { children: size(line2.size ?? 0) }),
-      /* @__PURE__ */ a(Preview, { bucket, path, bytes: line2.size ?? 0, blake3: line2.blake3 ?? null, at: line2.txid }),
-      /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a(DownloadVersion, { bucket, path, at: line2.txid }) })
+    hasDetails && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a(Standing, { line: line2 }),
+      /* @__PURE__ */ a("div", { class: "actions", children: [
+        line2.blake3 && version && action(t.makeProof, () => setShows("proof")),
+        /* @__PURE__ */ a(
+          "a",
+          {
+            href: pastLink(bucket, line2.time, parent(pathOf(line2))),
+            "aria-label": t.past.ofVersion(t.past.folderThen, time),
+            children: t.past.folderThen
+          }
+        )
+      ] })
     ] }),
-    shows === "compare" && version && /* @__PURE__ */ a(Compare, { bucket, path, version, versions: readable, close }),
+    shows === "content" && /* @__PURE__ */ a(Content2, { bucket, path: path2, line: line2, close: close3 }),
+    shows === "compare" && version && /* @__PURE__ */ a(Compare, { bucket, path: path2, version, versions: readable, close: close3 }),
     shows === "proof" && /* @__PURE__ */ a(
       MakeProof,
       {
         bucket,
-        path,
+        path: path2,
         past: { at: line2.txid, txid: line2.txid, hasState: false },
-        close
+        close: close3
       }
     )
   ] });
@@ -2203,11 +3041,11 @@ var VersionActions = ({ bucket, path, line: line2, version, readable, mayRestore
 
 // src/screens/file.tsx
 var Panel = ({
-  path,
+  path: path2,
   back,
   children
 }) => {
-  const name = safe(decode(last(path)));
+  const name = safe(decode(last(path2)));
   const title = _(null);
   y(() => title.current?.focus({ preventScroll: true }), []);
   const key5 = (event) => {
@@ -2222,70 +3060,71 @@ var Panel = ({
     children
   ] });
 };
-var OneFile = ({ bucket, path, begin }) => {
+var OneFile = ({ bucket, path: path2, begin: begin2 }) => {
   const { data, failure, reload } = useData(
-    () => ask(`/v1/buckets/${bucket}/entries/${path}?n=1`),
-    [bucket, path]
+    () => ask(`/v1/buckets/${bucket}/entries/${path2}?n=1`),
+    [bucket, path2]
   );
   const isAbsent = failure?.kind === "file-missing";
   const entry = isAbsent ? void 0 : data?.entries[0];
-  const isFolder = !!data && !isAbsent && (!entry || decode(pathOf(entry)) !== decode(path));
+  const isFolder = !!data && !isAbsent && (!entry || decode(pathOf(entry)) !== decode(path2));
   y(() => {
-    if (isFolder) location.replace(link("folders", bucket, path));
+    if (isFolder) location.replace(link("folders", bucket, path2));
   }, [isFolder]);
-  return /* @__PURE__ */ a(Panel, { path, back: link("folders", bucket, parent(path)), children: [
+  const file = isFolder ? void 0 : entry;
+  return /* @__PURE__ */ a(Panel, { path: path2, back: link("folders", bucket, parent(path2)), children: [
     /* @__PURE__ */ a(Trouble, { failure }),
-    entry && !isFolder && /* @__PURE__ */ a($, { children: [
+    entry && file && /* @__PURE__ */ a($, { children: [
       /* @__PURE__ */ a("p", { children: [
         size(entry.size),
         ", ",
         /* @__PURE__ */ a(StateOf, { entry })
       ] }),
       may("owner") && entry.sha256 && /* @__PURE__ */ a(TokenLink, { sha256: entry.sha256 }),
-      /* @__PURE__ */ a(Damage, { bucket, path, entry }),
-      /* @__PURE__ */ a(Actions, { bucket, path, entry, begin }),
-      entry.state === "foreign" && /* @__PURE__ */ a(ForeignPreview, { bucket, path, entry }),
-      entry.state !== "damaged" && entry.state !== "foreign" && /* @__PURE__ */ a(Preview, { bucket, path, bytes: entry.size, blake3: entry.blake3 ?? null })
+      /* @__PURE__ */ a(Damage, { bucket, path: path2, entry }),
+      /* @__PURE__ */ a(Actions, { bucket, path: path2, entry, begin: begin2 })
     ] }),
-    (isAbsent || entry?.state === "damaged" || entry?.state === "foreign") && /* @__PURE__ */ a(Editor, { bucket, path, label: t.edit, present: null, done: reload }),
-    failure?.kind !== "passphrase" && /* @__PURE__ */ a(History, { bucket, path })
+    failure?.kind !== "passphrase" && /* @__PURE__ */ a(History, { bucket, path: path2 }),
+    file?.state === "foreign" && /* @__PURE__ */ a(ForeignPreview, { bucket, path: path2, entry: file }),
+    file && file.state !== "damaged" && file.state !== "foreign" && /* @__PURE__ */ a(Preview, { bucket, path: path2, bytes: file.size, blake3: file.blake3 ?? null }),
+    (isAbsent || entry?.state === "damaged" || entry?.state === "foreign") && /* @__PURE__ */ a(Editor, { bucket, path: path2, label: t.edit, present: null, done: reload })
   ] });
 };
-var foreignVersion = async (bucket, path) => {
-  const [line2] = await all(`${routeOf(bucket, "versions", path)}?n=1`);
+var foreignVersion = async (bucket, path2) => {
+  const [line2] = await all(`${routeOf(bucket, "versions", path2)}?n=1`);
   return line2?.present && line2.cause === "foreign" ? line2.txid : null;
 };
 var ForeignPreview = ({
   bucket,
-  path,
+  path: path2,
   entry
 }) => {
-  const { data: at } = useData(() => foreignVersion(bucket, path), [bucket, path, entry.modified], false);
-  return at ? /* @__PURE__ */ a(Preview, { bucket, path, bytes: entry.size, blake3: entry.blake3 ?? null, at }) : null;
+  const { data: at } = useData(() => foreignVersion(bucket, path2), [bucket, path2, entry.modified], false);
+  return at ? /* @__PURE__ */ a(Preview, { bucket, path: path2, bytes: entry.size, blake3: entry.blake3 ?? null, at }) : null;
 };
-var downloadPresent = async (bucket, path, { state }) => {
-  if (state !== "foreign" && state !== "damaged") return download(bucket, path);
-  const at = await foreignVersion(bucket, path);
-  if (!at) await request(`/v1/buckets/${bucket}/files/${path}?check_first=true`, { headers: { Range: "bytes=0-0" } });
-  return download(bucket, path, at ?? void 0);
+var downloadPresent = async (bucket, path2, { state }) => {
+  if (state !== "foreign" && state !== "damaged") return download(bucket, path2);
+  const at = await foreignVersion(bucket, path2);
+  if (!at) await request(`/v1/buckets/${bucket}/files/${path2}?check_first=true`, { headers: { Range: "bytes=0-0" } });
+  return download(bucket, path2, at ?? void 0);
 };
-var Actions = ({ bucket, path, entry, begin }) => {
+var Actions = ({ bucket, path: path2, entry, begin: begin2 }) => {
   const { busy, failure, run } = useWork();
   const [asks, setAsks] = s(null);
-  const close = () => setAsks(null);
-  const button = (what, label) => /* @__PURE__ */ a("button", { type: "button", onClick: () => begin({ what, entries: [entry] }), children: label });
+  const close3 = () => setAsks(null);
+  const button = (what, label) => /* @__PURE__ */ a("button", { type: "button", onClick: () => begin2({ what, entries: [entry] }), children: label });
   const prove = () => run(async () => {
-    const { findings } = await post(`/v1/buckets/${bucket}/verify/${path}`);
+    const { findings } = await post(`/v1/buckets/${bucket}/verify/${path2}`);
     const found = findings.find((one) => pathOf(one) === pathOf(entry) && one.difference !== "foreign");
-    if (findings.length > 0 && await foreignVersion(bucket, path)) setAsks("foreign");
+    if (findings.length > 0 && await foreignVersion(bucket, path2)) setAsks("foreign");
     else setAsks(found && found.fields.join() !== "mode" ? "differs" : "proof");
   });
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("div", { class: "row", children: [
-      entry.blake3 && /* @__PURE__ */ a("button", { type: "button", class: entry.state === "damaged" ? "" : "main", disabled: busy, onClick: prove, children: t.makeProof }),
-      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => downloadPresent(bucket, path, entry)), children: t.download }),
+      entry.blake3 && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: prove, children: t.makeProof }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => downloadPresent(bucket, path2, entry)), children: t.download }),
       may("owner") && entry.blake3 && button("give", t.mail.give),
-      may("write") && /* @__PURE__ */ a(More, { label: t.moreOf(safe(decode(last(path)))), children: [
+      may("write") && /* @__PURE__ */ a(More, { label: t.moreOf(safe(decode(last(path2)))), children: [
         may("owner") && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("mint"), children: t.tokens.mint }),
         button("rename", t.rename),
         button("move", words.list.move),
@@ -2293,13 +3132,13 @@ var Actions = ({ bucket, path, entry, begin }) => {
       ] })
     ] }),
     /* @__PURE__ */ a(Trouble, { failure }),
-    asks === "mint" && /* @__PURE__ */ a(Mint, { bucket, path, close }),
-    (asks === "differs" || asks === "foreign") && /* @__PURE__ */ a(Dialog, { title: t.makeProof, close, children: [
+    asks === "mint" && /* @__PURE__ */ a(Mint, { bucket, path: path2, close: close3 }),
+    (asks === "differs" || asks === "foreign") && /* @__PURE__ */ a(Dialog, { title: t.makeProof, close: close3, children: [
       /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: asks === "foreign" ? t.isForeign : t.allDiffers }) }),
       /* @__PURE__ */ a("p", { children: asks === "foreign" ? t.proofOfForeign : t.proofOfEarlier }),
       /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("proof"), children: t.proveEarlier })
     ] }),
-    asks === "proof" && /* @__PURE__ */ a(MakeProof, { bucket, path, close })
+    asks === "proof" && /* @__PURE__ */ a(MakeProof, { bucket, path: path2, close: close3 })
   ] });
 };
 var versionsOf = async (bucket, history, copy) => {
@@ -2309,9 +3148,9 @@ var versionsOf = async (bucket, history, copy) => {
   const isSame = (line2) => line2.sha256 === sha2562 || found.some((one) => one.txid === line2.txid && !one.path?.includes(sha2562));
   return history.filter(isSame).map((line2) => line2.txid);
 };
-var ROWS2 = 200;
-var useVersions = (bucket, path, history, most) => {
-  const url = `${routeOf(bucket, "versions", path)}?n=${most}`;
+var ROWS3 = 200;
+var useVersions = (bucket, path2, history, most) => {
+  const url = `${routeOf(bucket, "versions", path2)}?n=${most}`;
   const { data, failure, reload } = useData(() => all(url), [url], false);
   const isKnown = (line2) => !!data?.some(({ txid }) => txid === line2.txid);
   const newest2 = history.find((line2) => line2.op !== "put" || !!line2.blake3 || !!line2.target);
@@ -2322,46 +3161,51 @@ var useVersions = (bucket, path, history, most) => {
   return data ?? [];
 };
 var asSave = (line2) => line2.op === "rename" && line2.event?.kind === "saved" ? { ...line2, op: "put", from: null } : line2;
-var HistoryRows = ({ bucket, path, history, versions, mayRestore, old }) => {
+var wordsFor = (line2) => line2.op === "put" ? words.versions[markOf(line2) ?? (line2.event?.kind === "touched" ? "touched" : "saved")] : void 0;
+var FIRST_ROWS = 4;
+var HistoryRows = ({ bucket, path: path2, history, versions: versions3, mayRestore, old, children }) => {
   const [showsAll, setShowsAll] = s(false);
-  const isStep = (line2) => line2.event?.kind === "temporary" && !versions.some(({ txid }) => txid === line2.txid);
+  const [isLong, setLong] = s(false);
+  const isStep = (line2) => line2.event?.kind === "temporary" && !versions3.some(({ txid }) => txid === line2.txid);
   const steps = history.filter(isStep).length;
-  const shown = showsAll ? history : history.filter((line2) => !isStep(line2));
+  const shown2 = showsAll ? history : history.filter((line2) => !isStep(line2));
   const notes = history.filter(isNote).toReversed();
   const row = (line2) => /* @__PURE__ */ a("li", { class: old?.versions.includes(line2.txid) ? "found" : "", children: [
     /* @__PURE__ */ a(Moment, { of: line2.time }),
     /* @__PURE__ */ a("br", {}),
     isStep(line2) && `${safe(line2.path ?? "")} `,
-    /* @__PURE__ */ a(What, { line: showsAll ? line2 : asSave(line2) }),
+    /* @__PURE__ */ a(What, { line: showsAll ? line2 : asSave(line2), words: wordsFor(showsAll ? line2 : asSave(line2)) }),
     /* @__PURE__ */ a(By, { line: line2 }),
-    /* @__PURE__ */ a("br", {}),
-    /* @__PURE__ */ a(Standing, { line: line2 }),
     notes.map((note) => isAbout(note, line2) && /* @__PURE__ */ a(OneNote, { line: note }, note.txid)),
     /* @__PURE__ */ a(
       VersionActions,
       {
         bucket,
-        path,
+        path: path2,
         line: line2,
-        version: versions.find(({ txid }) => txid === line2.txid),
-        readable: versions.filter(isReadable),
+        version: versions3.find(({ txid }) => txid === line2.txid),
+        readable: versions3.filter(isReadable),
         mayRestore
       }
     ),
     old?.versions.includes(line2.txid) && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "ok", children: t.isThisVersion(safe(old.name)) }) })
   ] }, line2.txid);
-  const lone = (note) => !shown.some((line2) => isAbout(note, line2)) && /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a(OneNote, { line: note }) }, note.txid);
+  const lone = (note) => !shown2.some((line2) => isAbout(note, line2)) && /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a(OneNote, { line: note }) }, note.txid);
+  const rows = shown2.map((line2) => isNote(line2) ? lone(line2) : row(line2)).filter(Boolean);
+  const isCut = !isLong && !old && !showsAll && rows.length > FIRST_ROWS + 1;
   return /* @__PURE__ */ a($, { children: [
-    steps > 0 && /* @__PURE__ */ a(Tick, { label: t.past.showSteps(steps), is: showsAll, set: setShowsAll }),
-    /* @__PURE__ */ a("ol", { class: "line", children: shown.map((line2) => isNote(line2) ? lone(line2) : row(line2)) })
+    /* @__PURE__ */ a("ol", { class: "line", children: isCut ? rows.slice(0, FIRST_ROWS) : rows }),
+    isCut && /* @__PURE__ */ a("button", { type: "button", onClick: () => setLong(true), children: words.versions.all }),
+    !isCut && children,
+    steps > 0 && /* @__PURE__ */ a(Tick, { label: t.past.showSteps(steps), is: showsAll, set: setShowsAll })
   ] });
 };
-var History = ({ bucket, path }) => {
-  const [most, setMost] = s(ROWS2);
-  const url = `${routeOf(bucket, "log", path)}?n=${most}&events=true`;
+var History = ({ bucket, path: path2 }) => {
+  const [most, setMost] = s(ROWS3);
+  const url = `${routeOf(bucket, "log", path2)}?n=${most}&events=true`;
   const { data, failure, reload } = useData(() => all(url), [url]);
   const changes = data?.filter((line2) => !isNote(line2)) ?? [];
-  const versions = useVersions(bucket, path, changes, most);
+  const versions3 = useVersions(bucket, path2, changes, most);
   const { folder } = useFolder(bucket);
   const takesNotes = !!folder && typeof folder.locked !== "boolean" && changes.length > 0;
   const [old, setOld] = s(null);
@@ -2375,25 +3219,26 @@ var History = ({ bucket, path }) => {
     event.stopPropagation();
     compare4(event.dataTransfer?.files[0]);
   };
-  return /* @__PURE__ */ a("section", { "aria-label": t.history, onDragOver: (event) => event.preventDefault(), onDrop: drop, children: [
-    /* @__PURE__ */ a("h3", { children: t.history }),
+  return /* @__PURE__ */ a("section", { "aria-label": t.versionsOfFile, onDragOver: (event) => event.preventDefault(), onDrop: drop, children: [
+    /* @__PURE__ */ a("h3", { children: t.versionsOfFile }),
     /* @__PURE__ */ a(Trouble, { failure: failure ?? unread }),
-    may("write") && takesNotes && /* @__PURE__ */ a(NewNote, { bucket, path, changes, done: reload }),
     /* @__PURE__ */ a(
       HistoryRows,
       {
         bucket,
-        path,
+        path: path2,
         history: data ?? [],
-        versions,
+        versions: versions3,
         mayRestore: canRestore(folder),
-        old
+        old,
+        children: data?.length === most && /* @__PURE__ */ a("button", { type: "button", onClick: () => setMost(most + ROWS3), children: t.past.older })
       }
     ),
-    data?.length === most && /* @__PURE__ */ a("button", { type: "button", onClick: () => setMost(most + ROWS2), children: t.past.older }),
     /* @__PURE__ */ a("p", { role: "status", children: old?.versions.length === 0 && /* @__PURE__ */ a(Mark, { state: "warn", children: t.isNoVersion(safe(old.name)) }) }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.oldCopy }) }),
-    /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => input.current?.click(), children: t.compareCopy }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      may("write") && takesNotes && /* @__PURE__ */ a(NewNote, { bucket, path: path2, changes, done: reload }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: busy, title: t.oldCopy, onClick: () => input.current?.click(), children: t.compareCopy })
+    ] }),
     /* @__PURE__ */ a(
       "input",
       {
@@ -2414,8 +3259,8 @@ var fetchAll = ({ bucket, entries }) => {
   return downloadArchive(bucket, parent(pathOf(first ?? {})), entries.map(pathOf));
 };
 var Buttons = (props) => {
-  const { entries, begin, run } = props;
-  const button = (what, label) => /* @__PURE__ */ a("button", { type: "button", onClick: () => begin({ what, entries }), children: label });
+  const { entries, begin: begin2, run } = props;
+  const button = (what, label) => /* @__PURE__ */ a("button", { type: "button", onClick: () => begin2({ what, entries }), children: label });
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("button", { type: "button", onClick: () => run(() => fetchAll(props)), children: t.download }),
     may("write") && entries.length === 1 && button("rename", t.rename),
@@ -2432,9 +3277,9 @@ var Ticked = (props) => {
     /* @__PURE__ */ a(Trouble, { failure, isOpen: true })
   ] });
 };
-var RowMenu = ({ bucket, entry, begin, run }) => /* @__PURE__ */ a(More, { label: words.list.actionsFor(nameOf2(pathOf(entry))), isSmall: true, children: [
+var RowMenu = ({ bucket, entry, begin: begin2, run }) => /* @__PURE__ */ a(More, { label: words.list.actionsFor(nameOf3(pathOf(entry))), isSmall: true, children: [
   entry.kind !== "directory" && /* @__PURE__ */ a("button", { type: "button", onClick: () => go("file", bucket, pathOf(entry)), children: words.list.versions }),
-  /* @__PURE__ */ a(Buttons, { bucket, entries: [entry], begin, run })
+  /* @__PURE__ */ a(Buttons, { bucket, entries: [entry], begin: begin2, run })
 ] });
 
 // src/dragging.ts
@@ -2486,14 +3331,14 @@ var useList = (bucket, folder) => {
   y(first.reload, [view.order]);
   return { ...first, view, load: load4, selection: useSelection(`${folder}?${view.filter}`, load4) };
 };
-var FileList = ({ bucket, opened, list: list5, begin }) => {
+var FileList = ({ bucket, opened, list: list5, begin: begin2 }) => {
   const { data, failure, reload, view, selection } = list5;
   const total = data?.total ?? 0;
   const entries = [...selection.paths.values()];
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("div", { class: "tools", hidden: total === 0 && !view.filter, children: entries.length > 0 ? /* @__PURE__ */ a(Ticked, { ...{ bucket, entries, begin } }) : /* @__PURE__ */ a(Filter, { view }) }),
+    /* @__PURE__ */ a("div", { class: "tools", hidden: total === 0 && !view.filter, children: entries.length > 0 ? /* @__PURE__ */ a(Ticked, { ...{ bucket, entries, begin: begin2 } }) : /* @__PURE__ */ a(Filter, { view }) }),
     /* @__PURE__ */ a(Unlisted, { bucket, failure, again: reload }),
-    total > 0 && /* @__PURE__ */ a(Table, { bucket, opened, list: list5, begin }),
+    total > 0 && /* @__PURE__ */ a(Table, { bucket, opened, list: list5, begin: begin2 }),
     data && total === 0 && /* @__PURE__ */ a("p", { class: "empty", children: view.filter ? t.noMatch : t.emptyFolder }),
     total > 0 && /* @__PURE__ */ a("p", { class: "sum", children: /* @__PURE__ */ a("small", { children: [
       t.entries(total, number(total)),
@@ -2502,7 +3347,7 @@ var FileList = ({ bucket, opened, list: list5, begin }) => {
     ] }) })
   ] });
 };
-var Table = ({ bucket, opened, list: list5, begin }) => {
+var Table = ({ bucket, opened, list: list5, begin: begin2 }) => {
   const { data, view, selection, load: load4 } = list5;
   const { failure, run } = useWork();
   const total = data?.total ?? 0;
@@ -2514,31 +3359,31 @@ var Table = ({ bucket, opened, list: list5, begin }) => {
     lastLink.current = opened ? link("file", bucket, opened) : "";
   }, [opened]);
   const row = (entry, at) => {
-    const path = pathOf(entry);
-    const href = link(entry.kind === "directory" ? "folders" : "file", bucket, path);
+    const path2 = pathOf(entry);
+    const href = link(entry.kind === "directory" ? "folders" : "file", bucket, path2);
     return /* @__PURE__ */ a(
       "tr",
       {
-        "aria-current": path === opened ? "true" : void 0,
-        "data-folder": entry.kind === "directory" ? path : void 0,
+        "aria-current": path2 === opened ? "true" : void 0,
+        "data-folder": entry.kind === "directory" ? path2 : void 0,
         draggable: may("write"),
-        onDragStart: (event) => beginDrag(event, selection.paths.has(path) ? [...selection.paths.values()] : [entry]),
+        onDragStart: (event) => beginDrag(event, selection.paths.has(path2) ? [...selection.paths.values()] : [entry]),
         children: [
           /* @__PURE__ */ a("td", { class: "pick", children: /* @__PURE__ */ a(
             "input",
             {
               type: "checkbox",
-              "aria-label": words.list.tick(nameOf2(path)),
-              checked: selection.paths.has(path),
+              "aria-label": words.list.tick(nameOf3(path2)),
+              checked: selection.paths.has(path2),
               onClick: ({ shiftKey }) => run(() => selection.toggle(entry, at, shiftKey))
             }
           ) }),
           /* @__PURE__ */ a(Cells, { entry, href, time: entry.modified }),
-          /* @__PURE__ */ a("td", { children: /* @__PURE__ */ a(StateOf, { entry }) }),
-          /* @__PURE__ */ a("td", { class: "row-menu", children: /* @__PURE__ */ a(RowMenu, { bucket, entry, begin, run }) })
+          /* @__PURE__ */ a("td", { class: entry.state && entry.state !== "ok" && entry.state !== "recorded" ? "state" : "state usual", children: /* @__PURE__ */ a(StateOf, { entry }) }),
+          /* @__PURE__ */ a("td", { class: "row-menu", children: /* @__PURE__ */ a(RowMenu, { bucket, entry, begin: begin2, run }) })
         ]
       },
-      path
+      path2
     );
   };
   const { size: size2 } = selection.paths;
@@ -2765,7 +3610,7 @@ var words2 = language === "de" ? de_calls_exports : en_calls_exports;
 var ANYBODY = "passphrase";
 var passphrases = /* @__PURE__ */ new Map();
 var IN_PAGE = 32 << 20;
-var nameOf3 = (who) => who === ANYBODY ? t.mail.anybody : safe(who);
+var nameOf4 = (who) => who === ANYBODY ? t.mail.anybody : safe(who);
 var STATES = { waiting: "busy", posted: "busy", "by-hand": "warn", received: "ok", failed: "bad" };
 var Delivery = ({
   message: { state, ended, removed, until, problem: problem2, mine }
@@ -2784,7 +3629,7 @@ var Delivery = ({
     until && t.mail.until(local(until))
   ] });
 };
-var linkTo = ({ bucket, path }) => link("file", bucket, encode(path));
+var linkTo = ({ bucket, path: path2 }) => link("file", bucket, encode(path2));
 var Attached = ({ file: { name, at, range: range2, proven, size: bytes } }) => /* @__PURE__ */ a("p", { class: "attached", children: [
   at ? /* @__PURE__ */ a("a", { href: linkTo(at), children: safe(name) }) : safe(name),
   " ",
@@ -2809,7 +3654,7 @@ var CallLine = ({ message }) => {
   const isMissed = state === "missed";
   return /* @__PURE__ */ a("li", { class: mine ? "card mine" : "card", children: [
     /* @__PURE__ */ a("p", { class: "where", children: [
-      /* @__PURE__ */ a("b", { children: mine ? t.mail.you : nameOf3(who) }),
+      /* @__PURE__ */ a("b", { children: mine ? t.mail.you : nameOf4(who) }),
       " ",
       /* @__PURE__ */ a(Moment, { of: time })
     ] }),
@@ -2826,7 +3671,7 @@ var Letter = ({ message, folder, reload }) => {
   const end3 = () => ask(`/v1/messages/${encodeURIComponent(who)}/${id}`, { method: "DELETE" }).then(reload);
   return /* @__PURE__ */ a("li", { class: mine ? "card mine" : "card", children: [
     /* @__PURE__ */ a("p", { class: "where", children: [
-      /* @__PURE__ */ a("b", { children: mine ? t.mail.you : nameOf3(who) }),
+      /* @__PURE__ */ a("b", { children: mine ? t.mail.you : nameOf4(who) }),
       " ",
       /* @__PURE__ */ a(Moment, { of: message.time })
     ] }),
@@ -2878,7 +3723,7 @@ var ByHand = ({ message, sealed }) => {
 
 // src/screens/give.tsx
 var leftOut = y2(null);
-var Give = ({ bucket, paths, title, close }) => {
+var Give = ({ bucket, paths, title, close: close3 }) => {
   const { data } = useData(() => ask("/v1/contacts"), [], false);
   const [who, setWho] = s("");
   const [chosen2, setChosen] = s(randomPassphrase);
@@ -2886,21 +3731,15 @@ var Give = ({ bucket, paths, title, close }) => {
   const send2 = async (field) => {
     const passphrase = field("passphrase");
     const wanted2 = passphrase ? { passphrase: inBase64(passphrase) } : { text: field("text"), until: untilOf(field) };
-    const {
-      messages,
-      problems: problems5 = [],
-      offsite_warning: warning
-    } = await post(`/v1/messages/${encodeURIComponent(who)}`, {
-      files: paths.map((path) => ({ bucket, path: decode(path) })),
+    const { messages } = await post(`/v1/messages/${encodeURIComponent(who)}`, {
+      files: paths.map((path2) => ({ bucket, path: decode(path2) })),
       ...wanted2
     });
     for (const { id } of messages) passphrases.set(id, passphrase);
     setText("");
-    leftOut.value = { who, problems: problems5 };
-    showWarning({ warning });
     go("messages", encodeURIComponent(who));
   };
-  return /* @__PURE__ */ a(Ask, { title: t.mail.giveTitle(title), action: t.mail.giveNow, send: send2, close, children: [
+  return /* @__PURE__ */ a(Ask, { title: t.mail.giveTitle(title), action: t.mail.giveNow, send: send2, close: close3, children: [
     /* @__PURE__ */ a("label", { children: [
       t.mail.toWhom,
       /* @__PURE__ */ a("select", { value: who, required: true, onChange: (event) => setWho(event.currentTarget.value), children: [
@@ -2940,13 +3779,13 @@ var Give = ({ bucket, paths, title, close }) => {
 var firstPath = ({ entries }) => pathOf(entries[0] ?? {});
 var titleOf2 = (task) => {
   const { length } = task.entries;
-  return length === 1 ? nameOf2(firstPath(task)) : t.entries(length, number(length));
+  return length === 1 ? nameOf3(firstPath(task)) : t.entries(length, number(length));
 };
 var closeFile = (bucket, paths) => {
   const { screen, rest } = route.value;
-  const path = rest.slice(1).join("/");
-  const isOpen = screen === "file" && paths.includes(path);
-  if (isOpen) location.replace(link("folders", bucket, parent(path)));
+  const path2 = rest.slice(1).join("/");
+  const isOpen = screen === "file" && paths.includes(path2);
+  if (isOpen) location.replace(link("folders", bucket, parent(path2)));
   return isOpen;
 };
 var MAX_NAMES = 10;
@@ -2956,7 +3795,7 @@ var batch = async (bucket, entries, how, to) => {
     const { kind, size: size2, modified, blake3 = null } = entry;
     return { ...named(pathOf(entry)), kind, size: size2, modified, blake3, to: to ? named(to(pathOf(entry))) : null };
   };
-  const typed = how.action === "keep-both" && entries.map(pathOf).find((path) => hasTypedIn(fileUrl(bucket, path)));
+  const typed = how.action === "keep-both" && entries.map(pathOf).find((path2) => hasTypedIn(fileUrl(bucket, path2)));
   if (typed) throw new Failure("unsaved", decode(typed));
   closeFile(bucket, entries.map(pathOf));
   const reply = await post(`/v1/buckets/${bucket}/batch`, {
@@ -2964,34 +3803,33 @@ var batch = async (bucket, entries, how, to) => {
     seen_ms: timeOfChoice(entries),
     entries: entries.map(seen)
   });
-  if (reply.warning) showWarning(reply);
   const left = new Set(reply.left.map(pathOf));
-  const moved = how.action === "keep-both" ? [] : entries.map(pathOf).filter((path) => !left.has(path));
-  if (to) for (const path of moved) moveDrafts(fileUrl(bucket, path), fileUrl(bucket, to(path)));
+  const moved = how.action === "keep-both" ? [] : entries.map(pathOf).filter((path2) => !left.has(path2));
+  if (to) for (const path2 of moved) moveDrafts(fileUrl(bucket, path2), fileUrl(bucket, to(path2)));
   return reply.left;
 };
 var stillTicked = (left) => left.filter(({ error }) => error.kind !== "precondition").map(pathOf);
 var Failures = ({ left }) => /* @__PURE__ */ a($, { children: [...new Map(left.map(({ error }) => [error.kind, error])).values()].map(({ kind, message, hint }) => /* @__PURE__ */ a("div", { children: [
   /* @__PURE__ */ a("p", { children: words.list.notDone(
     listed(
-      left.filter(({ error }) => error.kind === kind).map(pathOf).map(nameOf2)
+      left.filter(({ error }) => error.kind === kind).map(pathOf).map(nameOf3)
     )
   ) }),
   /* @__PURE__ */ a(Trouble, { failure: new Failure(kind, message, hint), isOpen: kind === "failed" })
 ] }, kind)) });
 var ACTIONS = { replace: "replace", both: "keep-both" };
-var Running = ({ bucket, task, done, close }) => {
+var Running = ({ bucket, task, done, close: close3 }) => {
   const { entries, target } = task;
   const { busy, failure, run } = useWork();
   const [left, setLeft] = s([]);
-  const to = target === void 0 ? void 0 : (path) => join(target, last(path));
+  const to = target === void 0 ? void 0 : (path2) => join(target, last(path2));
   const send2 = (some, action) => run(async () => {
     const paths = new Set(some.map(pathOf));
     const failed = action ? await batch(bucket, some, { action }, to) : [];
     const rest = [...left.filter((one) => !paths.has(pathOf(one))), ...failed];
     setLeft(rest);
     done(stillTicked(rest));
-    if (rest.length === 0) close();
+    if (rest.length === 0) close3();
     else throw new Failure("not-all", listed(rest.map(({ error }) => error.message)));
   });
   y(() => send2(entries, to ? "move" : "delete"), []);
@@ -3005,30 +3843,30 @@ var Running = ({ bucket, task, done, close }) => {
       Conflict,
       {
         bucket,
-        name: nameOf2(pathOf(first)),
+        name: nameOf3(pathOf(first)),
         hasMore: taken.length > 1,
         mayReplace: first.kind !== "directory",
         reply
       }
     );
   }
-  return /* @__PURE__ */ a(Dialog, { title: (to ? words.list.moveTitle : t.deleteFileTitle)(titleOf2(task)), close, children: [
+  return /* @__PURE__ */ a(Dialog, { title: (to ? words.list.moveTitle : t.deleteFileTitle)(titleOf2(task)), close: close3, children: [
     busy ? /* @__PURE__ */ a("p", { role: "status", children: /* @__PURE__ */ a(Mark, { state: "busy", children: words.list.working }) }) : /* @__PURE__ */ a(Failures, { left }),
     hasFailed && /* @__PURE__ */ a(Trouble, { failure, isOpen: true })
   ] });
 };
-var Rename = ({ bucket, task, done, close }) => {
-  const path = firstPath(task);
+var Rename = ({ bucket, task, done, close: close3 }) => {
+  const path2 = firstPath(task);
   const [opened] = s(
-    () => task.entries[0]?.kind === "file" ? ask(`${routeOf(bucket, "entries", path)}?n=1`).catch(() => task) : task
+    () => task.entries[0]?.kind === "file" ? ask(`${routeOf(bucket, "entries", path2)}?n=1`).catch(() => task) : task
   );
   const send2 = async (field) => {
     const name = field("name");
-    if (name === decode(last(path))) return;
-    const target = name.startsWith("/") ? encode(name.slice(1)) : join(parent(path), encode(name));
-    const wasOpen = closeFile(bucket, [path]);
+    if (name === decode(last(path2))) return;
+    const target = name.startsWith("/") ? encode(name.slice(1)) : join(parent(path2), encode(name));
+    const wasOpen = closeFile(bucket, [path2]);
     const { entries } = await opened;
-    const present2 = entries.filter((entry) => pathOf(entry) === path);
+    const present2 = entries.filter((entry) => pathOf(entry) === path2);
     const [left] = await batch(
       bucket,
       present2.length > 0 ? present2 : task.entries,
@@ -3039,35 +3877,35 @@ var Rename = ({ bucket, task, done, close }) => {
     done([]);
     if (wasOpen) go("file", bucket, target);
   };
-  return /* @__PURE__ */ a(Ask, { title: t.rename, action: t.rename, send: send2, close, children: [
+  return /* @__PURE__ */ a(Ask, { title: t.rename, action: t.rename, send: send2, close: close3, children: [
     /* @__PURE__ */ a("label", { children: [
       t.newName,
-      /* @__PURE__ */ a("input", { name: "name", defaultValue: decode(last(path)), required: true, pattern: ".*\\S.*" })
+      /* @__PURE__ */ a("input", { name: "name", defaultValue: decode(last(path2)), required: true, pattern: ".*\\S.*" })
     ] }),
     /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words.list.slashes }) })
   ] });
 };
 var MAX_FOLDERS = 2e3;
-var Move = ({ bucket, task, confirm, close }) => {
+var Move = ({ bucket, task, confirm, close: close3 }) => {
   const here = parent(firstPath(task));
   const [target, setTarget] = s(here);
   const url = `/v1/buckets/${bucket}/entries/${target}?sort=name&n=${MAX_FOLDERS}`;
   const { data, failure, reload } = useData(() => ask(url), [url], false);
   const moved = new Set(task.entries.map(pathOf));
   const folders = data?.entries.filter(({ kind }) => kind === "directory").map(pathOf) ?? [];
-  return /* @__PURE__ */ a(Dialog, { title: words.list.moveTitle(titleOf2(task)), close, children: [
+  return /* @__PURE__ */ a(Dialog, { title: words.list.moveTitle(titleOf2(task)), close: close3, children: [
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "button", disabled: !target, onClick: () => setTarget(parent(target)), children: t.folderAbove }),
       /* @__PURE__ */ a("b", { role: "status", children: target ? `${labelOf(bucket)}/${safe(decode(target))}` : labelOf(bucket) })
     ] }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
-    /* @__PURE__ */ a("ul", { class: "places targets", children: folders.filter((path) => !moved.has(path)).map((path) => /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a("button", { type: "button", class: "plain", onClick: () => setTarget(path), children: [
+    /* @__PURE__ */ a("ul", { class: "places targets", children: folders.filter((path2) => !moved.has(path2)).map((path2) => /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a("button", { type: "button", class: "plain", onClick: () => setTarget(path2), children: [
       /* @__PURE__ */ a(Icon, { name: "folders" }),
-      nameOf2(path)
-    ] }) }, path)) }),
+      nameOf3(path2)
+    ] }) }, path2)) }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: target === here, onClick: () => confirm({ ...task, target }), children: words.list.moveHere }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+      /* @__PURE__ */ a("button", { type: "button", onClick: close3, children: t.cancel })
     ] })
   ] });
 };
@@ -3084,36 +3922,36 @@ var Consequence = ({ bucket, task }) => {
   return /* @__PURE__ */ a("p", { children: days !== null && data?.[0]?.present && data[0].kept ? t.keeping.fileStays(days) : t.keeping.fileIsLost });
 };
 var Remove = (props) => {
-  const { task, confirm, close } = props;
+  const { task, confirm, close: close3 } = props;
   const title = t.deleteFileTitle(titleOf2(task));
-  return /* @__PURE__ */ a(Dialog, { title, close, children: [
+  return /* @__PURE__ */ a(Dialog, { title, close: close3, children: [
     task.entries.length > 1 && /* @__PURE__ */ a("p", { children: listed(
-      task.entries.slice(0, MAX_NAMES + 1).map(pathOf).map(nameOf2)
+      task.entries.slice(0, MAX_NAMES + 1).map(pathOf).map(nameOf3)
     ) }),
     /* @__PURE__ */ a(Consequence, { ...props }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "submit", class: "danger", onClick: () => confirm(task), children: title }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+      /* @__PURE__ */ a("button", { type: "button", onClick: close3, children: t.cancel })
     ] })
   ] });
 };
 var Organise = (props) => {
-  const { bucket, task, close } = props;
+  const { bucket, task, close: close3 } = props;
   const [confirmed, setConfirmed] = s(task.target === void 0 ? null : task);
   if (confirmed) return /* @__PURE__ */ a(Running, { ...props, task: confirmed });
   if (task.what === "give")
-    return /* @__PURE__ */ a(Give, { bucket, paths: task.entries.map(pathOf), title: titleOf2(task), close });
-  const Question2 = { rename: Rename, move: Move, delete: Remove }[task.what];
-  return /* @__PURE__ */ a(Question2, { ...props, confirm: setConfirmed });
+    return /* @__PURE__ */ a(Give, { bucket, paths: task.entries.map(pathOf), title: titleOf2(task), close: close3 });
+  const Question3 = { rename: Rename, move: Move, delete: Remove }[task.what];
+  return /* @__PURE__ */ a(Question3, { ...props, confirm: setConfirmed });
 };
 
 // src/screens/files.tsx
-var Files = ({ bucket, path, isFile }) => {
-  const folder = isFile ? parent(path) : path;
+var Files = ({ bucket, path: path2, isFile }) => {
+  const folder = isFile ? parent(path2) : path2;
   const list5 = useList(bucket, folder);
   const [task, setTask] = s(null);
   y(() => setTask(null), [folder]);
-  const begin = (next) => setTask({ ...next, entries: next.entries.map(choose) });
+  const begin2 = (next) => setTask({ ...next, entries: next.entries.map(choose) });
   const done = (left) => {
     list5.selection.keepOnly(left);
     list5.reload();
@@ -3121,7 +3959,7 @@ var Files = ({ bucket, path, isFile }) => {
   const { failure, run } = useWork();
   const isGone = list5.failure?.kind === "file-missing";
   const drops = dropHandlers(folder, {
-    move: (entries, target) => begin({ what: "move", entries, target }),
+    move: (entries, target) => begin2({ what: "move", entries, target }),
     upload: (data, target) => run(async () => store(bucket, target, await dropped(data)))
   });
   return /* @__PURE__ */ a($, { children: [
@@ -3130,9 +3968,9 @@ var Files = ({ bucket, path, isFile }) => {
     /* @__PURE__ */ a("div", { class: isFile ? "split picked" : "split", children: [
       /* @__PURE__ */ a("section", { class: "drop", "aria-label": t.files0, "data-folder": isGone ? void 0 : folder, ...drops, children: [
         /* @__PURE__ */ a(Trouble, { failure }),
-        /* @__PURE__ */ a(FileList, { bucket, opened: isFile ? path : null, list: list5, begin })
+        /* @__PURE__ */ a(FileList, { bucket, opened: isFile ? path2 : null, list: list5, begin: begin2 })
       ] }),
-      isFile && /* @__PURE__ */ a(OneFile, { bucket, path, begin }, path)
+      isFile && /* @__PURE__ */ a(OneFile, { bucket, path: path2, begin: begin2 }, path2)
     ] }),
     task && /* @__PURE__ */ a(Organise, { bucket, task, done, close: () => setTask((now2) => now2 === task ? null : now2) })
   ] });
@@ -3189,13 +4027,13 @@ var Head = ({ bucket, folder, isGone, drops, done }) => {
   ] });
 };
 var store = async (bucket, folder, { items, emptyFolders }) => {
-  for (const path of emptyFolders) await makeFolders(bucket, join(folder, encode(path)));
+  for (const path2 of emptyFolders) await makeFolders(bucket, join(folder, encode(path2)));
   if (items.length > 0 || emptyFolders.length === 0) await start(bucket, folder, items);
 };
 
 // src/screens/activity.tsx
 var MAX_READ = 2e4;
-var ROWS3 = 300;
+var ROWS4 = 300;
 var limitsOf = ({ days, first, last: last2 }) => {
   if (days === "chosen") return [first, last2];
   return [days === "all" ? "" : dayOf(startOf(dayOf(now.value), 1 - Number(days))), ""];
@@ -3255,7 +4093,7 @@ var Choices = ({ choice, people, change }) => {
   ] });
 };
 var Days = ({ place, stories, first, last: last2 }) => {
-  const [most, setMost] = s(ROWS3);
+  const [most, setMost] = s(ROWS4);
   const byDay = /* @__PURE__ */ new Map();
   for (const story of stories) {
     const day = dayOf(story.main.line.time);
@@ -3294,7 +4132,7 @@ var Days = ({ place, stories, first, last: last2 }) => {
       }
     ),
     sections,
-    left < 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setMost(most + ROWS3), children: t.past.older }) })
+    left < 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setMost(most + ROWS4), children: t.past.older }) })
   ] });
 };
 
@@ -3347,9 +4185,12 @@ var add = {
   keep: "Wiederherstellungsdatei speichern",
   keepText: "Ohne diese Datei ist keine Wiederherstellung möglich, und sie öffnet Ihre Dateien und Schlüssel. Bewahren Sie sie geheim und fern von diesem Computer auf. Ein verschlüsselter Ordner braucht auch seine Passphrase.",
   keepKey: "Legen Sie Ihre S3-Zugangsdaten dazu.",
-  rescue: "Auf einem neuen Computer stellt dieser Befehl alles wieder her:",
-  present: (names) => `Diese Ordner hatten keine Versionen und bewahren jetzt ihre aktuellen Dateien auf: ${names}`,
-  isWeak: "Dieses Sicherungsziel kann zwei Computer nicht daran hindern, gleichzeitig zu schreiben."
+  rescue: "Öffnen Sie wizefs auf einem neuen Computer, und wählen Sie „Aus einer Sicherung wiederherstellen“. Dafür brauchen Sie die Wiederherstellungsdatei.",
+  further: "Weitere Sicherung hinzufügen",
+  name: "Name dieser Sicherung, in Kleinbuchstaben",
+  away: "Tage, die diese Festplatte ohne Warnung fehlen darf",
+  notWritable: "wizefs darf nicht in diesen Ordner schreiben",
+  present: (names) => `Diese Ordner hatten keine Versionen und bewahren jetzt ihre aktuellen Dateien auf: ${names}`
 };
 var remove = {
   title: "Sicherung ausschalten",
@@ -3405,9 +4246,12 @@ var add2 = {
   keep: "Save the recovery file",
   keepText: "You cannot restore without this file, and it decrypts your files and keys. Keep it secret, and away from this computer. An encrypted folder also needs its passphrase.",
   keepKey: "It does not include your S3 credentials, so keep a copy of both.",
-  rescue: "On a new computer, this command restores everything:",
-  present: (names) => `These folders kept no versions, and now keep their current files: ${names}`,
-  isWeak: "This destination cannot keep two computers from writing at once."
+  rescue: "On a new computer, open wizefs and choose “Restore from a backup”. You need the recovery file for that.",
+  further: "Add another backup",
+  name: "Name of this backup, in small letters",
+  away: "Days for which this disk may be away without an alert",
+  notWritable: "wizefs may not write to this folder",
+  present: (names) => `These folders kept no versions, and now keep their current files: ${names}`
 };
 var remove2 = {
   title: "Turn off backup",
@@ -3417,51 +4261,442 @@ var remove2 = {
 // src/texts/offsite.ts
 var words3 = language === "de" ? de_offsite_exports : en_offsite_exports;
 
+// src/texts/de-care.ts
+var de_care_exports = {};
+__export(de_care_exports, {
+  actions: () => actions,
+  advice: () => advice,
+  alerts: () => alerts,
+  picker: () => picker,
+  remedies: () => remedies,
+  rescue: () => rescue
+});
+var advice = {
+  "ledger-damaged": "Es werden keine Änderungen angenommen. Löschen Sie nichts, und stellen Sie das Protokoll aus der Sicherung wieder her.",
+  "disk-failing": "Prüfen Sie die Sicherung, und ersetzen Sie die Festplatte.",
+  "disk-space": "Geben Sie Speicherplatz frei.",
+  "clock-wrong": "Stellen Sie die Uhr richtig, am besten mit automatischer Zeitsynchronisation.",
+  "keys-exposed": "Schließen Sie die Schlüssel für andere Benutzer.",
+  "keys-damaged": "Stellen Sie den Schlüssel aus einer Sicherung wieder her, bevor Sie wizefs neu starten.",
+  "token-without-role": "Geben Sie dem Token eine Rolle.",
+  "ports-open": "Schließen Sie die Ports für andere Benutzer.",
+  unreadable: "Weitere Probleme bleiben dadurch unerkannt. Prüfen Sie die Datei, die in den Details steht.",
+  "task-failed": "wizefs versucht es weiter. Die Ursache steht in den Details.",
+  "unclean-stop": "Prüfen Sie Ihre Ordner. Die Meldung endet nach einem Tag.",
+  "certificate-expires": "Erneuern Sie das TLS-Zertifikat.",
+  "bucket-broken": "Seine Einstellungen, sein Import oder seine Verbindung sind fehlerhaft. Versuchen Sie Automatisch beheben.",
+  "bucket-missing": "Schließen Sie die Festplatte mit diesem Ordner wieder an.",
+  "bucket-hangs": "Prüfen Sie die Festplatte und ihre Verbindung.",
+  "not-recording": "Verbinden oder entsperren Sie den Ordner.",
+  "mount-differs": "Trennen Sie den Ordner, und verbinden Sie ihn neu.",
+  "snapshot-incomplete": "Schließen Sie Programme, die in den Ordner schreiben, und warten Sie auf den nächsten Snapshot.",
+  "bytes-lost": "Prüfen Sie die betroffenen Dateien, und nehmen Sie die Meldung dann zur Kenntnis.",
+  "recovery-differs": "Spätere Änderungen oder Berechtigungen fehlen. Prüfen Sie die betroffenen Dateien.",
+  "files-set-aside": "Nur dieser Computer hat diese Dateien. Kopieren Sie, was Sie brauchen, in einen Ordner zurück.",
+  "stray-files": "Diese Dateien werden nicht aufgezeichnet. Verschieben Sie sie in den verbundenen Ordner.",
+  "restart-needed": "Starten Sie wizefs neu.",
+  "files-differ": "Öffnen Sie das Prüfergebnis, und reparieren oder übernehmen Sie die Dateien.",
+  "files-excluded": "War es Absicht, nehmen Sie die Meldung zur Kenntnis. Sonst entfernen Sie das Muster unter Versionierung.",
+  "mass-change": "War es keine Absicht, stoppen Sie das Programm, machen Sie die Änderungen rückgängig, und prüfen Sie die Dateien.",
+  "versions-missing": "Erhöhen Sie unter Versionierung die Grenze, oder geben Sie Speicherplatz frei.",
+  "versions-dropped": "Erhöhen Sie unter Versionierung die Grenze, oder richten Sie eine Sicherung ein.",
+  "versions-damaged": "Prüfen Sie die Festplatte, und testen Sie die Sicherung.",
+  "checks-off": "Ohne regelmäßige Prüfungen bleiben Schäden unbemerkt.",
+  "check-overdue": "Lassen Sie wizefs laufen, bis die Prüfung fertig ist.",
+  "check-failed": "Beheben Sie die Ursache, die in den Details steht, und prüfen Sie erneut.",
+  "replica-damaged": "Prüfen Sie den Datenträger der Sicherung oder Kopie.",
+  "backup-failed": "Prüfen Sie das Sicherungsziel und die Zugangsdaten, und wählen Sie Jetzt sichern.",
+  "backup-behind": "Schließen Sie das Sicherungsziel an, und sichern Sie.",
+  "backup-incomplete": "Unter Sicherung steht, welche Dateien fehlen.",
+  "backup-locked": "Prüfen Sie die Löschrechte und die Aufbewahrungssperre des Sicherungsziels.",
+  "backup-erasing": "Wenn niemand diese Löschung angeordnet hat, sperren Sie den Ordner unter Versionen gegen Löschen, und holen Sie die Dateien zurück.",
+  "backup-unchecked": "Schließen Sie die Sicherung an, und testen Sie sie.",
+  "witness-failed": "Prüfen Sie die Verbindung, und fragen Sie den Zeugen erneut.",
+  "witness-conflict": "Bewahren Sie den Beleg auf, und fragen Sie den Besitzer des anderen Computers.",
+  "anchor-failed": "Prüfen Sie die Verbindung zur Hauptkette.",
+  "mail-failed": "Prüfen Sie, ob das Postfach erreichbar ist.",
+  "chain-stalled": "Starten Sie die fehlenden Computer, und prüfen Sie deren Festplatten.",
+  "node-excluded": "Prüfen Sie unter Computer, ob dieser noch dazugehört, und starten Sie die anderen.",
+  "machine-down": "Starten Sie diesen Computer, oder entfernen Sie ihn, wenn er endgültig verloren ist.",
+  "copy-incomplete": "Prüfen Sie, ob alle Computer laufen und genug Speicherplatz haben.",
+  "notify-failed": "Korrigieren Sie die Benachrichtigung unten, und senden Sie einen Test.",
+  "heartbeat-failed": "Prüfen Sie die Adresse Ihres Überwachungsdienstes."
+};
+var actions = {
+  restore: ["Diese Änderungen rückgängig machen"],
+  repair: [
+    "Reparieren",
+    "Diese Dateien in {} bekommen wieder ihren aufgezeichneten Inhalt. Ihr jetziger Inhalt wird vorher gesichert. Neue Dateien von außen bleiben."
+  ],
+  accept: ["Änderungen ansehen"],
+  verify: ["Jetzt prüfen", "wizefs vergleicht im Hintergrund jede Datei in {} mit dem Protokoll. Es ändert nichts."],
+  "verify-versions": [
+    "Versionen prüfen",
+    "wizefs liest alle Versionen von {} und heilt Schäden aus den jetzigen Dateien. Das kann lange dauern."
+  ],
+  "verify-ledger": ["Protokoll prüfen", "wizefs prüft das Protokoll ab dem ersten Block. Es ändert nichts."],
+  "verify-every": ["Prüfungen einschalten", "wizefs prüft Dateien, Versionen und Protokoll alle {} Tage."],
+  mount: [
+    "Aufzeichnung fortsetzen",
+    "wizefs verbindet {}, jetzt und bei jedem Start. Ein verschlüsselter Ordner braucht seine Passphrase."
+  ],
+  sync: ["Snapshot erstellen", "wizefs zeichnet alle Änderungen in {} auf und erstellt einen neuen Snapshot."],
+  "keep-versions": [
+    "Versionen aufbewahren",
+    "Ab jetzt bewahrt wizefs die alten Inhalte von {} auf. Das braucht Platz."
+  ],
+  "set-versions": ["Versionierung einstellen"],
+  fix: [
+    "Schließen für andere",
+    "Andere Benutzer dieses Computers können die Schlüssel nicht mehr lesen. Ab dem nächsten Start von wizefs können sie auch die Ports nicht mehr benutzen."
+  ],
+  "set-role": [
+    "Auf Schreiben beschränken",
+    "Das Token von {} kann dann Dateien lesen und ändern, aber keine Versionen mehr löschen und keine Einstellungen ändern."
+  ],
+  "add-backup": ["Sicherung einrichten"],
+  "back-up": ["Jetzt sichern", "wizefs sendet alles, was den angeschlossenen Sicherungen fehlt."],
+  "check-backup": [
+    "Sicherung testen",
+    "wizefs liest die Sicherung und lädt neu hoch, was dort beschädigt ist. Ein Anbieter kann das Herunterladen berechnen."
+  ],
+  "add-witness": ["Zeugen hinzufügen"],
+  "ask-witnesses": ["Jetzt fragen", "Jeder Zeuge bekommt einen Hash des Protokolls, keine Namen und keine Inhalte."],
+  anchor: ["Jetzt verankern", "Die Hauptkette bekommt einen Hash dieses Protokolls, keine Namen und keine Inhalte."],
+  "take-over": ["Ordner übernehmen"],
+  "test-alerts": ["Test senden", "wizefs sendet eine Testnachricht."]
+};
+var remedies = {
+  byCommand: "Auf der Kommandozeile",
+  undoAim: (name, accounts, time) => `Die Änderungen von ${accounts} in ${name} nach ${time} werden rückgängig gemacht. Dateien, die andere seitdem gespeichert haben, bleiben.`,
+  allSince: "Alle Änderungen seitdem, auch die von anderen"
+};
+var alerts = {
+  title: "Benachrichtigungen",
+  why: "wizefs kann Ihnen melden, wenn ein Problem beginnt oder endet. Dann müssen Sie nicht auf diese Seite schauen.",
+  none: "Niemand erfährt von Problemen",
+  set: "Benachrichtigung einrichten",
+  change: "Benachrichtigung ändern",
+  how: "Art der Benachrichtigung",
+  ways: { off: "Keine", push: "Push-Nachricht", mail: "E-Mail", command: "Eigener Befehl" },
+  targets: { off: "", push: "Adresse für Nachrichten", mail: "E-Mail-Adresse", command: "Shell-Befehl" },
+  examples: {
+    off: "",
+    push: "Etwa ein Thema bei ntfy. wizefs sendet den Text mit curl dorthin.",
+    mail: "Dafür braucht dieser Computer ein Programm „mail“, das E-Mails senden kann.",
+    command: "Er bekommt die Nachricht auf der Standardeingabe."
+  },
+  heartbeat: "Adresse für Lebenszeichen (optional)",
+  heartbeatWhy: "wizefs ruft diese Adresse regelmäßig auf, solange alles in Ordnung ist. Ein Überwachungsdienst bemerkt so einen ausgefallenen Computer.",
+  heartbeatIs: "Lebenszeichen",
+  save: "Speichern",
+  test: "Test senden",
+  isSent: "Der Test ist gesendet. Prüfen Sie, ob er angekommen ist.",
+  asOwner: "Benachrichtigungen anzeigen"
+};
+var rescue = {
+  file: "Wiederherstellungsdatei",
+  fileWhy: "Sie haben sie beim Einrichten der Sicherung als wizefs.rescue gespeichert.",
+  notAFile: "Diese Datei ist zu groß für eine Wiederherstellungsdatei",
+  elsewhere: "Die Sicherung liegt jetzt woanders",
+  key: "Die Sicherung liegt in S3",
+  why: "Dieser Computer bekommt alle Ordner mit ihren Versionen. Dann übernimmt er die Sicherung, und der alte Computer kann dort nicht mehr schreiben.",
+  begin: "Wiederherstellen",
+  working: (size2) => `Wiederherstellung: ${size2}`,
+  staysOn: "Das läuft weiter, wenn Sie die Seite schließen.",
+  starting: "wizefs startet",
+  done: (folders, files) => `Wiederhergestellt. Ordner: ${folders}. Dateien, die zum Protokoll passen: ${files}`,
+  asOf: "Stand der Sicherung:",
+  notAll: "Nicht alles ist zurückgekommen",
+  lacks: "Diese Dateien fehlen:",
+  gap: "Spätere Änderungen können fehlen.",
+  setAlerts: "Benachrichtigungen sind nicht in der Sicherung. Richten Sie sie unter Status neu ein.",
+  toFolders: "Meine Ordner zeigen",
+  rehearse: "Wiederherstellung proben",
+  rehearseWhy: "wizefs stellt alles in einem temporären Ordner wieder her, wie auf einem neuen Computer. Es vergleicht jede Datei mit dem Protokoll und entfernt den Ordner wieder. Ihre Dateien und die Sicherung bleiben unverändert.",
+  otherDisk: "Eine andere Festplatte für den temporären Ordner benutzen",
+  place: "Ordner für die Probe",
+  beginRehearsal: "Proben",
+  rehearsed: (folders, files) => `Die Probe ist gelungen. Ordner: ${folders}. Dateien, die zum Protokoll passen: ${files}`
+};
+var picker = {
+  browse: "Ordner wählen…",
+  home: "Persönlicher Ordner",
+  use: "Diesen Ordner verwenden"
+};
+
+// src/texts/en-care.ts
+var en_care_exports = {};
+__export(en_care_exports, {
+  actions: () => actions2,
+  advice: () => advice2,
+  alerts: () => alerts2,
+  picker: () => picker2,
+  remedies: () => remedies2,
+  rescue: () => rescue2
+});
+var advice2 = {
+  "ledger-damaged": "No changes are accepted. Delete nothing. Check the ledger, and restore it from the backup if it cannot be rebuilt.",
+  "disk-failing": "Test the backup, and replace the disk.",
+  "disk-space": "Free some space.",
+  "clock-wrong": "Set the clock, best by turning on automatic time.",
+  "keys-exposed": "Close the keys to other users.",
+  "keys-damaged": "Restore the key from a backup before wizefs is restarted.",
+  "token-without-role": "Give the token a role.",
+  "ports-open": "Close the ports to other users.",
+  unreadable: "Other problems may stay unnoticed. Check the file that is named above.",
+  "task-failed": "wizefs keeps trying. Remove the cause that is named above.",
+  "unclean-stop": "Check your folders. This ends after a day.",
+  "certificate-expires": "Renew the TLS certificate.",
+  "bucket-broken": "Its settings, its import or its mount are faulty. Try the automatic fix below.",
+  "bucket-missing": "Connect the disk with this folder again.",
+  "bucket-hangs": "Check the disk and its connection.",
+  "not-recording": "Changes get no versions until the cause above is removed.",
+  "mount-differs": "Unmount the folder, and mount it again.",
+  "snapshot-incomplete": "Close the programs that write to the folder, and take a new snapshot.",
+  "bytes-lost": "Check these files, and then acknowledge this.",
+  "recovery-differs": "Later changes or permissions are missing. Check these files.",
+  "files-set-aside": "Only this computer has these files. Copy what you need back into a folder.",
+  "stray-files": "These files are not recorded. Move them into the mounted folder.",
+  "restart-needed": "Restart wizefs when nobody works in its folders.",
+  "files-differ": "Go back to the recorded files, or review the changes and keep them.",
+  "files-excluded": "If that was intended, acknowledge it. Otherwise remove the pattern.",
+  "mass-change": "If that was not intended, stop the program, undo the changes, check the files, and acknowledge this.",
+  "versions-missing": "Allow more space for versions, or free some on the disk.",
+  "versions-dropped": "Allow more space for versions, or set up a backup.",
+  "versions-damaged": "Check the disk, and test the backup.",
+  "checks-off": "Damage stays unnoticed without regular checks.",
+  "check-overdue": "Check now, or leave wizefs running until the check is done.",
+  "check-failed": "Remove the cause that is named above, and check again.",
+  "replica-damaged": "Check the disk of the backup or copy.",
+  "backup-failed": "Check the backup destination and its credentials, and back up again.",
+  "backup-behind": "Make sure that the backup destination is connected, and back up.",
+  "backup-incomplete": "The backup screen lists what is missing.",
+  "backup-locked": "Check the permission to delete, and the retention lock of the destination.",
+  "backup-erasing": "If nobody has ordered this erasure, put the folder under a hold, and get the files back from that backup.",
+  "backup-unchecked": "Connect the backup, and test it.",
+  "witness-failed": "Check the network, and ask the witness again.",
+  "witness-conflict": "Keep the evidence, and ask the owner of the other computer whether it was restored.",
+  "anchor-failed": "Check the connection to the main chain.",
+  "mail-failed": "Check whether the mailbox is reachable.",
+  "chain-stalled": "Start the missing computers, and check their disks.",
+  "node-excluded": "Check under Computers whether this one still belongs to them, and start the others.",
+  "machine-down": "Start that computer, or remove it if it is gone for good.",
+  "copy-incomplete": "Check that all computers run, and have enough space.",
+  "notify-failed": "Correct the alert below, and send a test.",
+  "heartbeat-failed": "Check the address of your monitoring service, and send a test."
+};
+var actions2 = {
+  restore: ["Undo these changes"],
+  repair: [
+    "Repair",
+    "These files of {} get their recorded content again. What they contain now is saved first. New files from outside stay."
+  ],
+  accept: ["Review the changes"],
+  verify: ["Check now", "wizefs compares each file of {} with the ledger, in the background. It changes nothing."],
+  "verify-versions": [
+    "Check the versions",
+    "wizefs reads all versions of {}, and heals their damage from the present files. That can take long."
+  ],
+  "verify-ledger": ["Check the ledger", "wizefs checks the ledger from its first block. It changes nothing."],
+  "verify-every": ["Turn checks on", "wizefs checks files, versions and the ledger every {} days."],
+  mount: [
+    "Resume recording",
+    "wizefs mounts {}, now and whenever it starts. An encrypted folder needs its passphrase."
+  ],
+  sync: ["Take a snapshot", "wizefs records all changes of {}, and takes a new snapshot."],
+  "keep-versions": ["Keep versions", "From now on, wizefs keeps the old contents of {}. That takes space."],
+  "set-versions": ["Version settings"],
+  fix: [
+    "Close them",
+    "Other users of this computer can no longer read the keys. From the next start of wizefs on, they cannot use its ports either."
+  ],
+  "set-role": [
+    "Limit it to writing",
+    "The token of {} can then read and change files, and can no longer erase history or change settings."
+  ],
+  "add-backup": ["Set up backup"],
+  "back-up": ["Back up now", "wizefs sends everything that the connected backups lack."],
+  "check-backup": [
+    "Test backup",
+    "wizefs reads the backup, and uploads again what is damaged there. A provider may charge for the download."
+  ],
+  "add-witness": ["Add a witness"],
+  "ask-witnesses": ["Ask now", "Each witness gets a hash of the ledger, and no names or contents."],
+  anchor: ["Anchor now", "The main chain gets a hash of this ledger, and no names or contents."],
+  "take-over": ["Take the folder over"],
+  "test-alerts": ["Send a test", "wizefs sends one test message."]
+};
+var remedies2 = {
+  byCommand: "On the command line",
+  undoAim: (name, accounts, time) => `The changes of ${accounts} in ${name} after ${time} are undone. Files that others have saved since stay.`,
+  allSince: "All changes since then, also those of others"
+};
+var alerts2 = {
+  title: "Alerts",
+  why: "wizefs can tell you when a problem begins or ends, so that you need not look at this page.",
+  none: "Nobody is told of problems",
+  set: "Set up alerts",
+  change: "Change alerts",
+  how: "How to tell you",
+  ways: { off: "Not at all", push: "Push message", mail: "E-mail", command: "Own command" },
+  targets: { off: "", push: "Address for messages", mail: "E-mail address", command: "Shell command" },
+  examples: {
+    off: "",
+    push: "Such as a topic of ntfy. wizefs sends the text there with curl.",
+    mail: "This needs a program “mail” on this computer that can send e-mail.",
+    command: "It gets the message on its standard input."
+  },
+  heartbeat: "Heartbeat address (optional)",
+  heartbeatWhy: "wizefs fetches this address regularly while all is well. A monitoring service then notices a dead computer.",
+  heartbeatIs: "Heartbeat",
+  save: "Save",
+  test: "Send a test",
+  isSent: "The test is sent. Check that it has arrived.",
+  asOwner: "Show the alerts"
+};
+var rescue2 = {
+  file: "Recovery file",
+  fileWhy: "You saved it as wizefs.rescue when you set up the backup.",
+  notAFile: "This file is too large for a recovery file",
+  elsewhere: "The backup is now at another place",
+  key: "The backup is in S3",
+  why: "This computer gets all folders with their versions. It then takes the backup over, so the old computer can no longer write there.",
+  begin: "Restore",
+  working: (size2) => `Restoring: ${size2}`,
+  staysOn: "This continues if you close the page.",
+  starting: "wizefs is starting",
+  done: (folders, files) => `Restored. Folders: ${folders}. Files that match the ledger: ${files}`,
+  asOf: "State of the backup:",
+  notAll: "Not everything has come back",
+  lacks: "These files are missing:",
+  gap: "Later changes may be missing.",
+  setAlerts: "Alerts are not in the backup, so set them up again under Status.",
+  toFolders: "Show my folders",
+  rehearse: "Rehearse a restore",
+  rehearseWhy: "wizefs restores everything into a temporary folder, as it would on a new computer. It compares each file with the ledger, and removes that folder. Your files and the backup stay as they are.",
+  otherDisk: "Use another disk for the temporary folder",
+  place: "Folder for the rehearsal",
+  beginRehearsal: "Rehearse",
+  rehearsed: (folders, files) => `The rehearsal has worked. Folders: ${folders}. Files that match the ledger: ${files}`
+};
+var picker2 = {
+  browse: "Choose a folder…",
+  home: "Home folder",
+  use: "Use this folder"
+};
+
+// src/texts/care.ts
+var care = language === "de" ? de_care_exports : en_care_exports;
+
+// src/screens/folder-field.tsx
+var words4 = care.picker;
+var OF_DISKS = ["/media", "/run/media", "/mnt"];
+var placesIn = (path2 = "") => ask(`/v1/places?path=${encodeURIComponent(path2)}`);
+var expanded = async (typed) => {
+  const path2 = typed.trim();
+  return /^~(\/|$)/.test(path2) ? (await placesIn()).path + path2.slice(1) : path2;
+};
+var withDisks = async () => {
+  const asked = await Promise.allSettled(OF_DISKS.map((path2) => placesIn(path2)));
+  return asked.flatMap((it) => it.status === "fulfilled" && it.value.places.length > 0 ? it.value.path : []);
+};
+var Picker = ({ pick }) => {
+  const [path2, setPath] = s("");
+  const { data, failure } = useData(() => placesIn(path2), [path2], false);
+  const disks = useData(withDisks, [], false).data ?? [];
+  const open = (label, to) => /* @__PURE__ */ a("button", { type: "button", class: "plain", onClick: () => setPath(to), children: label }, to);
+  return /* @__PURE__ */ a("div", { class: "picker", role: "group", "aria-label": words4.browse, children: [
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      open(words4.home, ""),
+      disks.map((folder) => open(folder, folder)),
+      data?.parent && open(t.folderAbove, data.parent)
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    data && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("p", { class: "copy", children: /* @__PURE__ */ a("code", { children: safe(data.path) }) }),
+      /* @__PURE__ */ a("ul", { children: data.places.map(
+        (place) => !place.archive && /* @__PURE__ */ a("li", { children: open(safe(place.name), place.path) }, place.path)
+      ) }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => pick(data.path), children: words4.use })
+    ] })
+  ] });
+};
+var FolderField = ({ label, value, set, inside }) => {
+  const [picks, setPicks] = s(false);
+  const pick = (path2) => {
+    set(inside && !path2.endsWith(`/${inside}`) ? `${path2.replace(/\/$/, "")}/${inside}` : path2);
+    setPicks(false);
+  };
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("label", { children: [
+      label,
+      /* @__PURE__ */ a("input", { value, required: true, spellcheck: false, onInput: (event) => set(event.currentTarget.value) })
+    ] }),
+    /* @__PURE__ */ a("button", { type: "button", "aria-expanded": picks, onClick: () => setPicks(!picks), children: words4.browse }),
+    picks && /* @__PURE__ */ a(Picker, { pick })
+  ] });
+};
+
 // src/screens/offsite-add.tsx
 var FILE = "wizefs.rescue";
-var problemOf = ({ kind }) => !goneSince.value && words3.problems[kind] || words3.problems.failed;
+var INSIDE = "wizefs-backup";
+var DAY2 = 86400;
 var isS3 = (address) => /^\s*https?:/i.test(address);
-var AddStore = ({ present: present2, name, done, close }) => {
+var problemOf = ({ kind }, store4) => {
+  if (goneSince.value) return words3.problems.failed;
+  if (kind === "unauthorised" && !isS3(store4)) return words3.add.notWritable;
+  return words3.problems[kind] ?? words3.problems.failed;
+};
+var KeyFields = ({ isRequired }) => /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a("label", { children: [
+    words3.add.id,
+    /* @__PURE__ */ a("input", { name: "id", required: isRequired, spellcheck: false })
+  ] }),
+  /* @__PURE__ */ a("label", { children: [
+    words3.add.secret,
+    /* @__PURE__ */ a("input", { name: "secret", type: "password", required: isRequired })
+  ] })
+] });
+var FurtherFields = ({ mayBeAway }) => /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a("label", { children: [
+    words3.add.name,
+    /* @__PURE__ */ a("input", { name: "name", required: true, pattern: "[a-z0-9][a-z0-9\\-]*", spellcheck: false })
+  ] }),
+  mayBeAway && /* @__PURE__ */ a("label", { children: [
+    words3.add.away,
+    /* @__PURE__ */ a("input", { name: "away", type: "number", min: "1", max: "365", defaultValue: "14" })
+  ] })
+] });
+var AddStore = ({ present: present2, name, isFurther, done, close: close3 }) => {
   const { busy, failure, run } = useWork();
   const [address, setAddress] = s(present2 ?? "");
   const [added, setAdded] = s(null);
-  if (added) return /* @__PURE__ */ a(Recovery, { added, close });
+  if (added) return /* @__PURE__ */ a(Recovery, { added, close: close3 });
   const send2 = (event) => {
     event.preventDefault();
     const form = new FormData(event.currentTarget);
     const field = (key6) => form.get(key6)?.trim();
-    const [id, secret, region2, days] = ["id", "secret", "region", "days"].map(field);
+    const [id, secret, region2, days, away] = ["id", "secret", "region", "days", "away"].map(field);
     const key5 = id || secret ? `${id}
 ${secret}` : null;
-    const json = { store: address.trim(), name, key: key5, region: region2 || null, keep: days ? Number(days) : null };
-    run(() => ask("/v1/offsite", { method: "PUT", json }).then(setAdded).finally(done));
+    const json = { name: name ?? field("name"), key: key5, region: region2 || null, keep: days ? Number(days) : null };
+    run(async () => {
+      const all2 = { ...json, store: await expanded(address), away: away ? Number(away) * DAY2 : null };
+      await ask("/v1/offsite", { method: "PUT", json: all2, showsWarnings: true }).then(setAdded).finally(done);
+    });
   };
-  const title = present2 ? isS3(present2) ? words3.add.change : words3.add.keep : words3.add.title;
+  const adding = isFurther ? words3.add.further : words3.add.title;
+  const title = present2 ? isS3(present2) ? words3.add.change : words3.add.keep : adding;
   const isOfStore = !!failure && failure.kind !== "failed" && failure.kind in words3.problems;
-  return /* @__PURE__ */ a(Dialog, { title, close, children: /* @__PURE__ */ a("form", { onSubmit: send2, autocomplete: "off", children: [
-    /* @__PURE__ */ a("label", { children: [
-      words3.add.address,
-      /* @__PURE__ */ a(
-        "input",
-        {
-          value: address,
-          required: true,
-          readOnly: !!present2,
-          spellcheck: false,
-          onInput: (event) => setAddress(event.currentTarget.value)
-        }
-      )
+  return /* @__PURE__ */ a(Dialog, { title, close: close3, children: /* @__PURE__ */ a("form", { onSubmit: send2, autocomplete: "off", children: [
+    present2 ? /* @__PURE__ */ a("p", { class: "copy", children: /* @__PURE__ */ a("code", { children: safe(present2) }) }) : /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a(FolderField, { label: words3.add.address, value: address, set: setAddress, inside: INSIDE }),
+      /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words3.add.example }) })
     ] }),
-    !present2 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words3.add.example }) }),
+    isFurther && /* @__PURE__ */ a(FurtherFields, { mayBeAway: !isS3(address) }),
     isS3(address) && /* @__PURE__ */ a($, { children: [
-      /* @__PURE__ */ a("label", { children: [
-        words3.add.id,
-        /* @__PURE__ */ a("input", { name: "id", required: !present2, spellcheck: false })
-      ] }),
-      /* @__PURE__ */ a("label", { children: [
-        words3.add.secret,
-        /* @__PURE__ */ a("input", { name: "secret", type: "password", required: !present2 })
-      ] }),
+      /* @__PURE__ */ a(KeyFields, { isRequired: !present2 }),
       /* @__PURE__ */ a("label", { children: [
         words3.add.region,
         /* @__PURE__ */ a("input", { name: "region", spellcheck: false })
@@ -3471,18 +4706,14 @@ ${secret}` : null;
       words3.add.days,
       /* @__PURE__ */ a("input", { name: "days", type: "number", min: "1", max: "36500", defaultValue: "365" })
     ] }),
-    /* @__PURE__ */ a(Trouble, { failure, text: isOfStore ? problemOf(failure) : void 0, isOpen: true }),
+    /* @__PURE__ */ a(Trouble, { failure, text: isOfStore ? problemOf(failure, address) : void 0, isOpen: true }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy, children: title }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+      /* @__PURE__ */ a("button", { type: "button", onClick: close3, children: t.cancel })
     ] })
   ] }) });
 };
-var RescueCommand = ({ store: store4 }) => /* @__PURE__ */ a($, { children: [
-  /* @__PURE__ */ a("p", { children: words3.add.rescue }),
-  /* @__PURE__ */ a(Command, { text: `wizefs offsite rescue ${FILE}${isS3(store4) ? " --keyfile KEY" : ""}` })
-] });
-var Recovery = ({ added, close }) => {
+var Recovery = ({ added, close: close3 }) => {
   const [isSaved, setSaved] = s(!added.new);
   const save = () => {
     saveAs(FILE, added.recovery ?? "");
@@ -3490,7 +4721,7 @@ var Recovery = ({ added, close }) => {
   };
   const leave3 = () => {
     if (!isSaved) save();
-    close();
+    close3();
   };
   return /* @__PURE__ */ a(Dialog, { title: words3.add.keep, close: leave3, children: [
     /* @__PURE__ */ a("p", { children: [
@@ -3499,12 +4730,169 @@ var Recovery = ({ added, close }) => {
       isS3(added.store) && words3.add.keepKey
     ] }),
     added.present.length > 0 && /* @__PURE__ */ a("p", { children: words3.add.present(added.present.join(", ")) }),
-    !added.conditional && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words3.add.isWeak }) }),
-    /* @__PURE__ */ a(RescueCommand, { store: added.store }),
+    /* @__PURE__ */ a(Warnings, { of: added.warning_list }),
+    /* @__PURE__ */ a("p", { children: words3.add.rescue }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: save, children: words3.add.keep }),
-      /* @__PURE__ */ a("button", { type: "button", disabled: !isSaved, onClick: close, children: t.close })
+      /* @__PURE__ */ a("button", { type: "button", disabled: !isSaved, onClick: close3, children: t.close })
     ] })
+  ] });
+};
+
+// src/screens/rescue.tsx
+var words5 = care.rescue;
+var MOST_BYTES3 = 64 << 10;
+var POLL_INTERVAL = 500;
+var textOf = async (file) => {
+  if (file.size > MOST_BYTES3) throw new Failure("usage", words5.notAFile);
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  const encoding = { 255: "utf-16le", 254: "utf-16be" }[bytes[0] ?? 0] ?? "utf-8";
+  return new TextDecoder(encoding).decode(bytes);
+};
+var Form = ({ action, send: send2, close: close3, children }) => {
+  const { busy, failure, run } = useWork();
+  const [from, setFrom] = s(null);
+  const [hasKey, setHasKey] = s(false);
+  const submit = (event) => {
+    event.preventDefault();
+    const form = new FormData(event.currentTarget);
+    const field = (name) => form.get(name)?.trim() ?? null;
+    run(async () => {
+      const recovery = await textOf(form.get("file"));
+      await send2({ recovery, from: from && await expanded(from), key_id: field("id"), key_secret: field("secret") });
+    });
+  };
+  return /* @__PURE__ */ a("form", { onSubmit: submit, autocomplete: "off", children: [
+    /* @__PURE__ */ a("label", { children: [
+      words5.file,
+      /* @__PURE__ */ a("input", { name: "file", type: "file", required: true })
+    ] }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words5.fileWhy }) }),
+    /* @__PURE__ */ a(Tick, { label: words5.elsewhere, is: from !== null, set: (is) => setFrom(is ? "" : null) }),
+    from !== null && /* @__PURE__ */ a(FolderField, { label: words3.add.address, value: from, set: setFrom }),
+    /* @__PURE__ */ a(Tick, { label: words5.key, is: hasKey, set: setHasKey }),
+    hasKey && /* @__PURE__ */ a(KeyFields, { isRequired: true }),
+    children,
+    /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy, children: action }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: close3, children: t.cancel })
+    ] })
+  ] });
+};
+var Working = ({ text: text2 }) => /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a(Said, { text: text2, done: false }),
+  /* @__PURE__ */ a("p", { "aria-hidden": "true", children: /* @__PURE__ */ a(Mark, { state: "busy", children: text2 }) }),
+  /* @__PURE__ */ a("progress", { "aria-label": text2 })
+] });
+var Outcome = ({ result }) => {
+  const { buckets, files, lacks, gap, incomplete, trial } = result;
+  const isWhole = lacks.length === 0 && !gap && !incomplete;
+  const success = (trial ? words5.rehearsed : words5.done)(number(buckets), number(files));
+  return /* @__PURE__ */ a("div", { role: "status", children: [
+    /* @__PURE__ */ a("p", { children: isWhole ? /* @__PURE__ */ a(Mark, { state: "ok", children: success }) : /* @__PURE__ */ a(Mark, { state: "bad", children: words5.notAll }) }),
+    /* @__PURE__ */ a("p", { children: [
+      words5.asOf,
+      " ",
+      /* @__PURE__ */ a(Moment, { of: result.time })
+    ] }),
+    lacks.length > 0 && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("p", { children: words5.lacks }),
+      /* @__PURE__ */ a("ul", { class: "names", tabIndex: 0, lang: "en", children: lacks.map((line2) => /* @__PURE__ */ a("li", { children: safe(line2) }, line2)) })
+    ] }),
+    gap && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("p", { children: words5.gap }),
+      /* @__PURE__ */ a(NodeText, { children: safe(gap) })
+    ] }),
+    /* @__PURE__ */ a(Warnings, { of: result.warning_list })
+  ] });
+};
+var Rehearsal = ({ close: close3 }) => {
+  const [place, setPlace] = s(null);
+  const [progress, setProgress] = s(null);
+  const [result, setResult] = s(null);
+  const [closed] = s(() => new AbortController());
+  y(() => () => closed.abort(), []);
+  const send2 = async (request2) => {
+    const json = { ...request2, place: place && await expanded(place) };
+    const options = { method: "POST", json, signal: closed.signal, showsWarnings: true };
+    setProgress({ files: 0, bytes: 0 });
+    try {
+      setResult(await work("/v1/offsite/rehearse", options, (line2) => setProgress(line2.progress)));
+    } catch (error) {
+      if (!closed.signal.aborted) throw error;
+    } finally {
+      setProgress(null);
+    }
+  };
+  return /* @__PURE__ */ a(Dialog, { title: words5.rehearse, close: close3, children: result ? /* @__PURE__ */ a(Outcome, { result }) : /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("p", { children: words5.rehearseWhy }),
+    /* @__PURE__ */ a(Form, { action: words5.beginRehearsal, send: send2, close: close3, children: [
+      /* @__PURE__ */ a(Tick, { label: words5.otherDisk, is: place !== null, set: (is) => setPlace(is ? "" : null) }),
+      place !== null && /* @__PURE__ */ a(FolderField, { label: words5.place, value: place, set: setPlace }),
+      progress && /* @__PURE__ */ a(Working, { text: words5.working(size(progress.bytes)) })
+    ] })
+  ] }) });
+};
+var stepAt = async (url) => {
+  const reply = await fetch(url).catch(() => null);
+  return reply?.ok ? await reply.json() : null;
+};
+var hasNode = () => ask("/v1/me", { isFinal: true }).then(
+  () => true,
+  // A restored node may want a token.
+  (error) => error instanceof Failure && error.kind === "unauthorised"
+);
+var Following = ({ url }) => {
+  const [opened, setOpened] = s(0);
+  const [step, setStep] = s({ progress: { files: 0, bytes: 0 } });
+  const [isBack, setBack] = s(false);
+  const isDone = "lacks" in step;
+  y(() => {
+    if (isBack) return void 0;
+    const look = async () => {
+      if (isDone) return setBack(await hasNode());
+      const next = await stepAt(url);
+      if (next) setStep((last2) => "lacks" in last2 ? last2 : next);
+    };
+    const timer = setInterval(look, POLL_INTERVAL);
+    return () => clearInterval(timer);
+  }, [isDone, isBack]);
+  return /* @__PURE__ */ a(Dialog, { title: t.fromBackup, close: () => isBack ? location.reload() : setOpened(opened + 1), children: /* @__PURE__ */ a(Standing2, { url, step, isBack }) }, opened);
+};
+var Standing2 = ({ url, step, isBack }) => {
+  if ("progress" in step)
+    return /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a(Working, { text: words5.working(size(step.progress.bytes)) }),
+      /* @__PURE__ */ a("p", { children: words5.staysOn })
+    ] });
+  if ("error" in step) {
+    const { kind, message, hint } = step.error;
+    return /* @__PURE__ */ a(Trouble, { failure: new Failure(kind, message, hint), again: () => void fetch(url, { method: "POST" }), isOpen: true });
+  }
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a(Outcome, { result: step }),
+    /* @__PURE__ */ a("p", { children: words5.setAlerts }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: !isBack, onClick: () => location.reload(), children: words5.toFolders }),
+      !isBack && /* @__PURE__ */ a(Mark, { state: "busy", children: words5.starting })
+    ] })
+  ] });
+};
+var close2 = () => {
+  rescuing.value = null;
+};
+var begin = async (request2) => {
+  const { url } = await post("/v1/offsite/rescue", request2);
+  rescuing.value = { step: "working", url };
+};
+var Rescuing = () => {
+  const now2 = rescuing.value;
+  if (!now2) return null;
+  if (now2.step === "working") return /* @__PURE__ */ a(Following, { url: now2.url });
+  return /* @__PURE__ */ a(Dialog, { title: t.fromBackup, close: close2, children: [
+    /* @__PURE__ */ a("p", { children: words5.why }),
+    /* @__PURE__ */ a(Form, { action: words5.begin, send: begin, close: close2 })
   ] });
 };
 
@@ -3518,29 +4906,37 @@ var Backup = () => {
   ] });
 };
 var Offsite = ({ status, isStale, reload }) => {
-  const [adds, setAdds] = s(false);
+  const [adds, setAdds] = s(null);
+  const [rehearses, setRehearses] = s(false);
   const [changed, setChanged] = s(null);
   const { offsite } = status;
   useProgress(!!offsite, reload);
   return /* @__PURE__ */ a("section", { "aria-label": t.screens.backup, children: [
     offsite ? !isStale && /* @__PURE__ */ a(Store, { store: offsite, status, reload, change: setChanged }) : /* @__PURE__ */ a($, { children: [
-      /* @__PURE__ */ a("p", { class: "big", children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.safety.noBackup }) }),
+      /* @__PURE__ */ a("p", { class: "big", children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.safety.answers["no-backup"] }) }),
       /* @__PURE__ */ a("p", { class: "narrow", children: words3.store.why }),
-      /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => setAdds(true), children: words3.add.title })
+      /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => setAdds("first"), children: words3.add.title })
     ] }),
-    offsite?.store && /* @__PURE__ */ a(RescueCommand, { store: offsite.store }),
-    adds && /* @__PURE__ */ a(AddStore, { present: null, done: reload, close: () => setAdds(false) }),
+    offsite && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("div", { class: "row", children: [
+        /* @__PURE__ */ a("button", { type: "button", onClick: () => setRehearses(true), children: care.rescue.rehearse }),
+        /* @__PURE__ */ a("button", { type: "button", onClick: () => setAdds("further"), children: words3.add.further })
+      ] }),
+      /* @__PURE__ */ a("p", { class: "narrow", children: words3.add.rescue })
+    ] }),
+    rehearses && /* @__PURE__ */ a(Rehearsal, { close: () => setRehearses(false) }),
+    adds && /* @__PURE__ */ a(AddStore, { present: null, isFurther: adds === "further", done: reload, close: () => setAdds(null) }),
     changed && /* @__PURE__ */ a(AddStore, { present: changed.store, name: changed.name, done: reload, close: () => setChanged(null) })
   ] });
 };
-var Standing2 = ({ store: store4, status }) => {
+var Standing3 = ({ store: store4, status }) => {
   const { ledger, problems: problems5 } = status;
   const listed2 = problems5?.find(isOfBackup);
-  if (store4.problem) return /* @__PURE__ */ a(Mark, { state: "bad", children: problemOf(store4.problem) });
+  if (store4.problem) return /* @__PURE__ */ a(Mark, { state: "bad", children: problemOf(store4.problem, store4.store ?? "") });
   if (!store4.time && !listed2) return /* @__PURE__ */ a(Mark, { state: "busy", children: words3.store.isFirst });
   if (store4.lacks.length > 0) return /* @__PURE__ */ a(Mark, { state: "warn", children: words3.store.lacks });
   if (listed2) return /* @__PURE__ */ a(ProblemTitle, { problem: listed2 });
-  if (missesChanges(status)) return /* @__PURE__ */ a(Mark, { state: "warn", children: t.safety.unrecorded });
+  if (missesChanges(status)) return /* @__PURE__ */ a(Mark, { state: "warn", children: t.safety.answers.unrecorded });
   if (store4.block !== ledger.height || ledger.pending > 0) return /* @__PURE__ */ a(Mark, { state: "busy", children: words3.store.isSending });
   if (ledger.unsettled > 0) return /* @__PURE__ */ a(Mark, { state: "busy", children: words3.store.isWritten });
   return /* @__PURE__ */ a(Mark, { state: "ok", children: words3.store.isComplete });
@@ -3580,14 +4976,14 @@ var Findings = ({ checked: { damaged, lost, problem: problem2 } }) => {
     lost.length === 0 && !problem2 && words3.store.isRepaired
   ] });
 };
-var Removal = ({ store: store4, isOnly, reload, close }) => /* @__PURE__ */ a(
+var Removal = ({ store: store4, isOnly, reload, close: close3 }) => /* @__PURE__ */ a(
   Ask,
   {
     title: isOnly ? words3.remove.title : `${words3.remove.title}: ${safe(store4.name)}`,
     action: words3.remove.title,
     isFinal: true,
     send: () => all(`/v1/offsite?name=${encodeURIComponent(store4.name)}`, { method: "DELETE" }).then(reload),
-    close,
+    close: close3,
     children: /* @__PURE__ */ a("p", { children: words3.remove.text })
   }
 );
@@ -3607,10 +5003,10 @@ var Store = ({
     /* @__PURE__ */ a("button", { type: "button", onClick: () => change(one), children: one.store.startsWith("/") ? words3.add.keep : words3.add.change }),
     /* @__PURE__ */ a("button", { type: "button", onClick: () => setRemoved(one), children: words3.remove.title })
   ] });
-  const work2 = (path) => run(async () => {
+  const work2 = (path2) => run(async () => {
     setMoved(0);
     setChecked(null);
-    for await (const line2 of lines(path, {
+    for await (const line2 of lines(path2, {
       method: "POST"
     })) {
       if ("progress" in line2) setMoved(line2.progress.bytes);
@@ -3619,11 +5015,11 @@ var Store = ({
     reload();
   });
   return /* @__PURE__ */ a("div", { class: "card", children: [
-    /* @__PURE__ */ a("p", { class: "big", role: "status", children: (store4.problem || !failure) && /* @__PURE__ */ a(Standing2, { store: store4, status }) }),
+    /* @__PURE__ */ a("p", { class: "big", role: "status", children: (store4.problem || !failure) && /* @__PURE__ */ a(Standing3, { store: store4, status }) }),
     /* @__PURE__ */ a(Facts, { store: store4 }),
     only && /* @__PURE__ */ a(Reach, { store: only, onlyThere: store4.only_there }),
     /* @__PURE__ */ a("p", { role: "status", children: checked && !store4.problem && /* @__PURE__ */ a(Findings, { checked }) }),
-    !store4.problem && /* @__PURE__ */ a(Trouble, { failure, text: failure ? problemOf(failure) : void 0, isOpen: true }),
+    !store4.problem && /* @__PURE__ */ a(Trouble, { failure, text: failure ? problemOf(failure, store4.store ?? "") : void 0, isOpen: true }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => work2("/v1/offsite/sync?list=true"), children: words3.store.send }),
       /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => work2("/v1/offsite/check?read=true"), children: words3.store.check }),
@@ -3986,7 +5382,7 @@ var Calls = () => {
   const isSettling = (who) => call3?.who === who && ["starting", "ringing"].includes(call3.phase.value);
   const offer = incoming.value.find(({ id, who }) => !silenced.value.includes(id) && !isSettling(who));
   y(dismissNews, [route.value]);
-  y(() => () => present.value?.hangUp(), []);
+  y(() => () => present.value?.hangUp(), [access.value]);
   return /* @__PURE__ */ a($, { children: [
     call3 && /* @__PURE__ */ a(Going, { call: call3 }),
     lastEnd.value && !offer && /* @__PURE__ */ a(Ended, { end: lastEnd.value }),
@@ -4372,26 +5768,26 @@ var newFolder2 = {
 };
 
 // src/texts/stake.ts
-var words4 = language === "de" ? de_stake_exports : en_stake_exports;
+var words6 = language === "de" ? de_stake_exports : en_stake_exports;
 
 // src/screens/readers.tsx
 var Readers = ({ bucket, nodes, show, done }) => {
-  const path = `/v1/buckets/${bucket.bucket}/readers`;
+  const path2 = `/v1/buckets/${bucket.bucket}/readers`;
   const holders = bucket.copies.map((copy) => copy.node);
-  const { data, failure, reload } = useData(() => ask(path), [path, bucket.home, holders], false);
+  const { data, failure, reload } = useData(() => ask(path2), [path2, bucket.home, holders], false);
   useProgress(!!data?.readers.some((name) => !holders.includes(name)), done);
   const save = async (readers3) => {
-    await ask(path, { method: "PUT", json: { readers: readers3 } });
+    await ask(path2, { method: "PUT", json: { readers: readers3 } });
     reload();
     done();
   };
   const isHome = nodes.some((node) => node.own && node.name === bucket.home);
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
-    data?.readers.length === 0 && /* @__PURE__ */ a("div", { children: words4.readers.none }),
+    data?.readers.length === 0 && /* @__PURE__ */ a("div", { children: words6.readers.none }),
     data?.readers.map((name) => {
       const copy = bucket.copies.find(({ node }) => node === name);
-      return /* @__PURE__ */ a("div", { children: copy ? show(copy) : /* @__PURE__ */ a(Mark, { state: "none", children: words4.readers.noCopy(name) }) }, name);
+      return /* @__PURE__ */ a("div", { children: copy ? show(copy) : /* @__PURE__ */ a(Mark, { state: "none", children: words6.readers.noCopy(name) }) }, name);
     }),
     data && isHome && /* @__PURE__ */ a(Choose2, { now: data, others: nodes.filter((node) => !node.own), save })
   ] });
@@ -4401,35 +5797,35 @@ var Choose2 = ({ now: now2, others, save }) => {
   return /* @__PURE__ */ a(
     AskButton,
     {
-      label: words4.readers.choose,
-      title: words4.readers.title(now2.bucket),
-      action: words4.readers.save,
+      label: words6.readers.choose,
+      title: words6.readers.title(now2.bucket),
+      action: words6.readers.save,
       send: send2,
       children: [
         /* @__PURE__ */ a("fieldset", { children: [
-          /* @__PURE__ */ a("legend", { children: words4.readers.text }),
+          /* @__PURE__ */ a("legend", { children: words6.readers.text }),
           others.map((node) => /* @__PURE__ */ a("label", { class: "tick", children: [
             /* @__PURE__ */ a("input", { type: "checkbox", name: `reader-${node.number}`, defaultChecked: now2.readers.includes(node.name) }),
             node.name
           ] }, node.number))
         ] }),
-        /* @__PURE__ */ a("p", { children: words4.readers.keeps })
+        /* @__PURE__ */ a("p", { children: words6.readers.keeps })
       ]
     }
   );
 };
 
 // src/screens/requests.tsx
-var titleOf3 = ({ kind }) => words4.requests.kinds[kind] ?? words4.requests.otherKind;
+var titleOf3 = ({ kind }) => words6.requests.kinds[kind] ?? words6.requests.otherKind;
 var linkTo2 = (shortId) => link("computers", "request", shortId);
 var requestIn = (failure) => failure?.kind === "not-final" ? /\bwizefs agree ([\da-f]{8,})\b/.exec(failure.hint ?? "")?.[1] ?? null : null;
-var Requested = ({ title, shortId, afterwards, close }) => /* @__PURE__ */ a(Dialog, { title, close, children: [
+var Requested = ({ title, shortId, afterwards, close: close3 }) => /* @__PURE__ */ a(Dialog, { title, close: close3, children: [
   /* @__PURE__ */ a("p", { role: "status", children: [
-    words4.requests.made(shortId),
+    words6.requests.made(shortId),
     "."
   ] }),
   afterwards && /* @__PURE__ */ a("p", { children: afterwards }),
-  /* @__PURE__ */ a("a", { class: "button main", href: linkTo2(shortId), onClick: close, children: words4.requests.show })
+  /* @__PURE__ */ a("a", { class: "button main", href: linkTo2(shortId), onClick: close3, children: words6.requests.show })
 ] });
 var Requests = ({ own: own3 }) => {
   const { data, failure, reload } = useData(() => ask("/v1/requests"), []);
@@ -4440,9 +5836,9 @@ var Requests = ({ own: own3 }) => {
   };
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
-    /* @__PURE__ */ a("p", { role: "status", children: last2?.is_done && /* @__PURE__ */ a(Mark, { state: "ok", children: words4.requests.isDone(last2.request.short_id) }) }),
-    !!data?.requests.length && /* @__PURE__ */ a("section", { "aria-label": words4.requests.title, children: [
-      /* @__PURE__ */ a("h2", { children: words4.requests.title }),
+    /* @__PURE__ */ a("p", { role: "status", children: last2?.is_done && /* @__PURE__ */ a(Mark, { state: "ok", children: words6.requests.isDone(last2.request.short_id) }) }),
+    !!data?.requests.length && /* @__PURE__ */ a("section", { "aria-label": words6.requests.title, children: [
+      /* @__PURE__ */ a("h2", { children: words6.requests.title }),
       /* @__PURE__ */ a("ul", { class: "requests", children: data.requests.map((request2) => /* @__PURE__ */ a(Card, { request: request2, mayAgree: request2.waiting.includes(own3), answered }, request2.id)) })
     ] })
   ] });
@@ -4450,7 +5846,7 @@ var Requests = ({ own: own3 }) => {
 var Wording = ({ request: request2 }) => /* @__PURE__ */ a($, { children: [
   /* @__PURE__ */ a("p", { class: "note written", lang: "en", children: safe(request2.text) }),
   /* @__PURE__ */ a("p", { class: "big", children: [
-    words4.requests.code,
+    words6.requests.code,
     ": ",
     /* @__PURE__ */ a("code", { children: request2.short_id })
   ] })
@@ -4467,31 +5863,31 @@ var Card = ({ request: request2, mayAgree, answered }) => {
   return /* @__PURE__ */ a("li", { class: "card", children: [
     /* @__PURE__ */ a("h3", { ref: heading, tabIndex: -1, children: titleOf3(request2) }),
     /* @__PURE__ */ a(Wording, { request: request2 }),
-    /* @__PURE__ */ a("p", { children: words4.requests.agreed(request2.agreed.join(", ") || words4.requests.nobody) }),
-    /* @__PURE__ */ a("p", { children: words4.requests.waiting(request2.waiting.join(", ")) }),
+    /* @__PURE__ */ a("p", { children: words6.requests.agreed(request2.agreed.join(", ") || words6.requests.nobody) }),
+    /* @__PURE__ */ a("p", { children: words6.requests.waiting(request2.waiting.join(", ")) }),
     /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
     /* @__PURE__ */ a("div", { class: "row", children: [
-      request2.own && /* @__PURE__ */ a(Mark, { state: "ok", children: words4.requests.ownAgreed }),
-      request2.own && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => answer(request2, "DELETE").then(answered)), children: words4.requests.takeBack }),
-      !request2.own && mayAgree && /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => setAsks(true), children: words4.requests.agree })
+      request2.own && /* @__PURE__ */ a(Mark, { state: "ok", children: words6.requests.ownAgreed }),
+      request2.own && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => answer(request2, "DELETE").then(answered)), children: words6.requests.takeBack }),
+      !request2.own && mayAgree && /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => setAsks(true), children: words6.requests.agree })
     ] }),
     asks && /* @__PURE__ */ a(Agree, { request: request2, answered, close: () => setAsks(false) })
   ] });
 };
-var Agree = ({ request: request2, answered, close }) => /* @__PURE__ */ a(
+var Agree = ({ request: request2, answered, close: close3 }) => /* @__PURE__ */ a(
   Ask,
   {
     title: titleOf3(request2),
-    action: words4.requests.agree,
+    action: words6.requests.agree,
     send: () => answer(request2, "PUT").then(answered),
-    close,
+    close: close3,
     children: [
       /* @__PURE__ */ a(Wording, { request: request2 }),
-      /* @__PURE__ */ a("p", { children: words4.requests.compare }),
-      /* @__PURE__ */ a("p", { children: request2.kind === "switch" ? words4.requests.switchIsFinal : words4.requests.isFinal }),
+      /* @__PURE__ */ a("p", { children: words6.requests.compare }),
+      /* @__PURE__ */ a("p", { children: request2.kind === "switch" ? words6.requests.switchIsFinal : words6.requests.isFinal }),
       /* @__PURE__ */ a("label", { class: "tick", children: [
         /* @__PURE__ */ a("input", { type: "checkbox", required: true }),
-        words4.requests.compared
+        words6.requests.compared
       ] })
     ]
   }
@@ -4512,12 +5908,12 @@ var Copies = ({ nodes, isStaked }) => {
     /* @__PURE__ */ a("h2", { children: t.whichWhere }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     data && buckets.length === 0 && /* @__PURE__ */ a("p", { children: t.noSharedFolder }),
-    isStaked && buckets.length > 0 && /* @__PURE__ */ a("p", { children: words4.readers.explained }),
+    isStaked && buckets.length > 0 && /* @__PURE__ */ a("p", { children: words6.readers.explained }),
     buckets.length > 0 && /* @__PURE__ */ a("table", { class: "boxed tight", children: [
       /* @__PURE__ */ a("thead", { children: /* @__PURE__ */ a("tr", { children: [
         /* @__PURE__ */ a("th", { scope: "col", children: t.folder }),
         /* @__PURE__ */ a("th", { scope: "col", children: t.changedOn }),
-        /* @__PURE__ */ a("th", { scope: "col", children: isStaked ? words4.readers.column : t.copiesOn }),
+        /* @__PURE__ */ a("th", { scope: "col", children: isStaked ? words6.readers.column : t.copiesOn }),
         /* @__PURE__ */ a("th", { scope: "col", children: /* @__PURE__ */ a("span", { class: "unseen", children: t.more }) })
       ] }) }),
       /* @__PURE__ */ a("tbody", { children: buckets.map((bucket) => /* @__PURE__ */ a(Row, { bucket, nodes, isStaked, done: reload }, bucket.bucket)) })
@@ -4566,7 +5962,6 @@ var Row = ({ bucket, nodes, isStaked, done }) => {
           close: () => setHands(false),
           done: (reply) => {
             setTaken(reply);
-            showWarning({ warning: reply.warnings?.join("; ") });
             done();
           }
         }
@@ -4580,26 +5975,25 @@ var hand = async (name, node) => {
   const isConnected = buckets.some((bucket) => bucket.origin === name && bucket.state === "mounted");
   if (isConnected) await post(`/v1/buckets/${name}/unmount`);
   try {
-    const { warnings } = await ask(`/v1/buckets/${name}/home`, { method: "PUT", json: { node } });
-    showWarning({ warning: warnings?.join("; ") });
+    await ask(`/v1/buckets/${name}/home`, { method: "PUT", json: { node } });
   } finally {
     if (isConnected) await post(`/v1/buckets/${name}/mount`, {});
   }
 };
-var HandOver = ({ bucket, others, close, done }) => {
+var HandOver = ({ bucket, others, close: close3, done }) => {
   const { busy, failure, run } = useWork();
   const [chosen2, setChosen] = s(others[0]?.name ?? "");
   const send2 = (event) => {
     event.preventDefault();
     run(async () => {
       await hand(bucket.bucket, chosen2);
-      close();
+      close3();
       done();
     });
   };
   const shortId = requestIn(failure);
-  if (shortId) return /* @__PURE__ */ a(Requested, { title: t.handOverTitle(labelOf(bucket.bucket)), shortId, close });
-  return /* @__PURE__ */ a(Dialog, { title: t.handOverTitle(labelOf(bucket.bucket)), close, children: /* @__PURE__ */ a("form", { onSubmit: send2, children: [
+  if (shortId) return /* @__PURE__ */ a(Requested, { title: t.handOverTitle(labelOf(bucket.bucket)), shortId, close: close3 });
+  return /* @__PURE__ */ a(Dialog, { title: t.handOverTitle(labelOf(bucket.bucket)), close: close3, children: /* @__PURE__ */ a("form", { onSubmit: send2, children: [
     /* @__PURE__ */ a("label", { children: [
       t.handTo,
       /* @__PURE__ */ a("select", { value: chosen2, onChange: (event) => setChosen(event.currentTarget.value), children: others.map((node) => /* @__PURE__ */ a("option", { value: node.name, children: node.name }, node.name)) })
@@ -4608,33 +6002,33 @@ var HandOver = ({ bucket, others, close, done }) => {
     /* @__PURE__ */ a(Trouble, { failure }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy, children: busy ? t.handingOver : t.handOver }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+      /* @__PURE__ */ a("button", { type: "button", onClick: close3, children: t.cancel })
     ] })
   ] }) });
 };
-var TakeOver = ({ bucket, own: own3, close, done }) => {
+var TakeOver = ({ bucket, own: own3, close: close3, done }) => {
   const { busy, failure, run } = useWork();
   const take = () => run(async () => {
     const json = { node: own3, force: true };
     const reply = await ask(`/v1/buckets/${bucket.bucket}/home`, { method: "PUT", json });
-    close();
+    close3();
     done(reply);
   });
   const shortId = requestIn(failure);
-  if (shortId) return /* @__PURE__ */ a(Requested, { title: t.takeOverTitle(labelOf(bucket.bucket)), shortId, close });
-  return /* @__PURE__ */ a(Dialog, { title: t.takeOverTitle(labelOf(bucket.bucket)), close, children: [
+  if (shortId) return /* @__PURE__ */ a(Requested, { title: t.takeOverTitle(labelOf(bucket.bucket)), shortId, close: close3 });
+  return /* @__PURE__ */ a(Dialog, { title: t.takeOverTitle(labelOf(bucket.bucket)), close: close3, children: [
     /* @__PURE__ */ a("p", { children: t.takeOverText(bucket.home ?? t.hasLeft) }),
     /* @__PURE__ */ a(Trouble, { failure }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "button", class: "danger", disabled: busy, onClick: take, children: t.takeOver }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+      /* @__PURE__ */ a("button", { type: "button", onClick: close3, children: t.cancel })
     ] })
   ] });
 };
-var Missing = ({ taken, close }) => /* @__PURE__ */ a(Dialog, { title: t.takenWithout(labelOf(taken.bucket), taken.missing), close, children: /* @__PURE__ */ a("ul", { children: taken.lacking?.map(({ path }) => /* @__PURE__ */ a("li", { children: safe(path) }, path)) }) });
+var Missing = ({ taken, close: close3 }) => /* @__PURE__ */ a(Dialog, { title: t.takenWithout(labelOf(taken.bucket), taken.missing), close: close3, children: /* @__PURE__ */ a("ul", { children: taken.lacking?.map(({ path: path2 }) => /* @__PURE__ */ a("li", { children: safe(path2) }, path2)) }) });
 
 // src/screens/invite.tsx
-var Invite = ({ url, texts, mayRoam, close }) => {
+var Invite = ({ url, texts, mayRoam, close: close3 }) => {
   const { busy, failure, run } = useWork();
   const [at, setAt] = s("");
   const [roaming, setRoaming] = s(false);
@@ -4643,7 +6037,7 @@ var Invite = ({ url, texts, mayRoam, close }) => {
     event.preventDefault();
     run(async () => setMade(await post(url, { at: at.trim() || void 0, roaming: roaming || void 0 })));
   };
-  return /* @__PURE__ */ a(Dialog, { title: texts.title, close, children: made ? /* @__PURE__ */ a($, { children: [
+  return /* @__PURE__ */ a(Dialog, { title: texts.title, close: close3, children: made ? /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("p", { children: texts.line }),
     /* @__PURE__ */ a(Command, { text: `wizefs join ${made.invitation}` }),
     /* @__PURE__ */ a("p", { children: [
@@ -4725,7 +6119,7 @@ var own = {
   isAnchored: "Alle Änderungen sind verankert",
   never: "Noch nichts ist verankert",
   notFinal: "Die neuesten Änderungen werden verankert, sobald sie endgültig sind",
-  unanchored: (count, shown) => `${shown} ${count === 1 ? "Änderung ist" : "Änderungen sind"} noch nicht verankert`,
+  unanchored: (count, shown2) => `${shown2} ${count === 1 ? "Änderung ist" : "Änderungen sind"} noch nicht verankert`,
   since: "Nicht verankert seit:",
   soon: "wizefs verankert eine Änderung nach etwa einer Minute von selbst.",
   isAway: "Die Hauptkette war nicht erreichbar",
@@ -4766,8 +6160,7 @@ var leave = {
   text: "Dieses Protokoll bekommt keine Anker mehr. Sie behalten alle Ordner und das ganze Protokoll, und vorhandene Nachweise bleiben gültig. Mit einer neuen Einladung können Sie unter demselben Namen zurückkehren.",
   anchorFirst: "Manche Änderungen haben vielleicht noch keinen Anker. Wählen Sie zuerst Jetzt verankern, wenn sie einen bekommen sollen",
   afterRequest: "Wenn die anderen zugestimmt haben, bitten Sie die Leute der Hauptkette, die Verankerung auch dort zu beenden.",
-  isDone: "Dieses Protokoll ist kein Shard mehr",
-  stillListed: "Die Hauptkette hat es nicht erfahren und führt diesen Shard noch"
+  isDone: "Dieses Protokoll ist kein Shard mehr"
 };
 
 // src/texts/en-shards.ts
@@ -4815,7 +6208,7 @@ var own2 = {
   isAnchored: "All changes are anchored",
   never: "Nothing is anchored yet",
   notFinal: "The newest changes are anchored once they are final",
-  unanchored: (count, shown) => `${shown} ${count === 1 ? "change is" : "changes are"} not anchored yet`,
+  unanchored: (count, shown2) => `${shown2} ${count === 1 ? "change is" : "changes are"} not anchored yet`,
   since: "Not anchored since:",
   soon: "wizefs anchors a change by itself after about a minute.",
   isAway: "The main chain could not be reached",
@@ -4856,12 +6249,11 @@ var leave2 = {
   text: "This ledger gets no more anchors. You keep all folders and the whole ledger, and proofs that exist stay valid. With a new invitation, you can return under the same name.",
   anchorFirst: "Some changes may have no anchor yet. Choose Anchor now first, if they should get one",
   afterRequest: "Once the others have agreed, ask the people of the main chain to end the anchoring there, too.",
-  isDone: "This ledger is no longer a shard",
-  stillListed: "The main chain was not told, and still lists this shard"
+  isDone: "This ledger is no longer a shard"
 };
 
 // src/texts/shards.ts
-var words5 = language === "de" ? de_shards_exports : en_shards_exports;
+var words7 = language === "de" ? de_shards_exports : en_shards_exports;
 
 // src/screens/join.tsx
 var LINE = /^(?:wizefs join )?((?:[\w.-]+|\[[\da-f:.]+\]):\d{1,5}\/[1-9A-HJ-NP-Za-km-z]{40,60})$/i;
@@ -4889,7 +6281,7 @@ var Join = () => {
         " ",
         /* @__PURE__ */ a("a", { href: link("folders"), children: t.folders })
       ] }),
-      /* @__PURE__ */ a("p", { children: words5.join.keepsFolders })
+      /* @__PURE__ */ a("p", { children: words7.join.keepsFolders })
     ] }),
     data?.buckets.length === 0 && (!begun || hasFailed) && /* @__PURE__ */ a(Line, { begun: (host) => setBegun({ host, pid }) })
   ] });
@@ -4898,9 +6290,9 @@ var NotJoined = ({ failure }) => {
   const shortId = requestIn(failure);
   if (!shortId) return /* @__PURE__ */ a(Trouble, { failure });
   return /* @__PURE__ */ a("p", { class: "banner", role: "status", children: [
-    words4.requests.made(shortId),
+    words6.requests.made(shortId),
     ". ",
-    words4.requests.joinAgain
+    words6.requests.joinAgain
   ] });
 };
 var Line = ({ begun }) => {
@@ -4936,7 +6328,7 @@ var Line = ({ begun }) => {
         }
       )
     ] }),
-    /* @__PURE__ */ a("p", { role: "status", children: text2.trim() && !invitation && /* @__PURE__ */ a(Mark, { state: "bad", children: found ? words5.join.isForShard : t.noInvitation }) }),
+    /* @__PURE__ */ a("p", { role: "status", children: text2.trim() && !invitation && /* @__PURE__ */ a(Mark, { state: "bad", children: found ? words7.join.isForShard : t.noInvitation }) }),
     /* @__PURE__ */ a("label", { children: [
       t.nameOfComputer,
       /* @__PURE__ */ a(
@@ -4964,13 +6356,13 @@ var NotJoined2 = ({ failure }) => {
   const shortId = requestIn(failure);
   if (shortId)
     return /* @__PURE__ */ a("p", { class: "banner", role: "status", children: [
-      words4.requests.made(shortId),
+      words6.requests.made(shortId),
       ". ",
-      words5.join.afterRequest
+      words7.join.afterRequest
     ] });
-  return /* @__PURE__ */ a(Trouble, { failure, text: failure && isAway(failure) ? words5.join.isAway : void 0, isOpen: true });
+  return /* @__PURE__ */ a(Trouble, { failure, text: failure && isAway(failure) ? words7.join.isAway : void 0, isOpen: true });
 };
-var JoinMain = ({ shard, done, close }) => {
+var JoinMain = ({ shard, done, close: close3 }) => {
   const { busy, failure, run } = useWork();
   const [text2, setText] = s("");
   const [name, setName] = s("");
@@ -4980,19 +6372,19 @@ var JoinMain = ({ shard, done, close }) => {
   const send2 = (event) => {
     event.preventDefault();
     const json = { invitation, name: shard?.name ?? (name.trim() || null), again };
-    run(() => ask("/v1/main", { method: "PUT", json }).then(close).finally(done));
+    run(() => ask("/v1/main", { method: "PUT", json }).then(close3).finally(done));
   };
-  const title = shard ? words5.join.anew : words5.join.title;
-  return /* @__PURE__ */ a(Dialog, { title, close, children: /* @__PURE__ */ a("form", { onSubmit: send2, autocomplete: "off", children: [
-    shard && /* @__PURE__ */ a("p", { children: words5.join.anewText }),
-    /* @__PURE__ */ a("p", { children: words5.join.text }),
+  const title = shard ? words7.join.anew : words7.join.title;
+  return /* @__PURE__ */ a(Dialog, { title, close: close3, children: /* @__PURE__ */ a("form", { onSubmit: send2, autocomplete: "off", children: [
+    shard && /* @__PURE__ */ a("p", { children: words7.join.anewText }),
+    /* @__PURE__ */ a("p", { children: words7.join.text }),
     /* @__PURE__ */ a("label", { children: [
-      words5.join.line,
+      words7.join.line,
       /* @__PURE__ */ a("input", { value: text2, required: true, spellcheck: false, onInput: (event) => setText(event.currentTarget.value) })
     ] }),
-    /* @__PURE__ */ a("p", { role: "status", children: text2.trim() && !fits && /* @__PURE__ */ a(Mark, { state: "bad", children: invitation ? words5.join.isForComputer : t.noInvitation }) }),
-    shard ? /* @__PURE__ */ a(Tick, { label: words5.join.again, is: again, set: setAgain }) : /* @__PURE__ */ a("label", { children: [
-      words5.join.name,
+    /* @__PURE__ */ a("p", { role: "status", children: text2.trim() && !fits && /* @__PURE__ */ a(Mark, { state: "bad", children: invitation ? words7.join.isForComputer : t.noInvitation }) }),
+    shard ? /* @__PURE__ */ a(Tick, { label: words7.join.again, is: again, set: setAgain }) : /* @__PURE__ */ a("label", { children: [
+      words7.join.name,
       /* @__PURE__ */ a(
         "input",
         {
@@ -5002,35 +6394,35 @@ var JoinMain = ({ shard, done, close }) => {
         }
       )
     ] }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: shard ? words5.join.againMeans : words5.join.means }) }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: shard ? words7.join.againMeans : words7.join.means }) }),
     /* @__PURE__ */ a(NotJoined2, { failure }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy || !fits, children: title }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+      /* @__PURE__ */ a("button", { type: "button", onClick: close3, children: t.cancel })
     ] })
   ] }) });
 };
-var Confirm = ({ title, url, afterRequest, done, close, children }) => {
+var Confirm = ({ title, url, afterRequest, done, close: close3, children }) => {
   const { busy, failure, run } = useWork();
   const end3 = () => run(async () => {
     done(await ask(url, { method: "DELETE" }));
-    close();
+    close3();
   });
   const shortId = requestIn(failure);
-  if (shortId) return /* @__PURE__ */ a(Requested, { title, shortId, afterwards: afterRequest, close });
-  return /* @__PURE__ */ a(Dialog, { title, close, children: [
+  if (shortId) return /* @__PURE__ */ a(Requested, { title, shortId, afterwards: afterRequest, close: close3 });
+  return /* @__PURE__ */ a(Dialog, { title, close: close3, children: [
     children,
     /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "button", class: "danger", disabled: busy, onClick: end3, children: title }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+      /* @__PURE__ */ a("button", { type: "button", onClick: close3, children: t.cancel })
     ] })
   ] });
 };
-var End = ({ name, ...ending }) => /* @__PURE__ */ a(Confirm, { title: words5.end.title(safe(name)), url: `/v1/shards/${encodeURIComponent(name)}`, ...ending, children: /* @__PURE__ */ a("p", { children: words5.end.text(safe(name)) }) });
-var Leave = ({ shard, ...ending }) => /* @__PURE__ */ a(Confirm, { title: words5.leave.title, url: "/v1/main", afterRequest: words5.leave.afterRequest, ...ending, children: [
-  /* @__PURE__ */ a("p", { children: words5.leave.text }),
-  shard.unanchored > 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words5.leave.anchorFirst }) })
+var End = ({ name, ...ending }) => /* @__PURE__ */ a(Confirm, { title: words7.end.title(safe(name)), url: `/v1/shards/${encodeURIComponent(name)}`, ...ending, children: /* @__PURE__ */ a("p", { children: words7.end.text(safe(name)) }) });
+var Leave = ({ shard, ...ending }) => /* @__PURE__ */ a(Confirm, { title: words7.leave.title, url: "/v1/main", afterRequest: words7.leave.afterRequest, ...ending, children: [
+  /* @__PURE__ */ a("p", { children: words7.leave.text }),
+  shard.unanchored > 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words7.leave.anchorFirst }) })
 ] });
 
 // src/screens/shard-list.tsx
@@ -5043,10 +6435,10 @@ var AllShards = ({ shard }) => {
     setLoadedFor(state);
   }, [state]);
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("h3", { children: words5.list.title }),
-    !data && !failure && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "busy", children: words5.list.isLoading }) }),
+    /* @__PURE__ */ a("h3", { children: words7.list.title }),
+    !data && !failure && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "busy", children: words7.list.isLoading }) }),
     failure && (isAway(failure) || failure.kind === "refused") ? /* @__PURE__ */ a("p", { class: "command", children: [
-      /* @__PURE__ */ a(Mark, { state: "none", children: isAway(failure) ? words5.list.isAway : words5.list.isRefused }),
+      /* @__PURE__ */ a(Mark, { state: "none", children: isAway(failure) ? words7.list.isAway : words7.list.isRefused }),
       /* @__PURE__ */ a("button", { type: "button", onClick: reload, children: t.tryAgain })
     ] }) : /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     data && !failure && /* @__PURE__ */ a(ShardCards, { shards: data.shards, own: shard.name })
@@ -5054,30 +6446,30 @@ var AllShards = ({ shard }) => {
 };
 var ShardCards = ({ shards: shards3, ...rest }) => /* @__PURE__ */ a("ul", { class: "cards shards", children: shards3.map((shard) => /* @__PURE__ */ a(Card2, { shard, ...rest }, shard.name)) });
 var LastAnchor = ({ of }) => of.anchored ? /* @__PURE__ */ a("p", { children: [
-  words5.list.last,
+  words7.list.last,
   " ",
   /* @__PURE__ */ a(Time, { of: of.anchored }),
   /* @__PURE__ */ a("br", {}),
-  words5.list.size(t.entries(of.transactions, number(of.transactions)))
+  words7.list.size(t.entries(of.transactions, number(of.transactions)))
 ] }) : null;
-var Restarts = ({ count }) => count > 0 ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words5.list.restarts(count) }) }) : null;
+var Restarts = ({ count }) => count > 0 ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words7.list.restarts(count) }) }) : null;
 var Card2 = ({ shard, own: own3, ended }) => {
   const [asks, setAsks] = s(false);
   const name = safe(shard.name);
   const Heading = own3 ? "h4" : "h3";
   return /* @__PURE__ */ a("li", { class: "card", children: [
     /* @__PURE__ */ a(Heading, { children: name }),
-    shard.name === own3 && /* @__PURE__ */ a("p", { class: "where", children: words5.list.isOwn }),
-    shard.ended && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: words5.list.hasEnded }) }),
-    shard.anchored ? /* @__PURE__ */ a(LastAnchor, { of: shard }) : /* @__PURE__ */ a("p", { children: words5.own.never }),
+    shard.name === own3 && /* @__PURE__ */ a("p", { class: "where", children: words7.list.isOwn }),
+    shard.ended && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: words7.list.hasEnded }) }),
+    shard.anchored ? /* @__PURE__ */ a(LastAnchor, { of: shard }) : /* @__PURE__ */ a("p", { children: words7.own.never }),
     /* @__PURE__ */ a(Restarts, { count: shard.restarts }),
-    shard.buckets.length > 0 && /* @__PURE__ */ a("p", { children: words5.list.folders(safe(shard.buckets.map((one) => one.name).join(", "))) }),
+    shard.buckets.length > 0 && /* @__PURE__ */ a("p", { children: words7.list.folders(safe(shard.buckets.map((one) => one.name).join(", "))) }),
     shard.url && /* @__PURE__ */ a("p", { class: "where", children: [
-      words5.list.at,
+      words7.list.at,
       " ",
       /* @__PURE__ */ a("code", { children: safe(shard.url) })
     ] }),
-    ended && !shard.ended && /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a(More, { label: t.moreOf(name), children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks(true), children: words5.end.action }) }) }),
+    ended && !shard.ended && /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a(More, { label: t.moreOf(name), children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks(true), children: words7.end.action }) }) }),
     asks && ended && /* @__PURE__ */ a(End, { name: shard.name, done: ended, close: () => setAsks(false) })
   ] });
 };
@@ -5091,98 +6483,91 @@ var Shards = ({ status, isStaked, reload }) => {
     setLeft(reply);
     reload();
   };
-  return /* @__PURE__ */ a("section", { "aria-label": words5.shards.title, children: [
-    /* @__PURE__ */ a("h2", { children: words5.shards.title }),
-    /* @__PURE__ */ a("div", { role: "status", children: left && !shard && /* @__PURE__ */ a(Left, { warning: left.warning }) }),
+  return /* @__PURE__ */ a("section", { "aria-label": words7.shards.title, children: [
+    /* @__PURE__ */ a("h2", { children: words7.shards.title }),
+    /* @__PURE__ */ a("div", { role: "status", children: left && !shard && /* @__PURE__ */ a("p", { class: "banner", children: [
+      words7.leave.isDone,
+      "."
+    ] }) }),
     shard ? /* @__PURE__ */ a(AsShard, { shard, pending: ledger.pending, changed }) : /* @__PURE__ */ a(AsMain, { isStaked, joined: () => changed(null) })
   ] });
 };
-var Left = ({ warning }) => /* @__PURE__ */ a("div", { class: "banner", children: [
-  /* @__PURE__ */ a("p", { children: [
-    words5.leave.isDone,
-    "."
-  ] }),
-  warning && /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words5.leave.stillListed }) }),
-    /* @__PURE__ */ a("p", { lang: "en", children: safeText(warning) })
-  ] })
-] });
 var AsMain = ({ isStaked, joined }) => {
   const { data, failure, reload } = useData(() => ask("/v1/shards"), []);
   const [asks, setAsks] = s(null);
-  const close = () => setAsks(null);
+  const close3 = () => setAsks(null);
   const shards3 = data && !data.own ? data.shards : [];
   const isMain = shards3.some((shard) => !shard.ended);
-  const sees = isStaked ? `${words5.invite.needsOthers} ${words5.invite.sees}` : words5.invite.sees;
+  const sees = isStaked ? `${words7.invite.needsOthers} ${words7.invite.sees}` : words7.invite.sees;
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("p", { children: isMain ? words5.shards.isMain : words5.shards.why }),
+    /* @__PURE__ */ a("p", { children: isMain ? words7.shards.isMain : words7.shards.why }),
     /* @__PURE__ */ a("div", { class: "row", children: [
-      /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("invite"), children: words5.invite.title }),
-      data && !isMain && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("join"), children: words5.join.title })
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("invite"), children: words7.invite.title }),
+      data && !isMain && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("join"), children: words7.join.title })
     ] }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     shards3.length > 0 && /* @__PURE__ */ a($, { children: [
       /* @__PURE__ */ a(ShardCards, { shards: shards3, ended: reload }),
       /* @__PURE__ */ a(Key, { version: String(isStaked) })
     ] }),
-    asks === "invite" && /* @__PURE__ */ a(Invite, { url: "/v1/shards", texts: { ...words5.invite, sees }, close }),
-    asks === "join" && /* @__PURE__ */ a(JoinMain, { done: joined, close })
+    asks === "invite" && /* @__PURE__ */ a(Invite, { url: "/v1/shards", texts: { ...words7.invite, sees }, close: close3 }),
+    asks === "join" && /* @__PURE__ */ a(JoinMain, { done: joined, close: close3 })
   ] });
 };
 var AsShard = ({ shard, pending, changed }) => {
   const { busy, failure, run } = useWork();
   const [asks, setAsks] = s(null);
-  const close = () => setAsks(null);
+  const close3 = () => setAsks(null);
   const reload = () => changed(null);
   const anchor = () => run(() => post("/v1/main/anchor").finally(reload));
   const [known, setKnown] = s(null);
   if (failure && shard.problem && known !== failure) setKnown(failure);
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("div", { class: "card", children: [
-      /* @__PURE__ */ a("p", { children: words5.own.is(safe(shard.name), safe(shard.main)) }),
-      /* @__PURE__ */ a("div", { role: "status", children: /* @__PURE__ */ a(Standing3, { shard, pending }) }),
+      /* @__PURE__ */ a("p", { children: words7.own.is(safe(shard.name), safe(shard.main)) }),
+      /* @__PURE__ */ a("div", { role: "status", children: /* @__PURE__ */ a(Standing4, { shard, pending }) }),
       shard.problem && /* @__PURE__ */ a(Problem, { problem: shard.problem }),
       shard.unanchored_since && /* @__PURE__ */ a("p", { children: [
-        words5.own.since,
+        words7.own.since,
         " ",
         /* @__PURE__ */ a(Moment, { of: shard.unanchored_since }),
         ". ",
-        !shard.problem && words5.own.soon
+        !shard.problem && words7.own.soon
       ] }),
       /* @__PURE__ */ a(LastAnchor, { of: shard }),
       /* @__PURE__ */ a(Restarts, { count: shard.restarts }),
       !shard.problem && known !== failure && /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
       /* @__PURE__ */ a("div", { class: "row", children: [
-        /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: anchor, children: words5.own.anchor }),
-        shard.problem && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("join"), children: words5.join.anew }),
-        /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("leave"), children: words5.leave.title }),
-        busy && /* @__PURE__ */ a(Mark, { state: "busy", children: words5.own.isAnchoring })
+        /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: anchor, children: words7.own.anchor }),
+        shard.problem && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("join"), children: words7.join.anew }),
+        /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("leave"), children: words7.leave.title }),
+        busy && /* @__PURE__ */ a(Mark, { state: "busy", children: words7.own.isAnchoring })
       ] })
     ] }),
     /* @__PURE__ */ a(AllShards, { shard }),
     /* @__PURE__ */ a(Key, { version: shard.key }),
-    asks === "join" && /* @__PURE__ */ a(JoinMain, { shard, done: reload, close }),
-    asks === "leave" && /* @__PURE__ */ a(Leave, { shard, done: changed, close })
+    asks === "join" && /* @__PURE__ */ a(JoinMain, { shard, done: reload, close: close3 }),
+    asks === "leave" && /* @__PURE__ */ a(Leave, { shard, done: changed, close: close3 })
   ] });
 };
 var Anchoring = ({ shard, pending }) => {
   const { unanchored, problem: problem2 } = shard;
   if (unanchored > 0)
-    return /* @__PURE__ */ a(Mark, { state: problem2 ? "warn" : "busy", children: words5.own.unanchored(unanchored, number(unanchored)) });
-  if (!shard.anchored) return /* @__PURE__ */ a(Mark, { state: "warn", children: words5.own.never });
+    return /* @__PURE__ */ a(Mark, { state: problem2 ? "warn" : "busy", children: words7.own.unanchored(unanchored, number(unanchored)) });
+  if (!shard.anchored) return /* @__PURE__ */ a(Mark, { state: "warn", children: words7.own.never });
   if (problem2) return null;
-  return pending > 0 ? /* @__PURE__ */ a(Mark, { state: "busy", children: words5.own.notFinal }) : /* @__PURE__ */ a(Mark, { state: "ok", children: words5.own.isAnchored });
+  return pending > 0 ? /* @__PURE__ */ a(Mark, { state: "busy", children: words7.own.notFinal }) : /* @__PURE__ */ a(Mark, { state: "ok", children: words7.own.isAnchored });
 };
-var Standing3 = ({ shard, pending }) => /* @__PURE__ */ a($, { children: [
+var Standing4 = ({ shard, pending }) => /* @__PURE__ */ a($, { children: [
   /* @__PURE__ */ a("p", { class: "big", children: /* @__PURE__ */ a(Anchoring, { shard, pending }) }),
-  shard.old_keys > 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words5.own.oldKeys(shard.old_keys) }) })
+  shard.old_keys > 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words7.own.oldKeys(shard.old_keys) }) })
 ] });
 var Problem = ({ problem: problem2 }) => {
-  const other = problem2.kind === "refused" ? words5.own.isRefused : words5.own.hasFailed;
+  const other = problem2.kind === "refused" ? words7.own.isRefused : words7.own.hasFailed;
   return /* @__PURE__ */ a("div", { class: "trouble", role: "alert", children: [
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: isAway(problem2) ? words5.own.isAway : other }) }),
-    isAway(problem2) && /* @__PURE__ */ a("p", { children: words5.own.isAwayText }),
-    problem2.kind === "refused" && /* @__PURE__ */ a("p", { children: words5.own.isRefusedText }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: isAway(problem2) ? words7.own.isAway : other }) }),
+    isAway(problem2) && /* @__PURE__ */ a("p", { children: words7.own.isAwayText }),
+    problem2.kind === "refused" && /* @__PURE__ */ a("p", { children: words7.own.isRefusedText }),
     /* @__PURE__ */ a("details", { open: !isAway(problem2), children: [
       /* @__PURE__ */ a("summary", { children: t.details }),
       /* @__PURE__ */ a("p", { lang: "en", children: safeText(problem2.message) }),
@@ -5193,14 +6578,14 @@ var Problem = ({ problem: problem2 }) => {
 var Key = ({ version }) => {
   const { data, failure, reload } = useData(() => ask("/v1/main/policy"), [version], false);
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("h3", { children: words5.key.title }),
-    /* @__PURE__ */ a("p", { children: words5.key.text }),
+    /* @__PURE__ */ a("h3", { children: words7.key.title }),
+    /* @__PURE__ */ a("p", { children: words7.key.text }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     data && /* @__PURE__ */ a("p", { class: "command", children: [
       /* @__PURE__ */ a("code", { children: safeText(data.policy.trim()) }),
       " ",
-      /* @__PURE__ */ a(CopyButton, { text: data.policy.trim(), label: words5.key.copy }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: () => saveAs("main-chain.vkey", data.policy), children: words5.key.save })
+      /* @__PURE__ */ a(CopyButton, { text: data.policy.trim(), label: words7.key.copy }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => saveAs("main-chain.vkey", data.policy), children: words7.key.save })
     ] })
   ] });
 };
@@ -5212,11 +6597,11 @@ var Amount = ({ most }) => /* @__PURE__ */ a($, { children: [
     t.amount,
     /* @__PURE__ */ a("input", { name: "amount", type: "number", min: 1, max: most, defaultValue: String(Math.min(USUAL, most)), required: true })
   ] }),
-  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words4.coins.free(t.coins(most)) }) })
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words6.coins.free(t.coins(most)) }) })
 ] });
 var GiveCoins = ({ stake: stake3, nodes, reload }) => {
   const send2 = (field) => post(`/v1/wallets/${OWN}/send`, { to: field("to"), amount: Number(field("amount")) }).then(reload);
-  return /* @__PURE__ */ a(AskButton, { title: words4.coins.give, action: t.send, disabled: stake3.coins === 0, send: send2, children: [
+  return /* @__PURE__ */ a(AskButton, { title: words6.coins.give, action: t.send, disabled: stake3.coins === 0, send: send2, children: [
     /* @__PURE__ */ a("label", { children: [
       t.handTo,
       /* @__PURE__ */ a("select", { name: "to", children: nodes.filter((node) => !node.own).map((node) => /* @__PURE__ */ a("option", { value: node.wallet, children: node.name }, node.number)) })
@@ -5227,17 +6612,17 @@ var GiveCoins = ({ stake: stake3, nodes, reload }) => {
 var LockCoins = ({ stake: stake3, reload }) => {
   const own3 = stake3.nodes.find((node) => node.own);
   if (!own3?.may_vote) return null;
-  const title = own3.locked > 0 ? words4.coins.lockMore : words4.coins.lock;
+  const title = own3.locked > 0 ? words6.coins.lockMore : words6.coins.lock;
   const send2 = (field) => post("/v1/stake", { amount: Number(field("amount")) }).then(reload);
-  return /* @__PURE__ */ a(AskButton, { title, action: words4.coins.lock, disabled: stake3.coins === 0, send: send2, children: [
-    /* @__PURE__ */ a("p", { children: words4.coins.lockText }),
+  return /* @__PURE__ */ a(AskButton, { title, action: words6.coins.lock, disabled: stake3.coins === 0, send: send2, children: [
+    /* @__PURE__ */ a("p", { children: words6.coins.lockText }),
     /* @__PURE__ */ a(Amount, { most: stake3.coins })
   ] });
 };
 var GiveUp = ({ stake: stake3, reload }) => {
   const own3 = stake3.nodes.find((node) => node.own);
   if (!own3?.locked || own3.returns) return null;
-  const { giveUp, giveUpText, unlock, unlockText } = words4.coins;
+  const { giveUp, giveUpText, unlock, unlockText } = words6.coins;
   const [title, text2] = stake3.is_staked ? [giveUp, giveUpText] : [unlock, unlockText];
   return /* @__PURE__ */ a(AskButton, { title, action: title, isFinal: true, send: () => ask("/v1/stake", { method: "DELETE" }).then(reload), children: /* @__PURE__ */ a("p", { children: text2 }) });
 };
@@ -5249,25 +6634,25 @@ var Steps = ({ stake: stake3, nodes, reload }) => {
   const voters = stake3.nodes.filter((node) => node.may_vote);
   const [hasBegun] = s(voters.some((node) => node.locked > 0));
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("p", { children: words4.stake.why }),
+    /* @__PURE__ */ a("p", { children: words6.stake.why }),
     /* @__PURE__ */ a("details", { open: hasBegun, children: [
-      /* @__PURE__ */ a("summary", { children: words4.stake.how }),
-      /* @__PURE__ */ a("p", { children: words4.stake.needs }),
-      voters.length < FEWEST ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: words4.stake.tooFew(voters.length) }) }) : /* @__PURE__ */ a("ol", { class: "steps", children: [
+      /* @__PURE__ */ a("summary", { children: words6.stake.how }),
+      /* @__PURE__ */ a("p", { children: words6.stake.needs }),
+      voters.length < FEWEST ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: words6.stake.tooFew(voters.length) }) }) : /* @__PURE__ */ a("ol", { class: "steps", children: [
         /* @__PURE__ */ a("li", { children: [
-          /* @__PURE__ */ a("p", { children: words4.stake.giveStep }),
-          /* @__PURE__ */ a("p", { children: words4.coins.free(t.coins(stake3.coins)) }),
+          /* @__PURE__ */ a("p", { children: words6.stake.giveStep }),
+          /* @__PURE__ */ a("p", { children: words6.coins.free(t.coins(stake3.coins)) }),
           /* @__PURE__ */ a(GiveCoins, { stake: stake3, nodes, reload })
         ] }),
         /* @__PURE__ */ a("li", { children: [
-          /* @__PURE__ */ a("p", { children: words4.stake.lockStep }),
+          /* @__PURE__ */ a("p", { children: words6.stake.lockStep }),
           /* @__PURE__ */ a(Locked, { voters }),
           /* @__PURE__ */ a("div", { class: "row", children: [
             /* @__PURE__ */ a(LockCoins, { stake: stake3, reload }),
             /* @__PURE__ */ a(GiveUp, { stake: stake3, reload })
           ] })
         ] }),
-        /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a("p", { children: words4.stake.agreeStep }) })
+        /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a("p", { children: words6.stake.agreeStep }) })
       ] })
     ] })
   ] });
@@ -5279,27 +6664,27 @@ var Locked = ({ voters }) => {
     voters.map((node) => /* @__PURE__ */ a("div", { children: /* @__PURE__ */ a(Mark, { state: stakeOf(node) > 0 ? "ok" : "none", children: [
       node.name,
       ": ",
-      stakeOf(node) > 0 ? t.coins(node.locked) : words4.stake.notLocked
+      stakeOf(node) > 0 ? t.coins(node.locked) : words6.stake.notLocked
     ] }) }, node.name)),
-    heavy && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words4.stake.tooHeavy(heavy.name) }) })
+    heavy && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words6.stake.tooHeavy(heavy.name) }) })
   ] });
 };
 
 // src/screens/stake.tsx
 var MIB = 1024 * 1024;
-var Stake = (props) => /* @__PURE__ */ a("section", { class: "card", "aria-label": words4.stake.title, children: [
-  /* @__PURE__ */ a("h2", { children: words4.stake.title }),
+var Stake = (props) => /* @__PURE__ */ a("section", { class: "card", "aria-label": words6.stake.title, children: [
+  /* @__PURE__ */ a("h2", { children: words6.stake.title }),
   props.stake.is_staked ? /* @__PURE__ */ a(Voting, { ...props }) : /* @__PURE__ */ a(Steps, { ...props })
 ] });
 var StandsStill = ({ stake: stake3 }) => {
   const missing = stake3.nodes.filter((node) => node.weight > 0 && (node.own ? stake3.abstains : !node.reachable));
-  return /* @__PURE__ */ a(Mark, { state: "warn", children: words4.stake.standsStill(missing.map((node) => node.name).join(", ")) });
+  return /* @__PURE__ */ a(Mark, { state: "warn", children: words6.stake.standsStill(missing.map((node) => node.name).join(", ")) });
 };
 var Voting = ({ stake: stake3, nodes, reload }) => /* @__PURE__ */ a($, { children: [
-  /* @__PURE__ */ a("p", { children: words4.stake.rule }),
-  /* @__PURE__ */ a("p", { children: stake3.may_fail > 0 ? /* @__PURE__ */ a(Mark, { state: "ok", children: words4.stake.mayFail(stake3.may_fail) }) : /* @__PURE__ */ a(Mark, { state: "warn", children: words4.stake.noneMayFail }) }),
+  /* @__PURE__ */ a("p", { children: words6.stake.rule }),
+  /* @__PURE__ */ a("p", { children: stake3.may_fail > 0 ? /* @__PURE__ */ a(Mark, { state: "ok", children: words6.stake.mayFail(stake3.may_fail) }) : /* @__PURE__ */ a(Mark, { state: "warn", children: words6.stake.noneMayFail }) }),
   /* @__PURE__ */ a(Weights, { stake: stake3 }),
-  /* @__PURE__ */ a("p", { children: words4.coins.free(t.coins(stake3.coins)) }),
+  /* @__PURE__ */ a("p", { children: words6.coins.free(t.coins(stake3.coins)) }),
   /* @__PURE__ */ a("div", { class: "row", children: [
     /* @__PURE__ */ a(GiveCoins, { stake: stake3, nodes, reload }),
     /* @__PURE__ */ a(LockCoins, { stake: stake3, reload }),
@@ -5312,9 +6697,9 @@ var Weights = ({ stake: stake3 }) => {
   const total = stake3.nodes.reduce((sum, node) => sum + node.weight, 0);
   return /* @__PURE__ */ a("table", { class: "tight", children: [
     /* @__PURE__ */ a("thead", { children: /* @__PURE__ */ a("tr", { children: [
-      /* @__PURE__ */ a("th", { scope: "col", children: words4.stake.computer }),
-      /* @__PURE__ */ a("th", { scope: "col", children: words4.stake.weight }),
-      /* @__PURE__ */ a("th", { scope: "col", children: words4.stake.today })
+      /* @__PURE__ */ a("th", { scope: "col", children: words6.stake.computer }),
+      /* @__PURE__ */ a("th", { scope: "col", children: words6.stake.weight }),
+      /* @__PURE__ */ a("th", { scope: "col", children: words6.stake.today })
     ] }) }),
     /* @__PURE__ */ a("tbody", { children: stake3.nodes.map((node) => /* @__PURE__ */ a("tr", { children: [
       /* @__PURE__ */ a("th", { scope: "row", children: [
@@ -5325,7 +6710,7 @@ var Weights = ({ stake: stake3 }) => {
         ] })
       ] }),
       /* @__PURE__ */ a("td", { children: [
-        node.weight > 0 ? `${number(node.weight)} (${Math.round(node.weight * 100 / total)} %)` : words4.stake.noVote,
+        node.weight > 0 ? `${number(node.weight)} (${Math.round(node.weight * 100 / total)} %)` : words6.stake.noVote,
         /* @__PURE__ */ a(Uncounted, { node })
       ] }),
       /* @__PURE__ */ a("td", { children: node.today < stake3.allowance ? size(node.today) : /* @__PURE__ */ a(Mark, { state: "warn", children: size(node.today) }) })
@@ -5335,21 +6720,21 @@ var Weights = ({ stake: stake3 }) => {
 var Uncounted = ({ node }) => {
   if (node.locked <= node.weight) return null;
   return /* @__PURE__ */ a("div", { children: /* @__PURE__ */ a("small", { children: node.returns ? /* @__PURE__ */ a($, { children: [
-    words4.stake.returns,
+    words6.stake.returns,
     " ",
     /* @__PURE__ */ a(Time, { of: node.returns })
-  ] }) : words4.stake.notCounted(number(node.locked - node.weight)) }) });
+  ] }) : words6.stake.notCounted(number(node.locked - node.weight)) }) });
 };
 var requestAllowance = async (field) => {
   const { request: request2 } = await post("/v1/requests", { allowance: Number(field("allowance")) * MIB });
   location.hash = linkTo2(request2.short_id);
 };
 var Allowance = ({ allowance: allowance3 }) => /* @__PURE__ */ a($, { children: [
-  /* @__PURE__ */ a("h3", { children: words4.allowance.title }),
-  /* @__PURE__ */ a("p", { children: words4.allowance.text(size(allowance3)) }),
-  /* @__PURE__ */ a(AskButton, { title: words4.allowance.request, action: words4.allowance.send, send: requestAllowance, children: [
+  /* @__PURE__ */ a("h3", { children: words6.allowance.title }),
+  /* @__PURE__ */ a("p", { children: words6.allowance.text(size(allowance3)) }),
+  /* @__PURE__ */ a(AskButton, { title: words6.allowance.request, action: words6.allowance.send, send: requestAllowance, children: [
     /* @__PURE__ */ a("label", { children: [
-      words4.allowance.field,
+      words6.allowance.field,
       /* @__PURE__ */ a(
         "input",
         {
@@ -5362,29 +6747,29 @@ var Allowance = ({ allowance: allowance3 }) => /* @__PURE__ */ a($, { children: 
         }
       )
     ] }),
-    /* @__PURE__ */ a("p", { children: words4.allowance.needsOthers })
+    /* @__PURE__ */ a("p", { children: words6.allowance.needsOthers })
   ] })
 ] });
 var Key2 = ({ line: line2 }) => /* @__PURE__ */ a($, { children: [
-  /* @__PURE__ */ a("h3", { children: words4.key.title }),
-  /* @__PURE__ */ a("p", { children: words4.key.text }),
+  /* @__PURE__ */ a("h3", { children: words6.key.title }),
+  /* @__PURE__ */ a("p", { children: words6.key.text }),
   /* @__PURE__ */ a("p", { class: "command", children: [
     /* @__PURE__ */ a("code", { children: line2 }),
     " ",
-    /* @__PURE__ */ a(CopyButton, { text: line2, label: words4.key.copy })
+    /* @__PURE__ */ a(CopyButton, { text: line2, label: words6.key.copy })
   ] })
 ] });
-var Abstains = ({ stake: stake3, reload }) => /* @__PURE__ */ a("section", { class: "card", "aria-label": words4.abstaining.title, children: [
-  /* @__PURE__ */ a("h2", { children: words4.abstaining.title }),
-  /* @__PURE__ */ a("p", { children: words4.abstaining.why }),
+var Abstains = ({ stake: stake3, reload }) => /* @__PURE__ */ a("section", { class: "card", "aria-label": words6.abstaining.title, children: [
+  /* @__PURE__ */ a("h2", { children: words6.abstaining.title }),
+  /* @__PURE__ */ a("p", { children: words6.abstaining.why }),
   !stake3.has_quorum && /* @__PURE__ */ a(
     AskButton,
     {
-      title: words4.abstaining.vote,
-      action: words4.abstaining.vote,
+      title: words6.abstaining.vote,
+      action: words6.abstaining.vote,
       isFinal: true,
       send: () => post("/v1/stake/vote").then(reload),
-      children: /* @__PURE__ */ a("p", { children: words4.abstaining.risk })
+      children: /* @__PURE__ */ a("p", { children: words6.abstaining.risk })
     }
   )
 ] });
@@ -5398,7 +6783,7 @@ var Computers = () => {
   const nodes = data?.nodes ?? [];
   const stake3 = useStake(nodes);
   const isStaked = !!stake3.data?.is_staked;
-  const sees = isStaked ? words4.stake.inviteSees : t.inviteSees;
+  const sees = isStaked ? words6.stake.inviteSees : t.inviteSees;
   const texts = { title: t.addComputer, text: t.inviteText, line: t.inviteLine, sees };
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("header", { class: "head", children: [
@@ -5430,7 +6815,7 @@ var Several = ({ nodes, loaded, pending, done }) => {
   const moves = stake3?.is_staked ? stake3.has_quorum : hasMajority(nodes);
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("p", { class: "big", children: moves ? /* @__PURE__ */ a(Finality, { pending }) : /* @__PURE__ */ a(TooFew, { stake: stake3 }) }),
-    isStaked && !moves && /* @__PURE__ */ a("p", { children: words4.stake.keptHere }),
+    isStaked && !moves && /* @__PURE__ */ a("p", { children: words6.stake.keptHere }),
     stake3?.abstains && /* @__PURE__ */ a(Abstains, { stake: stake3, reload }),
     /* @__PURE__ */ a(Requests, { own: nodes.find((node) => node.own)?.name ?? "" }),
     /* @__PURE__ */ a("ul", { class: "cards", children: nodes.map((node) => /* @__PURE__ */ a(Card3, { node, mayMark: !isStaked || node.own, done }, node.number)) }),
@@ -5484,21 +6869,21 @@ var Card3 = ({ node, mayMark, done }) => {
     leaves && /* @__PURE__ */ a(TakeAway, { node, close: () => setLeaves(false), done })
   ] });
 };
-var TakeAway = ({ node, close, done }) => {
+var TakeAway = ({ node, close: close3, done }) => {
   const { busy, failure, run } = useWork();
   const leave3 = () => run(async () => {
-    showWarning(await ask(`/v1/nodes/${encodeURIComponent(node.name)}`, { method: "DELETE" }));
-    close();
+    await ask(`/v1/nodes/${encodeURIComponent(node.name)}`, { method: "DELETE" });
+    close3();
     done();
   });
   const shortId = requestIn(failure);
-  if (shortId) return /* @__PURE__ */ a(Requested, { title: t.takeAwayTitle(node.name), shortId, close });
-  return /* @__PURE__ */ a(Dialog, { title: t.takeAwayTitle(node.name), close, children: [
+  if (shortId) return /* @__PURE__ */ a(Requested, { title: t.takeAwayTitle(node.name), shortId, close: close3 });
+  return /* @__PURE__ */ a(Dialog, { title: t.takeAwayTitle(node.name), close: close3, children: [
     /* @__PURE__ */ a("p", { children: t.takeAwayText(node.name) }),
     /* @__PURE__ */ a(Trouble, { failure }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "button", class: "danger", disabled: busy, onClick: leave3, children: t.takeAwayTitle(node.name) }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+      /* @__PURE__ */ a("button", { type: "button", onClick: close3, children: t.cancel })
     ] })
   ] });
 };
@@ -5506,7 +6891,7 @@ var GoOnAlone = ({ isStaked, done }) => {
   const { busy, failure, run } = useWork();
   const [asks, setAsks] = s(false);
   const recover = () => run(async () => {
-    showWarning(await post("/v1/nodes/recover"));
+    await post("/v1/nodes/recover");
     setAsks(false);
     done();
   });
@@ -5516,7 +6901,7 @@ var GoOnAlone = ({ isStaked, done }) => {
     /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks(true), children: t.goOnAlone }),
     asks && /* @__PURE__ */ a(Dialog, { title: t.goOnAlone, close: () => setAsks(false), children: [
       /* @__PURE__ */ a("p", { children: t.goOnAloneText }),
-      isStaked && /* @__PURE__ */ a("p", { children: words4.stake.endsVoting }),
+      isStaked && /* @__PURE__ */ a("p", { children: words6.stake.endsVoting }),
       /* @__PURE__ */ a(Trouble, { failure }),
       /* @__PURE__ */ a("div", { class: "row", children: [
         /* @__PURE__ */ a("button", { type: "button", class: "danger", disabled: busy, onClick: recover, children: t.goOnAlone }),
@@ -5527,16 +6912,16 @@ var GoOnAlone = ({ isStaked, done }) => {
 };
 
 // src/screens/attach.tsx
-var MOST2 = 100;
+var MOST3 = 100;
 var namesIn = async ([bucket, ...folder], filter) => {
   if (!bucket)
     return (await ask("/v1/buckets")).buckets.map(({ origin }) => `${origin}/`).filter((name) => name.includes(filter));
   const { entries } = await ask(
-    `/v1/buckets/${bucket}/entries/${encode(folder.join("/"))}?n=${MOST2}&name=${encodeURIComponent(filter)}`
+    `/v1/buckets/${bucket}/entries/${encode(folder.join("/"))}?n=${MOST3}&name=${encodeURIComponent(filter)}`
   );
-  return entries.map(({ path, kind }) => last(path ?? "") + (kind === "directory" ? "/" : ""));
+  return entries.map(({ path: path2, kind }) => last(path2 ?? "") + (kind === "directory" ? "/" : ""));
 };
-var Attach = ({ take, close }) => {
+var Attach = ({ take, close: close3 }) => {
   const [place, setPlace] = s([]);
   const [filter, setFilter] = s("");
   const field = _(null);
@@ -5550,7 +6935,7 @@ var Attach = ({ take, close }) => {
   };
   const choose2 = (name) => {
     take({ bucket, path: [...folder, name].join("/") });
-    close();
+    close3();
   };
   const store4 = async (file) => {
     await upload(fileUrl(bucket, encode([...folder, file.name].join("/"))), file, {
@@ -5560,7 +6945,7 @@ var Attach = ({ take, close }) => {
     });
     choose2(file.name);
   };
-  return /* @__PURE__ */ a(Dialog, { title: safe(place.join("/")) || t.chooseInFolders, close, children: [
+  return /* @__PURE__ */ a(Dialog, { title: safe(place.join("/")) || t.chooseInFolders, close: close3, children: [
     /* @__PURE__ */ a("label", { children: [
       t.filter,
       /* @__PURE__ */ a("input", { ref: field, type: "search", value: filter, onInput: (event) => setFilter(event.currentTarget.value) })
@@ -5580,7 +6965,7 @@ var Attach = ({ take, close }) => {
         children: safe(name)
       }
     ) }, name)) }),
-    data?.length === MOST2 && /* @__PURE__ */ a("p", { children: t.mail.moreNames })
+    data?.length === MOST3 && /* @__PURE__ */ a("p", { children: t.mail.moreNames })
   ] });
 };
 
@@ -5593,7 +6978,7 @@ var Messages = () => {
   const { data, failure, reload } = useData(() => ask("/v1/contacts"), []);
   const { busy, failure: unopened, run } = useWork();
   const [asks, setAsks] = s(null);
-  const close = () => setAsks(null);
+  const close3 = () => setAsks(null);
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("header", { class: "head", children: [
       /* @__PURE__ */ a(Title, { children: t.screens.messages }),
@@ -5612,8 +6997,8 @@ var Messages = () => {
     /* @__PURE__ */ a("ul", { class: "cards", children: data?.contacts.map((contact) => /* @__PURE__ */ a(Person, { contact }, contact.name)) }),
     /* @__PURE__ */ a(Shares, {}),
     /* @__PURE__ */ a(Box, {}),
-    asks === "card" && /* @__PURE__ */ a(MyCard, { close }),
-    asks === "contact" && /* @__PURE__ */ a(AddContact, { close })
+    asks === "card" && /* @__PURE__ */ a(MyCard, { close: close3 }),
+    asks === "contact" && /* @__PURE__ */ a(AddContact, { close: close3 })
   ] });
 };
 var Person = ({ contact: { name, request: request2, card_name: claimed, last: last2 } }) => /* @__PURE__ */ a("li", { class: "card", children: [
@@ -5629,7 +7014,7 @@ var saveCard = async (field) => {
   const { name, card } = await post("/v1/card", { name: field("name").trim() || null });
   saveAs(`${name}.card`, card);
 };
-var MyCard = ({ close }) => /* @__PURE__ */ a(Ask, { title: t.mail.myCard, action: t.mail.saveCard, send: saveCard, close, children: [
+var MyCard = ({ close: close3 }) => /* @__PURE__ */ a(Ask, { title: t.mail.myCard, action: t.mail.saveCard, send: saveCard, close: close3, children: [
   /* @__PURE__ */ a("p", { children: t.mail.cardText }),
   /* @__PURE__ */ a("label", { children: [
     t.mail.nameOnCard,
@@ -5637,15 +7022,15 @@ var MyCard = ({ close }) => /* @__PURE__ */ a(Ask, { title: t.mail.myCard, actio
   ] })
 ] });
 var LARGEST_CARD = 1 << 20;
-var AddContact = ({ stranger, close }) => {
+var AddContact = ({ stranger, close: close3 }) => {
   const [file, setFile] = s(void 0);
   const send2 = async (field) => {
     if (file && file.size > LARGEST_CARD) throw new Failure("too-large", "this file is too large for a card");
     const who = encodeURIComponent(field("name").trim());
-    await ask(`/v1/contacts/${who}`, { method: "PUT", json: { card: file ? await textOf(file) : stranger } });
+    await ask(`/v1/contacts/${who}`, { method: "PUT", json: { card: file ? await textOf2(file) : stranger } });
     go("messages", who);
   };
-  return /* @__PURE__ */ a(Ask, { title: t.mail.addContact, action: t.mail.add, send: send2, close, children: [
+  return /* @__PURE__ */ a(Ask, { title: t.mail.addContact, action: t.mail.add, send: send2, close: close3, children: [
     !stranger && /* @__PURE__ */ a("label", { children: [
       t.mail.theirCard,
       /* @__PURE__ */ a("input", { type: "file", required: true, onChange: (event) => setFile(event.currentTarget.files?.[0]) })
@@ -5656,7 +7041,7 @@ var AddContact = ({ stranger, close }) => {
     ] })
   ] });
 };
-var textOf = (file) => new Promise((resolve, reject) => {
+var textOf2 = (file) => new Promise((resolve, reject) => {
   const reader = new FileReader();
   reader.addEventListener("loadend", () => reader.error ? reject(reader.error) : resolve(String(reader.result)));
   reader.readAsText(file);
@@ -5668,7 +7053,7 @@ var Shares = () => {
     /* @__PURE__ */ a("h2", { children: t.mail.given }),
     /* @__PURE__ */ a("ul", { class: "results", children: data.messages.toReversed().map((message) => /* @__PURE__ */ a("li", { children: [
       /* @__PURE__ */ a("a", { href: link("messages", encodeURIComponent(message.who)), children: [
-        nameOf3(message.who),
+        nameOf4(message.who),
         ": ",
         t.mail.andMore(safe(message.files[0]?.name ?? ""), message.files.length - 1)
       ] }),
@@ -5711,7 +7096,8 @@ var Speak = ({ contact: { name: who, box }, folder, reload }) => {
   const row = _(null);
   const isCalling = present.value !== null;
   const draft = drafts2.value.get(who);
-  y(() => isCalling ? running?.stop() : running?.stop, [running, isCalling]);
+  const mustStop = isCalling || access.value !== "open";
+  y(() => mustStop ? running?.stop() : running?.stop, [running, mustStop]);
   y(
     () => () => {
       isShown.current = false;
@@ -5721,7 +7107,7 @@ var Speak = ({ contact: { name: who, box }, folder, reload }) => {
   y(() => {
     if (route.value.rest[1] === "record") row.current?.querySelector("button")?.focus();
   }, [route.value]);
-  const begin = async (video) => {
+  const begin2 = async (video) => {
     const begun = await record(who, video, () => setRunning(null));
     if (isShown.current) setRunning(begun);
     else begun.stop();
@@ -5730,16 +7116,16 @@ var Speak = ({ contact: { name: who, box }, folder, reload }) => {
     if (!box) throw problem("noBox");
     Call.dial(who, video);
   };
-  const actions = [
-    [words2.record.voice, () => begin(false)],
-    [words2.record.video, () => begin(true)],
+  const actions3 = [
+    [words2.record.voice, () => begin2(false)],
+    [words2.record.video, () => begin2(true)],
     [words2.call.start, () => dial(false)],
     [words2.call.startVideo, () => dial(true)]
   ];
   if (running) return /* @__PURE__ */ a(Recording2, { running });
   return /* @__PURE__ */ a($, { children: [
     draft && /* @__PURE__ */ a(Unsent, { who, draft, send: () => sendDraft(who, draft, folder).then(reload) }, draft.name),
-    /* @__PURE__ */ a("div", { class: "row", ref: row, children: actions.slice(draft ? 2 : 0).map(
+    /* @__PURE__ */ a("div", { class: "row", ref: row, children: actions3.slice(draft ? 2 : 0).map(
       ([label, act]) => isInWindow ? /* @__PURE__ */ a(InBrowser, { who, label }, label) : /* @__PURE__ */ a("button", { type: "button", disabled: busy || isCalling, onClick: () => run(act), children: label }, label)
     ) }),
     /* @__PURE__ */ a(CallTrouble, { failure })
@@ -5800,7 +7186,7 @@ var Conversation = ({ who }) => {
   return /* @__PURE__ */ a("div", { class: "talk", children: [
     /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a("nav", { "aria-label": t.path, class: "crumbs", children: [
       /* @__PURE__ */ a("a", { href: link("messages"), children: t.screens.messages }),
-      /* @__PURE__ */ a(Title, { children: nameOf3(decode(who)) })
+      /* @__PURE__ */ a(Title, { children: nameOf4(decode(who)) })
     ] }) }),
     who === ANYBODY && /* @__PURE__ */ a("p", { children: t.mail.anybodyText }),
     contact && /* @__PURE__ */ a(About, { who, contact }),
@@ -5818,7 +7204,7 @@ var Conversation = ({ who }) => {
 };
 var About = ({ who, contact }) => {
   const [asks, setAsks] = s(null);
-  const close = () => setAsks(null);
+  const close3 = () => setAsks(null);
   const remove3 = async () => {
     if (present.value?.who === contact.name) present.value.hangUp();
     await ask(`/v1/contacts/${who}`, { method: "DELETE" });
@@ -5843,8 +7229,8 @@ var About = ({ who, contact }) => {
       contact.request && /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => setAsks("add"), children: t.mail.accept }),
       /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("remove"), children: title })
     ] }),
-    asks === "add" && /* @__PURE__ */ a(AddContact, { stranger: contact.name, close }),
-    asks === "remove" && /* @__PURE__ */ a(Ask, { title, action: title, isFinal: true, send: remove3, close, children: /* @__PURE__ */ a("p", { children: text2 }) })
+    asks === "add" && /* @__PURE__ */ a(AddContact, { stranger: contact.name, close: close3 }),
+    asks === "remove" && /* @__PURE__ */ a(Ask, { title, action: title, isFinal: true, send: remove3, close: close3, children: /* @__PURE__ */ a("p", { children: text2 }) })
   ] });
 };
 var placeOf = (file) => safe(`${file.bucket}/${file.path}`);
@@ -5863,7 +7249,7 @@ var Write = ({ who, done }) => {
   });
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("label", { children: [
-      t.mail.write(nameOf3(decode(who))),
+      t.mail.write(nameOf4(decode(who))),
       /* @__PURE__ */ a(
         "textarea",
         {
@@ -5905,11 +7291,11 @@ var PastList = ({ bucket, folder, query, picked, linkTo: linkTo3 }) => {
   const isAbsent = failure?.kind === "file-missing";
   const total = data?.total ?? 0;
   const row = (entry) => {
-    const path = pathOf(entry);
-    return /* @__PURE__ */ a("tr", { "aria-current": path === picked ? "true" : void 0, children: [
+    const path2 = pathOf(entry);
+    return /* @__PURE__ */ a("tr", { "aria-current": path2 === picked ? "true" : void 0, children: [
       /* @__PURE__ */ a(Cells, { entry, href: linkTo3(entry), time: entry.modified }),
       /* @__PURE__ */ a("td", { children: /* @__PURE__ */ a(PastState, { entry }) })
-    ] }, path);
+    ] }, path2);
   };
   return /* @__PURE__ */ a("section", { class: "drop", "aria-label": t.files0, children: [
     (total > 0 || filter) && /* @__PURE__ */ a("div", { class: "tools", children: /* @__PURE__ */ a(Filter, { view }) }),
@@ -5959,19 +7345,18 @@ var DeletedList = ({ bucket, folder, picked }) => {
   const selection = useSelection(`${folder}?${view.filter}?${data?.total}`, load4);
   const mayRestore = canRestore(useFolder(bucket).folder);
   const total = data?.total ?? 0;
-  const restore = (paths, group = "") => {
+  const restore2 = (paths, group = "") => {
     const next = link("deleted", bucket, folder);
     wanted.value = { bucket, path: folder, at: "", time: "", isFolder: true, next, deleted: paths, group };
   };
   const ticked = [...selection.paths.keys()];
   const isAll = !view.filter && [0, total].includes(ticked.length);
   return /* @__PURE__ */ a("section", { class: "drop", "aria-label": t.files0, children: [
-    data?.groups && !view.filter && /* @__PURE__ */ a(Groups, { groups: data.groups, restore: mayRestore ? (id) => restore([], id) : null }),
+    data?.groups && !view.filter && /* @__PURE__ */ a(Groups, { groups: data.groups, restore: mayRestore ? (id) => restore2([], id) : null }),
     /* @__PURE__ */ a("div", { class: "tools row", hidden: total === 0 && !view.filter, children: [
       /* @__PURE__ */ a(Filter, { view }),
-      mayRestore && (isAll || ticked.length > 0) && /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => restore(isAll ? [] : ticked), children: isAll ? t.past.restoreAll : t.past.restoreSelected(number(ticked.length)) })
+      mayRestore && (isAll || ticked.length > 0) && /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => restore2(isAll ? [] : ticked), children: isAll ? t.past.restoreAll : t.past.restoreSelected(number(ticked.length)) })
     ] }),
-    data?.moment.is_pending && /* @__PURE__ */ a("p", { class: "sum", children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.kinds["not-final"] }) }),
     /* @__PURE__ */ a(Unlisted, { bucket, failure, again: reload }),
     data && total > 0 && /* @__PURE__ */ a(Table2, { ...{ bucket, folder, picked, view, data, selection, needs, load: load4 } }),
     data && total === 0 && /* @__PURE__ */ a("p", { class: "empty", children: view.filter ? t.noMatch : t.past.noneDeleted }),
@@ -5982,8 +7367,8 @@ var DeletedList = ({ bucket, folder, picked }) => {
   ] });
 };
 var GROUPS = 5;
-var Groups = ({ groups, restore }) => {
-  const [shown, setShown] = s(GROUPS);
+var Groups = ({ groups, restore: restore2 }) => {
+  const [shown2, setShown] = s(GROUPS);
   const item = ({ id, time, by, files, names }) => /* @__PURE__ */ a("li", { children: [
     /* @__PURE__ */ a("p", { children: [
       /* @__PURE__ */ a("b", { children: t.past.deletedGroup(files) }),
@@ -5991,11 +7376,11 @@ var Groups = ({ groups, restore }) => {
       [time ? local(time) : t.past.outside, safe(namesOf(by, t.who))].filter(Boolean).join(" · "),
       /* @__PURE__ */ a("small", { children: `${names.map(safe).join(", ")}${files > names.length ? ", …" : ""}` })
     ] }),
-    restore && /* @__PURE__ */ a("button", { type: "button", onClick: () => restore(id), children: t.past.restoreGroup(files) })
+    restore2 && /* @__PURE__ */ a("button", { type: "button", onClick: () => restore2(id), children: t.past.restoreGroup(files) })
   ] }, id);
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("ul", { class: "deletions", "aria-label": t.past.deletions, children: groups.slice(0, shown).map(item) }),
-    groups.length > shown && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setShown(shown + GROUPS), children: t.past.earlierDeletions }) })
+    /* @__PURE__ */ a("ul", { class: "deletions", "aria-label": t.past.deletions, children: groups.slice(0, shown2).map(item) }),
+    groups.length > shown2 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setShown(shown2 + GROUPS), children: t.past.earlierDeletions }) })
   ] });
 };
 var State = ({ entry }) => {
@@ -6007,22 +7392,22 @@ var Table2 = ({ bucket, folder, picked, view, data, selection, needs, load: load
   const depth = folder ? folder.split("/").length : 0;
   const { size: size2 } = selection.paths;
   const row = (entry, at) => {
-    const path = pathOf(entry);
-    const name = safe(decode(path.split("/").slice(depth).join("/") || path));
-    const href = link("deleted-below", bucket, String(depth), path);
-    return /* @__PURE__ */ a("tr", { "aria-current": path === picked ? "true" : void 0, children: [
+    const path2 = pathOf(entry);
+    const name = safe(decode(path2.split("/").slice(depth).join("/") || path2));
+    const href = link("deleted-below", bucket, String(depth), path2);
+    return /* @__PURE__ */ a("tr", { "aria-current": path2 === picked ? "true" : void 0, children: [
       /* @__PURE__ */ a("td", { class: "pick", children: /* @__PURE__ */ a(
         "input",
         {
           type: "checkbox",
           "aria-label": words.list.tick(name),
-          checked: selection.paths.has(path),
+          checked: selection.paths.has(path2),
           onClick: ({ shiftKey }) => run(() => selection.toggle(entry, at, shiftKey))
         }
       ) }),
       /* @__PURE__ */ a(Cells, { entry, name, href, time: entry.deleted ?? entry.modified }),
       /* @__PURE__ */ a("td", { children: /* @__PURE__ */ a(State, { entry }) })
-    ] }, `${path} ${entry.txid}`);
+    ] }, `${path2} ${entry.txid}`);
   };
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a(Trouble, { failure }),
@@ -6049,7 +7434,7 @@ var STATES2 = {
   changed: ["warn", t.isForeign],
   new: ["warn", t.isNew]
 };
-var MOST3 = 1e3;
+var MOST4 = 1e3;
 var ORDER = ["removed", "changed", "new"];
 var accept = async (bucket, changes) => {
   const left = [];
@@ -6057,8 +7442,8 @@ var accept = async (bucket, changes) => {
   const paths = [...removed, ...changes.filter(({ change }) => change !== "removed")].toSorted(
     (a2, b) => ORDER.indexOf(a2.change) - ORDER.indexOf(b.change)
   );
-  for (let from = 0; from < paths.length; from += MOST3) {
-    const reply = await post(`/v1/buckets/${bucket}/accept`, { paths: paths.slice(from, from + MOST3) });
+  for (let from = 0; from < paths.length; from += MOST4) {
+    const reply = await post(`/v1/buckets/${bucket}/accept`, { paths: paths.slice(from, from + MOST4) });
     left.push(...reply.left.map(({ problem: problem2 }) => safe(problem2)));
   }
   if (left.length > 0) throw new Failure("not-accepted", left.join("; "));
@@ -6126,11 +7511,11 @@ var AcceptAll = ({ edits, busy, agree }) => {
   const [asked, setAsked] = s(null);
   const count = (change) => number((asked ?? edits).filter((one) => one.change === change).length);
   const sum = t.changesSum(count("changed"), count("new"), count("removed"));
-  const close = () => setAsked(null);
+  const close3 = () => setAsked(null);
   return /* @__PURE__ */ a("section", { class: "card", "aria-label": t.changesAreMine, children: [
     /* @__PURE__ */ a("p", { children: sum }),
     /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => setAsked(edits), children: t.changesAreMine }),
-    asked && /* @__PURE__ */ a(Dialog, { title: t.changesAreMine, close, children: [
+    asked && /* @__PURE__ */ a(Dialog, { title: t.changesAreMine, close: close3, children: [
       /* @__PURE__ */ a("p", { children: sum }),
       /* @__PURE__ */ a("p", { children: t.acceptText }),
       /* @__PURE__ */ a("div", { class: "row", children: [
@@ -6140,27 +7525,27 @@ var AcceptAll = ({ edits, busy, agree }) => {
             type: "button",
             class: "main",
             onClick: () => {
-              close();
+              close3();
               agree(asked);
             },
             children: t.signThem
           }
         ),
-        /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+        /* @__PURE__ */ a("button", { type: "button", onClick: close3, children: t.cancel })
       ] })
     ] })
   ] });
 };
 var List = ({ bucket, changes, busy, act, repairAll }) => /* @__PURE__ */ a("ul", { class: "results", children: [
-  changes.slice(0, MOST3).map((one) => {
+  changes.slice(0, MOST4).map((one) => {
     const [state, text2] = STATES2[one.change];
-    const path = pathOf(one);
+    const path2 = pathOf(one);
     const isRemoved = one.change === "removed";
     return /* @__PURE__ */ a("li", { class: "finding", children: [
       /* @__PURE__ */ a("span", { children: [
         /* @__PURE__ */ a(Mark, { state, children: text2 }),
         " ",
-        isRemoved ? safe(one.path ?? "") : /* @__PURE__ */ a("a", { href: link("file", bucket, path), children: safe(one.path ?? "") })
+        isRemoved ? safe(one.path ?? "") : /* @__PURE__ */ a("a", { href: link("file", bucket, path2), children: safe(one.path ?? "") })
       ] }),
       (isRemoved || one.change === "damaged") && /* @__PURE__ */ a("button", { type: "button", class: "plain", disabled: busy, onClick: () => repairAll([one]), children: t.restore.repair }),
       /* @__PURE__ */ a("button", { type: "button", class: "plain", disabled: busy, onClick: () => act(() => accept(bucket, [one])), children: isRemoved ? t.signGone : t.signIt }),
@@ -6170,13 +7555,13 @@ var List = ({ bucket, changes, busy, act, repairAll }) => /* @__PURE__ */ a("ul"
           type: "button",
           class: "plain",
           disabled: busy,
-          onClick: () => act(() => post(`/v1/buckets/${bucket}/verify/${path}`)),
+          onClick: () => act(() => post(`/v1/buckets/${bucket}/verify/${path2}`)),
           children: t.checkAgain
         }
       )
-    ] }, path);
+    ] }, path2);
   }),
-  changes.length > MOST3 && /* @__PURE__ */ a("li", { children: t.andMore(number(changes.length - MOST3)) })
+  changes.length > MOST4 && /* @__PURE__ */ a("li", { children: t.andMore(number(changes.length - MOST4)) })
 ] });
 
 // src/screens/ledger.tsx
@@ -6338,7 +7723,7 @@ var Forget = ({ line: line2 }) => {
     setIsAsked(true);
   });
   const erase = () => run(async () => {
-    showWarning(await post(url));
+    await post(url);
     setIsAsked(false);
   });
   const erased = erasedOf(line2);
@@ -6358,8 +7743,8 @@ var Forget = ({ line: line2 }) => {
 };
 
 // src/screens/past.tsx
-var Past = ({ bucket, at, path, isFile }) => {
-  const folder = isFile ? parent(path) : path;
+var Past = ({ bucket, at, path: path2, isFile }) => {
+  const folder = isFile ? parent(path2) : path2;
   const [read, setRead] = s(0);
   const { data: moment, failure, reload } = useData(() => momentOf(bucket, at, setRead), [bucket, at], false);
   const mayRestore = canRestore(useFolder(bucket).folder);
@@ -6391,22 +7776,18 @@ var Past = ({ bucket, at, path, isFile }) => {
           bucket,
           folder,
           query: atQuery(moment.at),
-          picked: isFile ? path : null,
+          picked: isFile ? path2 : null,
           linkTo: (entry) => pastLink(bucket, at, pathOf(entry), entry.kind !== "directory")
         }
       ),
-      isFile && /* @__PURE__ */ a(Panel, { path, back: pastLink(bucket, at, folder), children: /* @__PURE__ */ a(PastFile, { bucket, path, moment, mayRestore }) }, path)
+      isFile && /* @__PURE__ */ a(Panel, { path: path2, back: pastLink(bucket, at, folder), children: /* @__PURE__ */ a(PastFile, { bucket, path: path2, moment, mayRestore }) }, path2)
     ] })
   ] });
 };
 var YouSee = ({ time, moment }) => /* @__PURE__ */ a("p", { children: [
   /* @__PURE__ */ a("b", { children: t.past.youSee(minute(time)) }),
   " ",
-  /* @__PURE__ */ a("small", { children: t.past.lastChange(local(moment.time)) }),
-  " ",
-  moment.may_hide_files && /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.mayHide }),
-  moment.is_pending && /* @__PURE__ */ a(Mark, { state: "warn", children: t.kinds["not-final"] }),
-  moment.clock_jump && /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.clockJump(local(moment.clock_jump.from), local(moment.clock_jump.to)) })
+  /* @__PURE__ */ a("small", { children: t.past.lastChange(local(moment.time)) })
 ] });
 var remarkOn = (entry) => {
   if (entry.target) return t.past.linkTo(safe(entry.target));
@@ -6414,9 +7795,9 @@ var remarkOn = (entry) => {
   if (!entry.kept) return t.past.notKeptText;
   return entry.state === "foreign" ? t.past.foreignText : null;
 };
-var PastFile = ({ bucket, path, moment, mayRestore }) => {
+var PastFile = ({ bucket, path: path2, moment, mayRestore }) => {
   const { at } = moment;
-  const url = `${routeOf(bucket, "entries", path)}?n=1&${atQuery(at)}`;
+  const url = `${routeOf(bucket, "entries", path2)}?n=1&${atQuery(at)}`;
   const { data, failure } = useData(() => ask(url), [url], false);
   const [proves, setProves] = s(false);
   const entry = data?.entries[0];
@@ -6434,11 +7815,11 @@ var PastFile = ({ bucket, path, moment, mayRestore }) => {
     remark && /* @__PURE__ */ a("p", { children: remark }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       entry.blake3 && /* @__PURE__ */ a("button", { type: "button", onClick: () => setProves(true), children: t.makeProof }),
-      hasContent && /* @__PURE__ */ a(DownloadVersion, { bucket, path, at }),
-      mayRestore && entry.kept && /* @__PURE__ */ a("button", { type: "button", onClick: () => bringBack({ bucket, path }, at, moment.time), children: t.past.bringBack })
+      hasContent && /* @__PURE__ */ a(DownloadVersion, { bucket, path: path2, at }),
+      mayRestore && entry.kept && /* @__PURE__ */ a("button", { type: "button", onClick: () => bringBack({ bucket, path: path2 }, at, moment.time), children: t.past.bringBack })
     ] }),
-    hasContent && /* @__PURE__ */ a(Preview, { bucket, path, bytes: entry.size, blake3: entry.blake3 ?? null, at }),
-    proves && /* @__PURE__ */ a(MakeProof, { bucket, path, past, close: () => setProves(false) })
+    hasContent && /* @__PURE__ */ a(Preview, { bucket, path: path2, bytes: entry.size, blake3: entry.blake3 ?? null, at }),
+    proves && /* @__PURE__ */ a(MakeProof, { bucket, path: path2, past, close: () => setProves(false) })
   ] });
 };
 
@@ -6452,13 +7833,10 @@ var Names = ({ names, more }) => (
     (more || names.length > MOST_NAMES) && /* @__PURE__ */ a("li", { children: more ? t.restore.andOthers : t.andMore(number(names.length - MOST_NAMES)) })
   ] })
 );
-var Warning = ({ text: text2, entries }) => /* @__PURE__ */ a("div", { children: [
-  /* @__PURE__ */ a("p", { children: text2 }),
-  /* @__PURE__ */ a(Names, { names: [...new Set(entries.map((entry) => decode(pathOf(entry)) || "."))] })
-] });
-var aimOf = ({ time, undoes, deleted }, name) => {
+var aimOf = ({ time, undoes, deleted, by }, name) => {
   if (deleted) return t.restore.deletedAim;
   if (time === null) return t.restore.undoAim(name);
+  if (by?.length) return care.remedies.undoAim(name, safe(by.join(", ")), local(time));
   return undoes ? t.restore.undoFromAim(name, local(time)) : t.restore.aim(name, local(time));
 };
 var Aim = ({ what, name }) => /* @__PURE__ */ a("p", { children: [
@@ -6466,16 +7844,16 @@ var Aim = ({ what, name }) => /* @__PURE__ */ a("p", { children: [
   " ",
   !what.isFolder && what.time !== null && /* @__PURE__ */ a(Replaced, { what })
 ] });
-var Replaced = ({ what: { bucket, path } }) => {
-  const { data, failure } = useData(() => ask(`${routeOf(bucket, "entries", path)}?n=1`), [bucket, path]);
-  const entry = data?.entries.find((one) => one.path === decode(path));
+var Replaced = ({ what: { bucket, path: path2 } }) => {
+  const { data, failure } = useData(() => ask(`${routeOf(bucket, "entries", path2)}?n=1`), [bucket, path2]);
+  const entry = data?.entries.find((one) => one.path === decode(path2));
   if (failure?.kind === "file-missing") return /* @__PURE__ */ a($, { children: t.restore.replacesNothing });
   return /* @__PURE__ */ a($, { children: entry && t.restore.replaces(size(entry.size), local(entry.modified)) });
 };
-var changesSince = async ({ bucket, path, at }) => {
+var changesSince = async ({ bucket, path: path2, at }) => {
   const changes = { older: [], newer: [], isCut: false };
   const reading = new AbortController();
-  const url = `${routeOf(bucket, "diff", path)}?from=${encodeURIComponent(at)}`;
+  const url = `${routeOf(bucket, "diff", path2)}?from=${encodeURIComponent(at)}`;
   for await (const line2 of lines(url, { signal: reading.signal })) {
     const slash = (line2.before ?? line2.after)?.kind === "directory" ? "/" : "";
     if (line2.change !== "added") changes.older.push(`${line2.from ?? line2.path}${slash}`);
@@ -6488,10 +7866,11 @@ var changesSince = async ({ bucket, path, at }) => {
 };
 var ChangesSince = ({ what }) => {
   const { data } = useData(() => changesSince(what), [what], false);
-  const list5 = (title, names = []) => names.length > 0 && /* @__PURE__ */ a("details", { open: names.length <= 5, children: [
+  const list5 = (title, names = null) => !!names?.length && /* @__PURE__ */ a("details", { open: names.length <= 5, children: [
     /* @__PURE__ */ a("summary", { children: title }),
     /* @__PURE__ */ a(Names, { names, more: !!data?.isCut })
   ] });
+  if (what.by?.length) return /* @__PURE__ */ a($, { children: list5(care.remedies.allSince, data && [.../* @__PURE__ */ new Set([...data.older, ...data.newer])]) });
   return /* @__PURE__ */ a($, { children: [
     list5(t.restore.whatReturns, data?.older),
     list5(t.restore.whatIsNewer, data?.newer)
@@ -6504,7 +7883,7 @@ var Skipped = ({ skipped }) => {
     /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.restore.cannot(skipped.length) }) }),
     Object.entries(t.restore.why).map(([reason, text2]) => {
       const own3 = skipped.filter((one) => reasonOf(one) === reason);
-      const names = own3.map(({ path, problem: problem2 }) => reason === "other" ? `${path}: ${problem2}` : path ?? "");
+      const names = own3.map(({ path: path2, problem: problem2 }) => reason === "other" ? `${path2}: ${problem2}` : path2 ?? "");
       return own3.length > 0 && /* @__PURE__ */ a("div", { children: [
         /* @__PURE__ */ a("p", { children: text2 }),
         /* @__PURE__ */ a(Names, { names })
@@ -6512,26 +7891,7 @@ var Skipped = ({ skipped }) => {
     })
   ] });
 };
-var isMixed = (of) => !!of.is_folder && !of.undo_by && !of.moment.has_existed;
-var Remarks = ({ of }) => /* @__PURE__ */ a($, { children: [
-  of.newer > 0 && /* @__PURE__ */ a("p", { children: t.restore.newer(of.newer) }),
-  !!of.special && /* @__PURE__ */ a("p", { children: t.restore.special(of.special) }),
-  !!of.excluded && /* @__PURE__ */ a("p", { children: words.exclusions.leftAlone(of.excluded) }),
-  of.were_open.length > 0 && /* @__PURE__ */ a("p", { children: t.restore.wereOpen(of.were_open.length) }),
-  of.moment.is_earlier && /* @__PURE__ */ a("p", { children: t.restore.earlier }),
-  of.moment.lacks && /* @__PURE__ */ a(Warning, { text: t.restore.lacks(of.moment.lacks.count), entries: of.moment.lacks.paths }),
-  of.beside && /* @__PURE__ */ a(Warning, { text: t.restore.beside, entries: of.beside }),
-  of.of_others && /* @__PURE__ */ a(Warning, { text: t.restore.changedSince, entries: of.of_others }),
-  isMixed(of) && /* @__PURE__ */ a("p", { children: t.restore.mixed }),
-  of.foreign && /* @__PURE__ */ a(Warning, { text: t.restore.foreign, entries: of.foreign }),
-  of.inexact && /* @__PURE__ */ a(Warning, { text: t.restore.inexact(of.inexact.length), entries: of.inexact }),
-  of.journals && /* @__PURE__ */ a(Warning, { text: t.restore.journals, entries: of.journals }),
-  of.other_access && /* @__PURE__ */ a(Warning, { text: t.restore.otherAccess(of.other_access.length), entries: of.other_access }),
-  of.is_pending && /* @__PURE__ */ a("p", { children: t.kinds["not-final"] }),
-  of.moment.may_hide_files && /* @__PURE__ */ a("p", { children: t.past.mayHide }),
-  of.not_undone > 0 && /* @__PURE__ */ a("p", { children: t.restore.notUndone(of.not_undone) })
-] });
-var Plan = ({ what, plan, agree, again, close }) => {
+var Plan = ({ what, plan, agree, again, close: close3 }) => {
   const [givesUp, setGivesUp] = s(false);
   const { restored, removed, folders, skipped, lost } = plan;
   const hasWork = restored + removed + folders > 0;
@@ -6543,12 +7903,12 @@ var Plan = ({ what, plan, agree, again, close }) => {
       folders > 0 && t.restore.folders(folders),
       !hasWork && skipped.length === 0 && t.restore.nothingToDo
     ] }) }),
-    /* @__PURE__ */ a(Remarks, { of: plan }),
+    /* @__PURE__ */ a(Warnings, { of: plan.warning_list }),
     what.isFolder && !what.deleted && what.time !== null && /* @__PURE__ */ a(ChangesSince, { what }),
     /* @__PURE__ */ a(Skipped, { skipped }),
     lost > 0 && /* @__PURE__ */ a("div", { class: "trouble", children: [
       /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.restore.lost(lost) }) }),
-      /* @__PURE__ */ a(Names, { names: plan.lost_paths?.map(({ path }) => path ?? "") ?? [] }),
+      /* @__PURE__ */ a(Names, { names: plan.lost_paths?.map(({ path: path2 }) => path2 ?? "") ?? [] }),
       /* @__PURE__ */ a("p", { children: t.restore.lostText }),
       /* @__PURE__ */ a(Tick, { label: t.restore.giveUp, is: givesUp, set: setGivesUp })
     ] }),
@@ -6565,7 +7925,7 @@ var Plan = ({ what, plan, agree, again, close }) => {
         }
       ),
       skipped.length + lost > 0 && /* @__PURE__ */ a("button", { type: "button", onClick: again, children: t.checkAgain }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+      /* @__PURE__ */ a("button", { type: "button", onClick: close3, children: t.cancel })
     ] })
   ] });
 };
@@ -6576,13 +7936,14 @@ var explained = (error, request2, awaitsStart) => {
   const failure = notice(error);
   return awaitsStart && failure.kind === "busy" ? new Failure("other-plan", failure.message) : failure;
 };
-var queryOf = ({ at, time, deleted, group, undoes }, removes) => {
+var queryOf = ({ at, time, deleted, group, undoes, by = [] }, removes) => {
   if (deleted) return group ? `deleted=true&group=${group}` : "deleted=true";
   if (time === null) return `undo=${at}`;
-  return `${atQuery(at)}&delete=${removes}&skip_temporary=${!!undoes}&follow=${!!undoes}`;
+  const accounts = by.length > 0 ? `&by=${encodeURIComponent(by.join(","))}` : "";
+  return `${atQuery(at)}${accounts}&delete=${removes}&skip_temporary=${!!undoes}&follow=${!!undoes}`;
 };
 var useRun = (what) => {
-  const { bucket, path, deleted } = what;
+  const { bucket, path: path2, deleted } = what;
   const [run, setRun] = s({ isDry: true });
   const current = _(null);
   const stop = () => current.current?.abort();
@@ -6598,8 +7959,13 @@ var useRun = (what) => {
     const query = `${queryOf(what, removes)}&force=true&${isDry ? "dry_run=true" : `plan_id=${planId}`}`;
     let awaitsStart = !isDry;
     work(
-      `${routeOf(bucket, "restore", path)}?${query}`,
-      { method: "POST", signal: own3.signal, ...deleted && { json: { paths: deleted.map(named) } } },
+      `${routeOf(bucket, "restore", path2)}?${query}`,
+      {
+        method: "POST",
+        showsWarnings: true,
+        signal: own3.signal,
+        ...deleted && { json: { paths: deleted.map(named) } }
+      },
       ({ progress, plan }) => {
         if (plan) awaitsStart = false;
         add3(plan ? { progress, plan } : { progress });
@@ -6611,8 +7977,8 @@ var useRun = (what) => {
   };
   return { run, start: start2, stop };
 };
-var Restore = () => wanted.value && /* @__PURE__ */ a(Question, { what: wanted.value }, JSON.stringify(wanted.value));
-var Question = ({ what }) => {
+var Restore = () => wanted.value && /* @__PURE__ */ a(Question2, { what: wanted.value }, JSON.stringify(wanted.value));
+var Question2 = ({ what }) => {
   const isUndo = what.time === null;
   const { run, start: start2, stop } = useRun(what);
   const [removes, setRemoves] = s(isUndo || what.undoes === "all");
@@ -6622,29 +7988,29 @@ var Question = ({ what }) => {
   const name = what.path ? safe(decode(last(what.path))) : labelOf(what.bucket);
   const isOver = !!(run.result ?? run.failure);
   const isWorking = !run.isDry && !isOver;
-  const close = () => {
+  const close3 = () => {
     wanted.value = null;
     if (hasChanged) location.hash = what.next;
   };
   const again = () => start2(true, removes);
   const title = isUndo || what.undoes ? t.restore.undoTitle(name) : t.restore.title(name);
   const mayRemove = run.isDry && what.isFolder && !isUndo && !what.deleted;
-  return /* @__PURE__ */ a(Dialog, { title, close: isWorking ? stop : close, children: [
+  return /* @__PURE__ */ a(Dialog, { title, close: isWorking ? stop : close3, children: [
     run.isDry && /* @__PURE__ */ a(Aim, { what, name }),
     mayRemove && /* @__PURE__ */ a(Tick, { label: t.restore.removeNewer, is: removes, set: setRemoves }),
-    !isOver && /* @__PURE__ */ a(Working, { run }),
+    !isOver && /* @__PURE__ */ a(Working2, { run }),
     run.failure && run.plan && /* @__PURE__ */ a("p", { role: "alert", children: t.restore.interrupted }),
     /* @__PURE__ */ a(Trouble, { failure: run.failure ?? null, again, isOpen: run.failure?.kind !== "interrupted" }),
-    run.isDry && run.result ? /* @__PURE__ */ a(Plan, { what, plan: run.result, agree: (id) => start2(false, removes, id), again, close }) : /* @__PURE__ */ a($, { children: [
-      run.result && /* @__PURE__ */ a(Outcome, { result: run.result, name, what }),
+    run.isDry && run.result ? /* @__PURE__ */ a(Plan, { what, plan: run.result, agree: (id) => start2(false, removes, id), again, close: close3 }) : /* @__PURE__ */ a($, { children: [
+      run.result && /* @__PURE__ */ a(Outcome2, { result: run.result, name, what }),
       /* @__PURE__ */ a("div", { class: "row", children: [
         isOver && !isUndo && /* @__PURE__ */ a(Undo, { what, done: run.result ?? run.plan?.result }),
-        /* @__PURE__ */ a("button", { type: "button", onClick: isWorking ? stop : close, children: isWorking ? t.restore.stop : isOver ? t.restore.finish : t.cancel })
+        /* @__PURE__ */ a("button", { type: "button", onClick: isWorking ? stop : close3, children: isWorking ? t.restore.stop : isOver ? t.restore.finish : t.cancel })
       ] })
     ] })
   ] }, `${run.isDry} ${isWorking}`);
 };
-var Working = ({ run: { progress, plan } }) => {
+var Working2 = ({ run: { progress, plan } }) => {
   const bytes = progress?.bytes ?? 0;
   const text2 = plan ? t.restore.writing(size(bytes), size(plan.bytes)) : t.restore.comparing(progress?.files ?? 0);
   return /* @__PURE__ */ a($, { children: [
@@ -6653,28 +8019,35 @@ var Working = ({ run: { progress, plan } }) => {
     /* @__PURE__ */ a("progress", { "aria-label": text2, ...plan ? { max: Math.max(plan.bytes, 1), value: bytes } : {} })
   ] });
 };
-var Outcome = ({ result, name, what }) => {
-  const isExact = !what.deleted && result.newer + (result.special ?? 0) + (result.excluded ?? 0) === 0 && result.were_open.length === 0 && !result.moment.may_hide_files && !result.inexact && !result.foreign && !result.journals && !result.of_others && !result.moment.lacks && !result.moment.snapshot?.lacks_metadata && !isMixed(result);
+var HARMLESS = /* @__PURE__ */ new Set([
+  "former-name",
+  "earlier-snapshot",
+  "later-access-undone",
+  "newest-not-final",
+  "undo-inexact"
+]);
+var Outcome2 = ({ result, name, what }) => {
+  const isExact = !what.deleted && !what.by?.length && (result.warning_list ?? []).every(({ code }) => HARMLESS.has(code));
   const success = !isExact ? t.restore.doneNearly : what.time === null || what.undoes ? t.restore.undone : t.restore.done(name);
   return /* @__PURE__ */ a("div", { role: "status", children: [
     /* @__PURE__ */ a("p", { class: "big", children: result.skipped.length > 0 ? /* @__PURE__ */ a(Mark, { state: "bad", children: t.restore.notAll }) : /* @__PURE__ */ a(Mark, { state: "ok", children: success }) }),
     /* @__PURE__ */ a("p", { children: t.restore.counts(result.restored, result.removed) }),
     /* @__PURE__ */ a(Skipped, { skipped: result.skipped }),
-    /* @__PURE__ */ a(Remarks, { of: result })
+    /* @__PURE__ */ a(Warnings, { of: result.warning_list })
   ] });
 };
 var Undo = ({ what, done }) => {
   if (typeof done?.undo !== "number") return null;
-  const path = pathOf(done.undo_path);
-  const isFolder = what.isFolder || decode(path) !== decode(what.path);
+  const path2 = pathOf(done.undo_path);
+  const isFolder = what.isFolder || decode(path2) !== decode(what.path);
   const undo = () => {
-    wanted.value = { bucket: what.bucket, path, isFolder, at: String(done.undo), time: null, next: what.next };
+    wanted.value = { bucket: what.bucket, path: path2, isFolder, at: String(done.undo), time: null, next: what.next };
   };
   return /* @__PURE__ */ a("button", { type: "button", onClick: undo, children: t.restore.undo });
 };
 
 // src/screens/search.tsx
-var MOST4 = 500;
+var MOST5 = 500;
 var isHash = (text2) => /^[0-9a-f]{64}$/i.test(text2);
 var blockOf = async (text2) => {
   if (!/^\d{1,15}$/.test(text2) && !isHash(text2)) return null;
@@ -6708,8 +8081,8 @@ var Search = ({ text: text2, file }) => {
     data?.hasLocked && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.lockedNotSearched }) }),
     data?.matches.length === 0 && !data.hasLocked && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: isHash(text2) ? t.contentUnknown : t.noMatch }) }),
     /* @__PURE__ */ a("ul", { class: "results", children: [
-      data?.matches.slice(0, MOST4).map((found) => /* @__PURE__ */ a(Result, { found }, found.txid + pathOf(found))),
-      data && data.matches.length > MOST4 && /* @__PURE__ */ a("li", { children: t.andMore(number(data.matches.length - MOST4)) })
+      data?.matches.slice(0, MOST5).map((found) => /* @__PURE__ */ a(Result, { found }, found.txid + pathOf(found))),
+      data && data.matches.length > MOST5 && /* @__PURE__ */ a("li", { children: t.andMore(number(data.matches.length - MOST5)) })
     ] })
   ] });
 };
@@ -6832,10 +8205,10 @@ var Commands = () => /* @__PURE__ */ a("details", { class: "card", children: [
 
 // src/screens/permissions.tsx
 var summaryOf = ({ role, buckets = [], until, account: account2 }) => {
-  const words6 = t.people;
-  const parts = [role ? words6.roles[role] : words6.noRole, buckets.map(labelOf).join(", ")];
-  if (until) parts.push(`${words6.until}: ${until}`);
-  if (account2) parts.push(`${words6.account}: ${account2}`);
+  const words9 = t.people;
+  const parts = [role ? words9.roles[role] : words9.noRole, buckets.map(labelOf).join(", ")];
+  if (until) parts.push(`${words9.until}: ${until}`);
+  if (account2) parts.push(`${words9.account}: ${account2}`);
   return parts.filter(Boolean).join(" · ");
 };
 var permissionsIn = (field) => {
@@ -6872,20 +8245,20 @@ var FolderFields = ({ before }) => {
 };
 var PermissionFields = ({ before }) => {
   const [role, setRole] = s(before.role ?? "write");
-  const words6 = t.people;
+  const words9 = t.people;
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("label", { children: [
-      words6.role,
-      /* @__PURE__ */ a("select", { name: "role", value: role, onChange: (event) => setRole(event.currentTarget.value), children: Object.entries(words6.roles).map(([value, text2]) => /* @__PURE__ */ a("option", { value, children: text2 }, value)) })
+      words9.role,
+      /* @__PURE__ */ a("select", { name: "role", value: role, onChange: (event) => setRole(event.currentTarget.value), children: Object.entries(words9.roles).map(([value, text2]) => /* @__PURE__ */ a("option", { value, children: text2 }, value)) })
     ] }),
     (role === "read" || role === "write") && /* @__PURE__ */ a(FolderFields, { before: before.buckets ?? [] }),
     /* @__PURE__ */ a("label", { children: [
-      words6.until,
+      words9.until,
       " (optional)",
       /* @__PURE__ */ a("input", { name: "until", type: "date", defaultValue: before.until ?? "" })
     ] }),
     (role === "write" || role === "owner") && /* @__PURE__ */ a("label", { children: [
-      words6.account,
+      words9.account,
       " (optional)",
       /* @__PURE__ */ a("input", { name: "account", autocapitalize: "off", defaultValue: before.account ?? "" })
     ] })
@@ -6907,9 +8280,9 @@ var Users = () => {
     setAdded(await ask(urlOf(name), { method: "PUT", json: permissionsIn(field) }));
     reload();
   };
-  const words6 = t.people;
+  const words9 = t.people;
   return /* @__PURE__ */ a("section", { class: "card", children: [
-    /* @__PURE__ */ a("h2", { children: words6.title }),
+    /* @__PURE__ */ a("h2", { children: words9.title }),
     /* @__PURE__ */ a("label", { class: "tick", children: [
       /* @__PURE__ */ a(
         "input",
@@ -6920,15 +8293,15 @@ var Users = () => {
           onChange: (event) => record4(event.currentTarget.checked)
         }
       ),
-      words6.record
+      words9.record
     ] }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words6.recordText }) }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words9.recordText }) }),
     /* @__PURE__ */ a(Trouble, { failure: unsaved ?? failure }),
-    /* @__PURE__ */ a("h3", { children: words6.users }),
-    /* @__PURE__ */ a("p", { children: words6.usersText }),
-    !!data?.users.length && /* @__PURE__ */ a("ul", { class: "results", children: data.users.map((user) => /* @__PURE__ */ a(One, { user, reload }, user.name)) }),
-    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words6.add }) }),
-    isAdding && /* @__PURE__ */ a(Ask, { title: words6.add, action: words6.addNow, send: add3, close: () => setIsAdding(false), children: [
+    /* @__PURE__ */ a("h3", { children: words9.users }),
+    /* @__PURE__ */ a("p", { children: words9.usersText }),
+    !!data?.users.length && /* @__PURE__ */ a("ul", { class: "results", children: data.users.map((user) => /* @__PURE__ */ a(One2, { user, reload }, user.name)) }),
+    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words9.add }) }),
+    isAdding && /* @__PURE__ */ a(Ask, { title: words9.add, action: words9.addNow, send: add3, close: () => setIsAdding(false), children: [
       /* @__PURE__ */ a("label", { children: [
         t.name,
         /* @__PURE__ */ a(
@@ -6943,21 +8316,21 @@ var Users = () => {
         )
       ] }),
       /* @__PURE__ */ a("p", { id: "user-name", children: /* @__PURE__ */ a("small", { children: t.witnesses.nameRule }) }),
-      /* @__PURE__ */ a("p", { children: words6.nameText }),
+      /* @__PURE__ */ a("p", { children: words9.nameText }),
       /* @__PURE__ */ a(PermissionFields, { before: {} })
     ] }),
     added && !isAdding && /* @__PURE__ */ a(Token, { user: added, close: () => setAdded(null) })
   ] });
 };
-var Token = ({ user, close }) => /* @__PURE__ */ a(Dialog, { title: t.people.tokenOf(safe(user.name)), close, children: [
+var Token = ({ user, close: close3 }) => /* @__PURE__ */ a(Dialog, { title: t.people.tokenOf(safe(user.name)), close: close3, children: [
   /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.people.tokenOnce }) }),
   /* @__PURE__ */ a(Command, { text: user.token }),
   /* @__PURE__ */ a("p", { children: t.people.tokenText })
 ] });
-var One = ({ user, reload }) => {
+var One2 = ({ user, reload }) => {
   const [isAsked, setIsAsked] = s(false);
   const remove3 = () => ask(urlOf(user.name), { method: "DELETE" }).then(reload);
-  const words6 = t.people;
+  const words9 = t.people;
   const name = safe(user.name);
   const { permissions = {} } = user;
   const change = async (field) => {
@@ -6971,7 +8344,7 @@ var One = ({ user, reload }) => {
         " ",
         /* @__PURE__ */ a("small", { children: [
           "(",
-          words6.added,
+          words9.added,
           " ",
           /* @__PURE__ */ a(Time, { of: user.added }),
           ")"
@@ -6980,13 +8353,13 @@ var One = ({ user, reload }) => {
           /* @__PURE__ */ a("br", {}),
           summaryOf(permissions),
           " ",
-          user.expired && /* @__PURE__ */ a(Mark, { state: "warn", children: words6.expired })
+          user.expired && /* @__PURE__ */ a(Mark, { state: "warn", children: words9.expired })
         ] })
       ] }),
-      !user.removed && /* @__PURE__ */ a(AskButton, { title: words6.permissionsOf(name), label: words6.permissions, action: t.save, send: change, children: /* @__PURE__ */ a(PermissionFields, { before: permissions }) }),
-      user.removed ? /* @__PURE__ */ a(Mark, { state: "none", children: words6.removed }) : /* @__PURE__ */ a("button", { type: "button", "aria-label": words6.removeOne(name), onClick: () => setIsAsked(true), children: words6.remove })
+      !user.removed && /* @__PURE__ */ a(AskButton, { title: words9.permissionsOf(name), label: words9.permissions, action: t.save, send: change, children: /* @__PURE__ */ a(PermissionFields, { before: permissions }) }),
+      user.removed ? /* @__PURE__ */ a(Mark, { state: "none", children: words9.removed }) : /* @__PURE__ */ a("button", { type: "button", "aria-label": words9.removeOne(name), onClick: () => setIsAsked(true), children: words9.remove })
     ] }),
-    isAsked && /* @__PURE__ */ a(Ask, { title: words6.removeOne(name), action: words6.remove, isFinal: true, send: remove3, close: () => setIsAsked(false), children: /* @__PURE__ */ a("p", { children: words6.removeText }) })
+    isAsked && /* @__PURE__ */ a(Ask, { title: words9.removeOne(name), action: words9.remove, isFinal: true, send: remove3, close: () => setIsAsked(false), children: /* @__PURE__ */ a("p", { children: words9.removeText }) })
   ] });
 };
 
@@ -6996,26 +8369,26 @@ var Witnessing = () => {
   const { data, failure, reload } = useData(() => ask("/v1/witnesses"), []);
   const { data: status } = useData(() => ask("/v1/status"), []);
   const [isAdding, setIsAdding] = s(false);
-  const [shown, setShown] = s(null);
+  const [shown2, setShown] = s(null);
   const show = (log) => {
     setShown(log);
     reload();
   };
-  const words6 = t.witnessing;
+  const words9 = t.witnessing;
   const logs = data?.logs ?? [];
   const isUnreachable = !!status && !status.node.sites;
   return /* @__PURE__ */ a("section", { class: "card", children: [
-    /* @__PURE__ */ a("h2", { children: words6.title }),
-    /* @__PURE__ */ a("p", { children: words6.explained }),
+    /* @__PURE__ */ a("h2", { children: words9.title }),
+    /* @__PURE__ */ a("p", { children: words9.explained }),
     logs.length > 0 && isUnreachable && /* @__PURE__ */ a(Unreachable, {}),
-    logs.length > 0 && /* @__PURE__ */ a("ul", { class: "results", children: logs.map((log) => /* @__PURE__ */ a(One2, { log, show, reload }, log.log)) }),
+    logs.length > 0 && /* @__PURE__ */ a("ul", { class: "results", children: logs.map((log) => /* @__PURE__ */ a(One3, { log, show, reload }, log.log)) }),
     /* @__PURE__ */ a(Trouble, { failure }),
-    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words6.begin }) }),
+    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words9.begin }) }),
     isAdding && /* @__PURE__ */ a(Begin, { isUnreachable, done: show, close: () => setIsAdding(false) }),
-    shown && !isAdding && /* @__PURE__ */ a(
+    shown2 && !isAdding && /* @__PURE__ */ a(
       ForOwner,
       {
-        log: shown,
+        log: shown2,
         close: () => {
           setShown(null);
           reload();
@@ -7028,36 +8401,36 @@ var Unreachable = () => /* @__PURE__ */ a($, { children: [
   /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.witnessing.unreachable }) }),
   /* @__PURE__ */ a(Command, { text: "wizefs stop; wizefs node --site-listen 0.0.0.0:8080" })
 ] });
-var One2 = ({ log, show, reload }) => {
+var One3 = ({ log, show, reload }) => {
   const [asks, setAsks] = s(null);
-  const close = () => setAsks(null);
-  const words6 = t.witnessing;
+  const close3 = () => setAsks(null);
+  const words9 = t.witnessing;
   const name = safe(log.name);
   const again = async () => {
     const begun = await witnessFor({ who: log.name, again: true });
-    close();
+    close3();
     show(begun);
   };
   const end3 = () => witnessFor({ who: log.name, end: true }).then(reload);
   const action = (label, act) => /* @__PURE__ */ a("button", { type: "button", class: "plain", "aria-label": `${label}: ${name}`, onClick: act, children: label });
   return /* @__PURE__ */ a("li", { children: [
     /* @__PURE__ */ a("b", { children: name }),
-    /* @__PURE__ */ a("p", { children: log.size > 0 ? /* @__PURE__ */ a(Mark, { state: "ok", children: words6.signed(log.size) }) : /* @__PURE__ */ a(Mark, { state: "none", children: words6.notAsked }) }),
+    /* @__PURE__ */ a("p", { children: log.size > 0 ? /* @__PURE__ */ a(Mark, { state: "ok", children: words9.signed(log.size) }) : /* @__PURE__ */ a(Mark, { state: "none", children: words9.notAsked }) }),
     log.conflict && /* @__PURE__ */ a("p", { children: [
-      /* @__PURE__ */ a(Mark, { state: "warn", children: words6.conflict }),
+      /* @__PURE__ */ a(Mark, { state: "warn", children: words9.conflict }),
       " ",
       /* @__PURE__ */ a("code", { children: safe(log.conflict) })
     ] }),
     /* @__PURE__ */ a("div", { class: "actions", children: [
-      action(words6.showKey, () => show(log)),
-      action(words6.again, () => setAsks("again")),
-      action(words6.end, () => setAsks("end"))
+      action(words9.showKey, () => show(log)),
+      action(words9.again, () => setAsks("again")),
+      action(words9.end, () => setAsks("end"))
     ] }),
-    asks === "again" && /* @__PURE__ */ a(Ask, { title: `${words6.again}: ${name}`, action: words6.again, isFinal: true, send: again, close, children: /* @__PURE__ */ a("p", { children: words6.againText }) }),
-    asks === "end" && /* @__PURE__ */ a(Ask, { title: `${words6.end}: ${name}`, action: words6.end, isFinal: true, send: end3, close, children: /* @__PURE__ */ a("p", { children: words6.endText }) })
+    asks === "again" && /* @__PURE__ */ a(Ask, { title: `${words9.again}: ${name}`, action: words9.again, isFinal: true, send: again, close: close3, children: /* @__PURE__ */ a("p", { children: words9.againText }) }),
+    asks === "end" && /* @__PURE__ */ a(Ask, { title: `${words9.end}: ${name}`, action: words9.end, isFinal: true, send: end3, close: close3, children: /* @__PURE__ */ a("p", { children: words9.endText }) })
   ] });
 };
-var ForOwner = ({ log, close }) => /* @__PURE__ */ a(Dialog, { title: t.witnessing.isWitness(safe(log.name)), close, children: [
+var ForOwner = ({ log, close: close3 }) => /* @__PURE__ */ a(Dialog, { title: t.witnessing.isWitness(safe(log.name)), close: close3, children: [
   /* @__PURE__ */ a("p", { children: t.witnessing.giveThese }),
   /* @__PURE__ */ a("h3", { children: t.witnesses.address }),
   /* @__PURE__ */ a(Command, { text: log.url }),
@@ -7065,7 +8438,7 @@ var ForOwner = ({ log, close }) => /* @__PURE__ */ a(Dialog, { title: t.witnessi
   /* @__PURE__ */ a(Command, { text: log.key })
 ] });
 var BY_KEY = "+";
-var Begin = ({ isUnreachable, done, close }) => {
+var Begin = ({ isUnreachable, done, close: close3 }) => {
   const { data } = useData(() => ask("/v1/contacts"), [], false);
   const [who, setWho] = s("");
   const [hadOtherKey, setHadOtherKey] = s(false);
@@ -7079,26 +8452,26 @@ var Begin = ({ isUnreachable, done, close }) => {
     }
   };
   const contacts = data?.contacts.filter(({ request: request2, address }) => !request2 && address) ?? [];
-  const words6 = t.witnessing;
-  return /* @__PURE__ */ a(Ask, { title: words6.begin, action: words6.beginNow, send: send2, close, children: [
+  const words9 = t.witnessing;
+  return /* @__PURE__ */ a(Ask, { title: words9.begin, action: words9.beginNow, send: send2, close: close3, children: [
     isUnreachable && /* @__PURE__ */ a(Unreachable, {}),
     /* @__PURE__ */ a("label", { children: [
-      words6.forWhom,
+      words9.forWhom,
       /* @__PURE__ */ a("select", { value: who, required: true, onChange: (event) => setWho(event.currentTarget.value), children: [
         /* @__PURE__ */ a("option", { value: "" }),
         contacts.map(({ name }) => /* @__PURE__ */ a("option", { value: name, children: safe(name) }, name)),
-        /* @__PURE__ */ a("option", { value: BY_KEY, children: words6.noContact })
+        /* @__PURE__ */ a("option", { value: BY_KEY, children: words9.noContact })
       ] })
     ] }),
     who === BY_KEY && /* @__PURE__ */ a("label", { children: [
-      words6.keyOfLog,
+      words9.keyOfLog,
       /* @__PURE__ */ a("input", { name: "key", required: true, spellcheck: false })
     ] }),
     /* @__PURE__ */ a("label", { children: [
-      words6.reachedAt,
+      words9.reachedAt,
       /* @__PURE__ */ a("input", { name: "at", type: "url", placeholder: "https://example.org", required: isUnreachable })
     ] }),
-    hadOtherKey && /* @__PURE__ */ a(Tick, { label: words6.newKey, is: again, set: setAgain })
+    hadOtherKey && /* @__PURE__ */ a(Tick, { label: words9.newKey, is: again, set: setAgain })
   ] });
 };
 
@@ -7247,15 +8620,15 @@ var Addresses = ({ settings: settings3 }) => /* @__PURE__ */ a("section", { clas
 
 // src/screens/sites.tsx
 var MOST_FILES = 1e5;
-var isHidden = (path) => path.split("/").some((part) => part.startsWith(".") && part !== ".well-known");
+var isHidden = (path2) => path2.split("/").some((part) => part.startsWith(".") && part !== ".well-known");
 var draftOf2 = (given) => {
   const first = `${given[0]?.path.split("/")[0]}/`;
-  const top = given.every(({ path }) => path.startsWith(first)) ? first : "";
-  const items = given.map(({ file, path }) => ({ file, path: path.slice(top.length) })).filter(({ path }) => !isHidden(path));
+  const top = given.every(({ path: path2 }) => path2.startsWith(first)) ? first : "";
+  const items = given.map(({ file, path: path2 }) => ({ file, path: path2.slice(top.length) })).filter(({ path: path2 }) => !isHidden(path2));
   if (items.length === 0) throw new Failure("no-files", "there is no file to publish");
   if (items.length > MOST_FILES) throw new Failure("too-large", "a site has at most 100,000 files");
-  const words6 = top.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "").match(/[a-z0-9]+/g) ?? [];
-  return { name: words6.join("-"), items, hidden: given.length - items.length, base: null };
+  const words9 = top.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "").match(/[a-z0-9]+/g) ?? [];
+  return { name: words9.join("-"), items, hidden: given.length - items.length, base: null };
 };
 var Sites = () => {
   const { data, failure, reload } = useData(() => ask("/v1/sites"), []);
@@ -7313,7 +8686,7 @@ var Card4 = ({ site, reload }) => {
 var Publish = ({
   draft: { items, hidden, base, name: suggested },
   sites,
-  close,
+  close: close3,
   done
 }) => {
   const [name, setName] = s(suggested);
@@ -7324,13 +8697,13 @@ var Publish = ({
   const replaces = sites.some((site) => site.name === name && site.filled && !site.from);
   const send2 = async () => {
     const form = new FormData();
-    for (const { file, path } of items) form.append("filename", file, encode(path));
+    for (const { file, path: path2 } of items) form.append("filename", file, encode(path2));
     const url = `/v1/sites/${name}${base ? `?base=${encodeURIComponent(base)}` : ""}`;
     const reply = await upload(url, form, { sent: setSent, signal: stop.signal }).finally(() => setSent(0));
     done({ name, items, hidden, base: JSON.parse(reply).links_to ?? null });
   };
   const title = t.sites.publishTitle(t.files(items.length, number(items.length)), size(bytes));
-  return /* @__PURE__ */ a(Ask, { title, action: replaces ? t.sites.replace(name) : t.sites.publish, send: send2, close, children: [
+  return /* @__PURE__ */ a(Ask, { title, action: replaces ? t.sites.replace(name) : t.sites.publish, send: send2, close: close3, children: [
     /* @__PURE__ */ a("label", { children: [
       t.sites.name,
       /* @__PURE__ */ a(
@@ -7344,7 +8717,7 @@ var Publish = ({
       )
     ] }),
     /* @__PURE__ */ a("p", { role: "status", children: replaces && /* @__PURE__ */ a(Mark, { state: "warn", children: t.sites.replaces(name) }) }),
-    !items.some(({ path }) => path === "index.html") && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.sites.noIndex }) }),
+    !items.some(({ path: path2 }) => path2 === "index.html") && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.sites.noIndex }) }),
     sent > 0 && /* @__PURE__ */ a("progress", { max: bytes, value: sent, "aria-label": t.upload })
   ] });
 };
@@ -7364,15 +8737,15 @@ var StakeNotices = ({ addsFolder }) => {
   ] });
 };
 var Halted = ({ stake: stake3 }) => /* @__PURE__ */ a("div", { class: "banner", children: [
-  /* @__PURE__ */ a("p", { children: stake3.has_quorum ? /* @__PURE__ */ a(Mark, { state: "warn", children: words4.abstaining.title }) : /* @__PURE__ */ a(StandsStill, { stake: stake3 }) }),
+  /* @__PURE__ */ a("p", { children: stake3.has_quorum ? /* @__PURE__ */ a(Mark, { state: "warn", children: words6.abstaining.title }) : /* @__PURE__ */ a(StandsStill, { stake: stake3 }) }),
   /* @__PURE__ */ a("p", { children: [
-    !stake3.has_quorum && words4.stake.keptHere,
+    !stake3.has_quorum && words6.stake.keptHere,
     " ",
-    /* @__PURE__ */ a("a", { href: link("computers"), children: words4.stake.show })
+    /* @__PURE__ */ a("a", { href: link("computers"), children: words6.stake.show })
   ] })
 ] });
 var Waiting = ({ request: request2 }) => /* @__PURE__ */ a("div", { class: "banner", children: [
-  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words4.requests.waitsForYou }) }),
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words6.requests.waitsForYou }) }),
   /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("a", { href: linkTo2(request2.short_id), children: [
     titleOf3(request2),
     " (",
@@ -7381,9 +8754,373 @@ var Waiting = ({ request: request2 }) => /* @__PURE__ */ a("div", { class: "bann
   ] }) })
 ] });
 var SeenByAll = () => /* @__PURE__ */ a("div", { class: "banner", children: [
-  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words4.newFolder.isSeen }) }),
-  /* @__PURE__ */ a("p", { children: words4.newFolder.encrypt })
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words6.newFolder.isSeen }) }),
+  /* @__PURE__ */ a("p", { children: words6.newFolder.encrypt })
 ] });
+
+// src/alert-ways.ts
+var STARTS = {
+  push: "curl -fsS --max-time 30 --data-binary @- --url ",
+  mail: 'mail -s "$WIZEFS_PROBLEM_SUMMARY" -- '
+};
+var quoted = (word) => `'${word.replaceAll("'", String.raw`'\''`)}'`;
+var commandOf = ({ way, target }) => {
+  if (way === "off") return "";
+  return way === "command" ? target : STARTS[way] + quoted(target.trim());
+};
+var alertOf2 = (command) => {
+  for (const way of ["push", "mail"]) {
+    const target = command.slice(STARTS[way].length + 1, -1).replaceAll(String.raw`'\''`, "'");
+    if (commandOf({ way, target }) === command) return { way, target };
+  }
+  return { way: command ? "command" : "off", target: command };
+};
+
+// src/screens/alerts.tsx
+var words8 = care.alerts;
+var URL3 = "/v1/alerts";
+var TYPES2 = { off: "hidden", push: "url", mail: "email", command: "text" };
+var Form2 = ({ present: present2, changed, close: close3 }) => {
+  const saved = alertOf2(present2.notify ?? "");
+  const [way, setWay] = s(present2.notify || present2.heartbeat ? saved.way : "push");
+  const send2 = (field) => {
+    const json = { notify: commandOf({ way, target: field("target") }), heartbeat: field("heartbeat").trim() };
+    return ask(URL3, { method: "PATCH", json }).then(changed);
+  };
+  return /* @__PURE__ */ a(Ask, { title: words8.title, action: words8.save, send: send2, close: close3, children: [
+    /* @__PURE__ */ a("label", { children: [
+      words8.how,
+      /* @__PURE__ */ a("select", { value: way, onChange: (event) => setWay(event.currentTarget.value), children: Object.entries(words8.ways).map(([value, label]) => /* @__PURE__ */ a("option", { value, children: label }, value)) })
+    ] }),
+    way !== "off" && /* @__PURE__ */ a("div", { children: [
+      /* @__PURE__ */ a("label", { children: [
+        words8.targets[way],
+        /* @__PURE__ */ a(
+          "input",
+          {
+            name: "target",
+            type: TYPES2[way],
+            required: true,
+            spellcheck: false,
+            defaultValue: way === saved.way ? saved.target : ""
+          }
+        )
+      ] }),
+      /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words8.examples[way] }) })
+    ] }, way),
+    /* @__PURE__ */ a("label", { children: [
+      words8.heartbeat,
+      /* @__PURE__ */ a("input", { name: "heartbeat", type: "url", spellcheck: false, defaultValue: present2.heartbeat ?? "" })
+    ] }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words8.heartbeatWhy }) })
+  ] });
+};
+var Present = ({ settings: settings3, reload }) => {
+  const [changes, setChanges] = s(false);
+  const [isSent, setSent] = s(false);
+  const { busy, failure, run } = useWork();
+  const { notify: notify2, heartbeat } = settings3;
+  const { way, target } = alertOf2(notify2 ?? "");
+  const isSet = !!(notify2 || heartbeat);
+  const test = () => run(async () => {
+    setSent(false);
+    if (notify2) await post(`${URL3}/notify`);
+    if (heartbeat) await post(`${URL3}/heartbeat`);
+    setSent(true);
+  });
+  const changed = () => {
+    setSent(false);
+    reload();
+  };
+  return /* @__PURE__ */ a($, { children: [
+    !isSet && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words8.none }) }),
+    notify2 && /* @__PURE__ */ a("p", { class: "copy", children: [
+      words8.ways[way],
+      ": ",
+      /* @__PURE__ */ a("code", { children: safe(target) })
+    ] }),
+    heartbeat && /* @__PURE__ */ a("p", { class: "copy", children: [
+      words8.heartbeatIs,
+      ": ",
+      /* @__PURE__ */ a("code", { children: safe(heartbeat) })
+    ] }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => setChanges(true), children: isSet ? words8.change : words8.set }),
+      isSet && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: test, children: words8.test }),
+      /* @__PURE__ */ a("span", { role: "status", children: isSent && /* @__PURE__ */ a(Mark, { state: "ok", children: words8.isSent }) })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
+    changes && /* @__PURE__ */ a(Form2, { present: settings3, changed, close: () => setChanges(false) })
+  ] });
+};
+var Loaded = () => {
+  const { data, failure, reload } = useData(() => ask(URL3), [], false);
+  return data ? /* @__PURE__ */ a(Present, { settings: data, reload }) : /* @__PURE__ */ a(Trouble, { failure, again: reload });
+};
+var Alerts = () => {
+  const [isWanted, setWanted] = s(false);
+  return /* @__PURE__ */ a("section", { "aria-label": words8.title, children: [
+    /* @__PURE__ */ a("h2", { children: words8.title }),
+    /* @__PURE__ */ a("p", { class: "narrow", children: words8.why }),
+    isWanted || me.value?.is_owner ? /* @__PURE__ */ a(Loaded, {}) : /* @__PURE__ */ a("button", { type: "button", onClick: () => setWanted(true), children: words8.asOwner })
+  ] });
+};
+
+// src/screens/remedy.tsx
+var placeOf2 = (action) => {
+  switch (action.do) {
+    case "accept":
+      return link("findings", action.bucket);
+    case "set-versions":
+      return link("versions", action.bucket);
+    case "add-backup":
+      return link("backup");
+    case "add-witness":
+      return WITNESSES;
+    case "take-over":
+      return link("computers");
+    default:
+      return null;
+  }
+};
+var verifyLedger = async () => {
+  const { ok, problems: problems5 } = await ask("/v1/integrity");
+  if (!ok) throw new Failure("ledger-damaged", problems5[0]?.problem ?? "");
+};
+var verifyVersions = async (bucket) => {
+  const { problem: problem2 } = await work(`/v1/buckets/${bucket}/packs/verify`, { method: "POST" }, () => {
+  });
+  if (problem2) throw new Failure("not-kept", problem2);
+};
+var carryOut = (action) => {
+  const folder = "bucket" in action ? `/v1/buckets/${action.bucket}` : "";
+  switch (action.do) {
+    case "repair":
+    case "verify":
+    case "sync":
+      return post(`${folder}/${action.do}`);
+    case "verify-versions":
+      return verifyVersions(action.bucket);
+    case "verify-ledger":
+      return verifyLedger();
+    case "verify-every":
+      return ask("/v1/settings", { method: "PATCH", json: { verify_every: action.days } });
+    case "mount":
+      return connect(action.bucket);
+    case "keep-versions":
+      return all(`${folder}/versions`, { method: "PUT", json: { mode: "on" } });
+    case "fix":
+      return post("/v1/doctor/fix");
+    case "set-role":
+      return ask(`/v1/users/${encodeURIComponent(action.user)}/permissions`, {
+        method: "PUT",
+        json: { role: "write" }
+      });
+    case "back-up":
+      return all("/v1/offsite/sync?list=true", { method: "POST" });
+    case "check-backup":
+      return all(`/v1/offsite/check?read=${action.read}`, { method: "POST" });
+    case "ask-witnesses":
+      return post("/v1/witnesses");
+    case "anchor":
+      return post("/v1/main/anchor");
+    case "test-alerts":
+      return post(`/v1/alerts/${action.heartbeat ? "heartbeat" : "notify"}`);
+    default:
+      return Promise.reject(new Failure("unsupported", action.do));
+  }
+};
+var unlessLocked = (error) => {
+  if (!(error instanceof Failure && error.kind === "passphrase")) throw error;
+  location.hash = link("folders");
+};
+var MOST_NAMES2 = 50;
+var Differing = ({ bucket }) => {
+  const { data, failure } = useData(() => ask(`/v1/buckets/${bucket}/findings`), [bucket], false);
+  const paths = data?.findings.map(({ path: path2 }) => path2 ?? "") ?? [];
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a(Trouble, { failure }),
+    paths.length > 0 && /* @__PURE__ */ a("ul", { class: "names", tabIndex: 0, children: [
+      paths.slice(0, MOST_NAMES2).map((path2) => /* @__PURE__ */ a("li", { children: safe(path2) }, path2)),
+      paths.length > MOST_NAMES2 && /* @__PURE__ */ a("li", { children: t.andMore(number(paths.length - MOST_NAMES2)) })
+    ] })
+  ] });
+};
+var restore = async ({ bucket, at, by }) => {
+  const { time } = (await ask(`/v1/transactions/${at}`)).line;
+  wanted.value = { bucket, path: "", at, by, time, isFolder: true, next: link("status") };
+};
+var subjectOf = (action) => {
+  if ("bucket" in action) return labelOf(action.bucket);
+  if ("user" in action) return safe(action.user);
+  return "days" in action ? number(action.days) : "";
+};
+var Remedy = ({ action, isMain, changed }) => {
+  const [asks, setAsks] = s(false);
+  const { busy, failure, run } = useWork();
+  const [label, preview] = care.actions[action.do] ?? [];
+  if (!label) return null;
+  const place = placeOf2(action);
+  if (place)
+    return /* @__PURE__ */ a("a", { class: isMain ? "button main" : "button", href: place, "data-action": action.do, children: label });
+  const begin2 = () => action.do === "restore" ? run(() => restore(action)) : setAsks(true);
+  const send2 = () => carryOut(action).catch(unlessLocked).then(changed);
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("button", { type: "button", class: isMain ? "main" : "", disabled: busy, onClick: begin2, "data-action": action.do, children: label }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    asks && /* @__PURE__ */ a(Ask, { title: label, action: label, send: send2, close: () => setAsks(false), children: [
+      /* @__PURE__ */ a("p", { children: preview?.replace("{}", () => subjectOf(action)) }),
+      action.do === "repair" && /* @__PURE__ */ a(Differing, { bucket: action.bucket })
+    ] })
+  ] });
+};
+
+// src/screens/problem-list.tsx
+var placeOf3 = ({ code, area, subject }) => {
+  if (code === "files-differ") return link("findings", subject);
+  if (code === "mass-change") return link("activity", subject);
+  if (area === "versions" || code === "files-excluded") return link("versions", subject);
+  if (area === "buckets") return link("folders");
+  if (area === "witness") return WITNESSES;
+  if (code === "token-without-role") return link("settings");
+  if (area === "mail") return link("messages");
+  if (area === "offsite") return link("backup");
+  return ["cluster", "shard"].includes(area) ? link("computers") : null;
+};
+var Item = ({ problem: problem2, reload }) => {
+  const { code, subject, actions: actions3 = [] } = problem2;
+  const { busy, failure, run } = useWork();
+  const advice3 = care.advice;
+  const place = may("owner") && placeOf3(problem2);
+  const acknowledge = () => run(() => post("/v1/problems/acknowledge", { code, subject }).then(reload));
+  return /* @__PURE__ */ a("li", { "data-problem": code, children: [
+    /* @__PURE__ */ a("p", { children: [
+      /* @__PURE__ */ a(ProblemTitle, { problem: problem2 }),
+      " ",
+      place ? /* @__PURE__ */ a("a", { href: place, children: safe(subject) || t.past.open }) : safe(subject)
+    ] }),
+    /* @__PURE__ */ a(NodeText, { children: /* @__PURE__ */ a("p", { children: safe(problem2.message) }) }),
+    /* @__PURE__ */ a("p", { children: advice3[code] }),
+    may("owner") && /* @__PURE__ */ a("div", { class: "row", children: [
+      actions3.map((action, at) => /* @__PURE__ */ a(Remedy, { action, isMain: at === 0, changed: () => reload?.() }, action.do)),
+      reload && problem2.can_acknowledge && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: acknowledge, children: t.health.acknowledge })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("details", { children: [
+      /* @__PURE__ */ a("summary", { children: care.remedies.byCommand }),
+      /* @__PURE__ */ a("p", { class: "copy", lang: "en", children: safe(problem2.remedy) })
+    ] }),
+    /* @__PURE__ */ a("small", { children: [
+      t.health.since,
+      " ",
+      /* @__PURE__ */ a(Time, { of: problem2.since })
+    ] })
+  ] });
+};
+var Problems = ({ list: list5 }) => {
+  const { problems: problems5 = [], acknowledged = [] } = list5.data ?? {};
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("p", { class: "big", children: /* @__PURE__ */ a(Headline, { list: list5 }) }),
+    problems5.length > 0 && /* @__PURE__ */ a("ul", { class: "results", children: problems5.map((problem2) => /* @__PURE__ */ a(Item, { problem: problem2, reload: list5.reload }, problem2.code + problem2.subject)) }),
+    acknowledged.length > 0 && /* @__PURE__ */ a("details", { children: [
+      /* @__PURE__ */ a("summary", { children: t.health.acknowledged(acknowledged.length) }),
+      /* @__PURE__ */ a("ul", { class: "results", children: acknowledged.map((problem2) => /* @__PURE__ */ a(Item, { problem: problem2 }, problem2.code + problem2.subject)) })
+    ] })
+  ] });
+};
+
+// src/screens/status.tsx
+var Status = () => {
+  const { data, failure, reload } = useData(loadStatus, []);
+  const node = data?.node;
+  const ledger = data?.ledger;
+  const list5 = useProblems();
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a(Title, { children: t.screens.status }),
+    /* @__PURE__ */ a(Trouble, { failure, again: reload }),
+    /* @__PURE__ */ a(Problems, { list: list5 }),
+    /* @__PURE__ */ a(FromOthers, {}),
+    may("owner") && /* @__PURE__ */ a(Alerts, {}),
+    node && ledger && /* @__PURE__ */ a("dl", { children: [
+      /* @__PURE__ */ a("div", { children: [
+        /* @__PURE__ */ a("dt", { children: t.version }),
+        /* @__PURE__ */ a("dd", { children: node.version })
+      ] }),
+      /* @__PURE__ */ a("div", { children: [
+        /* @__PURE__ */ a("dt", { children: t.runsSince }),
+        /* @__PURE__ */ a("dd", { children: node.since && /* @__PURE__ */ a(Time, { of: node.since }) })
+      ] }),
+      /* @__PURE__ */ a("div", { children: [
+        /* @__PURE__ */ a("dt", { children: t.transactions }),
+        /* @__PURE__ */ a("dd", { children: number(ledger.transactions) })
+      ] }),
+      /* @__PURE__ */ a("div", { children: [
+        /* @__PURE__ */ a("dt", { children: t.waitingNow }),
+        /* @__PURE__ */ a("dd", { children: number(ledger.pending + ledger.unsettled) })
+      ] })
+    ] }),
+    data && /* @__PURE__ */ a(Checkpoint, { status: data, done: reload }),
+    /* @__PURE__ */ a(Day, {}),
+    may("owner") && list5.data && /* @__PURE__ */ a(DoctorList, { listed: list5.data.problems })
+  ] });
+};
+var Day = () => {
+  const { data, failure } = useData(() => ask("/v1/samples"), []);
+  const samples = data?.samples ?? [];
+  const charts = [
+    [t.recordedChart, (sample) => sample.transactions, number],
+    [t.waitingChart, (sample) => sample.pending + sample.unsettled, number],
+    [t.memoryChart, (sample) => sample.memory, size],
+    [t.diskChart, (sample) => sample.free, size]
+  ];
+  return /* @__PURE__ */ a("section", { "aria-label": t.lastDay, children: [
+    /* @__PURE__ */ a("h2", { children: t.lastDay }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("div", { class: "charts", children: charts.map(([title, value, show]) => /* @__PURE__ */ a(
+      Chart,
+      {
+        title,
+        points: samples.map((sample) => ({ time: sample.time, value: value(sample) })),
+        show
+      },
+      title
+    )) })
+  ] });
+};
+var STATES3 = { ok: "ok", fixed: "ok", warning: "warn", error: "bad" };
+var Findings3 = ({ checks }) => /* @__PURE__ */ a("ul", { class: "results", children: checks.map((check) => /* @__PURE__ */ a("li", { children: [
+  /* @__PURE__ */ a(Mark, { state: STATES3[check.status] ?? "none", children: t.checks[check.check] ?? check.check }),
+  /* @__PURE__ */ a(NodeText, { children: [
+    safe(check.message),
+    check.hint && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("br", {}),
+      /* @__PURE__ */ a("small", { children: safe(check.hint) })
+    ] })
+  ] })
+] }, check.check + check.message)) });
+var DoctorList = ({ listed: listed2 }) => {
+  const keys = listed2.map(({ code, subject }) => code + subject);
+  const { data, failure, reload } = useData(() => ask("/v1/doctor"), keys, false);
+  const { busy, failure: unfixed, run } = useWork();
+  const fix = () => run(async () => {
+    await post("/v1/doctor/fix");
+    reload();
+  });
+  const checks = data?.checks ?? [];
+  const bad = checks.filter((check) => STATES3[check.status] !== "ok");
+  const unlisted = bad.filter((check) => !listed2.some(({ message }) => message === check.message));
+  const fine = checks.filter((check) => STATES3[check.status] === "ok");
+  return /* @__PURE__ */ a("section", { "aria-label": t.doctor, children: [
+    /* @__PURE__ */ a("h2", { children: t.doctor }),
+    /* @__PURE__ */ a(Trouble, { failure: failure ?? unfixed, again: reload }),
+    unlisted.length > 0 && /* @__PURE__ */ a(Findings3, { checks: unlisted }),
+    bad.length > 0 && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: fix, children: t.fix }),
+    fine.length > 0 && /* @__PURE__ */ a("details", { children: [
+      /* @__PURE__ */ a("summary", { children: t.checksFine(fine.length) }),
+      /* @__PURE__ */ a(Findings3, { checks: fine })
+    ] })
+  ] });
+};
 
 // src/screens/token.tsx
 var loadPeople = async () => {
@@ -7415,7 +9152,7 @@ var OneToken = ({ id }) => {
     token && step && /* @__PURE__ */ a(Change, { token, step, people, close: () => setStep(null), done: reload })
   ] });
 };
-var Facts2 = ({ token, begin }) => {
+var Facts2 = ({ token, begin: begin2 }) => {
   const { failure, run } = useWork();
   const prove = async () => saveAs(`${titleOf(token)}.token`, await (await request(`/v1/tokens/${token.sha256}/proof`)).text());
   return /* @__PURE__ */ a("section", { class: "card", children: [
@@ -7450,27 +9187,29 @@ var Facts2 = ({ token, begin }) => {
     /* @__PURE__ */ a(Trouble, { failure }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => run(prove), children: t.tokens.prove }),
-      token.wallet && /* @__PURE__ */ a("button", { type: "button", onClick: () => begin({ op: "give" }), children: t.tokens.give.title }),
-      token.wallet && /* @__PURE__ */ a("button", { type: "button", onClick: () => begin({ op: "burn" }), children: t.tokens.burn.title })
+      token.wallet && /* @__PURE__ */ a("button", { type: "button", onClick: () => begin2({ op: "give" }), children: t.tokens.give.title }),
+      token.wallet && /* @__PURE__ */ a("button", { type: "button", onClick: () => begin2({ op: "burn" }), children: t.tokens.burn.title })
     ] }),
     /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.tokens.proofText }) })
   ] });
 };
-var Users2 = ({ token, begin }) => /* @__PURE__ */ a("section", { class: "card", children: [
+var Users2 = ({ token, begin: begin2 }) => /* @__PURE__ */ a("section", { class: "card", children: [
   /* @__PURE__ */ a("h2", { children: t.tokens.users }),
   /* @__PURE__ */ a("p", { children: t.tokens.seatsTaken(token.users.length, token.seats) }),
   token.users.map(({ address, name, until, expired }) => /* @__PURE__ */ a("p", { class: "command", children: [
     /* @__PURE__ */ a(Mark, { state: expired ? "warn" : "ok", children: (expired ? t.tokens.expired : t.tokens.mayUse)(safe(name ?? address), local(until)) }),
-    token.wallet && /* @__PURE__ */ a("button", { type: "button", onClick: () => begin({ op: "end", to: address }), children: t.tokens.end.title })
+    token.wallet && /* @__PURE__ */ a("button", { type: "button", onClick: () => begin2({ op: "end", to: address }), children: t.tokens.end.title })
   ] }, address)),
-  token.wallet && token.seats > 0 && /* @__PURE__ */ a("button", { type: "button", onClick: () => begin({ op: "lend" }), children: t.tokens.lend.title })
+  token.wallet && token.seats > 0 && /* @__PURE__ */ a("button", { type: "button", onClick: () => begin2({ op: "lend" }), children: t.tokens.lend.title })
 ] });
-var Change = ({ token, step: { op, to }, people, close, done }) => {
+var Change = ({ token, step: { op, to }, people, close: close3, done }) => {
   const [warnedOf, setWarnedOf] = s(null);
   const send2 = async (field) => {
     const typed = field("to").trim();
     if (op === "give" && typed !== warnedOf) {
-      const { warning } = await ask(`/v1/token-receivers/${encodeURIComponent(typed)}`);
+      const { warning } = await ask(`/v1/token-receivers/${encodeURIComponent(typed)}`, {
+        showsWarnings: true
+      });
       setWarnedOf(warning ? typed : null);
       if (warning) throw new Failure("other-chain", warning);
     }
@@ -7487,7 +9226,7 @@ var Change = ({ token, step: { op, to }, people, close, done }) => {
     done();
   };
   const { title, text: text2 } = t.tokens[op];
-  return /* @__PURE__ */ a(Ask, { title: titleOf(token), action: title, isFinal: op === "give" || op === "burn", send: send2, close, children: [
+  return /* @__PURE__ */ a(Ask, { title: titleOf(token), action: title, isFinal: op === "give" || op === "burn", send: send2, close: close3, children: [
     /* @__PURE__ */ a("p", { children: text2 }),
     (op === "give" || op === "lend") && /* @__PURE__ */ a("label", { children: [
       t.tokens.toWhom,
@@ -7613,7 +9352,7 @@ var Summary2 = ({ kept: kept2 }) => {
 var Thinned = ({ kept: { bucket, dropped: dropped2, snapshots, busy } }) => /* @__PURE__ */ a($, { children: [
   dropped2 && /* @__PURE__ */ a("p", { children: t.keeping.dropped(local(dropped2.time), dropped2.versions, dropped2.second_copies) }),
   !!dropped2?.months && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.keeping.lostMonths(dropped2.months) }) }),
-  busy && /* @__PURE__ */ a("p", { children: t.keeping.busy(busy.map(({ path }) => safe(path || bucket)).join(", ")) }),
+  busy && /* @__PURE__ */ a("p", { children: t.keeping.busy(busy.map(({ path: path2 }) => safe(path2 || bucket)).join(", ")) }),
   snapshots && /* @__PURE__ */ a("details", { children: [
     /* @__PURE__ */ a("summary", { children: t.keeping.snapshots(snapshots.length) }),
     /* @__PURE__ */ a("ul", { class: "names", children: snapshots.toReversed().map(({ time, is_complete }) => /* @__PURE__ */ a("li", { children: [
@@ -7672,25 +9411,25 @@ var Limits = ({ kept: kept2, reload }) => {
       state,
       /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy || Object.values(request2).every((value) => value === null), children: t.save })
     ] }),
-    asks && /* @__PURE__ */ a(Warning2, { about: asks, agree: () => change(request2), close: () => setAsks(null) })
+    asks && /* @__PURE__ */ a(Warning, { about: asks, agree: () => change(request2), close: () => setAsks(null) })
   ] });
 };
 var Mode = ({ kept: kept2, mode, choose: choose2 }) => /* @__PURE__ */ a("label", { children: [
   t.keeping.mode,
   /* @__PURE__ */ a("select", { value: mode, onChange: (event) => choose2(event.currentTarget.value), children: Object.entries(t.keeping.modes).map(([id, text2]) => /* @__PURE__ */ a("option", { value: id, disabled: !!kept2.hold && id !== "on" && id !== kept2.mode, children: text2 }, id)) })
 ] });
-var Warning2 = ({ about, agree, close }) => {
+var Warning = ({ about, agree, close: close3 }) => {
   const title = about === "on" ? t.keeping.lower : t.keeping.eraseTitle;
-  return /* @__PURE__ */ a(Ask, { title, action: title, isFinal: true, send: async () => agree(), close, children: [
+  return /* @__PURE__ */ a(Ask, { title, action: title, isFinal: true, send: async () => agree(), close: close3, children: [
     /* @__PURE__ */ a("p", { children: t.keeping.erases[about] }),
     /* @__PURE__ */ a("p", { children: t.keeping.eraseText })
   ] });
 };
 var Hold = ({ kept: { bucket, hold, mode }, reload }) => {
   const [asks, setAsks] = s(null);
-  const close = () => setAsks(null);
+  const close3 = () => setAsks(null);
   const url = `/v1/buckets/${bucket}/hold`;
-  const begin = (reason) => ask(url, { method: "PUT", json: { reason } }).then(reload);
+  const begin2 = (reason) => ask(url, { method: "PUT", json: { reason } }).then(reload);
   const end3 = () => ask(url, { method: "DELETE" }).then(reload);
   const { beginHold, endHold } = t.keeping;
   return /* @__PURE__ */ a("section", { "aria-label": t.keeping.hold, children: [
@@ -7703,14 +9442,14 @@ var Hold = ({ kept: { bucket, hold, mode }, reload }) => {
     /* @__PURE__ */ a("p", { children: t.keeping.holdText }),
     mode !== "on" && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: hold ? "warn" : "none", children: t.keeping.holdInVain }) }),
     /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks(hold ? "end" : "begin"), children: hold ? endHold : beginHold }),
-    asks === "begin" && /* @__PURE__ */ a(Ask, { title: beginHold, action: beginHold, send: (field) => begin(field("reason")), close, children: [
+    asks === "begin" && /* @__PURE__ */ a(Ask, { title: beginHold, action: beginHold, send: (field) => begin2(field("reason")), close: close3, children: [
       /* @__PURE__ */ a("label", { children: [
         t.keeping.reason,
         /* @__PURE__ */ a("input", { name: "reason", required: true })
       ] }),
       /* @__PURE__ */ a("p", { children: t.keeping.reasonText })
     ] }),
-    asks === "end" && /* @__PURE__ */ a(Ask, { title: endHold, action: endHold, isFinal: true, send: end3, close, children: /* @__PURE__ */ a("p", { children: t.keeping.endHoldText }) })
+    asks === "end" && /* @__PURE__ */ a(Ask, { title: endHold, action: endHold, isFinal: true, send: end3, close: close3, children: /* @__PURE__ */ a("p", { children: t.keeping.endHoldText }) })
   ] });
 };
 
@@ -7739,7 +9478,7 @@ var Wallet = ({ name }) => {
   const { data, failure, reload } = useData(() => ask("/v1/wallets"), []);
   const [makes, setMakes] = s(false);
   const { busy, failure: unsealed, run } = useWork();
-  const shown = name || data?.wallets[0]?.name;
+  const shown2 = name || data?.wallets[0]?.name;
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("header", { class: "head", children: [
       /* @__PURE__ */ a(Title, { children: t.screens.wallet }),
@@ -7751,7 +9490,7 @@ var Wallet = ({ name }) => {
     /* @__PURE__ */ a("p", { children: t.coinsExplained }),
     /* @__PURE__ */ a(Trouble, { failure: failure ?? unsealed, again: reload }),
     /* @__PURE__ */ a("ul", { class: "cards", children: data?.wallets.map((wallet) => /* @__PURE__ */ a(Card5, { wallet, done: reload }, wallet.name)) }),
-    shown && /* @__PURE__ */ a(Came, { name: shown, coins: data?.wallets.map((wallet) => wallet.balance) ?? [] }, shown),
+    shown2 && /* @__PURE__ */ a(Came, { name: shown2, coins: data?.wallets.map((wallet) => wallet.balance) ?? [] }, shown2),
     makes && /* @__PURE__ */ a(NewWallet, { close: () => setMakes(false), done: reload })
   ] });
 };
@@ -7782,7 +9521,7 @@ var Card5 = ({ wallet, done }) => {
     sends && /* @__PURE__ */ a(Send, { wallet, close: () => setSends(false), done })
   ] });
 };
-var Send = ({ wallet, close, done }) => {
+var Send = ({ wallet, close: close3, done }) => {
   const [to, setTo] = s("");
   const [amount, setAmount] = s("");
   const [passphrase, setPassphrase] = s("");
@@ -7795,11 +9534,11 @@ var Send = ({ wallet, close, done }) => {
     run(async () => {
       const given = wallet.sealed ? { passphrase } : {};
       await post(`/v1/wallets/${wallet.name}/send`, { to, amount: coins3, ...given });
-      close();
+      close3();
       done();
     });
   };
-  return /* @__PURE__ */ a(Dialog, { title: t.sendFrom(wallet.name), close, children: /* @__PURE__ */ a("form", { onSubmit: send2, children: [
+  return /* @__PURE__ */ a(Dialog, { title: t.sendFrom(wallet.name), close: close3, children: /* @__PURE__ */ a("form", { onSubmit: send2, children: [
     /* @__PURE__ */ a(Receiver, { to, setTo }),
     /* @__PURE__ */ a("label", { children: [
       t.amount,
@@ -7829,7 +9568,7 @@ var Send = ({ wallet, close, done }) => {
     /* @__PURE__ */ a(Trouble, { failure }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy || !isValid, children: t.sendCoins(number(coins3)) }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+      /* @__PURE__ */ a("button", { type: "button", onClick: close3, children: t.cancel })
     ] })
   ] }) });
 };
@@ -7849,7 +9588,7 @@ var Receiver = ({ to, setTo }) => /* @__PURE__ */ a($, { children: [
   ] }),
   to && !isAddress(to) && /* @__PURE__ */ a("p", { role: "status", children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.noAddress }) })
 ] });
-var NewWallet = ({ close, done }) => {
+var NewWallet = ({ close: close3, done }) => {
   const [name, setName] = s("");
   const [passphrase, setPassphrase] = s("");
   const { busy, failure, run } = useWork();
@@ -7857,11 +9596,11 @@ var NewWallet = ({ close, done }) => {
     event.preventDefault();
     run(async () => {
       await post("/v1/wallets", { name, ...passphrase ? { passphrase } : {} });
-      close();
+      close3();
       done();
     });
   };
-  return /* @__PURE__ */ a(Dialog, { title: t.newWallet, close, children: /* @__PURE__ */ a("form", { onSubmit: make2, children: [
+  return /* @__PURE__ */ a(Dialog, { title: t.newWallet, close: close3, children: /* @__PURE__ */ a("form", { onSubmit: make2, children: [
     /* @__PURE__ */ a("label", { children: [
       t.name,
       /* @__PURE__ */ a("input", { value: name, required: true, autocomplete: "off", onInput: (event) => setName(event.currentTarget.value) })
@@ -7910,18 +9649,23 @@ export {
   Computers,
   Conversation,
   Deleted,
+  Export,
   Files,
   Findings2 as Findings,
   Ledger,
   Messages,
   OneToken,
   Past,
+  Rescuing,
   Restore,
   Search,
   Settings,
   Sites,
   StakeNotices,
+  Status,
   Tokens,
   Versions,
-  Wallet
+  Wallet,
+  WarningsOfChanges,
+  WarningsOfScreen
 };

@@ -27,19 +27,19 @@ function _checkOutputLength(length, title = "outputLen") {
     throw new RangeError(atitle(title) + "expected fewer than 2^29 bytes");
   return length;
 }
-function abool(value, title = "") {
-  if (typeof value !== "boolean")
-    throw new TypeError(atitle(title) + "expected boolean, got type=" + typeof value);
-  return value;
+function abool(value2, title = "") {
+  if (typeof value2 !== "boolean")
+    throw new TypeError(atitle(title) + "expected boolean, got type=" + typeof value2);
+  return value2;
 }
-function abytes(value, length, title = "") {
-  if (isBytes(value) && (length === void 0 || value.length === length))
-    return value;
+function abytes(value2, length, title = "") {
+  if (isBytes(value2) && (length === void 0 || value2.length === length))
+    return value2;
   if (length !== void 0)
     anumber(length, "length");
-  const bytes = isBytes(value);
+  const bytes = isBytes(value2);
   const ofLen = length !== void 0 ? ` of length ${length}` : "";
-  const got = bytes ? `length=${value.length}` : `type=${typeof value}`;
+  const got = bytes ? `length=${value2.length}` : `type=${typeof value2}`;
   const message = atitle(title) + "expected Uint8Array" + ofLen + ", got " + got;
   if (!bytes)
     throw new TypeError(message);
@@ -58,15 +58,15 @@ function ahash(h) {
   if (h.outputLen < 1 || h.blockLen < 1)
     throw new Error("hash blockLen / outputLen must be >= 1");
 }
-var aobject = (value, label) => {
-  if (value === null || typeof value !== "object" || Array.isArray(value) || Object.prototype.toString.call(value) !== "[object Object]")
-    throw new TypeError(atitle(label === "object" ? "" : label) + "expected object, got type=" + typeof value);
+var aobject = (value2, label) => {
+  if (value2 === null || typeof value2 !== "object" || Array.isArray(value2) || Object.prototype.toString.call(value2) !== "[object Object]")
+    throw new TypeError(atitle(label === "object" ? "" : label) + "expected object, got type=" + typeof value2);
 };
-var aopts = (value, label) => {
-  aobject(value, label);
-  if (ArrayBuffer.isView(value))
+var aopts = (value2, label) => {
+  aobject(value2, label);
+  if (ArrayBuffer.isView(value2))
     throw new TypeError(`"${label}" expected object, got ArrayBuffer view`);
-  if (hasOwn(value, "__proto__"))
+  if (hasOwn(value2, "__proto__"))
     throw new TypeError(`"${label}.__proto__" is not allowed`);
 };
 function aexists(instance, checkFinished = true) {
@@ -827,19 +827,19 @@ function aarray(item, title, inner = () => {
     inner(item[i], `${title}[${i}]`);
   return item;
 }
-var abytes2 = (value, length, title) => abytes(value, length, title);
+var abytes2 = (value2, length, title) => abytes(value2, length, title);
 var anumber2 = anumber;
-function astring(value, title = "") {
-  if (typeof value !== "string") {
+function astring(value2, title = "") {
+  if (typeof value2 !== "string") {
     const prefix = title && `"${title}" `;
-    throw new TypeError(prefix + "expected string, got type=" + typeof value);
+    throw new TypeError(prefix + "expected string, got type=" + typeof value2);
   }
-  return value;
+  return value2;
 }
-function aobject2(value, title = "object") {
-  if (value === null || typeof value !== "object" || Array.isArray(value) || ArrayBuffer.isView(value) || Object.prototype.toString.call(value) !== "[object Object]")
-    throw new TypeError(title === "object" ? "expected valid options object" : `"${title}" expected object, got type=${typeof value}`);
-  return value;
+function aobject2(value2, title = "object") {
+  if (value2 === null || typeof value2 !== "object" || Array.isArray(value2) || ArrayBuffer.isView(value2) || Object.prototype.toString.call(value2) !== "[object Object]")
+    throw new TypeError(title === "object" ? "expected valid options object" : `"${title}" expected object, got type=${typeof value2}`);
+  return value2;
 }
 var hasOwn2 = (o, k) => Object.prototype.hasOwnProperty.call(o, k);
 function _getOwnOption(options, key) {
@@ -857,10 +857,10 @@ function _getOwnOption(options, key) {
   }
   return void 0;
 }
-function afunction(value, title) {
-  if (typeof value !== "function")
-    throw new TypeError(`"${title}" is invalid: expected function, got ${typeof value}`);
-  return value;
+function afunction(value2, title) {
+  if (typeof value2 !== "function")
+    throw new TypeError(`"${title}" is invalid: expected function, got ${typeof value2}`);
+  return value2;
 }
 var bytesToHex2 = bytesToHex;
 var concatBytes2 = (...arrays) => concatBytes(...arrays);
@@ -870,10 +870,10 @@ var randomBytes2 = (bytesLength) => randomBytes(bytesLength);
 var _0n = /* @__PURE__ */ BigInt(0);
 var _1n = /* @__PURE__ */ BigInt(1);
 var atitle2 = (title) => title ? `"${title}" ` : "";
-function abool2(value, title = "") {
-  if (typeof value !== "boolean")
-    throw new TypeError(atitle2(title) + "expected boolean, got type=" + typeof value);
-  return value;
+function abool2(value2, title = "") {
+  if (typeof value2 !== "boolean")
+    throw new TypeError(atitle2(title) + "expected boolean, got type=" + typeof value2);
+  return value2;
 }
 function abignumber(n) {
   if (typeof n === "bigint") {
@@ -883,14 +883,14 @@ function abignumber(n) {
     anumber2(n);
   return n;
 }
-function asafenumber(value, title = "") {
-  if (typeof value !== "number") {
+function asafenumber(value2, title = "") {
+  if (typeof value2 !== "number") {
     const prefix = title && `"${title}" `;
-    throw new TypeError(prefix + "expected number, got type=" + typeof value);
+    throw new TypeError(prefix + "expected number, got type=" + typeof value2);
   }
-  if (!Number.isSafeInteger(value)) {
+  if (!Number.isSafeInteger(value2)) {
     const prefix = title && `"${title}" `;
-    throw new RangeError(prefix + "expected safe integer, got " + value);
+    throw new RangeError(prefix + "expected safe integer, got " + value2);
   }
 }
 function numberToHexUnpadded(num) {
@@ -950,7 +950,7 @@ function createHmacDrbg(hashLen, qByteLen, hmacFn) {
   if (typeof hmacFn !== "function")
     throw new TypeError("hmacFn must be a function");
   const u8n = (len) => new Uint8Array(len);
-  const NULL = Uint8Array.of();
+  const NULL2 = Uint8Array.of();
   const byte0 = Uint8Array.of(0);
   const byte1 = Uint8Array.of(1);
   const _maxDrbgIters = 1e3;
@@ -963,7 +963,7 @@ function createHmacDrbg(hashLen, qByteLen, hmacFn) {
     i = 0;
   };
   const h = (...msgs) => hmacFn(k, concatBytes2(v, ...msgs));
-  const reseed = (seed = NULL) => {
+  const reseed = (seed = NULL2) => {
     k = h(byte0, seed);
     v = h();
     if (seed.length === 0)
@@ -995,9 +995,9 @@ function createHmacDrbg(hashLen, qByteLen, hmacFn) {
   };
   return genUntil;
 }
-function validateObject(object, fields = {}, optFields = {}, title = "object") {
+function validateObject(object, fields2 = {}, optFields = {}, title = "object") {
   aobject2(object, title);
-  aobject2(fields, "fields");
+  aobject2(fields2, "fields");
   aobject2(optFields, "optFields");
   function checkField(fieldName, expectedType, isOpt) {
     const label = title === "object" ? `param "${String(fieldName)}"` : `"${title}.${String(fieldName)}"`;
@@ -1018,7 +1018,7 @@ function validateObject(object, fields = {}, optFields = {}, title = "object") {
       throw new TypeError(`${label} is invalid: expected ${expectedType}, got ${current}`);
   }
   const iter = (f, isOpt) => Object.entries(f).forEach(([k, v]) => checkField(k, v, isOpt));
-  iter(fields, false);
+  iter(fields2, false);
   iter(optFields, true);
 }
 
@@ -3901,11 +3901,11 @@ var keyHash = (key) => ripemd160(sha256(key));
 var address = (key) => addressOf(keyHash(key));
 var addressOf = (hashed) => {
   const payload = join(Uint8Array.of(0), hashed);
-  let value = BigInt(`0x${hex(join(payload, hash(hash(payload)).subarray(0, 4)))}`);
+  let value2 = BigInt(`0x${hex(join(payload, hash(hash(payload)).subarray(0, 4)))}`);
   let encoded = "";
-  while (value > 0n) {
-    encoded = `${ALPHABET[Number(value % 58n)] ?? ""}${encoded}`;
-    value /= 58n;
+  while (value2 > 0n) {
+    encoded = `${ALPHABET[Number(value2 % 58n)] ?? ""}${encoded}`;
+    value2 /= 58n;
   }
   return `1${encoded}`;
 };
@@ -3947,7 +3947,7 @@ var pageOf = (read2) => ({
   state: tidy(read2("state") ?? ""),
   open: tidy(read2("open") ?? "")
 });
-var unescaped = (value) => value.replace(/&#(\d{1,5});/g, (_, code) => String.fromCharCode(Number(code)));
+var unescaped = (value2) => value2.replace(/&#(\d{1,5});/g, (_, code) => String.fromCharCode(Number(code)));
 var inPage = (text2) => {
   const start = text2.startsWith("<") ? text2.search(/id="given"\sdata-proof="/) : -1;
   const end = text2.indexOf('">', start);
@@ -4017,6 +4017,7 @@ var logProof = (proof) => {
 };
 
 // src/proof/stake.ts
+var HEADER_BYTES = 239;
 var STAKE_PREFIX = text.encode("wizefs stake v1\0");
 var PRECOMMIT = 3;
 var STAKED = 3;
@@ -4024,17 +4025,17 @@ var votersOf = (reader) => {
   const start = reader.rest();
   reader.u64();
   const since = reader.u64();
-  const list2 = reader.list(() => [reader.take(32), reader.u64()]);
-  return { id: hash(start.subarray(0, 20 + 40 * list2.length)), since, list: list2 };
+  const list3 = reader.list(() => [reader.take(32), reader.u64()]);
+  return { id: hash(start.subarray(0, 20 + 40 * list3.length)), since, list: list3 };
 };
 var votesOf = (reader) => ({
   round: reader.take(4),
   signatures: reader.list(() => [reader.u8(), reader.take(64)])
 });
 var shareOf = (voters, { round, signatures }, { chain, height, id, next }) => {
-  const value = hash(text.encode("wizefs value v1\0"), id, next);
+  const value2 = hash(text.encode("wizefs value v1\0"), id, next);
   const step = join(chain, voters.id, height, round, Uint8Array.of(PRECOMMIT));
-  const message = join(text.encode("wizefs vote v1\0"), step, Uint8Array.of(1), value, Uint8Array.of(0));
+  const message = join(text.encode("wizefs vote v1\0"), step, Uint8Array.of(1), value2, Uint8Array.of(0));
   let [last, signed] = [-1, 0n];
   for (const [place, signature] of signatures) {
     const voter = voters.list[place];
@@ -4074,7 +4075,7 @@ var certifiedBy = (key, line2, head) => {
     validChanges.add(change);
     voters = after;
   }
-  const [header, next] = [reader.take(239), reader.take(32)];
+  const [header, next] = [reader.take(HEADER_BYTES), reader.take(32)];
   const { height, time, first } = headerOf(header, head);
   const percent = shareOf(voters, votesOf(reader), { chain, height, id: hash(header), next });
   reader.end();
@@ -4082,6 +4083,7 @@ var certifiedBy = (key, line2, head) => {
   const entry = index === void 0 ? "earlier" : index < since ? "before-switch" : index < first ? "earlier" : "in";
   return { block: new Reader(height).u64(), time, percent, entry };
 };
+var claimsStake = ({ origin, signatures }) => signatures.some(({ name, signature }) => name === origin && signature.length > HEADER_BYTES);
 
 // src/proof/policy.ts
 var LOG = 1;
@@ -4287,7 +4289,7 @@ var compareKept = async (saved, vkey, since) => {
 // src/dom.ts
 var element = (name, attributes, ...children) => {
   const made = document.createElement(name);
-  for (const [attribute, value] of Object.entries(attributes)) made.setAttribute(attribute, value);
+  for (const [attribute, value2] of Object.entries(attributes)) made.setAttribute(attribute, value2);
   made.append(...children);
   return made;
 };
@@ -4788,8 +4790,8 @@ function validateSigOpts(opts, def) {
   validateObject(opts);
   const optsn = {};
   for (let optName of Object.keys(def)) {
-    const value = _getOwnOption(opts, optName);
-    optsn[optName] = value === void 0 ? def[optName] : value;
+    const value2 = _getOwnOption(opts, optName);
+    optsn[optName] = value2 === void 0 ? def[optName] : value2;
   }
   abool2(optsn.lowS, "lowS");
   abool2(optsn.prehash, "prehash");
@@ -6557,25 +6559,25 @@ var signedOf = (bytes, origin, tags = BODIES) => {
   const txid = hex(hash(Uint8Array.of(0), bytes));
   const signed = { txid, author, time, who, tag, body, key: "", value: new Uint8Array() };
   if (tag !== VALUE) return signed;
-  const [key, otherParts, value] = [body.bytes(), body.u8() + body.u8(), body.option(() => body.bytes())];
+  const [key, otherParts, value2] = [body.bytes(), body.u8() + body.u8(), body.option(() => body.bytes())];
   body.end();
-  return value && !otherParts ? { ...signed, key: charsOf(key), value } : signed;
+  return value2 && !otherParts ? { ...signed, key: charsOf(key), value: value2 } : signed;
 };
 var KINDS = {
-  text: (value) => typeof value === "string" && !/\p{Cs}/u.test(value),
-  number: (value) => Number.isSafeInteger(value) && Number(value) >= 0,
-  flag: (value) => typeof value === "boolean",
-  list: (value) => Array.isArray(value)
+  text: (value2) => typeof value2 === "string" && !/\p{Cs}/u.test(value2),
+  number: (value2) => Number.isSafeInteger(value2) && Number(value2) >= 0,
+  flag: (value2) => typeof value2 === "boolean",
+  list: (value2) => Array.isArray(value2)
 };
-var fieldsOf = (found, needed, optional) => {
-  const fields = Object(found);
-  for (const [name, kind] of Object.entries({ ...needed, ...optional }))
-    need(KINDS[kind](fields[name]) || name in optional && (fields[name] ?? null) === null, "malformed");
-  return fields;
+var fieldsOf = (found, needed, optional2) => {
+  const fields2 = Object(found);
+  for (const [name, kind] of Object.entries({ ...needed, ...optional2 }))
+    need(KINDS[kind](fields2[name]) || name in optional2 && (fields2[name] ?? null) === null, "malformed");
+  return fields2;
 };
-var jsonOf = (value) => {
+var jsonOf = (value2) => {
   try {
-    return JSON.parse(new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(value));
+    return JSON.parse(new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(value2));
   } catch {
     return null;
   }
@@ -6588,13 +6590,13 @@ var ACTOR = {
   program: "text",
   node: "text"
 };
-var actorsOf = (value) => fieldsOf(jsonOf(value), { blind: "text", by: "list" }, {}).by.map((actor) => fieldsOf(actor, { via: "text" }, ACTOR));
-var noteOf = (value) => {
-  const note = fieldsOf(jsonOf(value), { path: "text", change: "number", text: "text" }, { path_b64: "text" });
+var actorsOf = (value2) => fieldsOf(jsonOf(value2), { blind: "text", by: "list" }, {}).by.map((actor) => fieldsOf(actor, { via: "text" }, ACTOR));
+var noteOf = (value2) => {
+  const note = fieldsOf(jsonOf(value2), { path: "text", change: "number", text: "text" }, { path_b64: "text" });
   const path = typeof note.path_b64 === "string" ? base64(note.path_b64) : text.encode(note.path);
   return { number: note.change, path: charsOf(path), note: note.text };
 };
-var exportOf = (value) => fieldsOf(jsonOf(value), { change: "number", note: "number", sha256: "text" }, { stamp: "text", part: "flag" });
+var exportOf = (value2) => fieldsOf(jsonOf(value2), { change: "number", note: "number", sha256: "text" }, { stamp: "text", part: "flag" });
 
 // src/proof/anchor.ts
 var SHARD = 26;
@@ -6618,7 +6620,8 @@ var anchorIn = ({ name, signature }, head) => {
 };
 var idOf = (name) => hex(hash(text.encode(`${name}
 `), Uint8Array.of(255), text.encode("wizefs anchor v1\0")).subarray(0, 4));
-var anchorsOf = (head, isNamed) => head.signatures.filter(({ name, id }) => isNamed(name) && id === idOf(name)).map((line2) => {
+var claimsAnchor = ({ signatures }) => signatures.some(({ name, id }) => id === idOf(name));
+var anchorsOf = (head, isNamed2) => head.signatures.filter(({ name, id }) => isNamed2(name) && id === idOf(name)).map((line2) => {
   const anchor = unlessRefused(() => anchorIn(line2, head));
   need(anchor, "badLogSignature");
   return anchor;
@@ -6659,9 +6662,9 @@ var rowOf = (line2) => {
   const [, row = "", kind = "", first = "", second = ""] = words;
   need(words.length === WORDS.get(kind), "malformed");
   const bytes = base64(row);
-  const value = kind === "value" ? base64(first) : null;
+  const value2 = kind === "value" ? base64(first) : null;
   const other = kind === "other" ? [hashOf(first), hashOf(second)] : null;
-  return { row: bytes, value, leaf: value ? [keyOf2(bytes), hash(value)] : other, siblings: [] };
+  return { row: bytes, value: value2, leaf: value2 ? [keyOf2(bytes), hash(value2)] : other, siblings: [] };
 };
 var rowsOf = (lines) => {
   const rows = [];
@@ -6684,8 +6687,8 @@ var stateBefore = (entry, block) => {
   reader.end();
   return root;
 };
-var isClosed = (value) => {
-  const reader = new Reader(value);
+var isClosed = (value2) => {
+  const reader = new Reader(value2);
   need(reader.u8() === 1, "malformed");
   reader.bytes();
   need([1, 2, 3, 4].includes(reader.u8()), "malformed");
@@ -6703,8 +6706,8 @@ var nodeOf = (reader, txid) => {
   const put = reader.option(() => hex(reader.take(32)));
   return { txid: put ?? txid, cause: causeOf(reader), content: contentOf(reader) };
 };
-var entryOf = (value) => {
-  const reader = new Reader(value);
+var entryOf = (value2) => {
+  const reader = new Reader(value2);
   need(reader.u8() === 1, "malformed");
   const found = nodeOf(reader, hex(reader.take(32)));
   reader.end();
@@ -6740,8 +6743,8 @@ var stateProof = (proof) => {
   let entry = isClosed(known) ? null : { txid: bucket, folder: id, hasMode: false };
   for (const name of path.split("/")) {
     const folder = entry && "folder" in entry ? entry.folder : null;
-    const value = folder && prove(rows.shift(), join(text.encode("e"), id, folder, bytesOf(name)), root);
-    entry = value && entryOf(value);
+    const value2 = folder && prove(rows.shift(), join(text.encode("e"), id, folder, bytesOf(name)), root);
+    entry = value2 && entryOf(value2);
   }
   need(rows.length === 0, "badState");
   return { block, bucket, path, entry, head };
@@ -6797,8 +6800,8 @@ var earlierOf = (head) => {
 
 // src/proof/token.ts
 var isTokenProof = (proof) => isStateProof(proof) && /^.*\n.*\ntoken /.test(proof);
-var successor = (value) => {
-  const reader = new Reader(value);
+var successor = (value2) => {
+  const reader = new Reader(value2);
   need(reader.u8() === 1, "malformed");
   reader.take(64);
   return reader.option(() => reader.take(128).subarray(64));
@@ -6811,9 +6814,9 @@ var tokenProof = (proof) => {
     root,
     head
   } = partsOf(proof, ["token"]);
-  const value = prove(rows.shift(), join(text.encode("t"), fromHex(sha2562)), root);
-  need(value, "badState");
-  const reader = new Reader(value);
+  const value2 = prove(rows.shift(), join(text.encode("t"), fromHex(sha2562)), root);
+  need(value2, "badState");
+  const reader = new Reader(value2);
   need(reader.u8() === 1, "malformed");
   reader.take(32);
   const owner = reader.take(64);
@@ -7024,14 +7027,14 @@ var Member = class {
     let size = 0;
     let crc = 0;
     for (; ; ) {
-      const { value } = await reader.read().catch((error) => {
+      const { value: value2 } = await reader.read().catch((error) => {
         throw error instanceof TypeError ? new Refused("malformed") : error;
       });
-      if (!value) break;
-      need(size + value.length <= this.size, "malformed");
-      await take(value, size);
-      size += value.length;
-      crc = crcAfter(crc, value);
+      if (!value2) break;
+      need(size + value2.length <= this.size, "malformed");
+      await take(value2, size);
+      size += value2.length;
+      crc = crcAfter(crc, value2);
     }
     need(size === this.size && crc === this.#stated.crc, "malformed");
   }
@@ -7090,10 +7093,10 @@ var withSlashes = (name) => (name.includes("/") ? name : name.replaceAll("\\", "
 var headerOf2 = (fixed, reader) => {
   const name = reader.take(numberIn(fixed, 20, 2));
   const extra = reader.take(numberIn(fixed, 22, 2));
-  const fields = [];
+  const fields2 = [];
   for (let at = 0; at + 4 <= extra.length; at += 4 + numberIn(extra, at + 2, 2))
-    fields.push([numberIn(extra, at, 2), extra.subarray(at + 4, at + 4 + numberIn(extra, at + 2, 2))]);
-  const large = new Reader(fields.find(([id]) => id === ZIP64)?.[1] ?? new Uint8Array());
+    fields2.push([numberIn(extra, at, 2), extra.subarray(at + 4, at + 4 + numberIn(extra, at + 2, 2))]);
+  const large = new Reader(fields2.find(([id]) => id === ZIP64)?.[1] ?? new Uint8Array());
   const wide = (at) => {
     const small2 = numberIn(fixed, at, 4);
     return small2 === LARGE && large.rest().length >= 8 ? Number(large.u64()) : small2;
@@ -7106,7 +7109,7 @@ var headerOf2 = (fixed, reader) => {
     packed: wide(12),
     place: wide(34),
     name,
-    fields
+    fields: fields2
   };
 };
 var entryOf2 = (reader) => {
@@ -7137,12 +7140,12 @@ var directoryOf = async (file) => {
   while (reader.rest().length > 0) entries.push(entryOf2(reader));
   const names = (at, length, real) => [real % 256 ** length, isZip64 ? 256 ** length - 1 : NaN].includes(numberIn(tail, at, length));
   const fitsZip64 = !isZip64 || names(32, 8, entries.length) && names(48, 8, start) && names(64, 8, end);
-  const fits3 = names(80, 4, 0) && names(84, 2, entries.length) && names(86, 2, entries.length) && names(88, 4, size) && names(92, 4, start);
+  const fits4 = names(80, 4, 0) && names(84, 2, entries.length) && names(86, 2, entries.length) && names(88, 4, size) && names(92, 4, start);
   return {
     file,
     entries,
     start,
-    hasOneEnd: fits3 && fitsZip64 && lastIndexOf(tail.subarray(END64_BYTES + END_BYTES), LOCAL) < 0
+    hasOneEnd: fits4 && fitsZip64 && lastIndexOf(tail.subarray(END64_BYTES + END_BYTES), LOCAL) < 0
   };
 };
 var isSupported = ({ entries }) => entries.every(({ flags, method }) => !(flags & ENCRYPTED) && [0, 8].includes(method));
@@ -7164,10 +7167,10 @@ var hasOneType = ({ names, attributes, size }) => {
 };
 var hasOneContent = (entry, local) => {
   const hasDescriptor = !!(local.flags & DESCRIPTOR);
-  const fits3 = (key) => local[key] === entry[key] || hasDescriptor && [0, LARGE].includes(local[key]);
+  const fits4 = (key) => local[key] === entry[key] || hasDescriptor && [0, LARGE].includes(local[key]);
   const isSameWay = local.method === entry.method && !((local.flags ^ entry.flags) & (ENCRYPTED | UTF_8));
   const isOrdinary = entry.isOrdinary && !((local.flags | entry.flags) & ODD_FLAGS);
-  return isOrdinary && isSameWay && fits3("size") && fits3("packed") && (hasDescriptor || local.crc === entry.crc);
+  return isOrdinary && isSameWay && fits4("size") && fits4("packed") && (hasDescriptor || local.crc === entry.crc);
 };
 var descriptorLengths = (bytes, { crc, packed, size }) => [12, 16, 20, 24].filter((length) => {
   const at = length % 8 === 0 ? 4 : 0;
@@ -7253,26 +7256,26 @@ var Fields = class _Fields {
   }
   /** A boolean that is false if it is left out. */
   flag() {
-    const value = hex(this.optional(BOOLEAN)?.body ?? Uint8Array.of(0));
-    wellFormed(value === "00" || value === "ff");
-    return value === "ff";
+    const value2 = hex(this.optional(BOOLEAN)?.body ?? Uint8Array.of(0));
+    wellFormed(value2 === "00" || value2 === "ff");
+    return value2 === "ff";
   }
   end() {
     wellFormed(this.#rest.length === 0);
   }
 };
 var only = (bytes, tag) => {
-  const fields = new Fields(bytes);
-  const found = fields.take(tag);
-  fields.end();
+  const fields2 = new Fields(bytes);
+  const found = fields2.take(tag);
+  fields2.end();
   return found;
 };
 var sequence = (bytes) => new Fields(only(bytes, SEQUENCE).body);
 var listOf = ({ body }, tag) => {
-  const fields = new Fields(body);
+  const fields2 = new Fields(body);
   const found = [];
-  for (let one = fields.optional(tag); one; one = fields.optional(tag)) found.push(one);
-  fields.end();
+  for (let one = fields2.optional(tag); one; one = fields2.optional(tag)) found.push(one);
+  fields2.end();
   return found;
 };
 var magnitude = ({ body }) => {
@@ -7315,9 +7318,9 @@ var ADDRESS = 135;
 var lower = (text2) => text2.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
 var attributesOf = (name) => listOf(name, SET).map(
   (set) => listOf(set, SEQUENCE).map((attribute) => {
-    const fields = new Fields(attribute.body);
-    const id = fields.oid();
-    const { tag, body } = fields.take();
+    const fields2 = new Fields(attribute.body);
+    const id = fields2.oid();
+    const { tag, body } = fields2.take();
     return [id, tag === BMP_STRING ? new TextDecoder("utf-16be").decode(body) : decode(body)];
   })
 );
@@ -7351,11 +7354,11 @@ var areAllowed = (subject, stated, isSigner, constraints) => {
     if (id === COMMON_NAME && lacksHost && /^[\w-]+(\.[\w-]+)+$/.test(text2))
       names.push({ tag: HOST, text: lower(text2) });
   }
-  return constraints.every((list2) => {
-    const subtrees = listOf(list2, SEQUENCE).map(({ body }) => generalName(new Fields(body).take()));
+  return constraints.every((list3) => {
+    const subtrees = listOf(list3, SEQUENCE).map(({ body }) => generalName(new Fields(body).take()));
     return names.every((name) => {
       const within = subtrees.filter(({ tag }) => tag === name.tag).map(({ text: text2 }) => isWithin(name, text2));
-      return within.length === 0 || !within.includes(null) && within.includes(true) === (list2.tag === FIELD);
+      return within.length === 0 || !within.includes(null) && within.includes(true) === (list3.tag === FIELD);
     });
   });
 };
@@ -7402,32 +7405,32 @@ var hashOfPss = (parameters) => {
   return hash2;
 };
 var schemeOf = (algorithm, digest2) => {
-  const fields = new Fields(algorithm.body);
-  const id = fields.oid();
-  if (id === PSS) return { name: "RSA-PSS", hash: hashOfPss(fields.enter()) };
+  const fields2 = new Fields(algorithm.body);
+  const id = fields2.oid();
+  if (id === PSS) return { name: "RSA-PSS", hash: hashOfPss(fields2.enter()) };
   const hash2 = id === RSA || id === ELLIPTIC ? digest2 : HASHES.find(({ rsa, ecdsa: ecdsa2 }) => id === rsa || id === ecdsa2);
   supported(hash2);
   return { name: id === hash2.ecdsa || id === ELLIPTIC ? "ECDSA" : "RSASSA-PKCS1-v1_5", hash: hash2 };
 };
 var bitsOf = (key, { name }) => {
-  const fields = new Fields(key.body);
-  const kind = fields.enter();
+  const fields2 = new Fields(key.body);
+  const kind = fields2.enter();
   supported(kind.oid() === (name === "ECDSA" ? ELLIPTIC : RSA));
   if (name === "ECDSA") {
     const bits2 = CURVES.get(hex(kind.optional(OID)?.body ?? new Uint8Array()));
     supported(bits2);
     return bits2;
   }
-  const modulus = magnitude(sequence(wholeBytes(fields.take(BITS))).take(INTEGER));
+  const modulus = magnitude(sequence(wholeBytes(fields2.take(BITS))).take(INTEGER));
   const bits = 8 * modulus.length + 24 - Math.clz32(modulus[0] ?? 0);
   supported(bits >= 2048 && bits <= 8192);
   return bits;
 };
 var sideBySide = (signature, width) => {
   const numbers = unlessRefused(() => {
-    const fields = sequence(signature);
-    const both = [magnitude(fields.take(INTEGER)), magnitude(fields.take(INTEGER))];
-    fields.end();
+    const fields2 = sequence(signature);
+    const both = [magnitude(fields2.take(INTEGER)), magnitude(fields2.take(INTEGER))];
+    fields2.end();
     return both;
   });
   const joined = new Uint8Array(2 * width);
@@ -7464,14 +7467,14 @@ var TIME_STAMPING = "2b06010505070308";
 var SIGNS_DATA = 49152;
 var SIGNS_CERTIFICATES = 1024;
 var MAX_SIGNATURES = 64;
-var extensionsOf = (list2) => {
+var extensionsOf = (list3) => {
   const found = /* @__PURE__ */ new Map();
-  for (const { body } of list2 ? listOf(list2, SEQUENCE) : []) {
-    const fields = new Fields(body);
-    const id = fields.oid();
+  for (const { body } of list3 ? listOf(list3, SEQUENCE) : []) {
+    const fields2 = new Fields(body);
+    const id = fields2.oid();
     wellFormed(!found.has(id));
-    found.set(id, { isCritical: fields.flag(), value: fields.take(OCTETS).body });
-    fields.end();
+    found.set(id, { isCritical: fields2.flag(), value: fields2.take(OCTETS).body });
+    fields2.end();
   }
   return found;
 };
@@ -7479,21 +7482,22 @@ var certificateOf = (bytes) => {
   const outer = sequence(bytes);
   const [content, algorithm, signature] = [outer.take(SEQUENCE), outer.take(SEQUENCE), outer.take(BITS)];
   outer.end();
-  const fields = new Fields(content.body);
-  const isVersion1 = !fields.optional(FIELD);
-  fields.take(INTEGER);
-  wellFormed(same(fields.take(SEQUENCE).all, algorithm.all));
-  const [issuer, validity] = [fields.take(SEQUENCE), fields.enter()];
+  const fields2 = new Fields(content.body);
+  const isVersion1 = !fields2.optional(FIELD);
+  const serial = fields2.take(INTEGER);
+  wellFormed(same(fields2.take(SEQUENCE).all, algorithm.all));
+  const [issuer, validity] = [fields2.take(SEQUENCE), fields2.enter()];
   const [from, until] = [timeOf(validity.take()).seconds, timeOf(validity.take()).seconds];
-  const [subject, key] = [fields.take(SEQUENCE), fields.take(SEQUENCE)];
-  fields.optional(PLAIN_FIELD + 1);
-  fields.optional(PLAIN_FIELD + 2);
-  const more = fields.optional(FIELD + 3);
-  fields.end();
+  const [subject, key] = [fields2.take(SEQUENCE), fields2.take(SEQUENCE)];
+  fields2.optional(PLAIN_FIELD + 1);
+  fields2.optional(PLAIN_FIELD + 2);
+  const more = fields2.optional(FIELD + 3);
+  fields2.end();
   const signed = { text: content.all, algorithm, signature: wholeBytes(signature) };
   return {
     bytes,
     signed,
+    id: join(issuer.all, serial.all),
     issuer: directoryName(issuer).text,
     name: directoryName(subject),
     isVersion1,
@@ -7532,9 +7536,9 @@ var mayIssue = (issuer, below, root) => {
   if (usage !== null && !(usage & SIGNS_CERTIFICATES)) return false;
   const constraints = issuer.extensions.get(BASIC_CONSTRAINTS);
   if (!constraints) return issuer === root && (usage !== null || issuer.isVersion1 && isSelfIssued(issuer));
-  const fields = sequence(constraints.value);
-  const isIssuer = fields.flag();
-  const length = fields.optional(INTEGER);
+  const fields2 = sequence(constraints.value);
+  const isIssuer = fields2.flag();
+  const length = fields2.optional(INTEGER);
   return isIssuer && (!length || below <= small(length));
 };
 var validated = (path, root, time) => {
@@ -7735,8 +7739,101 @@ var showTimes = (witnesses, claim, trust, isMatch, t) => {
   ];
 };
 
+// src/proof/layout.ts
+var NULL = 5;
+var TEXT = 12;
+var isEncodedWell = ({ tag, body }) => {
+  const [first = -1, second = -1] = body;
+  const isPadded = body.length > 1 && (second < 128 ? first === 0 : first === 255);
+  const beginsNumberWithZero = (byte, at) => byte === 128 && (body[at - 1] ?? 0) < 128;
+  if (tag === BOOLEAN) return body.length === 1;
+  if (tag === INTEGER) return body.length > 0 && !isPadded;
+  if (tag === BITS) return first >= 0 && first < 8;
+  if (tag === OID) return (body.at(-1) ?? 128) < 128 && !body.some(beginsNumberWithZero);
+  return tag !== NULL || body.length === 0;
+};
+var takes = (layout, { tag }) => (layout.tag ?? tag) === tag;
+var fits2 = (layout, element2) => takes(layout, element2) && layout.holds(element2);
+var ANY = { holds: isEncodedWell };
+var value = (tag) => ({ ...ANY, tag });
+var optional = (layout) => ({ ...layout, isOptional: true });
+var list = (tag, each) => ({
+  tag,
+  holds: (all) => listOf(all).every((it) => fits2(each, it))
+});
+var fields = (tag, ...layouts) => ({
+  tag,
+  holds: (element2) => {
+    const parts = listOf(element2);
+    for (const layout of layouts) {
+      const part = parts[0] && takes(layout, parts[0]) ? parts.shift() : void 0;
+      if (part ? !layout.holds(part) : !layout.isOptional) return false;
+    }
+    return parts.length === 0;
+  }
+});
+var sequence2 = (...layouts) => fields(SEQUENCE, ...layouts);
+var [ID2, NUMBER] = [value(OID), value(INTEGER)];
+var ALGORITHM = sequence2(ID2, optional(ANY));
+var HASH = sequence2(ID2, optional(value(NULL)));
+var ATTRIBUTE = sequence2(ID2, list(SET, ANY));
+var EXTENSION = sequence2(ID2, optional(value(BOOLEAN)), value(OCTETS));
+var WORDS2 = { holds: ({ tag }) => [TEXT, 18, 19, 20, 22, 28, 30, BITS].includes(tag) };
+var NAME2 = list(SEQUENCE, list(SET, sequence2(ID2, WORDS2)));
+var DIRECTORY2 = fields(FIELD + 4, NAME2);
+var CERTIFIED = sequence2(
+  optional(fields(FIELD, NUMBER)),
+  NUMBER,
+  ALGORITHM,
+  NAME2,
+  sequence2(ANY, ANY),
+  NAME2,
+  sequence2(ALGORITHM, value(BITS)),
+  optional(value(PLAIN_FIELD + 1)),
+  optional(value(PLAIN_FIELD + 2)),
+  optional(fields(FIELD + 3, list(SEQUENCE, EXTENSION)))
+);
+var SIGNER = sequence2(
+  NUMBER,
+  sequence2(NAME2, NUMBER),
+  HASH,
+  list(FIELD, ATTRIBUTE),
+  ALGORITHM,
+  value(OCTETS),
+  optional(list(FIELD + 1, ATTRIBUTE))
+);
+var SIGNED_DATA = sequence2(
+  NUMBER,
+  list(SET, HASH),
+  sequence2(ID2, fields(FIELD, value(OCTETS))),
+  list(FIELD, sequence2(CERTIFIED, ALGORITHM, value(BITS))),
+  optional(list(FIELD + 1, sequence2(value(SEQUENCE), ALGORITHM, value(BITS)))),
+  fields(SET, SIGNER)
+);
+var REPLY = sequence2(
+  sequence2(NUMBER, optional(list(SEQUENCE, value(TEXT))), optional(value(BITS))),
+  sequence2(ID2, fields(FIELD, SIGNED_DATA))
+);
+var INFO = sequence2(
+  NUMBER,
+  ID2,
+  sequence2(HASH, value(OCTETS)),
+  NUMBER,
+  value(TIME),
+  optional(sequence2(optional(NUMBER), optional(value(PLAIN_FIELD)), optional(value(PLAIN_FIELD + 1)))),
+  optional(value(BOOLEAN)),
+  optional(NUMBER),
+  optional(fields(FIELD, { holds: (name) => !takes(DIRECTORY2, name) || DIRECTORY2.holds(name) })),
+  optional(list(FIELD + 1, EXTENSION))
+);
+var ISSUER_AND_SERIAL = sequence2(sequence2(DIRECTORY2), NUMBER);
+var NAMED_CERTIFICATES = sequence2(
+  list(SEQUENCE, sequence2(optional(HASH), value(OCTETS), optional(ISSUER_AND_SERIAL))),
+  optional(list(SEQUENCE, sequence2(ID2, optional(value(SEQUENCE)))))
+);
+
 // src/proof/stamp.ts
-var SIGNED_DATA = "2a864886f70d010702";
+var SIGNED_DATA2 = "2a864886f70d010702";
 var TST_INFO = "2a864886f70d0109100104";
 var CONTENT_TYPE = "2a864886f70d010903";
 var MESSAGE_DIGEST = "2a864886f70d010904";
@@ -7749,10 +7846,10 @@ var tokenOf = (reply) => {
   const outer = sequence(reply);
   wellFormed(small(outer.enter().take(INTEGER)) <= 1);
   const token = outer.enter();
-  wellFormed(token.oid() === SIGNED_DATA);
+  wellFormed(token.oid() === SIGNED_DATA2);
   const data = sequence(token.take(FIELD).body);
   data.take(INTEGER);
-  data.take(SET);
+  const hashes = data.take(SET);
   const content = data.enter();
   wellFormed(content.oid() === TST_INFO);
   const info = only(content.take(FIELD).body, OCTETS).body;
@@ -7760,33 +7857,33 @@ var tokenOf = (reply) => {
   wellFormed(certificates.length <= MOST_CERTIFICATES);
   data.optional(FIELD + 1);
   const signer2 = only(data.take(SET).body, SEQUENCE);
-  for (const fields of [outer, token, data, content]) fields.end();
-  return { info, certificates, signer: signer2 };
+  for (const fields2 of [outer, token, data, content]) fields2.end();
+  return { info, hashes, certificates, signer: signer2 };
 };
 var microsOf = (accuracy) => {
-  const fields = new Fields(accuracy?.body ?? new Uint8Array());
+  const fields2 = new Fields(accuracy?.body ?? new Uint8Array());
   const next = (tag) => {
-    const part = fields.optional(tag);
+    const part = fields2.optional(tag);
     return part ? small(part) : 0;
   };
   const micros = next(INTEGER) * 1e6 + next(PLAIN_FIELD) * 1e3 + next(PLAIN_FIELD + 1);
-  fields.end();
+  fields2.end();
   return micros;
 };
 var infoOf = (info, stamped) => {
-  const fields = sequence(info);
-  const version = small(fields.take(INTEGER));
-  fields.oid();
-  const imprint = fields.enter();
-  fields.take(INTEGER);
-  const { seconds, micros } = timeOf(fields.take(TIME));
+  const fields2 = sequence(info);
+  const version = small(fields2.take(INTEGER));
+  fields2.oid();
+  const imprint = fields2.enter();
+  fields2.take(INTEGER);
+  const { seconds, micros } = timeOf(fields2.take(TIME));
   wellFormed(seconds >= 0);
-  const accuracy = microsOf(fields.optional(SEQUENCE));
-  fields.flag();
-  fields.optional(INTEGER);
-  const authority = fields.optional(FIELD);
-  const extensions = extensionsOf(fields.optional(FIELD + 1));
-  fields.end();
+  const accuracy = microsOf(fields2.optional(SEQUENCE));
+  fields2.flag();
+  fields2.optional(INTEGER);
+  const authority = fields2.optional(FIELD);
+  const extensions = extensionsOf(fields2.optional(FIELD + 1));
+  fields2.end();
   if (stamped) {
     need(same(hashNamed(imprint.take(SEQUENCE)).of(stamped), imprint.take(OCTETS).body), "badTime");
   }
@@ -7795,31 +7892,50 @@ var infoOf = (info, stamped) => {
 };
 var valueOf = (attributes, id, tag) => {
   const all = listOf(attributes, SEQUENCE).map(({ body }) => new Fields(body));
-  const [found, second] = all.filter((fields) => fields.oid() === id);
+  const [found, second] = all.filter((fields2) => fields2.oid() === id);
   wellFormed(!second);
   return found ? only(found.take(SET).body, tag) : null;
 };
-var signerAmong = (certificates, attributes) => {
-  const hashes = [SIGNING_CERTIFICATE, SIGNING_CERTIFICATE_V2].flatMap((id) => {
-    const value = valueOf(attributes, id, SEQUENCE);
-    if (!value) return [];
-    const entry = new Fields(value.body).enter().enter();
-    const named = id === SIGNING_CERTIFICATE_V2 && entry.optional(SEQUENCE);
+var namingIn = (attributes) => [SIGNING_CERTIFICATE, SIGNING_CERTIFICATE_V2].flatMap((id) => {
+  const value2 = valueOf(attributes, id, SEQUENCE);
+  const named = (entry) => {
+    const fields2 = new Fields(entry.body);
+    const algorithm = id === SIGNING_CERTIFICATE_V2 && fields2.optional(SEQUENCE);
     const usual = id === SIGNING_CERTIFICATE ? sha1 : sha256;
-    return [{ of: named ? hashNamed(named).of : usual, digest: entry.take(OCTETS).body }];
+    const [hash2, digest2] = [algorithm ? hashNamed(algorithm).of : usual, fields2.take(OCTETS).body];
+    return { hasHashOf: (bytes) => same(hash2(bytes), digest2), issuerAndSerial: fields2.optional() };
+  };
+  return value2 ? [{ value: value2, entries: listOf(new Fields(value2.body).take(SEQUENCE)), named }] : [];
+});
+var signerAmong = (certificates, attributes) => {
+  const names = namingIn(attributes).map(({ entries: [first], named }) => {
+    wellFormed(first);
+    return named(first);
   });
-  const found = certificates.find(({ all }) => hashes.every(({ of, digest: digest2 }) => same(of(all), digest2)));
-  need(hashes.length > 0 && found, "badTime");
+  const found = certificates.find(({ all }) => names.every(({ hasHashOf }) => hasHashOf(all)));
+  need(names.length > 0 && found, "badTime");
   return certificateOf(found.all);
 };
+var isNamed = ({ hasHashOf, issuerAndSerial }, { bytes, id }) => {
+  if (!issuerAndSerial) return hasHashOf(bytes);
+  const fields2 = new Fields(issuerAndSerial.body);
+  return hasHashOf(bytes) && same(id, join(fields2.enter().take().body, fields2.take().all));
+};
+var isRegular = (reply, token, signer2, all) => {
+  const [, id, hash2, attributes] = listOf(token.signer);
+  wellFormed(id && hash2 && attributes);
+  const others = all.filter(({ bytes }) => !same(bytes, signer2.bytes));
+  const namesRightly = ({ value: value2, entries, named }) => fits2(NAMED_CERTIFICATES, value2) && entries.every((entry, at) => (at === 0 ? [signer2] : others).some((one) => isNamed(named(entry), one)));
+  return fits2(REPLY, only(reply, SEQUENCE)) && fits2(INFO, only(token.info, SEQUENCE)) && listOf(token.hashes).map(hashNamed).includes(hashNamed(hash2)) && same(id.body, signer2.id) && namingIn(attributes).every(namesRightly);
+};
 var signerOf = async ({ info, certificates, signer: signer2 }) => {
-  const fields = new Fields(signer2.body);
-  fields.take(INTEGER);
-  fields.take();
-  const [named, attributes, algorithm] = [fields.take(SEQUENCE), fields.take(FIELD), fields.take(SEQUENCE)];
-  const signature = fields.take(OCTETS).body;
-  fields.optional(FIELD + 1);
-  fields.end();
+  const fields2 = new Fields(signer2.body);
+  fields2.take(INTEGER);
+  fields2.take();
+  const [named, attributes, algorithm] = [fields2.take(SEQUENCE), fields2.take(FIELD), fields2.take(SEQUENCE)];
+  const signature = fields2.take(OCTETS).body;
+  fields2.optional(FIELD + 1);
+  fields2.end();
   const [type, digested] = [valueOf(attributes, CONTENT_TYPE, OID), valueOf(attributes, MESSAGE_DIGEST, OCTETS)];
   const certificate = signerAmong(certificates, attributes);
   need(type && hex(type.body) === TST_INFO && digested && isForTimeStamps(certificate), "badTime");
@@ -7843,7 +7959,8 @@ var checkStamp = async (reply, stamped, roots) => {
   const signer2 = await signerOf(token);
   const others = token.certificates.flatMap(({ all }) => unlessRefused(() => certificateOf(all)) ?? []);
   const root = breachOf(info, signer2) ?? await rootOf2(signer2, others, roots, info.made);
-  return { time: info.latest, by: titleOf(signer2.subject), root };
+  const stands = typeof root === "string" || unlessRefused(() => isRegular(reply, token, signer2, [...others, root]));
+  return { time: info.latest, by: titleOf(signer2.subject), root: stands ? root : "layout" };
 };
 
 // src/proof/witnesses.ts
@@ -8149,6 +8266,9 @@ var signer = (trust, claim, isMatch, t) => {
   const ofVoters = trust.certified && (trust.voters ?? trust).fingerprint;
   const key = ofVoters ? [warn2(t.ofChain(ofVoters))] : [];
   if (trust.fingerprint && trust.fingerprint !== ofVoters) key.push(plain(`${t.fingerprint} ${trust.fingerprint}`));
+  const hasOnlyLogKey = trust.signer === "trusted" && by.length > 0 && !trust.certified;
+  if (hasOnlyLogKey && claimsStake(claim.head)) key.push(warn2(t.onlyLogKey));
+  if (trust.signer === "unchecked" && claimsAnchor(claim.head)) key.push(plain(t.ofShard));
   if (!anchor) return [own, ...key];
   const { certified } = anchor.trust;
   const [time, names] = [utc(secondsOf(anchor.time)), namesOf2(anchor.trust.by.map(({ item }) => item))];
@@ -8226,7 +8346,7 @@ var safeName = (name) => visible(
   name.replace(/[%~<>:"|?*]|[. ]$/g, (char) => inHex(bytesOf(char), "~")),
   "~"
 );
-var fits2 = (given, name) => {
+var fits3 = (given, name) => {
   const whole = safeName(name);
   const [cut, beginning = "", digits = "", end = ""] = /^(.*?)~~(\d+)(.*)$/.exec(given) ?? [];
   if (!cut) return given === whole;
@@ -8236,7 +8356,7 @@ var fits2 = (given, name) => {
 };
 var isNameOf = (file, path) => {
   const [[top, ...given], names] = [file.split("/"), path.split("/")];
-  return top === "data" && given.length === names.length && names.every((name, at) => fits2(given[at] ?? "", name));
+  return top === "data" && given.length === names.length && names.every((name, at) => fits3(given[at] ?? "", name));
 };
 var usualName = (path) => `data/${path.split("/").map(safeName).join("/")}`;
 
@@ -8510,9 +8630,9 @@ ${btoa(charsOf(root))}
     return { origin: this.#origin, size, root, body, signatures: [] };
   }
   #take(signed) {
-    const { txid, tag, body, key, value, author, time } = signed;
+    const { txid, tag, body, key, value: value2, author, time } = signed;
     const [kind, end] = [key.slice(0, -8), key.slice(-8)];
-    const isStatement = key.startsWith("ÿtime/") && value.length > 0;
+    const isStatement = key.startsWith("ÿtime/") && value2.length > 0;
     this.signers.take(signed, this.size);
     if (txid === this.#bucket) {
       need(tag === CREATE && !this.last, "malformed");
@@ -8536,11 +8656,11 @@ ${btoa(charsOf(root))}
       const [, name] = /^\xfftime\/([a-z0-9._-]{1,64})\/$/.exec(kind) ?? [];
       need(name && !this.statements.has(key), "badTime");
       const confirmed = this.headAt(numberOf(end));
-      this.statements.set(key, { name, confirmed, statement: value, time: claimedTime(value) });
-    } else if (kind === "ÿwho/" && end === charsOf(hash(value).subarray(0, 8))) {
-      this.#who.set(hex(author) + end, unlessRefused(() => actorsOf(value)) ?? []);
+      this.statements.set(key, { name, confirmed, statement: value2, time: claimedTime(value2) });
+    } else if (kind === "ÿwho/" && end === charsOf(hash(value2).subarray(0, 8))) {
+      this.#who.set(hex(author) + end, unlessRefused(() => actorsOf(value2)) ?? []);
     } else if (kind === `ÿnote/${charsOf(fromHex(this.#bucket))}`) {
-      const note = unlessRefused(() => noteOf(value));
+      const note = unlessRefused(() => noteOf(value2));
       if (!note) return;
       this.#event(signed, { op: "note", ...note });
       this.notes.add(numberOf(end));
@@ -8912,12 +9032,12 @@ var signedIn = async (files) => {
   const times2 = timeLinesOf(head);
   return blaming(isLogged ? PROOF : SIGNATURE, "malformed", async () => {
     const stated = isLogged ? bytes : base64(/^extra (.*)\n$/.exec(await proofIn(await files.read(SIGNATURE)))?.[1] ?? "");
-    const { key, value, author, time } = signedOf(stated, head.origin);
+    const { key, value: value2, author, time } = signedOf(stated, head.origin);
     need(key.slice(0, -32) === "ÿexport/", "malformed");
     return {
       head,
       times: times2,
-      record: exportOf(value),
+      record: exportOf(value2),
       bucket: hex(bytesOf(key.slice(-32))),
       author,
       exported: time,
@@ -9062,7 +9182,7 @@ var chosenOf = (listed) => ({
   source: { items: listed.map((content) => ({ names: [content.webkitRelativePath], content })), hasStrayBytes: false }
 });
 var MAX_SHOWN = 100;
-var list = (items) => {
+var list2 = (items) => {
   const made = element("ul", {});
   for (const item of items) made.append(element("li", {}, safe(item)));
   return made;
@@ -9120,12 +9240,12 @@ var ofTimes = ({ excerpt, last, exported }, judged, words) => {
 var ofException = ({ code, count, items }, { p }) => {
   const more = items.length > MAX_SHOWN ? [p.more(items.length - MAX_SHOWN)] : [];
   const said = warn2(count > 0 ? `${p.exceptions[code]}: ${count}` : p.exceptions[code]);
-  return element("div", { "data-exception": code }, said, list([...items.slice(0, MAX_SHOWN), ...more]));
+  return element("div", { "data-exception": code }, said, list2([...items.slice(0, MAX_SHOWN), ...more]));
 };
 var ofFlaws = (flaws, { p }) => [
   bad(p.invalid),
   plain(p.nothingConfirmed),
-  list(flaws.map(({ why, file, row }) => p.why[why](row > 0 ? p.row(file, row) : file)))
+  list2(flaws.map(({ why, file, row }) => p.why[why](row > 0 ? p.row(file, row) : file)))
 ];
 var ofPrinting = (readAt, { p }) => {
   const button = element("button", { type: "button" }, p.print);
@@ -9144,7 +9264,7 @@ var showPackage = async (chosen, evidence, step, words) => {
   const readAt = chosen.readAt ??= /* @__PURE__ */ new Date();
   try {
     const { read: read2, differences, notCovered } = await (chosen.outcome ??= outcomeOf(chosen, step));
-    const litter = notCovered.length > 0 ? [warn2(p.notCovered(notCovered.length)), list(notCovered)] : [];
+    const litter = notCovered.length > 0 ? [warn2(p.notCovered(notCovered.length)), list2(notCovered)] : [];
     if (!read2 || differences.length > 0)
       return section(
         { "data-verdict": "invalid" },
@@ -9166,7 +9286,7 @@ var showPackage = async (chosen, evidence, step, words) => {
       ...exceptions.length > 0 ? exceptions.map((one) => ofException(one, words)) : [plain(p.none)],
       ...litter,
       element("h3", {}, p.notShown),
-      list("items" in source ? [...p.limits, p.hiddenLinks] : p.limits),
+      list2("items" in source ? [...p.limits, p.hiddenLinks] : p.limits),
       ...ofPrinting(readAt, words)
     );
   } catch (error) {
@@ -9254,7 +9374,7 @@ var showChecker = (place, t, language, first = []) => {
   const words = { t, language, p: language.startsWith("de") ? de : en };
   const progress = new Progress(t.reading);
   const result = element("div", { role: "status", class: "verdict" });
-  const list2 = element("div", {});
+  const list3 = element("div", {});
   const again = element("button", { type: "button", hidden: "" }, t.startOver);
   let items = [];
   let folders = [];
@@ -9264,7 +9384,7 @@ var showChecker = (place, t, language, first = []) => {
     for (const { given } of items) if (given) given.progress = (part) => progress.show(part);
     again.hidden = items.length + folders.length === 0;
     const { rows, evidence } = await check(items);
-    list2.replaceChildren(...listOf2(items, rows, t));
+    list3.replaceChildren(...listOf2(items, rows, t));
     const shown2 = mayBePackage(items, rows) ? [warn2(words.p.unpack)] : [];
     const started = restarts;
     const step = (stage, part) => started === restarts ? progress.step(part, words.p.stages[stage]) : Promise.reject(new Error(t.startOver));
@@ -9301,11 +9421,11 @@ var showChecker = (place, t, language, first = []) => {
     const typed = text2.trim() ? [{ role: "policy", text: text2, name: t.typedKey, given: null }] : [];
     change(() => [...items.filter(({ role, given }) => role !== "policy" || given), ...typed]);
   });
-  const fields = [fileField(`${words.p.drop} ${t.drop}`, add), folderField(words.p, choose, add)];
+  const fields2 = [fileField(`${words.p.drop} ${t.drop}`, add), folderField(words.p, choose, add)];
   place.replaceChildren(
     element("p", { class: "screen" }, t.stays),
-    ...fields,
-    list2,
+    ...fields2,
+    list3,
     progress.place,
     result,
     key,

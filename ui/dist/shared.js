@@ -1046,6 +1046,27 @@ function C3() {
   if (1 === w3.push(this)) (n.requestAnimationFrame || F2)(j3);
 }
 
+// src/heard.ts
+var keyOf = ({ code, message }) => `${code} ${message}`;
+var distinct = (all2) => [
+  ...new Map(all2.map((warning) => [keyOf(warning), warning])).values()
+];
+var ofChanges = y3([]);
+var announce = (warnings) => {
+  if (warnings.length > 0) ofChanges.value = distinct([...ofChanges.peek(), ...warnings]);
+};
+var byAddress = y3(/* @__PURE__ */ new Map());
+var ofScreen = p3(() => distinct([...byAddress.value.values()].flat()));
+var remark = (address, warnings) => {
+  if (warnings.length > 0 || byAddress.peek().get(address)?.length) {
+    byAddress.value = new Map(byAddress.peek()).set(address, warnings);
+  }
+};
+addEventListener("hashchange", () => {
+  byAddress.value = /* @__PURE__ */ new Map();
+});
+var inHeaders = ({ headers }) => headers.get("wizefs-warning-list")?.split(",").map((field) => JSON.parse(decodeURIComponent(field.trim()))) ?? [];
+
 // src/api.ts
 var token = "";
 var setToken = (value) => {
@@ -1085,12 +1106,21 @@ var readClock = (reply2) => {
 };
 var nodeTime = () => Math.max(0, Date.now() + clockOffset);
 var heads = (more) => token ? { ...more, authorization: `Bearer ${token}` } : more;
-var request = async (path2, options = {}) => {
-  const { json, headers = {}, kinds, ...rest } = options;
+var signIn = () => Promise.resolve(false);
+var onRefusal = (ask2) => {
+  signIn = ask2;
+};
+var hear = (path, { method = "GET", showsWarnings }, warnings = []) => {
+  if (showsWarnings) return;
+  if (method === "GET") remark(path, warnings);
+  else announce(warnings);
+};
+var request = async (path, options = {}) => {
+  const { json, headers = {}, kinds, showsWarnings: _5, isFinal, ...rest } = options;
   const body = json === void 0 ? rest.body : JSON.stringify(json);
   let reply2;
   try {
-    reply2 = await fetch(path2, { ...rest, ...body === void 0 ? {} : { body }, headers: heads(headers) });
+    reply2 = await fetch(path, { ...rest, ...body === void 0 ? {} : { body }, headers: heads(headers) });
   } catch (error) {
     if (rest.signal?.aborted) throw new Failure("cancelled", "cancelled");
     goneSince.value ??= /* @__PURE__ */ new Date();
@@ -1099,11 +1129,18 @@ var request = async (path2, options = {}) => {
   if (goneSince.value) awaited.value = null;
   goneSince.value = null;
   readClock(reply2);
+  const need = reply2.headers.get("wizefs-sign-in");
+  if (need && !isFinal && await signIn(need)) return request(path, { ...options, isFinal: true });
   if (!reply2.ok) throw fromBody(await reply2.text(), reply2.status, kinds?.[reply2.status]);
+  hear(`${path}#headers`, options, inHeaders(reply2));
   return reply2;
 };
-var ask = async (path2, options = {}) => await (await request(path2, options)).json();
-var post = async (path2, json) => ask(path2, { method: "POST", json });
+var ask = async (path, options = {}) => {
+  const reply2 = await (await request(path, options)).json();
+  hear(path, options, reply2?.warning_list);
+  return reply2;
+};
+var post = async (path, json) => ask(path, { method: "POST", json });
 var pieces = async function* pieces2(reply2, mark) {
   const reader = reply2.body?.getReader();
   const decoder = new TextDecoder();
@@ -1118,22 +1155,23 @@ var pieces = async function* pieces2(reply2, mark) {
   }
   if (text) yield text;
 };
-var lines = async function* lines2(path2, options = {}) {
-  for await (const line of pieces(await request(path2, options), "\n")) {
+var lines = async function* lines2(path, options = {}) {
+  for await (const line of pieces(await request(path, options), "\n")) {
     const value = JSON.parse(line);
     if (value.error?.kind) throw fromBody(line, 500);
+    if (value.warning_list) hear(path, options, value.warning_list);
     yield value;
   }
 };
-var all = async (path2, options = {}) => {
+var all = async (path, options = {}) => {
   const found = [];
-  for await (const line of lines(path2, options)) found.push(line);
+  for await (const line of lines(path, options)) found.push(line);
   return found;
 };
-var upload = (path2, content, options = {}) => new Promise((resolve, reject) => {
+var upload = (path, content, options = {}) => new Promise((resolve, reject) => {
   if (options.signal?.aborted) throw new Failure("cancelled", "cancelled");
   const sending = new XMLHttpRequest();
-  sending.open("PUT", path2);
+  sending.open("PUT", path);
   for (const [name, value] of Object.entries(heads(options.headers ?? {}))) sending.setRequestHeader(name, value);
   sending.upload.addEventListener("progress", (event) => options.sent?.(event.loaded));
   sending.addEventListener("load", () => {
@@ -1145,7 +1183,7 @@ var upload = (path2, content, options = {}) => new Promise((resolve, reject) => 
   options.signal?.addEventListener("abort", () => sending.abort());
   sending.send(content);
 });
-var fileUrl = (bucket, path2) => `/v1/buckets/${bucket}/files/${path2}`;
+var fileUrl = (bucket, path) => `/v1/buckets/${bucket}/files/${path}`;
 
 // src/role.ts
 var me = y3(null);
@@ -1166,6 +1204,10 @@ var maySee = (screen) => screen === "settings" || may(SCREENS.find(([, names]) =
 // src/session.ts
 var KEPT = "wizefs-session";
 var access = y3("asking");
+var hasScreen = y3(false);
+access.subscribe((now2) => {
+  if (now2 === "open") hasScreen.value = true;
+});
 var usedTicket = "";
 var keep = (token2) => {
   setToken(token2);
@@ -1177,19 +1219,19 @@ tabs.addEventListener("message", (event) => {
   if (event.data.wanted && getToken()) tabs.postMessage({ token: getToken() });
 });
 var askOtherTabs = () => new Promise((resolve) => {
-  const hear = (event) => {
+  const hear2 = (event) => {
     if (event.data.token) resolve(event.data.token);
   };
-  tabs.addEventListener("message", hear);
+  tabs.addEventListener("message", hear2);
   tabs.postMessage({ wanted: true });
   setTimeout(() => {
-    tabs.removeEventListener("message", hear);
+    tabs.removeEventListener("message", hear2);
     resolve("");
   }, 300);
 });
 var isIn = async () => {
   try {
-    me.value = await ask("/v1/me");
+    me.value = await ask("/v1/me", { isFinal: true });
     return true;
   } catch (error) {
     if (failureOf(error).kind === "unauthorised") return false;
@@ -1206,12 +1248,43 @@ var useTicket = async (ticket) => {
     else if (kind !== "unauthorised") throw error;
   }
 };
+var openOwnSession = async () => {
+  const { ticket } = await ask("/v1/sessions", { method: "POST", isFinal: true });
+  await useTicket(ticket);
+  await isIn();
+};
+var enter = async () => {
+  if (!await isIn()) return false;
+  if (!me.value?.is_owner && !me.value?.name) await openOwnSession();
+  return true;
+};
+var untilOpen = () => new Promise((resolve) => {
+  const stop2 = access.subscribe((now2) => {
+    if (now2 !== "open") return;
+    resolve();
+    queueMicrotask(() => stop2());
+  });
+});
+var recover = async (need) => {
+  const isEntered = await enter();
+  if (!isEntered) access.value = "closed";
+  else if (need === "owner" && !me.value?.is_owner) access.value = "owner";
+  await untilOpen();
+  return true;
+};
+var recovering = null;
+onRefusal((need) => {
+  recovering ??= recover(need).finally(() => {
+    recovering = null;
+  });
+  return recovering;
+});
 var begin = async (place = "") => {
   const [, ticket, named2] = /^#ticket=([0-9a-f]+)(\/.*)?$/.exec(location.hash) ?? [];
   if (ticket) history.replaceState(null, "", location.pathname + (named2 ? `#${named2}` : place));
   setToken(sessionStorage.getItem(KEPT) ?? "");
   if (ticket) await useTicket(ticket);
-  if (await isIn()) {
+  if (await (usedTicket ? isIn() : enter())) {
     access.value = usedTicket ? "used" : "open";
     return;
   }
@@ -1219,18 +1292,24 @@ var begin = async (place = "") => {
   if (getToken() && await isIn()) access.value = "open";
   else access.value = usedTicket ? "used" : "closed";
 };
-var signIn = async (token2) => {
+var signIn2 = async (token2) => {
+  const earlier = getToken();
   keep("");
   const headers = { authorization: `Bearer ${token2.trim()}` };
-  const { ticket } = await ask("/v1/sessions", { method: "POST", headers });
+  const { ticket } = await ask("/v1/sessions", { method: "POST", headers, isFinal: true }).catch(
+    (error) => {
+      keep(earlier);
+      throw error;
+    }
+  );
   await useTicket(ticket);
   const before = me.value;
   if (!await isIn()) return;
-  if (before && before.name !== me.value?.name) location.reload();
+  if (before && before.name !== me.value?.name && !me.value?.is_owner) location.reload();
   else access.value = "open";
 };
 var signOut = async () => {
-  await ask("/v1/sessions/own", { method: "DELETE" });
+  await ask("/v1/sessions/own", { method: "DELETE", isFinal: true });
   keep("");
   location.reload();
 };
@@ -1367,6 +1446,7 @@ var keepFresh = async (loader, load3, show) => {
   loader.isLoading = true;
   while (loader.isStale && !loader.isOver) {
     await inView();
+    await untilOpen();
     loader.isStale = false;
     const began = performance.now();
     const [data, failure] = await load3().then(
@@ -1430,7 +1510,6 @@ var AGAIN = 5e3;
 var recentCalls = y3([]);
 var incoming = p3(() => recentCalls.value.filter(({ mine, state }) => !mine && state === "ringing"));
 var hasCalled = y3(false);
-var hasUnsent = y3(false);
 var ringsHidden = y3(localStorage.getItem(RINGS) !== null);
 var setRingsHidden = (isOn) => {
   if (isOn) localStorage.setItem(RINGS, "");
@@ -2071,10 +2150,10 @@ var ENDINGS = [
   ["film", /\.(mp4|webm|mov|mkv|avi)$/i],
   ["archive", /\.(zip|7z|rar|tar|t?gz|xz|zst|bz2)$/i]
 ];
-var iconOf = (kind, path2) => {
+var iconOf = (kind, path) => {
   if (kind === "directory") return "folders";
   if (kind === "symlink") return "link";
-  return ENDINGS.find(([, ending]) => ending.test(path2))?.[0] ?? "file";
+  return ENDINGS.find(([, ending]) => ending.test(path))?.[0] ?? "file";
 };
 var Icon = ({ name }) => /* @__PURE__ */ a4("svg", { class: "icon", "data-icon": name, viewBox: "0 0 24 24", "aria-hidden": "true", children: /* @__PURE__ */ a4("path", { d: PATHS[name] }) });
 
@@ -2101,13 +2180,14 @@ var useUnread = () => {
 };
 
 // src/parts.tsx
-var Time = ({ of }) => /* @__PURE__ */ a4("time", { dateTime: of, title: exact(of), children: ago(of, now.value) });
+var sinceNow = (time) => ago(time, Math.max(now.value, Date.now()));
+var Time = ({ of }) => /* @__PURE__ */ a4("time", { dateTime: of, title: exact(of), children: sinceNow(of) });
 var Moment = ({ of }) => /* @__PURE__ */ a4("time", { dateTime: of, title: exact(of), children: [
   local(of),
   " ",
   /* @__PURE__ */ a4("small", { children: [
     "(",
-    ago(of, now.value),
+    sinceNow(of),
     ")"
   ] })
 ] });
@@ -2170,18 +2250,18 @@ var useWork = () => {
   };
   return { busy, failure, run };
 };
-var Dialog = ({ title, close: close2, children }) => {
+var Dialog = ({ title, close, children }) => {
   const box = _2(null);
   d2(() => {
     const { current } = box;
-    current?.showModal();
+    if (current?.isConnected) current.showModal();
     current?.querySelector("input, select, textarea")?.focus();
     return () => current?.close();
   }, []);
-  return /* @__PURE__ */ a4("dialog", { ref: box, onCancel: close2, "aria-label": title, children: [
+  return /* @__PURE__ */ a4("dialog", { ref: box, onCancel: close, "aria-label": title, children: [
     /* @__PURE__ */ a4("header", { children: [
       /* @__PURE__ */ a4("h2", { children: title }),
-      /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: close2, children: t4.close })
+      /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: close, children: t4.close })
     ] }),
     children
   ] });
@@ -2217,33 +2297,33 @@ var Command = ({ text }) => /* @__PURE__ */ a4("p", { class: "command", children
 ] });
 var More = ({ label, isSmall, children }) => {
   const box = _2(null);
-  const close2 = () => {
+  const close = () => {
     if (box.current) box.current.open = false;
   };
   const leave = (event) => {
-    if (!box.current?.contains(event.relatedTarget)) close2();
+    if (!box.current?.contains(event.relatedTarget)) close();
   };
   const key = (event) => {
     if (event.key !== "Escape" || !box.current?.open) return;
     event.stopPropagation();
-    close2();
+    close();
     box.current.querySelector("summary")?.focus();
   };
   return (
     // The element is a button and its list by itself; the handlers only close it.
     /* @__PURE__ */ a4("details", { class: "more", ref: box, onFocusOut: leave, onKeyDown: key, children: [
       /* @__PURE__ */ a4("summary", { "aria-label": label, children: isSmall ? /* @__PURE__ */ a4(Icon, { name: "more" }) : t4.more }),
-      /* @__PURE__ */ a4("div", { onClick: close2, children })
+      /* @__PURE__ */ a4("div", { onClick: close, children })
     ] })
   );
 };
 
 // src/past.ts
-var routeOf = (bucket, route2, path2) => `/v1/buckets/${bucket}/${route2}${path2 && `/${path2}`}`;
+var routeOf = (bucket, route2, path) => `/v1/buckets/${bucket}/${route2}${path && `/${path}`}`;
 var atQuery = (at) => `at=${encodeURIComponent(at)}`;
-var pastLink = (bucket, at, path2, isFile = false) => link(isFile ? "past-file" : "past", bucket, encodeURIComponent(at).replaceAll("%3A", ":"), path2);
-var work = async (path2, options, watch) => {
-  for await (const line of lines(path2, options)) {
+var pastLink = (bucket, at, path, isFile = false) => link(isFile ? "past-file" : "past", bucket, encodeURIComponent(at).replaceAll("%3A", ":"), path);
+var work = async (path, options, watch) => {
+  for await (const line of lines(path, options)) {
     if ("progress" in line) watch(line);
     else return line;
   }
@@ -2276,37 +2356,73 @@ var encodeBytes = (base642) => Array.from(atob(base642), (char) => {
   const isPlain = /[A-Za-z0-9._~/-]/.test(char);
   return isPlain ? char : `%${char.charCodeAt(0).toString(16).padStart(2, "0").toUpperCase()}`;
 }).join("");
-var encode = (path2) => path2.split("/").map(encodeURIComponent).join("/");
+var encode = (path) => path.split("/").map(encodeURIComponent).join("/");
 var pathOf = (named2) => named2.path_b64 ? encodeBytes(named2.path_b64) : encode(named2.path ?? "");
-var bytesOf = (path2) => {
+var bytesOf = (path) => {
   const bytes = [];
   const text = new TextEncoder();
-  for (const piece of path2.match(/%[0-9A-Fa-f]{2}|[^%]+|%/g) ?? []) {
+  for (const piece of path.match(/%[0-9A-Fa-f]{2}|[^%]+|%/g) ?? []) {
     if (/^%[0-9A-Fa-f]{2}$/.test(piece)) bytes.push(Number.parseInt(piece.slice(1), 16));
     else bytes.push(...text.encode(piece));
   }
   return Uint8Array.from(bytes);
 };
-var decode = (path2) => new TextDecoder().decode(bytesOf(path2));
-var named = (path2) => decode(path2).includes("�") ? { path_b64: btoa(String.fromCharCode(...bytesOf(path2))) } : { path: decode(path2) };
-var parent = (path2) => path2.split("/").slice(0, -1).join("/");
-var last = (path2) => path2.split("/").at(-1) ?? "";
+var decode = (path) => new TextDecoder().decode(bytesOf(path));
+var named = (path) => decode(path).includes("�") ? { path_b64: btoa(String.fromCharCode(...bytesOf(path))) } : { path: decode(path) };
+var parent = (path) => path.split("/").slice(0, -1).join("/");
+var last = (path) => path.split("/").at(-1) ?? "";
 var join = (folder, name) => folder ? `${folder}/${name}` : name;
 
+// src/save.ts
+var save = (url, name) => {
+  const anchor = document.createElement("a");
+  anchor.href = url;
+  anchor.download = name;
+  anchor.click();
+};
+var saveAs = (name, content, media = "application/octet-stream") => {
+  const url = URL.createObjectURL(new Blob([content], { type: media }));
+  save(url, name);
+  setTimeout(() => URL.revokeObjectURL(url), 6e4);
+};
+var POLL_INTERVAL = 1e3;
+var POLLS_UNTIL_BEGUN = 60;
+var downloadFrom = async ({ url }) => {
+  save(url, "");
+  for (let polls = 0; ; polls += 1) {
+    await new Promise((resolve) => {
+      setTimeout(resolve, POLL_INTERVAL);
+    });
+    const address = `/v1/downloads/results/${url.split("/").at(-1)}`;
+    const { running: running2, warning_list: warnings = [] } = await ask(address, { showsWarnings: true });
+    if (running2 === false) return warnings;
+    if (!running2 && polls >= POLLS_UNTIL_BEGUN)
+      throw new Failure("cancelled", "the browser has not begun the download");
+  }
+};
+var saveFrom = (address) => {
+  downloadFrom(address).then(announce, (error) => {
+    const failure = failureOf(error);
+    if (failure.kind !== "unreachable") report(failure);
+  });
+};
+var download = async (bucket, path, at) => saveFrom(await post("/v1/downloads", { bucket, at, ...named(path) }));
+var downloadArchive = async (bucket, folder, paths) => saveFrom(await post("/v1/archives", { bucket, folder: named(folder), paths: paths.map(named) }));
+
 // src/form.tsx
-var Ask = ({ title, action, isFinal, send: send2, close: close2, children }) => {
+var Ask = ({ title, action, isFinal, send: send2, close, children }) => {
   const { busy, failure, run } = useWork();
   const submit = (event) => {
     event.preventDefault();
     const form = new FormData(event.target);
-    run(() => send2((name) => String(form.get(name) ?? "")).then(close2));
+    run(() => send2((name) => String(form.get(name) ?? "")).then(close));
   };
-  return /* @__PURE__ */ a4(Dialog, { title, close: close2, children: /* @__PURE__ */ a4("form", { onSubmit: submit, autocomplete: "off", children: [
+  return /* @__PURE__ */ a4(Dialog, { title, close, children: /* @__PURE__ */ a4("form", { onSubmit: submit, autocomplete: "off", children: [
     children,
     /* @__PURE__ */ a4(Trouble, { failure, isOpen: true }),
     /* @__PURE__ */ a4("div", { class: "row", children: [
       /* @__PURE__ */ a4("button", { type: "submit", class: isFinal ? "danger" : "main", disabled: busy, children: action }),
-      /* @__PURE__ */ a4("button", { type: "button", onClick: close2, children: t4.cancel })
+      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
     ] })
   ] }) });
 };
@@ -2377,39 +2493,6 @@ var Choose = ({ icon, label, isMain, isFolder, multiple, take }) => {
   ] });
 };
 
-// src/save.ts
-var save = (url, name) => {
-  const anchor = document.createElement("a");
-  anchor.href = url;
-  anchor.download = name;
-  anchor.click();
-};
-var saveAs = (name, content, media = "application/octet-stream") => {
-  const url = URL.createObjectURL(new Blob([content], { type: media }));
-  save(url, name);
-  setTimeout(() => URL.revokeObjectURL(url), 6e4);
-};
-var POLL_INTERVAL = 1e3;
-var POLLS_UNTIL_BEGUN = 60;
-var follow2 = async (url) => {
-  for (let polls = 0; ; polls += 1) {
-    await new Promise((resolve) => {
-      setTimeout(resolve, POLL_INTERVAL);
-    });
-    const { running: running2 } = await ask(`/v1/downloads/results/${url.split("/").at(-1)}`);
-    if (!(running2 ?? polls < POLLS_UNTIL_BEGUN)) return;
-  }
-};
-var saveFrom = ({ url }) => {
-  save(url, "");
-  follow2(url).catch((error) => {
-    const failure = failureOf(error);
-    if (failure.kind !== "unreachable") report(failure);
-  });
-};
-var download = async (bucket, path2, at) => saveFrom(await post("/v1/downloads", { bucket, at, ...named(path2) }));
-var downloadArchive = async (bucket, folder, paths) => saveFrom(await post("/v1/archives", { bucket, folder: named(folder), paths: paths.map(named) }));
-
 // src/upload.ts
 var uploading = y3(null);
 var AT_ONCE2 = 4;
@@ -2440,47 +2523,47 @@ var reply = (answer, isForAll) => {
   change(() => ({ asked: null }));
   hearAnswer?.(answer);
 };
-var numbered = (path2, count) => {
-  const dot = path2.lastIndexOf(".");
-  const hasEnding = dot > path2.lastIndexOf("/") + 1;
-  return hasEnding ? `${path2.slice(0, dot)} (${count})${path2.slice(dot)}` : `${path2} (${count})`;
+var numbered = (path, count) => {
+  const dot = path.lastIndexOf(".");
+  const hasEnding = dot > path.lastIndexOf("/") + 1;
+  return hasEnding ? `${path.slice(0, dot)} (${count})${path.slice(dot)}` : `${path} (${count})`;
 };
-var entriesAt = async (bucket, path2) => {
+var entriesAt = async (bucket, path) => {
   try {
-    return (await ask(`/v1/buckets/${bucket}/entries/${path2}?n=1`, { signal: stop.signal })).entries;
+    return (await ask(`/v1/buckets/${bucket}/entries/${path}?n=1`, { signal: stop.signal })).entries;
   } catch (error) {
     if (failureOf(error).kind === "file-missing") return null;
     throw error;
   }
 };
-var conditionsFor = (path2, replaced) => {
+var conditionsFor = (path, replaced) => {
   if (!replaced) return { "if-none-match": "*" };
   const { entry } = replaced;
-  const hasTag = entry?.blake3 && ["ok", "recorded"].includes(entry.state ?? "ok") && pathOf(entry) === path2;
+  const hasTag = entry?.blake3 && ["ok", "recorded"].includes(entry.state ?? "ok") && pathOf(entry) === path;
   return hasTag ? { "if-match": `"${entry.blake3}"` } : {};
 };
 var expectReadable = (file) => file.slice(0, 1).arrayBuffer().catch((error) => Promise.reject(new Failure("unreadable-file", String(error))));
-var send = async ({ batch: { bucket, folder }, file }, path2, replaced) => {
+var send = async ({ batch: { bucket, folder }, file }, path, replaced) => {
   let before = 0;
-  if (!replaced && file.size > LARGE && await entriesAt(bucket, path2))
+  if (!replaced && file.size > LARGE && await entriesAt(bucket, path))
     throw new Failure("precondition", "the name is taken");
   const count = (bytes) => {
     const more = Math.min(bytes, file.size) - before;
     before += more;
     change((old) => ({ sent: old.sent + more }));
   };
-  const headers = conditionsFor(path2, replaced);
+  const headers = conditionsFor(path, replaced);
   const existing = folder ? folder.split("/").length : 0;
   const query = `modified=${file.lastModified}&existing=${existing}${replaced ? `&seen_ms=${replaced.seenAt}` : ""}`;
   try {
-    const stored = await upload(`${fileUrl(bucket, path2)}?${query}`, file, {
+    const stored = await upload(`${fileUrl(bucket, path)}?${query}`, file, {
       headers,
       sent: count,
       signal: stop.signal
     });
     count(file.size);
-    const { warning } = JSON.parse(stored);
-    if (warning) change((old) => ({ warnings: [...old.warnings, warning] }));
+    const { warning_list: warnings } = JSON.parse(stored);
+    if (warnings) change((old) => ({ warnings: [...old.warnings, ...warnings] }));
   } catch (error) {
     count(0);
     await expectReadable(file);
@@ -2488,18 +2571,18 @@ var send = async ({ batch: { bucket, folder }, file }, path2, replaced) => {
   }
 };
 var store = async (job) => {
-  const { file, path: path2 } = job;
+  const { file, path } = job;
   const { bucket, folder } = job.batch;
   const target = (name) => join(folder, encode(name));
   for (let count = 1; ; count += 1) {
     try {
-      await send(job, target(count === 1 ? path2 : numbered(path2, count)));
+      await send(job, target(count === 1 ? path : numbered(path, count)));
       return;
     } catch (error) {
       if (failureOf(error).kind !== "precondition") throw error;
     }
     const { answer, answeredAt = 0 } = job.batch;
-    const entries = count === 1 && (answer ?? "replace") === "replace" ? await entriesAt(bucket, target(path2)) : null;
+    const entries = count === 1 && (answer ?? "replace") === "replace" ? await entriesAt(bucket, target(path)) : null;
     const seenAt = answer ? answeredAt : nodeTime();
     const given = count === 1 ? await askPerson(job) : "both";
     if (given === "skip") {
@@ -2507,7 +2590,7 @@ var store = async (job) => {
       return;
     }
     if (given === "replace") {
-      await send(job, target(path2), { entry: entries?.[0], seenAt });
+      await send(job, target(path), { entry: entries?.[0], seenAt });
       return;
     }
   }
@@ -2644,21 +2727,21 @@ var useNewPassphrase = () => {
 var Unlock = ({ bucket, done, open }) => {
   const [asks, setAsks] = s2(false);
   const [isLost, setLost] = s2(false);
-  const close2 = () => {
+  const close = () => {
     setAsks(false);
     setLost(false);
   };
   const connect2 = open ?? ((passphrase) => post(`/v1/buckets/${bucket}/mount?at_start=true`, { passphrase: inBase64(passphrase) }));
   const finish = () => {
-    close2();
+    close();
     done();
   };
   return /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4("button", { type: "button", class: "main", onClick: () => setAsks(true), children: t4.unlock }),
-    asks && /* @__PURE__ */ a4(Dialog, { title: t4.unlockTitle(labelOf(bucket)), close: close2, children: isLost ? /* @__PURE__ */ a4(WithFile, { bucket, open: connect2, done: finish, close: close2 }) : /* @__PURE__ */ a4(WithPassphrase, { open: connect2, done: finish, close: close2, lost: () => setLost(true) }) })
+    asks && /* @__PURE__ */ a4(Dialog, { title: t4.unlockTitle(labelOf(bucket)), close, children: isLost ? /* @__PURE__ */ a4(WithFile, { bucket, open: connect2, done: finish, close }) : /* @__PURE__ */ a4(WithPassphrase, { open: connect2, done: finish, close, lost: () => setLost(true) }) })
   ] });
 };
-var WithPassphrase = ({ open, done, close: close2, lost }) => {
+var WithPassphrase = ({ open, done, close, lost }) => {
   const { busy, failure, run } = useWork();
   const [passphrase, setPassphrase] = s2("");
   const send2 = (event) => {
@@ -2673,7 +2756,7 @@ var WithPassphrase = ({ open, done, close: close2, lost }) => {
     /* @__PURE__ */ a4(Trouble, { failure }),
     /* @__PURE__ */ a4("div", { class: "row", children: [
       /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy, children: t4.unlock }),
-      /* @__PURE__ */ a4("button", { type: "button", onClick: close2, children: t4.cancel })
+      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
     ] }),
     /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: lost, children: t4.passphraseForgotten })
   ] });
@@ -2682,7 +2765,7 @@ var refused = (error, instead) => {
   const { kind, message, hint } = failureOf(error);
   throw new Failure(kind === "passphrase" ? instead : kind, message, hint);
 };
-var WithFile = ({ bucket, open, done, close: close2 }) => {
+var WithFile = ({ bucket, open, done, close }) => {
   const { busy, failure, run } = useWork();
   const [file, setFile] = s2(null);
   const [typed, setTyped] = s2("");
@@ -2726,11 +2809,11 @@ var WithFile = ({ bucket, open, done, close: close2 }) => {
     /* @__PURE__ */ a4(Trouble, { failure }),
     /* @__PURE__ */ a4("div", { class: "row", children: [
       /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy || !key || !chosen2, children: t4.unlock }),
-      /* @__PURE__ */ a4("button", { type: "button", onClick: close2, children: t4.cancel })
+      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
     ] })
   ] });
 };
-var ChangePassphrase = ({ bucket, close: close2 }) => {
+var ChangePassphrase = ({ bucket, close }) => {
   const { busy, failure, run } = useWork();
   const [old, setOld] = s2("");
   const { fields, chosen: chosen2 } = useNewPassphrase();
@@ -2746,13 +2829,13 @@ var ChangePassphrase = ({ bucket, close: close2 }) => {
       setDone(true);
     });
   };
-  return /* @__PURE__ */ a4(Dialog, { title: t4.changePassphrase, close: close2, children: isDone ? /* @__PURE__ */ a4("p", { role: "status", children: /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.passphraseChanged(labelOf(bucket)) }) }) : /* @__PURE__ */ a4("form", { onSubmit: send2, children: [
+  return /* @__PURE__ */ a4(Dialog, { title: t4.changePassphrase, close, children: isDone ? /* @__PURE__ */ a4("p", { role: "status", children: /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.passphraseChanged(labelOf(bucket)) }) }) : /* @__PURE__ */ a4("form", { onSubmit: send2, children: [
     /* @__PURE__ */ a4(PassphraseField, { label: t4.oldPassphrase, value: old, change: setOld }),
     fields,
     /* @__PURE__ */ a4(Trouble, { failure }),
     /* @__PURE__ */ a4("div", { class: "row", children: [
       /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy || !chosen2, children: t4.changePassphrase }),
-      /* @__PURE__ */ a4("button", { type: "button", onClick: close2, children: t4.cancel })
+      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
     ] })
   ] }) });
 };
@@ -2859,7 +2942,7 @@ var pemOf = async (file) => {
 ${encoded.replace(/.{1,64}/g, "$&\n")}-----END CERTIFICATE-----
 `;
 };
-var Another = ({ done, close: close2 }) => {
+var Another = ({ done, close }) => {
   const root = _2(null);
   const send2 = async (field) => {
     const file = root.current?.files?.[0];
@@ -2868,7 +2951,7 @@ var Another = ({ done, close: close2 }) => {
     done();
   };
   const words = t4.witnesses;
-  return /* @__PURE__ */ a4(Ask, { title: words.addAnother, action: words.add, send: send2, close: close2, children: [
+  return /* @__PURE__ */ a4(Ask, { title: words.addAnother, action: words.add, send: send2, close, children: [
     /* @__PURE__ */ a4("label", { children: [
       words.name,
       /* @__PURE__ */ a4("input", { name: "name", required: true, pattern: "[a-z0-9._\\-]{1,64}", autocapitalize: "off", "aria-describedby": "witness-name" })
@@ -2889,133 +2972,6 @@ var Another = ({ done, close: close2 }) => {
   ] });
 };
 
-// src/screens/export.tsx
-var MOST_BYTES = 99;
-var LACKING = /* @__PURE__ */ new Set(["not-kept", "busy", "damaged"]);
-var MoreOfFolder = (place) => {
-  const { folder } = useFolder(place.bucket);
-  const [exports, setExports] = s2(false);
-  if (!folder || folder.locked) return null;
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4(More, { label: t4.moreOf(nameOf(place)), isSmall: true, children: /* @__PURE__ */ a4("button", { type: "button", onClick: () => setExports(true), children: t4.evidence.title }) }),
-    exports && /* @__PURE__ */ a4(Export, { ...place, isEncrypted: folder.locked === false, close: () => setExports(false) })
-  ] });
-};
-var nameOf = ({ bucket, path: path2 }) => path2 ? join(labelOf(bucket), safe(decode(path2))) : labelOf(bucket);
-var Export = ({ close: close2, ...props }) => {
-  const [begun, setBegun] = s2(null);
-  return /* @__PURE__ */ a4(Dialog, { title: t4.evidence.title, close: close2, children: [
-    begun ? /* @__PURE__ */ a4(Saving, { ...begun }) : /* @__PURE__ */ a4(Question, { ...props, done: setBegun }),
-    /* @__PURE__ */ a4(ForRecipient, {})
-  ] });
-};
-var Question = ({ isEncrypted, done, ...place }) => {
-  const { bucket, path: path2, moment } = place;
-  const [encrypts, setEncrypts] = s2(isEncrypted);
-  const [trash, setTrash] = s2(false);
-  const [chosen2, setChosen] = s2(randomPassphrase);
-  const { busy, failure, run } = useWork();
-  const [closed] = s2(() => new AbortController());
-  y2(() => () => closed.abort(), []);
-  const passphrase = encrypts ? chosen2.normalize("NFC") : null;
-  const isTooLong = new TextEncoder().encode(passphrase ?? "").length > MOST_BYTES;
-  const send2 = (event) => {
-    event.preventDefault();
-    const partial = event.submitter?.getAttribute("name") === "partial";
-    const json = { bucket, ...named(path2), at: moment?.at ?? null, partial, trash, passphrase };
-    run(async () => {
-      const address = await ask("/v1/exports", { method: "POST", json, signal: closed.signal });
-      saveFrom(address);
-      done({ passphrase, partial, address });
-    });
-  };
-  const words = t4.evidence;
-  const lacks = !!failure && LACKING.has(failure.kind);
-  return /* @__PURE__ */ a4("form", { onSubmit: send2, autocomplete: "off", children: [
-    /* @__PURE__ */ a4("p", { children: [
-      words.explained(nameOf(place)),
-      " ",
-      moment && words.asOf(local(moment.time)),
-      " ",
-      path2 && words.part
-    ] }),
-    may("owner") && /* @__PURE__ */ a4(Confirmed, {}),
-    isEncrypted && /* @__PURE__ */ a4("p", { children: words.plain }),
-    !path2 && /* @__PURE__ */ a4(Tick, { label: words.withTrash, is: trash, set: setTrash }),
-    /* @__PURE__ */ a4(Tick, { label: words.encrypt, is: encrypts, set: setEncrypts }),
-    encrypts && /* @__PURE__ */ a4($, { children: [
-      /* @__PURE__ */ a4(PassphraseField, { label: t4.passphrase, value: chosen2, change: setChosen, isNew: true, isShown: true }),
-      /* @__PURE__ */ a4(Weakness, { passphrase: chosen2 }),
-      /* @__PURE__ */ a4("p", { role: "status", children: isTooLong ? /* @__PURE__ */ a4(Mark, { state: "bad", children: words.tooLong }) : /* @__PURE__ */ a4("small", { children: words.encryptText }) })
-    ] }),
-    /* @__PURE__ */ a4(Trouble, { failure: lacks ? new Failure(failure.kind, failure.message) : failure, isOpen: true }),
-    lacks && /* @__PURE__ */ a4("p", { children: words.partialText }),
-    /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy || isTooLong, children: words.now }),
-      lacks && /* @__PURE__ */ a4("button", { type: "submit", name: "partial", disabled: isTooLong, children: words.partial }),
-      /* @__PURE__ */ a4("span", { role: "status", children: busy && /* @__PURE__ */ a4(Mark, { state: "busy", children: words.working }) })
-    ] })
-  ] });
-};
-var Confirmed = () => {
-  const { data } = useData(() => ask("/v1/witnesses"), []);
-  if (!data) return null;
-  const working = data.witnesses.filter(({ problem }) => !problem).map(({ name }) => name);
-  if (working.length > 0) return /* @__PURE__ */ a4("p", { children: t4.evidence.asked(working.join(", ")) });
-  return /* @__PURE__ */ a4("p", { children: [
-    /* @__PURE__ */ a4(Mark, { state: "warn", children: data.witnesses.length > 0 ? t4.evidence.witnessesFail : t4.evidence.noWitness }),
-    " ",
-    /* @__PURE__ */ a4("a", { href: WITNESSES, children: t4.witnesses.title })
-  ] });
-};
-var Saving = ({ passphrase, partial, address }) => {
-  const { differs = null, home } = address;
-  const first = _2(null);
-  y2(() => first.current?.focus(), []);
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("p", { ref: first, tabIndex: -1, children: /* @__PURE__ */ a4(Mark, { state: partial ? "warn" : "ok", children: partial ? t4.evidence.begunPartial : t4.evidence.begun }) }),
-    differs !== null && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.evidence.differs(safe(differs) || "/") }) }),
-    address.leaves_out_trash && /* @__PURE__ */ a4("p", { children: t4.evidence.withoutTrash }),
-    home && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.evidence.home(home) }) }),
-    passphrase && /* @__PURE__ */ a4("p", { children: t4.evidence.keepPassphrase }),
-    passphrase && /* @__PURE__ */ a4(Command, { text: passphrase })
-  ] });
-};
-var ForRecipient = () => {
-  const { data, failure, reload } = useData(() => ask("/v1/log/policy"), [], false);
-  const words = t4.evidence;
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("h3", { children: words.recipient }),
-    /* @__PURE__ */ a4("p", { children: words.keyText }),
-    /* @__PURE__ */ a4(Trouble, { failure, again: reload }),
-    data && /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4("button", { type: "button", onClick: () => saveAs("log.policy", data.policy), children: words.saveKey }),
-      /* @__PURE__ */ a4(CopyButton, { text: data.policy, label: words.copyKey })
-    ] }),
-    /* @__PURE__ */ a4("p", { children: [
-      words.checkText,
-      " ",
-      /* @__PURE__ */ a4("a", { href: "/ui/check.html", download: "check.html", children: words.saveChecker })
-    ] })
-  ] });
-};
-
-// src/warning.tsx
-var shown = y3(null);
-var showWarning = ({ warning }) => {
-  shown.value = warning ?? null;
-};
-var close = () => showWarning({});
-var Warning = () => shown.value ? /* @__PURE__ */ a4(Dialog, { title: t4.warning, close, children: /* @__PURE__ */ a4("p", { lang: "en", children: safeText(shown.value.replace(/^./, (first) => first.toUpperCase())) }) }) : null;
-var UnshownFailure = () => {
-  const [failure] = unshown.value;
-  if (!failure) return null;
-  return /* @__PURE__ */ a4("div", { children: [
-    /* @__PURE__ */ a4(Trouble, { failure, isOpen: true }),
-    /* @__PURE__ */ a4("button", { type: "button", onClick: () => dismiss(failure), children: t4.dismiss })
-  ] });
-};
-
 // src/screens/keeping.tsx
 var useChange = (bucket, done) => {
   const { busy, failure, run } = useWork();
@@ -3023,9 +2979,7 @@ var useChange = (bucket, done) => {
   const change2 = (json) => run(async () => {
     setProgress({ files: 0, bytes: 0 });
     const url = `/v1/buckets/${bucket}/versions`;
-    showWarning(
-      await work(url, { method: "PUT", json }, (line) => setProgress(line.progress))
-    );
+    await work(url, { method: "PUT", json }, (line) => setProgress(line.progress));
     done();
   });
   const text = t4.keeping.storing(progress.files, size(progress.bytes));
@@ -3091,66 +3045,12 @@ var ProblemTitle = ({ problem }) => {
   return /* @__PURE__ */ a4(Mark, { state: stateOf(problem), children: titles[problem.code] ?? problem.code });
 };
 var isOfBackup = ({ area, code, subject }) => area === "offsite" || code === "replica-damaged" && ["", "offsite"].includes(subject);
-var placeOf = ({ code, area, subject }) => {
-  if (code === "files-differ") return link("findings", subject);
-  if (code === "mass-change") return link("activity", subject);
-  if (area === "versions" || code === "files-excluded") return link("versions", subject);
-  if (area === "buckets") return link("folders");
-  if (area === "witness") return WITNESSES;
-  if (code === "token-without-role") return link("settings");
-  if (area === "mail") return link("messages");
-  if (area === "offsite") return link("backup");
-  return ["cluster", "shard"].includes(area) ? link("computers") : null;
-};
-var Item = ({ problem, reload }) => {
-  const { code, subject } = problem;
-  const { busy, failure, run } = useWork();
-  const advice = t4.health.advice[code];
-  const place = may("owner") && placeOf(problem);
-  const acknowledge = () => run(() => post("/v1/problems/acknowledge", { code, subject }).then(reload));
-  return /* @__PURE__ */ a4("li", { "data-problem": code, children: [
-    /* @__PURE__ */ a4("div", { class: "finding", children: [
-      /* @__PURE__ */ a4("span", { children: [
-        /* @__PURE__ */ a4(ProblemTitle, { problem }),
-        " ",
-        place ? /* @__PURE__ */ a4("a", { href: place, children: safe(subject) || t4.past.open }) : safe(subject)
-      ] }),
-      may("owner") && reload && problem.can_acknowledge && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: acknowledge, children: t4.health.acknowledge })
-    ] }),
-    advice && /* @__PURE__ */ a4("p", { children: advice }),
-    /* @__PURE__ */ a4(NodeText, { children: [
-      /* @__PURE__ */ a4("p", { children: safe(problem.message) }),
-      /* @__PURE__ */ a4("small", { children: [
-        t4.health.remedy,
-        " ",
-        safe(problem.remedy)
-      ] })
-    ] }),
-    /* @__PURE__ */ a4("small", { children: [
-      t4.health.since,
-      " ",
-      /* @__PURE__ */ a4(Time, { of: problem.since })
-    ] }),
-    /* @__PURE__ */ a4(Trouble, { failure })
-  ] });
-};
 var Headline = ({ list: { data, failure } }) => {
   if (failure) return /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.health.unknown });
   if (!data) return null;
   const [worst] = data.problems;
   if (!worst) return /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.nodeWorks });
   return /* @__PURE__ */ a4(Mark, { state: stateOf(worst), children: t4.health.count(data.problems.length) });
-};
-var Problems = ({ list }) => {
-  const { problems = [], acknowledged = [] } = list.data ?? {};
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("p", { class: "big", children: /* @__PURE__ */ a4(Headline, { list }) }),
-    problems.length > 0 && /* @__PURE__ */ a4("ul", { class: "results", children: problems.map((problem) => /* @__PURE__ */ a4(Item, { problem, reload: list.reload }, problem.code + problem.subject)) }),
-    acknowledged.length > 0 && /* @__PURE__ */ a4("details", { children: [
-      /* @__PURE__ */ a4("summary", { children: t4.health.acknowledged(acknowledged.length) }),
-      /* @__PURE__ */ a4("ul", { class: "results", children: acknowledged.map((problem) => /* @__PURE__ */ a4(Item, { problem }, problem.code + problem.subject)) })
-    ] })
-  ] });
 };
 var ProblemLine = ({ list }) => {
   if (!list.failure && !list.data?.problems.length) return null;
@@ -3175,11 +3075,11 @@ var Stopped = ({ why }) => /* @__PURE__ */ a4($, { children: [
 ] });
 var LeftOut = ({ left: left2 }) => /* @__PURE__ */ a4("details", { children: [
   /* @__PURE__ */ a4("summary", { children: /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.notImported(left2.count, number(left2.count)) }) }),
-  /* @__PURE__ */ a4("ul", { class: "results", children: left2.unread.map(({ path: path2, problem }) => /* @__PURE__ */ a4("li", { children: [
-    safe(path2 ?? ""),
+  /* @__PURE__ */ a4("ul", { class: "results", children: left2.unread.map(({ path, problem }) => /* @__PURE__ */ a4("li", { children: [
+    safe(path ?? ""),
     ": ",
     /* @__PURE__ */ a4("small", { children: safe(problem) })
-  ] }, path2)) })
+  ] }, path)) })
 ] });
 var DECLINED = "wizefs-no-login";
 var LoginQuestion = () => {
@@ -3202,6 +3102,35 @@ var LoginQuestion = () => {
   ] });
 };
 
+// src/rescuing.ts
+var rescuing = y3(null);
+
+// src/screens/checkpoint.tsx
+var Checkpoint = ({ status, done }) => {
+  const { busy, failure, run } = useWork();
+  const { witnessed, witnessed_time: time } = status.ledger;
+  const keep2 = () => run(async () => {
+    const reply2 = await request("/log/checkpoint");
+    const note = await reply2.text();
+    saveAs(`checkpoint-${(/* @__PURE__ */ new Date()).toISOString().slice(0, 10)}.txt`, note, "text/plain");
+    await request("/v1/log/witnessed", { method: "POST", body: note });
+    done();
+  });
+  if (!may("owner")) return null;
+  return /* @__PURE__ */ a4("section", { class: "card", children: [
+    /* @__PURE__ */ a4("h2", { children: t4.checkpoint }),
+    /* @__PURE__ */ a4("p", { children: t4.checkpointWhy }),
+    /* @__PURE__ */ a4("p", { children: typeof witnessed === "number" ? /* @__PURE__ */ a4(Mark, { state: "ok", children: [
+      t4.checkpointKept(number(witnessed)),
+      " ",
+      time && /* @__PURE__ */ a4(Time, { of: time })
+    ] }) : /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.checkpointNone }) }),
+    typeof witnessed === "number" && /* @__PURE__ */ a4("p", { children: t4.checkpointWhere }),
+    /* @__PURE__ */ a4(Trouble, { failure }),
+    /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: keep2, children: t4.keepCheckpoint })
+  ] });
+};
+
 // src/others.tsx
 var hasOthers = y3(false);
 var isAsked2 = false;
@@ -3220,68 +3149,6 @@ var Loaded = ({ addsFolder = false }) => {
   return /* @__PURE__ */ a4(data.StakeNotices, { addsFolder });
 };
 var FromOthers = (props) => hasOthers.value && may("owner") ? /* @__PURE__ */ a4(Loaded, { ...props }) : null;
-
-// src/chart.tsx
-var WIDTH = 300;
-var HEIGHT = 80;
-var ROWS = 24;
-var path = (points, most) => {
-  const first = Date.parse(points[0]?.time ?? "");
-  const span = Date.parse(points.at(-1)?.time ?? "") - first || 1;
-  const at = ({ time, value }) => {
-    const x4 = (Date.parse(time) - first) / span * WIDTH;
-    const y5 = HEIGHT - value / most * (HEIGHT - 4) - 2;
-    return `${x4.toFixed(1)} ${y5.toFixed(1)}`;
-  };
-  return `M${points.map(at).join("L")}`;
-};
-var Axes = ({ top, bottom, first, last: last2, children }) => /* @__PURE__ */ a4("div", { class: "axes", "aria-hidden": "true", children: [
-  /* @__PURE__ */ a4("div", { children: [
-    /* @__PURE__ */ a4("small", { children: top }),
-    /* @__PURE__ */ a4("small", { children: bottom })
-  ] }),
-  children,
-  /* @__PURE__ */ a4("div", { children: [
-    /* @__PURE__ */ a4("small", { children: first }),
-    /* @__PURE__ */ a4("small", { children: last2 })
-  ] })
-] });
-var Chart = ({ title, points, show }) => {
-  const values = points.map((point) => point.value);
-  const most = Math.max(1, ...values);
-  const step = Math.max(1, Math.ceil(points.length / ROWS));
-  const now2 = points.at(-1);
-  return /* @__PURE__ */ a4("figure", { class: "chart", children: [
-    /* @__PURE__ */ a4("figcaption", { children: [
-      title,
-      " ",
-      /* @__PURE__ */ a4("b", { children: now2 ? show(now2.value) : "–" })
-    ] }),
-    points.length > 1 && /* @__PURE__ */ a4(
-      Axes,
-      {
-        top: show(most),
-        bottom: show(0),
-        first: dayAndClock(points[0]?.time ?? ""),
-        last: dayAndClock(now2?.time ?? ""),
-        children: /* @__PURE__ */ a4("svg", { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", children: /* @__PURE__ */ a4("path", { d: path(points, most), "vector-effect": "non-scaling-stroke" }) })
-      }
-    ),
-    /* @__PURE__ */ a4("details", { children: [
-      /* @__PURE__ */ a4("summary", { children: t4.asTable }),
-      /* @__PURE__ */ a4("table", { children: [
-        /* @__PURE__ */ a4("thead", { children: /* @__PURE__ */ a4("tr", { children: [
-          /* @__PURE__ */ a4("th", { scope: "col", children: t4.when }),
-          /* @__PURE__ */ a4("th", { scope: "col", children: title })
-        ] }) }),
-        /* @__PURE__ */ a4("tbody", { children: points.filter((_5, at) => at % step === 0).map((point) => /* @__PURE__ */ a4("tr", { children: [
-          /* @__PURE__ */ a4("td", { children: exact(point.time) }),
-          /* @__PURE__ */ a4("td", { children: show(point.value) })
-        ] }, point.time)) })
-      ] })
-    ] })
-  ] });
-};
 
 // src/conflict.tsx
 var Conflict = ({ bucket, name, hasMore, mayReplace, reply: reply2 }) => {
@@ -3318,6 +3185,10 @@ export {
   _2 as _,
   A2 as A,
   y3 as y2,
+  keyOf,
+  ofChanges,
+  announce,
+  ofScreen,
   Failure,
   failureOf,
   goneSince,
@@ -3334,12 +3205,15 @@ export {
   may,
   maySee,
   access,
+  hasScreen,
   begin,
-  signIn,
+  signIn2 as signIn,
   signOut,
   goOn,
   endAll,
   notice,
+  unshown,
+  dismiss,
   report,
   now,
   listenHidden,
@@ -3349,7 +3223,6 @@ export {
   recentCalls,
   incoming,
   hasCalled,
-  hasUnsent,
   ringsHidden,
   setRingsHidden,
   followCalls,
@@ -3370,6 +3243,7 @@ export {
   calendarDay,
   weekday,
   clock,
+  dayAndClock,
   exact,
   safe,
   safeText,
@@ -3382,10 +3256,6 @@ export {
   a4 as a,
   iconOf,
   Icon,
-  route,
-  link,
-  go,
-  followAddress,
   isUnread,
   markRead,
   useUnread,
@@ -3401,6 +3271,10 @@ export {
   CopyButton,
   Command,
   More,
+  route,
+  link,
+  go,
+  followAddress,
   routeOf,
   atQuery,
   pastLink,
@@ -3416,6 +3290,10 @@ export {
   parent,
   last,
   join,
+  saveAs,
+  downloadFrom,
+  download,
+  downloadArchive,
   Ask,
   AskButton,
   Tick,
@@ -3424,11 +3302,6 @@ export {
   Until,
   untilOf,
   Choose,
-  saveAs,
-  download,
-  downloadArchive,
-  Axes,
-  Chart,
   uploading,
   reply,
   start,
@@ -3446,24 +3319,22 @@ export {
   MOST_SAVED_NOTE,
   WITNESSES,
   Witnesses,
-  MoreOfFolder,
-  Export,
-  showWarning,
-  Warning,
-  UnshownFailure,
   useChange,
   Keeping,
   Conflict,
   useProblems,
   ProblemTitle,
   isOfBackup,
-  Problems,
+  Headline,
   ProblemLine,
   connect,
   missesChanges,
   Stopped,
   LeftOut,
   LoginQuestion,
+  rescuing,
+  Checkpoint,
+  hasOthers,
   loadStatus,
   useOthers,
   FromOthers

@@ -1,5 +1,7 @@
 // Requests to the node. Every failure is a Failure with the kind that the node gives it.
 import { signal } from '@preact/signals';
+import type { ReplyWarning } from './api-types.ts';
+import { type Warned, announce, inHeaders, remark } from './heard.ts';
 
 let token = '';
 
@@ -70,11 +72,28 @@ export type Request = {
   keepalive?: boolean;
   /** What a status means if the reply does not say it. */
   kinds?: Record<number, string>;
+  /** The caller shows the warnings of the reply. */
+  showsWarnings?: boolean;
+  /** A refusal is the answer, and nobody is asked to sign in. */
+  isFinal?: boolean;
+};
+
+let signIn: (need: string) => Promise<boolean> = () => Promise.resolve(false);
+
+/** Set what a request waits for if the node wants a sign-in. The request is repeated if that says true. */
+export const onRefusal = (ask: typeof signIn): void => {
+  signIn = ask;
+};
+
+const hear = (path: string, { method = 'GET', showsWarnings }: Request, warnings: ReplyWarning[] = []): void => {
+  if (showsWarnings) return;
+  if (method === 'GET') remark(path, warnings);
+  else announce(warnings);
 };
 
 /** Send a request. The reply has a good status. */
 export const request = async (path: string, options: Request = {}): Promise<Response> => {
-  const { json, headers = {}, kinds, ...rest } = options;
+  const { json, headers = {}, kinds, showsWarnings: _, isFinal, ...rest } = options;
   const body = json === undefined ? rest.body : JSON.stringify(json);
   let reply: Response;
   try {
@@ -87,13 +106,19 @@ export const request = async (path: string, options: Request = {}): Promise<Resp
   if (goneSince.value) awaited.value = null;
   goneSince.value = null;
   readClock(reply);
+  const need = reply.headers.get('wizefs-sign-in');
+  if (need && !isFinal && (await signIn(need))) return request(path, { ...options, isFinal: true });
   if (!reply.ok) throw fromBody(await reply.text(), reply.status, kinds?.[reply.status]);
+  hear(`${path}#headers`, options, inHeaders(reply));
   return reply;
 };
 
 /** Ask for one JSON document. */
-export const ask = async <T>(path: string, options: Request = {}): Promise<T> =>
-  (await (await request(path, options)).json()) as T;
+export const ask = async <T>(path: string, options: Request = {}): Promise<T & Warned> => {
+  const reply = (await (await request(path, options)).json()) as T & Warned;
+  hear(path, options, reply?.warning_list);
+  return reply;
+};
 
 export const post = async <T>(path: string, json?: unknown): Promise<T> => ask<T>(path, { method: 'POST', json });
 
@@ -116,8 +141,9 @@ export const pieces = async function* pieces(reply: Response, mark: string): Asy
 /** Ask for JSON lines. A line that reports a failure ends them with that failure. */
 export const lines = async function* lines<T>(path: string, options: Request = {}): AsyncGenerator<T> {
   for await (const line of pieces(await request(path, options), '\n')) {
-    const value = JSON.parse(line) as T & ErrorBody;
+    const value = JSON.parse(line) as T & ErrorBody & Warned;
     if (value.error?.kind) throw fromBody(line, 500);
+    if (value.warning_list) hear(path, options, value.warning_list);
     yield value as Awaited<T>;
   }
 };

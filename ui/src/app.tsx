@@ -1,15 +1,17 @@
 // The frame around every screen: menu, search field, and what is said when the node or the session is gone.
 import type { JSX } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { awaited, goneSince } from './api.ts';
-import { hasCalled, hasUnsent } from './calls/recent.ts';
+import { hasCalled } from './calls/recent.ts';
 import { digest } from './hash.ts';
+import { ofChanges, ofScreen } from './heard.ts';
 import { useLabels } from './labels.ts';
 import { useData } from './live.ts';
 import { Menu } from './menu.tsx';
 import { Command, Mark, Time, Title, Trouble, useWork } from './parts.tsx';
 import { wanted } from './past.ts';
 import { decode } from './path.ts';
+import { rescuing } from './rescuing.ts';
 import { may, maySee } from './role.ts';
 import { go, route } from './route.ts';
 import { AddFolder } from './screens/add-folder.tsx';
@@ -17,11 +19,10 @@ import { Begun } from './screens/begun.tsx';
 import { Folders } from './screens/folders.tsx';
 import { Recovery } from './screens/recovery.tsx';
 import { SignIn } from './screens/sign-in.tsx';
-import { Status } from './screens/status.tsx';
-import { access, endAll, goOn, notice } from './session.ts';
+import { access, endAll, goOn, hasScreen } from './session.ts';
 import { t } from './texts.ts';
-import { UnshownFailure, Warning } from './warning.tsx';
-import { report } from './unshown.ts';
+import { useLater } from './use-later.ts';
+import { UnshownFailure } from './unshown-failure.tsx';
 import { UploadBar } from './upload-bar.tsx';
 
 /** The screens of later.js, each with the parts of its address. */
@@ -61,35 +62,34 @@ const LATER = new Map<string, (later: typeof import('./later.ts'), first: string
   ['search', ({ Search }, text, [file = '']) => <Search key={text} text={decode(text)} file={decode(file)} />],
   ['settings', ({ Settings }) => <Settings />],
   ['sites', ({ Sites }) => <Sites />],
+  ['status', ({ Status }) => <Status />],
   ['token', ({ OneToken }, id) => <OneToken key={id} id={id} />],
   ['tokens', ({ Tokens }, after) => <Tokens after={after} />],
   ['versions', ({ Versions }, bucket) => <Versions key={bucket} bucket={bucket} />],
   ['wallet', ({ Wallet }, name) => <Wallet name={name} />],
 ]);
 
-const LaterScreen = (): JSX.Element => {
+const LaterScreen = ({ screen }: { screen: string }): JSX.Element => {
   const { data, failure } = useData(() => import('./later.ts'), [], false);
-  const { screen, rest } = route.value;
-  const [first = '', ...others] = rest;
+  const [first = '', ...others] = route.value.rest;
   // A browser does not ask again for a script that it could not load.
   return (
     (data && LATER.get(screen)?.(data, first, others)) ?? <Trouble failure={failure} again={() => location.reload()} />
   );
 };
 
-/** It also loads in a hidden tab, which must ring. */
-const Later = ({ part }: { part: 'Calls' | 'Restore' }): JSX.Element | null => {
-  const [later, setLater] = useState<typeof import('./later.ts') | null>(null);
-  useEffect(() => void import('./later.ts').then(setLater, (error: unknown) => report(notice(error))), []);
-  const Part = later?.[part];
-  return Part ? <Part /> : null;
+type Part = 'Calls' | 'Rescuing' | 'Restore' | 'WarningsOfChanges' | 'WarningsOfScreen';
+
+const Later = ({ part }: { part: Part }): JSX.Element | null => {
+  const Loaded = useLater()?.[part];
+  return Loaded ? <Loaded /> : null;
 };
 
 const Screen = (): JSX.Element => {
   useLabels();
   const { screen, rest } = route.value;
   const [bucket = '', ...path] = rest;
-  if (!maySee(screen)) return may('read') ? <Folders /> : <Status />;
+  if (!maySee(screen)) return may('read') ? <Folders /> : <LaterScreen screen="status" />;
   switch (screen) {
     case 'add':
       return <AddFolder />;
@@ -97,10 +97,8 @@ const Screen = (): JSX.Element => {
       return <Begun bucket={bucket} />;
     case 'recovery':
       return <Recovery bucket={bucket} next={path[0] === 'begun' ? 'begun' : 'folders'} />;
-    case 'status':
-      return <Status />;
     default:
-      return LATER.has(screen) && (bucket || screen !== 'folders') ? <LaterScreen /> : <Folders />;
+      return LATER.has(screen) && (bucket || screen !== 'folders') ? <LaterScreen screen={screen} /> : <Folders />;
   }
 };
 
@@ -158,21 +156,36 @@ const Gone = (): JSX.Element | null => {
   );
 };
 
-const Closed = (): JSX.Element => {
+/** What stands in place of the page while that needs a sign-in. */
+export const Closed = (): JSX.Element | null => {
   const { busy, failure, run } = useWork();
+  if (access.value === 'open') return null;
+  if (access.value === 'asking')
+    return (
+      <main id="main">
+        <Gone />
+        <p role="status">{t.loading}</p>
+      </main>
+    );
   const isUsed = access.value === 'used';
+  const needsOwner = access.value === 'owner';
   return (
     <main id="main" class="closed">
-      <Title>{isUsed ? t.linkUsed : t.noSession}</Title>
+      <Title>{isUsed ? t.linkUsed : needsOwner ? t.needsOwner : t.noSession}</Title>
       <p>{isUsed ? t.linkUsedText : t.noSessionText}</p>
-      {hasUnsent.value && (
+      {hasScreen.value && (
         <p>
           <Mark state="warn">{t.keepTab}</Mark>
         </p>
       )}
-      <Command text={hasUnsent.value ? 'wizefs ui --print' : 'wizefs ui'} />
+      <Command text={hasScreen.value ? 'wizefs ui --print' : 'wizefs ui'} />
       <Trouble failure={failure} />
       {!isUsed && <SignIn />}
+      {needsOwner && (
+        <button type="button" onClick={goOn}>
+          {t.cancel}
+        </button>
+      )}
       {isUsed && (
         <div class="row">
           <button type="button" disabled={busy} onClick={() => run(endAll)}>
@@ -196,15 +209,8 @@ const shortcut = (event: KeyboardEvent): void => {
 };
 addEventListener('keydown', shortcut);
 
-export const App = (): JSX.Element => {
-  if (access.value === 'asking')
-    return (
-      <main id="main">
-        <Gone />
-        <p role="status">{t.loading}</p>
-      </main>
-    );
-  if (access.value !== 'open') return <Closed />;
+export const App = (): JSX.Element | null => {
+  if (!hasScreen.value) return null;
   return (
     <>
       <a class="skip" href="#main" onClick={skip}>
@@ -219,9 +225,11 @@ export const App = (): JSX.Element => {
         <Gone />
         <UnshownFailure />
         {hasCalled.value && <Later part="Calls" />}
+        {ofScreen.value.length > 0 && <Later part="WarningsOfScreen" />}
         <Screen />
         {wanted.value && <Later part="Restore" />}
-        <Warning />
+        {rescuing.value && <Later part="Rescuing" />}
+        {ofChanges.value.length > 0 && <Later part="WarningsOfChanges" />}
       </main>
     </>
   );

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { type Failure, goneSince, pieces, request } from './api.ts';
-import { access, notice } from './session.ts';
+import { access, notice, untilOpen } from './session.ts';
 import { dismiss, report } from './unshown.ts';
 
 /** Changes at most twice a second while something happens. */
@@ -144,6 +144,7 @@ const keepFresh = async <T>(
   loader.isLoading = true;
   while (loader.isStale && !loader.isOver) {
     await inView();
+    await untilOpen();
     loader.isStale = false;
     const began = performance.now();
     const [data, failure] = await load().then(

@@ -1,17 +1,28 @@
 import { render } from 'preact';
-import { App } from './app.tsx';
+import { App, Closed } from './app.tsx';
 import { followCalls } from './calls/recent.ts';
 import { followNode } from './live.ts';
 import { followAddress } from './route.ts';
-import { begin, notice } from './session.ts';
+import { access, begin, notice } from './session.ts';
 import { applyScheme } from './settings.ts';
 import { language } from './texts.ts';
 
 document.documentElement.lang = language;
 applyScheme();
-const place = document.createElement('div');
-place.id = 'app';
-document.body.replaceChildren(place);
+// While a sign-in is needed, the screen leaves the document, and keeps its state.
+const [screen, door] = [document.createElement('div'), document.createElement('div')];
+screen.id = 'app';
+door.id = 'app';
+access.subscribe((now) => {
+  const place = now === 'open' ? screen : door;
+  if (place.isConnected) return;
+  document.body.replaceChildren(place);
+  // A dialog that has left the document is no longer modal.
+  for (const dialog of place.querySelectorAll('dialog')) {
+    dialog.close();
+    dialog.showModal();
+  }
+});
 
 const RETRY_INTERVAL = 2000;
 
@@ -34,4 +45,5 @@ addEventListener('hashchange', ({ oldURL }) => {
 });
 
 void start();
-render(<App />, place);
+render(<App />, screen);
+render(<Closed />, door);

@@ -7,7 +7,7 @@ import { useData } from './live.ts';
 import { Trouble } from './parts.tsx';
 import { may } from './role.ts';
 
-const hasOthers = signal(false);
+export const hasOthers = signal(false);
 let isAsked = false;
 
 /** Ask for the status, and remember whether it names other computers. */

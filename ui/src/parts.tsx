@@ -10,16 +10,19 @@ import { unread } from './unread.ts';
 import { report } from './unshown.ts';
 import { Icon } from './icons.tsx';
 
+/** `now` only ticks now and then, so a new time can be later than it. */
+const sinceNow = (time: string): string => ago(time, Math.max(now.value, Date.now()));
+
 export const Time = ({ of }: { of: string }): JSX.Element => (
   <time dateTime={of} title={exact(of)}>
-    {ago(of, now.value)}
+    {sinceNow(of)}
   </time>
 );
 
 /** A time that somebody may have to name to others: as it is on the clock, and how long ago that was. */
 export const Moment = ({ of }: { of: string }): JSX.Element => (
   <time dateTime={of} title={exact(of)}>
-    {local(of)} <small>({ago(of, now.value)})</small>
+    {local(of)} <small>({sinceNow(of)})</small>
   </time>
 );
 
@@ -128,7 +131,7 @@ export const Dialog = ({ title, close, children }: DialogProps): JSX.Element => 
   const box = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {
     const { current } = box;
-    current?.showModal();
+    if (current?.isConnected) current.showModal();
     current?.querySelector<HTMLElement>('input, select, textarea')?.focus();
     return () => current?.close();
   }, []);

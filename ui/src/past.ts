@@ -74,6 +74,8 @@ export type Wanted = {
   next: string;
   /** The changes after `at` are to be undone. With `all`, newer files are removed unless the person objects. */
   undoes?: 'all' | 'edits';
+  /** Only the changes of these accounts are undone. */
+  by?: string[];
   /** Restore these deleted files instead of a moment, or all of them if the list is empty. */
   deleted?: string[];
   /** With `deleted`: the id of the group to restore. */

@@ -1,6 +1,7 @@
 // Gives the browser something to store among the downloads.
-import type { DownloadAddress, DownloadState } from './api-types.ts';
-import { ask, failureOf, post } from './api.ts';
+import type { DownloadAddress, DownloadState, ReplyWarning } from './api-types.ts';
+import { Failure, ask, failureOf, post } from './api.ts';
+import { announce } from './heard.ts';
 import { report } from './unshown.ts';
 import { named } from './path.ts';
 
@@ -23,20 +24,24 @@ const POLL_INTERVAL = 1000;
 /** An address works for a minute. */
 const POLLS_UNTIL_BEGUN = 60;
 
-const follow = async (url: string): Promise<void> => {
+/** Download from an address that works once, and wait for the end. The browser does not say why that fails, so the node is asked. */
+export const downloadFrom = async ({ url }: { url: string }): Promise<ReplyWarning[]> => {
+  save(url, '');
   for (let polls = 0; ; polls += 1) {
     await new Promise((resolve) => {
       setTimeout(resolve, POLL_INTERVAL);
     });
-    const { running } = await ask<DownloadState>(`/v1/downloads/results/${url.split('/').at(-1)}`);
-    if (!(running ?? polls < POLLS_UNTIL_BEGUN)) return;
+    const address = `/v1/downloads/results/${url.split('/').at(-1)}`;
+    const { running, warning_list: warnings = [] } = await ask<DownloadState>(address, { showsWarnings: true });
+    if (running === false) return warnings;
+    if (!running && polls >= POLLS_UNTIL_BEGUN)
+      throw new Failure('cancelled', 'the browser has not begun the download');
   }
 };
 
-/** Download from an address that works once. The browser does not say why that fails, so the node is asked. */
-export const saveFrom = ({ url }: { url: string }): void => {
-  save(url, '');
-  follow(url).catch((error: unknown) => {
+/** The same in the background. */
+export const saveFrom = (address: { url: string }): void => {
+  downloadFrom(address).then(announce, (error: unknown) => {
     const failure = failureOf(error);
     // The frame already shows that the node does not answer, and the download may have finished.
     if (failure.kind !== 'unreachable') report(failure);

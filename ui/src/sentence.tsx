@@ -28,9 +28,9 @@ const OF_SHARD = new Set(['shard', 'anchor', 'shard-show', 'shard-end']);
 const sizeOf = (op: string, value: number): string => (op === 'anchor' ? t.entries(value, number(value)) : size(value));
 
 /** What happened to a file, for its own history. */
-export const What = ({ line }: { line: LogLine }): JSX.Element => (
+export const What = ({ line, words }: { line: LogLine; words?: string | undefined }): JSX.Element => (
   <>
-    <b>{line.token && line.sha256 ? <a href={link('token', line.sha256)}>{verb(line)}</a> : verb(line)}</b>
+    <b>{line.token && line.sha256 ? <a href={link('token', line.sha256)}>{verb(line)}</a> : (words ?? verb(line))}</b>
     {line.from && <> {t.from(safe(line.from))}</>}
     {(line.op === 'hold' || OF_SHARD.has(line.op)) && <>: {safe(line.target ?? '')}</>}
     {line.op === 'note' && line.target && (

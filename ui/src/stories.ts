@@ -1,7 +1,8 @@
 // Turns transactions into what people did: one save is one story, and many stories in a row are one burst.
 import type { Change } from './changes.ts';
 
-export type Kind = 'created' | 'saved' | 'touched' | 'moved' | 'trashed' | 'deleted' | 'temporary' | 'other';
+type Mark = 'restored' | 'repaired';
+export type Kind = Mark | 'created' | 'saved' | 'touched' | 'moved' | 'trashed' | 'deleted' | 'temporary' | 'other';
 
 /** What one person did to one document. `changes` are its transactions, newest first; `main` is the newest that matters. */
 export type Story = { kind: Kind; main: Change; changes: Change[] };
@@ -30,9 +31,15 @@ const kindOf = ({ line }: Change): Kind => {
   return line.event?.kind ?? plain;
 };
 
-/** Changes from outside have no author, and must not count as the work of one. */
+/** Whether wizefs has made this change to bring something back. */
+export const markOf = ({ by = [] }: Change['line']): Mark | null => {
+  if (by.some(({ repair }) => repair)) return 'repaired';
+  return by.some(({ restore }) => typeof restore === 'number') ? 'restored' : null;
+};
+
+/** Changes from outside have no author, and must not count as the work of one. A restore is apart from its author's saves. */
 const authorOf = ({ line }: Change): string =>
-  JSON.stringify([line.cause === 'foreign', line.by?.map(({ user, uid, node }) => [user, uid, node])]);
+  JSON.stringify([line.cause === 'foreign', markOf(line), line.by?.map(({ user, uid, node }) => [user, uid, node])]);
 
 const belongTogether = (newer: Change, older: Change): boolean =>
   authorOf(newer) === authorOf(older) &&
@@ -85,6 +92,8 @@ export const storiesOf = (changes: Change[]): Story[] => {
     stories.push(story);
     if (document !== null) oldest.set(document, story);
   }
+  for (const story of stories.filter(({ kind }) => WRITES.includes(kind)))
+    story.kind = markOf(story.main.line) ?? story.kind;
   return stories;
 };
 

@@ -2,10 +2,11 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { number, safe, size } from './format.ts';
-import { Mark, NodeText, Said, Trouble } from './parts.tsx';
+import { Said, Trouble } from './parts.tsx';
 import { t } from './texts.ts';
 import { cancel, reply, retry, uploading } from './upload.ts';
 import { Conflict } from './conflict.tsx';
+import { announce } from './heard.ts';
 
 /** How long the end of an upload is shown, in milliseconds. A failure stays until it is closed. */
 const NOTICE_TIME = 10_000;
@@ -35,7 +36,9 @@ const UnlessTyping = ({ children }: { children: ComponentChildren }): ComponentC
 export const UploadBar = (): JSX.Element | null => {
   const now = uploading.value;
   useEffect(() => {
-    if (!now || now.done < now.files || now.failures.length + now.warnings.length > 0) return undefined;
+    if (!now || now.done < now.files) return undefined;
+    announce(now.warnings);
+    if (now.failures.length > 0) return undefined;
     const timer = setTimeout(() => {
       if (uploading.value === now) uploading.value = null;
     }, NOTICE_TIME);
@@ -61,14 +64,6 @@ export const UploadBar = (): JSX.Element | null => {
           </div>
         );
       })}
-      {now.warnings.length > 0 && (
-        <div class="failed">
-          <Mark state="warn">{t.keeping.problem}</Mark>
-          <NodeText>
-            <Names names={now.warnings} />
-          </NodeText>
-        </div>
-      )}
       {isDone && now.failures.length > 0 && (
         <button type="button" class="main" onClick={retry}>
           {t.tryAgain}

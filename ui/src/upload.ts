@@ -4,6 +4,8 @@ import { Failure, ask, failureOf, fileUrl, nodeTime, upload } from './api.ts';
 import { encode, join, pathOf } from './path.ts';
 import { notice } from './session.ts';
 import type { Entries, Entry } from './api-types.ts';
+import type { ReplyWarning } from './api-types.ts';
+import type { Warned } from './heard.ts';
 
 export type Answer = 'replace' | 'both' | 'skip';
 export type Item = { file: File; path: string };
@@ -21,7 +23,7 @@ export type Uploading = {
   /** The file whose name is taken. */
   asked: Job | null;
   failures: { job: Job; failure: Failure }[];
-  warnings: string[];
+  warnings: ReplyWarning[];
 };
 
 export const uploading = signal<Uploading | null>(null);
@@ -113,8 +115,8 @@ const send = async ({ batch: { bucket, folder }, file }: Job, path: string, repl
       signal: stop.signal,
     });
     count(file.size);
-    const { warning } = JSON.parse(stored) as { warning?: string };
-    if (warning) change((old) => ({ warnings: [...old.warnings, warning] }));
+    const { warning_list: warnings } = JSON.parse(stored) as Warned;
+    if (warnings) change((old) => ({ warnings: [...old.warnings, ...warnings] }));
   } catch (error) {
     count(0);
     await expectReadable(file);

@@ -51,7 +51,11 @@ test('on the page, keys in several files count as in one', async () => {
     const paths = laidOut(lab.home, { texts: { proof: texts.proof }, file });
     await startOver(page);
     const [{ verdict, signer, text }] = await rowsAfter(page, [...Object.values(paths), ...keys]);
-    assert.deepEqual([verdict, signer, text.includes('shard')], [says.verdict, says.signer, 'anchor' in says], name);
+    assert.deepEqual(
+      [verdict, signer, text.includes('in the shard')],
+      [says.verdict, says.signer, 'anchor' in says],
+      name,
+    );
   }
   await page.context().close();
 });

@@ -172,8 +172,8 @@ test('a hidden tab rings if its user allows that, and a hidden caller is connect
 test('the end of the session switches the devices off, and a recording stays', async (ann) => {
   await click(ann, 'Video message');
   await until('a second is recorded', async () => (await ann.getByRole('timer').textContent()) > '0:00');
-  await ann.route('**/v1/**', (route) => route.fulfill({ status: 401 }));
-  await says(ann, 'This tab has a recording that is not sent yet');
+  await ann.route('**/v1/**', (route) => route.fulfill({ status: 401, headers: { 'wizefs-sign-in': 'any' } }));
+  await says(ann, 'This tab keeps what you have typed or recorded');
   await isOff(ann);
   await ann.unrouteAll();
   await ann.goto(net.ann.node.link());

@@ -126,7 +126,8 @@ test('a deletion is one request that spares a changed file, and several files fo
   await button(page, 'Share').click();
   await page.getByLabel('Share with').selectOption({ label: 'Somebody without wizefs' });
   await button(page, 'Encrypt and share').click();
-  await page.getByText('Old/link was left out').waitFor();
+  await page.getByRole('dialog').getByText('Old/link was left out').waitFor();
+  await page.keyboard.press('Escape');
   assert.equal((await downloaded(page, button(page, 'Save the encrypted file'))).name, 'scan 2.pdf.zip.age');
 });
 
@@ -358,7 +359,7 @@ test('each of the four jobs of an office takes at most five clicks', async (t) =
     (page) => [
       link(page, NAME),
       link(page, 'costs.csv'),
-      page.getByRole('button', { name: /^Open: / }).nth(1),
+      page.getByRole('button', { name: /^Preview: / }).nth(1),
       button(page.getByRole('dialog'), 'Download'),
     ],
     true,

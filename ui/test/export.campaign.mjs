@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before } from 'node:test';
-import { Node, authorityIn, launch, look, open, press, saved, test } from './node.mjs';
+import { Node, authorityIn, choose, launch, look, open, press, saved, test } from './node.mjs';
 
 let browser;
 before(async () => {
@@ -47,7 +47,7 @@ test('a folder is exported, and a part of it with a passphrase', async (t) => {
   await page.getByText('No witness confirms the time').waitFor();
   assert.deepEqual(await look(page, 'export'), []);
   const whole = unpack(node, await saved(page, node, 'Export'));
-  await page.getByText('Your browser is saving the package').waitFor();
+  await page.getByText('The package is saved').waitFor();
   const key = await saved(page, node, 'Save the key');
   assert.equal(content(whole, 'plan.txt'), 'the plan');
   assert.equal(verdict(node, whole, key), 0);
@@ -76,7 +76,7 @@ test('a folder is exported, and a part of it with a passphrase', async (t) => {
   assert.ok(!existsSync(join(part, 'data/plan.txt')));
   assert.equal(verdict(node, part, key), 0);
   await press(page, 'Close');
-  await press(page, 'Ledger', 'link');
+  await choose(page, 'Ledger');
   await page.getByText('exported as evidence').first().waitFor();
 });
 

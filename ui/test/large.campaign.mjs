@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { after, before } from 'node:test';
 import { join } from 'node:path';
-import { Node, launch, look, open, test, turn, until } from './node.mjs';
+import { Node, choose, launch, look, open, test, turn, until } from './node.mjs';
 
 const FILES = Number(process.env.WIZEFS_UI_FILES ?? 20_000);
 const MIB = 1024 * 1024;
@@ -52,7 +52,7 @@ test('a large folder and its ledger are shown in parts', async (t) => {
   await page.getByLabel('Filter by name').fill('scan-0177');
   await page.getByText('100 entries').waitFor();
 
-  await page.getByRole('link', { name: 'Ledger' }).click();
+  await choose(page, 'Ledger');
   await page.getByText(new RegExp(`${FILES / 1000},\\d+ entries in all`)).waitFor();
   await page
     .getByRole('link', { name: /scan-\d+.txt/ })
@@ -79,7 +79,7 @@ test('nothing is asked while nobody looks at the page', async (t) => {
   const requests = [];
   page.on('request', (request) => requests.push(request.url()));
   for (const place of ['Folders', 'Status', 'Computers', 'Ledger']) {
-    await page.getByRole('link', { name: place, exact: true }).click();
+    await choose(page, place);
     await page.getByRole('heading', { name: place, level: 1 }).waitFor();
     await page.clock.runFor(10_000);
     await turn(page, 'hidden');

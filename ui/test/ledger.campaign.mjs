@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { copyFileSync } from 'node:fs';
 import { after, before } from 'node:test';
-import { Node, launch, look, open, test, until } from './node.mjs';
+import { Node, choose, launch, look, open, test, until } from './node.mjs';
 
 let browser;
 before(async () => {
@@ -15,7 +15,7 @@ test('a file that is copied into the folder appears in the ledger by itself', as
   t.after(() => node.end());
   node.run('create', 'case', '--mount');
   const page = await open(browser, node.link());
-  await page.getByRole('link', { name: 'Ledger' }).click();
+  await choose(page, 'Ledger');
   await page.getByRole('heading', { name: 'Ledger' }).waitFor();
   copyFileSync(node.file('letter.txt', 'dear all'), node.mnt('case', 'letter.txt'));
   await page.getByRole('link', { name: 'letter.txt' }).waitFor();
@@ -36,7 +36,7 @@ test('coins go to a second wallet, and mistakes are said before they happen', as
   t.after(() => node.end());
   node.run('create', 'case');
   const page = await open(browser, node.link());
-  await page.getByRole('link', { name: 'Wallet' }).click();
+  await choose(page, 'Wallet');
   await page.getByRole('button', { name: 'New wallet' }).click();
   await page.getByRole('dialog').getByLabel('Name').fill('savings');
   await page.getByRole('dialog').getByLabel('Passphrase').fill('correct horse');

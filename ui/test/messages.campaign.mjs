@@ -3,7 +3,7 @@ import { armor } from 'age-encryption';
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before } from 'node:test';
-import { Node, launch, look, open, press, saved, test } from './node.mjs';
+import { Node, choose, launch, look, open, press, saved, test } from './node.mjs';
 import { noise } from './seed.mjs';
 
 let browser;
@@ -99,7 +99,8 @@ test('a first message goes by hand, and the next ones through a mailbox, with fi
   await press(ann, 'End sharing');
   await bob.getByRole('link', { name: 'plan.txt' }).waitFor({ state: 'detached' });
   const { sha256 } = annNode.json('token', 'mint', 'docs/plan.txt');
-  for (const name of ['Ownership', 'plan.txt']) await press(ann, name, 'link');
+  await choose(ann, 'Ownership');
+  await press(ann, 'plan.txt', 'link');
   await press(ann, 'Transfer ownership');
   await ann.getByLabel('To whom?').fill('bob');
   await press(ann, 'Transfer ownership');

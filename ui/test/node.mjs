@@ -24,15 +24,19 @@ const TIMEOUT = 180_000;
 const TEST_TIMEOUT = 900_000;
 /** The nodes that have not ended. */
 const running = new Set();
+const openPages = new Set();
 
-/** A test whose failure shows the end of each node.log. */
+/** A test whose failure shows what each page says, and the end of each node.log. */
 export const test = (name, journey) =>
   plainTest(name, { timeout: TEST_TIMEOUT }, async (t) => {
     try {
       await journey(t);
     } catch (error) {
+      for (const page of openPages) error.stack += `\nthe page says: ${await page.innerText('body').catch(String)}`;
       for (const node of running) error.stack += node.endOfLog();
       throw error;
+    } finally {
+      openPages.clear();
     }
   });
 
@@ -164,6 +168,8 @@ export const open = async (browser, url, options = {}) => {
   }
   const page = await context.newPage();
   page.setDefaultTimeout(TIMEOUT);
+  openPages.add(page);
+  page.on('close', () => openPages.delete(page));
   page.problems = [];
   // The browser reports each failed request by itself; what the page makes of them is tested.
   page.on('console', (message) => {
@@ -228,6 +234,14 @@ export const press = async (page, name, role = 'button') => {
   await drawn(page);
   await reach(page, element);
   await element.press('Enter');
+};
+
+/** Choose a place in the menu, which may be under "More". */
+export const choose = async (page, name) => {
+  const menu = page.getByRole('navigation', { name: 'Main' });
+  await menu.waitFor();
+  if ((await menu.getByRole('link', { name }).count()) === 0) await menu.getByRole('button').press('Enter');
+  await press(page, name, 'link');
 };
 
 /** Press a button that saves a file. Returns the path of that file in the home of the node. */

@@ -90,6 +90,6 @@ test('deleting a folder says what happens to its backup', async (t) => {
   await click(page, 'Remove from wizefs');
   await page.getByLabel('Type case to confirm').fill('case');
   await click(page, 'Erase 1 file');
-  await page.getByRole('dialog').getByText('for 30 days, the offsite store keeps').waitFor();
+  await page.getByRole('dialog').getByText('The backup keeps case for 30 days').waitFor();
   assert.deepEqual(await look(page, 'offsite-deleted'), []);
 });

@@ -19,13 +19,16 @@ test('problems appear without a reload, and end after a repair or an acknowledge
 
   await page.getByRole('link', { name: 'Show the problems' }).click();
   await page.getByText('Other users can read the keys').waitFor();
-  await page.getByText('wizefs verify --every 30').waitFor();
+  await page.getByRole('button', { name: 'Turn checks on' }).waitFor();
   assert.equal(await green.count(), 0);
   assert.deepEqual(await look(page, 'problems'), []);
 
   await page.getByRole('button', { name: 'Acknowledge' }).click();
   await page.getByText('1 acknowledged problem').waitFor();
-  chmodSync(join(node.root, 'wallets'), 0o700);
+  await page.getByRole('button', { name: 'Close them' }).click();
+  await page.getByRole('dialog').getByText('can no longer read the keys').waitFor();
+  assert.deepEqual(await look(page, 'problems-remedy'), []);
+  await page.getByRole('dialog').getByRole('button', { name: 'Close them' }).click();
   await green.waitFor();
 
   // The node hangs.

@@ -79,3 +79,33 @@ test('a monitor sees only the status, and signs out', async (t) => {
   await press(page, 'Sign out');
   await page.getByLabel('Token').waitFor();
 });
+
+/** Begin to set up a backup, restart the node at its address, and send the form. */
+const sendAfterRestart = async ({ node, link }, page) => {
+  await press(page, 'Backup', 'link');
+  await press(page, 'Set up backup');
+  await page.getByLabel('Folder or S3 URL').fill(`${node.home}/store`);
+  node.run('stop');
+  node.run('node', '--listen', new URL(link).host);
+  await page.getByLabel('Folder or S3 URL').evaluate((field) => field.form.requestSubmit());
+};
+
+test('after a restart, the browser of the owner goes on without a sign-in', async (t) => {
+  const place = await office(t);
+  const page = await open(place.browser, place.link);
+  await sendAfterRestart(place, page);
+  await page.getByText('You cannot restore without this file').waitFor();
+});
+
+test('after a restart, another browser is asked to sign in, and keeps what was typed', async (t) => {
+  const place = await office(t);
+  const { node, page, signIn } = place;
+  const token = node.json('user', 'add', 'ann', '--role', 'owner').token;
+  await signIn(token);
+  await sendAfterRestart(place, page);
+  await page.getByText('This tab keeps what you have typed').waitFor();
+  await page.getByLabel('Access token').fill(token);
+  await page.getByLabel('Access token').press('Enter');
+  await page.getByText('You cannot restore without this file').waitFor();
+  assert.equal(node.json('offsite').store, `${node.home}/store`);
+});

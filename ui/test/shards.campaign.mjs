@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before } from 'node:test';
-import { Node, launch, look, open, saved, test } from './node.mjs';
+import { Node, choose, launch, look, open, saved, test } from './node.mjs';
 
 let browser;
 before(async () => {
@@ -26,7 +26,7 @@ const computersOf = async (node) => {
 /** Choose something that must be confirmed with a button of the same name. */
 const confirm = async (page, name) => {
   await click(page.getByRole('dialog'), name);
-  await page.getByRole('dialog').waitFor({ state: 'detached' });
+  await page.getByRole('dialog').getByRole('button', { name, exact: true }).waitFor({ state: 'detached' });
 };
 
 const join = async (main, shard, office) => {
@@ -104,7 +104,8 @@ const goOnWithoutMain = async (shard, lab) => {
   await shard.getByText('Choose Anchor now first').waitFor();
   await confirm(shard, 'Leave the main chain');
   await shard.getByText(/still lists lab/).waitFor();
-  await visit(shard, 'Ledger');
+  await click(shard.getByRole('dialog'), 'Close');
+  await choose(shard, 'Ledger');
   for (const words of ['left the main chain', 'joined a main chain']) await shard.getByText(words).first().waitFor();
 };
 
@@ -125,7 +126,7 @@ test('a history with a folder becomes a shard, is anchored, and leaves', async (
   await card(main, 'lab').scrollIntoViewIfNeeded();
   assert.deepEqual(await look(main, 'shards'), []);
   await endAndReturn(main, shard, office);
-  await visit(main, 'Ledger');
+  await choose(main, 'Ledger');
   const sentences = [/admitted a shard: lab/, /anchored a shard: lab, \d+ entries/, /shows: lab/, /of a shard: lab/];
   for (const sentence of sentences) await main.getByText(sentence).first().waitFor();
   await main.close();

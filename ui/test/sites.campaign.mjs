@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before } from 'node:test';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Node, drop, launch, look, open, press, test } from './node.mjs';
+import { Node, choose, drop, launch, look, open, press, test } from './node.mjs';
 
 const outputs = join(dirname(fileURLToPath(import.meta.url)), '../../tests/data/sites');
 let browser;
@@ -118,7 +118,7 @@ test('a dropped folder becomes a site, is replaced, and is stopped', async (t) =
   t.after(() => own.end());
   own.run('create', 'case');
   const page = await open(browser, own.link());
-  await press(page, 'Sites', 'link');
+  await choose(page, 'Sites');
   await drop(page, page.getByText('Drop the folder of a site'), [join(outputs, 'hugo')]);
   await page.getByLabel('Name of the site').fill('case');
   await press(page, 'Publish');

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { load } from './checker.mjs';
-import { Node, launch, look, open, press, saved, test } from './node.mjs';
+import { Node, choose, launch, look, open, press, saved, test } from './node.mjs';
 
 const { tokenProof } = await load('proof/token.ts');
 
@@ -25,19 +25,19 @@ test('a file is registered, lent, proven, given away and its token destroyed', a
     await press(page, name);
     await page.getByRole('dialog').waitFor({ state: 'detached' });
   };
-  for (const name of ['Ownership', 'Choose a file in your folders', 'works', 'song.txt'])
-    await press(page, name, 'link');
+  await choose(page, 'Ownership');
+  for (const name of ['Choose a file in your folders', 'works', 'song.txt']) await press(page, name, 'link');
   await page.getByText('la la la').waitFor();
   await page.getByLabel('More for song.txt').click();
   await press(page, 'Register as mine');
   await page.getByLabel('Title').fill('Evening song');
   await confirm('Register');
-  await press(page, 'Wallet', 'link');
+  await choose(page, 'Wallet');
   await press(page, 'Change the key');
   await confirm('Change the key');
   const { address } = node.json('wallet', 'new', 'radio');
 
-  await press(page, 'Ownership', 'link');
+  await choose(page, 'Ownership');
   await page.getByText('You own it').waitFor();
   assert.deepEqual(await look(page, 'tokens'), []);
   await press(page, 'Evening song', 'link');
@@ -63,7 +63,7 @@ test('a file is registered, lent, proven, given away and its token destroyed', a
   await page.locator('#proof-files').setInputFiles(node.file('other.txt', 'la la lb'));
   await page.getByText('other.txt is not what was recorded').waitFor();
 
-  await press(page, 'Ownership', 'link');
+  await choose(page, 'Ownership');
   await page.getByLabel('Find the owner of a file').setInputFiles(song);
   await press(page, 'End the loan');
   await confirm('End the loan');

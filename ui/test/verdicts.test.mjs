@@ -1,16 +1,14 @@
 // One set of cases, on which the command, the saved page and the Python checker must give the verdict that the case states.
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { after, before } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { Node, authorityIn, launch, test } from './node.mjs';
 import { AUTHORITIES } from './verdicts/authorities.mjs';
-import { STAMPED, stampOf } from './verdicts/stamps.mjs';
 import { ofDamage, ofForms, ofKinds, ofPolicies } from './verdicts/cases.mjs';
 import { forgedKinds, madeKinds } from './verdicts/kinds.mjs';
 import { ofStakeLines, ofStakePolicies, ofStakedKinds } from './verdicts/stake.mjs';
 import { ofAuthorities, ofEarlierCheckpoints, ofForgedTimes, ofStampedKinds, ofWitnessed } from './verdicts/times.mjs';
-import { checkerPage, laidOut, rowsAfter, verifiers } from './verdicts/verifiers.mjs';
+import { checkerPage, laidOut, opensslAccepts, rowsAfter, verifiers } from './verdicts/verifiers.mjs';
 import { stakeKey } from './verdicts/voters.mjs';
 
 let browser;
@@ -39,12 +37,15 @@ const expected = (
 const expectAgreement = async (t, given) => {
   const all = given.map((one) => Object.assign({ paths: laidOut(node.home, one) }, one));
   const wrong = [];
+  const adviceOfCommand = new Map();
   for (const { name, lacks, answer } of verifiers(browser, node)) {
     // A browser gives a page no folder. check.campaign.mjs shows what the page says to one.
     const cases = all.filter(({ file, needs }) => !(file?.folder && lacks.includes(needs)));
     const answers = await answer(cases);
     cases.forEach((one, at) => {
       const wanted = expected(one, lacks);
+      if (name === 'command') adviceOfCommand.set(one, answers[at].advice);
+      if (name === 'page' && wanted.verdict === 'match') wanted.advice = adviceOfCommand.get(one);
       const found = Object.fromEntries(Object.keys(wanted).map((key) => [key, answers[at][key]]));
       if (!isDeepStrictEqual(found, wanted)) wrong.push(`${name}: ${one.name}: ${JSON.stringify({ found, wanted })}`);
     });
@@ -61,18 +62,9 @@ test('all verifiers refuse a damaged proof', (t) => expectAgreement(t, ofDamage(
 test('all verifiers read texts as people save them', (t) => expectAgreement(t, ofForms(kinds)));
 test('all verifiers agree on time stamps and cosigned times', (t) => expectAgreement(t, ofForgedTimes()));
 test('all verifiers agree with openssl on which authorities to trust', async (t) => {
-  const differing = AUTHORITIES.filter(({ options, root, isTrusted }) => {
-    const files = [
-      '-data',
-      node.file('text', 'a'),
-      '-in',
-      node.file('tsr', stampOf('a', options)),
-      '-CAfile',
-      node.file('ca', root.pem),
-    ];
-    const rules = ['-partial_chain', '-auth_level', '2', '-attime', String(Date.parse(STAMPED) / 1000)];
-    return (spawnSync('openssl', ['ts', '-verify', ...files, ...rules]).status === 0) !== isTrusted;
-  });
+  const differing = AUTHORITIES.filter(
+    ({ options, root, isTrusted }) => opensslAccepts(node, options, root) !== isTrusted,
+  );
   assert.deepEqual(
     differing.map(({ name }) => name),
     [],

@@ -67,7 +67,7 @@ const go = (page, hash) =>
 const button = (within, name) => within.getByRole('button', { name, exact: typeof name === 'string' });
 const says = (within, text) => within.getByText(text).first().waitFor();
 /** The row of a history that has put this many bytes. */
-const rowOf = (page, bytes) => page.locator('aside ol > li', { hasText: `content recorded, ${bytes} B` }).last();
+const rowOf = (page, bytes) => page.locator('aside ol > li', { hasText: `, ${bytes} B` }).last();
 
 const KINDS = {
   plain: [],
@@ -89,7 +89,7 @@ for (const [kind, options] of Object.entries(KINDS))
     assert.equal(await button(rowOf(page, 10), /^Restore:/).count(), 0);
     await check('history');
 
-    await button(rowOf(page, 5), /^Open/).click();
+    await button(rowOf(page, 5), /^Preview/).click();
     await dialog.locator('pre', { hasText: 'first' }).waitFor();
     assert.equal(await button(dialog, 'Edit').count(), 0);
     await check('version');
@@ -97,6 +97,7 @@ for (const [kind, options] of Object.entries(KINDS))
     assert.equal(readFileSync(copy, 'utf8'), 'first');
     await press(page, 'Close');
 
+    await button(rowOf(page, 5), /^Details/).click();
     await button(rowOf(page, 5), /^Create proof/).click();
     const proof = await saved(page, node, 'Save as one page');
     assert.equal(node.code('verify', copy, '--proof', proof), 0);
@@ -126,6 +127,7 @@ test('a folder is seen as it was, and all of it comes back', async (t) => {
   rmSync(place(node, 'letters'), { recursive: true });
   const page = await visit(node, 'file/case/c.txt');
   const dialog = page.getByRole('dialog');
+  await button(rowOf(page, 17), /^Details/).click();
   await rowOf(page, 17).getByRole('link', { name: 'View folder at this time' }).click();
   await page.getByRole('link', { name: 'letters/' }).click();
   await page.getByRole('link', { name: 'b.txt' }).click();
@@ -145,7 +147,7 @@ test('a folder is seen as it was, and all of it comes back', async (t) => {
   await page.getByRole('link', { name: 'a.txt' }).waitFor();
   await press(page, 'Restore folder');
   await says(dialog, '2 files will be restored');
-  await says(dialog, '1 entry is newer, and stays');
+  await says(dialog, 'Newer files and folders that stay: 1');
   await says(dialog, 'PAY.txt');
   assert.deepEqual(await look(page, 'plan'), []);
   await dialog.getByLabel('Delete newer files too').check();
@@ -197,13 +199,13 @@ test('a restore warns of a newer journal and of undone permissions', async (t) =
   const page = await visit(node, `past/case/${good}`);
   const dialog = page.getByRole('dialog');
   await press(page, 'Restore folder');
-  await says(dialog, 'restored without its journal');
+  await says(dialog, 'corrupt without its journal');
   await says(dialog, 'Later changes of owners or permissions are undone');
   assert.deepEqual(await look(page, 'restore-warnings'), []);
 
   await press(page, 'Restore now');
   await says(dialog, 'Files restored');
-  await says(dialog, 'restored without its journal');
+  await says(dialog, 'corrupt without its journal');
   await says(dialog, 'shop.db-wal');
 });
 
@@ -215,7 +217,7 @@ test('what cannot come back is explained, and no bytes are given up unasked', as
   const page = await visit(node, 'file/case/erased.txt');
   const dialog = page.getByRole('dialog');
   await says(rowOf(page, 3), 'content not kept');
-  assert.deepEqual(await rowOf(page, 3).getByRole('button').allTextContents(), ['Create proof']);
+  assert.deepEqual(await rowOf(page, 3).getByRole('button').allTextContents(), ['Details']);
 
   const file = openSync(place(node, 'open.txt'), 'a');
   try {
@@ -255,13 +257,13 @@ test('a version that came from outside can be opened and brought back', async (t
   const page = await visit(node, 'file/case/a.txt');
   await says(rowOf(page, 7), 'Nobody vouches for this version');
   assert.deepEqual(await rowOf(page, 7).getByRole('button').allTextContents(), [
-    'Open',
+    'Preview',
     'Compare',
     'Restore',
-    'Create proof',
+    'Details',
   ]);
   await button(rowOf(page, 7), /^Restore:/).click();
-  await says(page.getByRole('dialog'), 'They keep that mark');
+  await says(page.getByRole('dialog'), 'nobody vouches for them');
   assert.deepEqual(await look(page, 'foreign-restore'), []);
 });
 
@@ -485,7 +487,7 @@ test('one click restores what one program has deleted, and its undo leaves later
   await page.locator('tr', { hasText: 'scan.pdf' }).getByText('name in use again').waitFor();
   assert.deepEqual(await look(page, 'deleted-groups'), []);
   await button(page.getByRole('listitem').filter({ hasText: 'scan.pdf' }), 'Restore this file').click();
-  await says(page.getByRole('dialog'), 'these files get new ones');
+  await says(page.getByRole('dialog'), 'come back under a new name');
   assert.deepEqual(await look(page, 'deleted-beside'), []);
   await press(page, 'Restore now');
   await says(page.getByRole('dialog'), 'Files restored');

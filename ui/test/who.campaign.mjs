@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { after, before } from 'node:test';
-import { Node, launch, look, open, press, test } from './node.mjs';
+import { Node, choose, launch, look, open, press, test } from './node.mjs';
 
 let browser;
 before(async () => {
@@ -31,7 +31,7 @@ const follow = async (page, ...names) => {
   for (const name of names) await press(page, name, 'link');
 };
 
-const rows = (page) => page.getByRole('region', { name: 'History' }).getByRole('listitem');
+const rows = (page) => page.getByRole('region', { name: 'Versions' }).getByRole('listitem');
 
 test('a history names who made each change, and takes notes', async (t) => {
   const node = withCase(t);
@@ -60,7 +60,7 @@ test('a history names who made each change, and takes notes', async (t) => {
   await rows(page).last().getByText('From the old scales').scrollIntoViewIfNeeded();
   assert.deepEqual(await look(page, 'notes'), []);
 
-  await follow(page, 'Ledger');
+  await choose(page, 'Ledger');
   await page.getByText(`a.csv in case: note: From the old scales, by ${ME}`).waitFor();
   assert.equal(await page.getByText('recorded who makes changes').count(), 0);
   assert.deepEqual(await look(page, 'ledger-who'), []);
@@ -72,12 +72,13 @@ test('a history names who made each change, and takes notes', async (t) => {
   await page.getByText('This erases the text of this note').waitFor();
   await press(page, 'Erase permanently');
   await page.getByRole('dialog').waitFor({ state: 'detached' });
-  await follow(page, 'Ledger');
+  await choose(page, 'Ledger');
   await page.getByText('erased a name or a note').waitFor();
   assert.equal(await page.getByText('From the old scales').count(), 0);
 
   // A record of names is in the block of the first change that needs it.
   await follow(page, 'Folders', 'case', 'a.csv');
+  await rows(page).last().getByRole('button', { name: 'Details' }).click();
   await rows(page).last().getByRole('link', { name: 'block' }).click();
   await page.getByRole('listitem').filter({ hasText: 'recorded who makes changes' }).last().getByRole('link').click();
   await page.getByText(`recorded who makes changes: ${ME} (cp`).waitFor();
@@ -111,7 +112,7 @@ test('an encrypted folder offers no note', async (t) => {
   const page = await open(browser, node.link());
   await follow(page, 'case', 'a.csv');
   await rows(page).first().getByText(`by ${ME}`).waitFor();
-  await rows(page).first().getByText('Create proof').waitFor();
+  await rows(page).first().getByText('Preview').waitFor();
   assert.equal(await page.getByLabel('A note, such as').count(), 0);
 });
 
@@ -146,7 +147,7 @@ test('a user gets a token, is named in the history, and is removed', async (t) =
   await page.getByText('A user has this name, or had it before').waitFor();
   assert.deepEqual(await look(page, 'user-again'), []);
   await press(page, 'Cancel');
-  await follow(page, 'Ledger');
+  await choose(page, 'Ledger');
   await page.getByText('named.txt in case: content recorded, 9 B, by scanner (token)').waitFor();
   await page.getByText('nameless.txt in case: content recorded, 12 B', { exact: true }).waitFor();
 });

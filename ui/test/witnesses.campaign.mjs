@@ -1,6 +1,6 @@
 // Somebody else confirms the time: from the warning in a proof to a tick in the checker.
 import assert from 'node:assert/strict';
-import { Node, authorityIn, launch, look, open, press, saved, test } from './node.mjs';
+import { Node, authorityIn, choose, launch, look, open, press, saved, test } from './node.mjs';
 
 test('a witness is added, confirms a proof, fails and is removed', async (t) => {
   const [browser, node] = [await launch(), new Node()];
@@ -41,7 +41,7 @@ test('a witness is added, confirms a proof, fails and is removed', async (t) => 
   await page.locator('#proof-files').setInputFiles(ca);
   await page.getByText(/^✓ It existed by \S+, says Test Authority \(under the root that you gave/).waitFor();
   assert.deepEqual(await look(page, 'check-witnessed'), []);
-  await press(page, 'Ledger', 'link');
+  await choose(page, 'Ledger');
   await page.getByText('recorded a confirmation of the time').first().waitFor();
   assert.deepEqual(await look(page, 'ledger-witnessed'), []);
 

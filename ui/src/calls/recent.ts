@@ -17,9 +17,6 @@ export const incoming = computed(() => recentCalls.value.filter(({ mine, state }
 /** Whether this page has something of a call to show. It loads the screens for that only then. */
 export const hasCalled = signal(false);
 
-/** Whether this page has a recording that is not sent yet. */
-export const hasUnsent = signal(false);
-
 /** The switch "Ring in this browser". */
 export const ringsHidden = signal(localStorage.getItem(RINGS) !== null);
 

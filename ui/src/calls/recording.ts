@@ -4,7 +4,6 @@ import type { FileAt } from '../api-types.ts';
 import { ask, fileUrl, post, upload } from '../api.ts';
 import { encode } from '../path.ts';
 import { capture, problem, release } from './devices.ts';
-import { hasUnsent } from './recent.ts';
 
 /** The longest recording, in seconds. */
 export const LONGEST = 600;
@@ -19,7 +18,6 @@ export const drafts = signal(new Map<string, Draft | undefined>());
 
 const setDraft = (who: string, draft?: Draft): void => {
   drafts.value = new Map(drafts.value).set(who, draft);
-  hasUnsent.value = [...drafts.value.values()].some(Boolean);
 };
 
 /** What a file with this name is, if it is a recording. */
@@ -78,4 +76,4 @@ export const sendDraft = async (who: string, { content, name }: Draft, folder: F
   discard(who);
 };
 
-addEventListener('beforeunload', (event) => hasUnsent.value && warn(event));
+addEventListener('beforeunload', (event) => [...drafts.value.values()].some(Boolean) && warn(event));

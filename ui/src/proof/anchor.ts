@@ -31,6 +31,9 @@ const anchorIn = ({ name, signature }: Signature, head: Head): Anchor => {
 const idOf = (name: string): string =>
   hex(hash(text.encode(`${name}\n`), Uint8Array.of(255), text.encode('wizefs anchor v1\0')).subarray(0, 4));
 
+/** Whether a checkpoint has something like such a line. Nothing in that line is checked. */
+export const claimsAnchor = ({ signatures }: Head): boolean => signatures.some(({ name, id }) => id === idOf(name));
+
 /** The anchors of a checkpoint in the logs that `isNamed` accepts. If one of them is not valid, the checkpoint is refused. */
 export const anchorsOf = (head: Head, isNamed: (origin: string) => boolean): Anchor[] =>
   head.signatures

@@ -1,5 +1,5 @@
 // X.509 certificates, and the path from the signer of a time stamp to a root (RFC 5280).
-import { Refused, hex, same, unlessRefused } from './bytes.ts';
+import { Refused, hex, join, same, unlessRefused } from './bytes.ts';
 import {
   BITS,
   type Der,
@@ -25,6 +25,8 @@ type Extension = { isCritical: boolean; value: Uint8Array };
 export type Certificate = {
   bytes: Uint8Array;
   signed: Signed;
+  /** The bytes of its issuer and of its serial number. */
+  id: Uint8Array;
   /** Its issuer and its subject, as they are compared. */
   issuer: string;
   name: Name;
@@ -71,7 +73,7 @@ export const certificateOf = (bytes: Uint8Array): Certificate => {
   outer.end();
   const fields = new Fields(content.body);
   const isVersion1 = !fields.optional(FIELD);
-  fields.take(INTEGER);
+  const serial = fields.take(INTEGER);
   wellFormed(same(fields.take(SEQUENCE).all, algorithm.all));
   const [issuer, validity] = [fields.take(SEQUENCE), fields.enter()];
   const [from, until] = [timeOf(validity.take()).seconds, timeOf(validity.take()).seconds];
@@ -84,6 +86,7 @@ export const certificateOf = (bytes: Uint8Array): Certificate => {
   return {
     bytes,
     signed,
+    id: join(issuer.all, serial.all),
     issuer: directoryName(issuer).text,
     name: directoryName(subject),
     isVersion1,

@@ -1,10 +1,12 @@
 // The rows of the checker in words. Only a file that was compared and matches gets ticks.
 import { type Child, element, line, safe } from '../dom.ts';
 import type { ProofTexts } from '../texts/en.ts';
+import { claimsAnchor } from './anchor.ts';
 import type { Finding, Row, Trust } from './check.ts';
 import { type Claim, refusesOpening } from './claim.ts';
 import type { Item } from './evidence.ts';
 import { readable } from './path.ts';
+import { claimsStake } from './stake.ts';
 import { secondsOf, showTimes, utc } from './times.ts';
 
 export type Words = { t: ProofTexts; language: string };
@@ -114,6 +116,9 @@ export const signer = (trust: Trust, claim: Pick<Claim, 'head'>, isMatch: boolea
   const ofVoters = trust.certified && (trust.voters ?? trust).fingerprint;
   const key = ofVoters ? [warn(t.ofChain(ofVoters))] : [];
   if (trust.fingerprint && trust.fingerprint !== ofVoters) key.push(plain(`${t.fingerprint} ${trust.fingerprint}`));
+  const hasOnlyLogKey = trust.signer === 'trusted' && by.length > 0 && !trust.certified;
+  if (hasOnlyLogKey && claimsStake(claim.head)) key.push(warn(t.onlyLogKey));
+  if (trust.signer === 'unchecked' && claimsAnchor(claim.head)) key.push(plain(t.ofShard));
   if (!anchor) return [own, ...key];
 
   const { certified } = anchor.trust;

@@ -3,6 +3,8 @@ import { ed25519 } from '@noble/curves/ed25519.js';
 import { Reader, fromHex, hash, hex, join, need, same, text } from './bytes.ts';
 import { type Head, isChainOf } from './log.ts';
 
+const HEADER_BYTES = 239;
+
 /** `percent` is the signers' share of the weight. `entry` says where the proven entry is, seen from that block. */
 export type Certified = { block: bigint; time: Date; percent: bigint; entry: 'in' | 'earlier' | 'before-switch' };
 
@@ -80,7 +82,7 @@ export const certifiedBy = (key: Uint8Array, line: Uint8Array, head: Head): Cert
     validChanges.add(change);
     voters = after;
   }
-  const [header, next] = [reader.take(239), reader.take(32)];
+  const [header, next] = [reader.take(HEADER_BYTES), reader.take(32)];
   const { height, time, first } = headerOf(header, head);
   const percent = shareOf(voters, votesOf(reader), { chain, height, id: hash(header), next });
   reader.end();
@@ -88,3 +90,7 @@ export const certifiedBy = (key: Uint8Array, line: Uint8Array, head: Head): Cert
   const entry = index === undefined ? 'earlier' : index < since ? 'before-switch' : index < first ? 'earlier' : 'in';
   return { block: new Reader(height).u64(), time, percent, entry };
 };
+
+/** Whether a checkpoint has something like the line of a stake key. Nothing in that line is checked. */
+export const claimsStake = ({ origin, signatures }: Head): boolean =>
+  signatures.some(({ name, signature }) => name === origin && signature.length > HEADER_BYTES);

@@ -30,6 +30,7 @@ import {
   timeOf,
   wellFormed,
 } from './der.ts';
+import { INFO, NAMED_CERTIFICATES, REPLY, fits } from './layout.ts';
 import { generalName, titleOf } from './names.ts';
 import { hashNamed, verifies } from './signature.ts';
 
@@ -43,7 +44,7 @@ const MOST_BYTES = 16 << 10;
 const MOST_CERTIFICATES = 16;
 
 /** `info` is the TSTInfo, and `signer` the SignerInfo. */
-type Token = { info: Uint8Array; certificates: Der[]; signer: Der };
+type Token = { info: Uint8Array; hashes: Der; certificates: Der[]; signer: Der };
 
 const tokenOf = (reply: Uint8Array): Token => {
   wellFormed(reply.length <= MOST_BYTES);
@@ -53,7 +54,7 @@ const tokenOf = (reply: Uint8Array): Token => {
   wellFormed(token.oid() === SIGNED_DATA);
   const data = sequence(token.take(FIELD).body);
   data.take(INTEGER);
-  data.take(SET);
+  const hashes = data.take(SET);
   const content = data.enter();
   wellFormed(content.oid() === TST_INFO);
   const info = only(content.take(FIELD).body, OCTETS).body;
@@ -62,7 +63,7 @@ const tokenOf = (reply: Uint8Array): Token => {
   data.optional(FIELD + 1);
   const signer = only(data.take(SET).body, SEQUENCE);
   for (const fields of [outer, token, data, content]) fields.end();
-  return { info, certificates, signer };
+  return { info, hashes, certificates, signer };
 };
 
 const microsOf = (accuracy: Der | null): number => {
@@ -110,19 +111,55 @@ const valueOf = (attributes: Der, id: string, tag: number): Der | null => {
   return found ? only(found.take(SET).body, tag) : null;
 };
 
+/** An entry of a signing-certificate attribute. */
+type Named = { hasHashOf: (certificate: Uint8Array) => boolean; issuerAndSerial: Der | null };
+
+/** The signing-certificate attributes that are there. `named` reads one of their entries. */
+const namingIn = (attributes: Der): { value: Der; entries: Der[]; named: (entry: Der) => Named }[] =>
+  [SIGNING_CERTIFICATE, SIGNING_CERTIFICATE_V2].flatMap((id) => {
+    const value = valueOf(attributes, id, SEQUENCE);
+    const named = (entry: Der): Named => {
+      const fields = new Fields(entry.body);
+      const algorithm = id === SIGNING_CERTIFICATE_V2 && fields.optional(SEQUENCE);
+      const usual = id === SIGNING_CERTIFICATE ? sha1 : sha256;
+      const [hash, digest] = [algorithm ? hashNamed(algorithm).of : usual, fields.take(OCTETS).body];
+      return { hasHashOf: (bytes) => same(hash(bytes), digest), issuerAndSerial: fields.optional() };
+    };
+    return value ? [{ value, entries: listOf(new Fields(value.body).take(SEQUENCE)), named }] : [];
+  });
+
 /** The certificate whose hash is the first entry of each signing-certificate attribute. */
 const signerAmong = (certificates: Der[], attributes: Der): Certificate => {
-  const hashes = [SIGNING_CERTIFICATE, SIGNING_CERTIFICATE_V2].flatMap((id) => {
-    const value = valueOf(attributes, id, SEQUENCE);
-    if (!value) return [];
-    const entry = new Fields(value.body).enter().enter();
-    const named = id === SIGNING_CERTIFICATE_V2 && entry.optional(SEQUENCE);
-    const usual = id === SIGNING_CERTIFICATE ? sha1 : sha256;
-    return [{ of: named ? hashNamed(named).of : usual, digest: entry.take(OCTETS).body }];
+  const names = namingIn(attributes).map(({ entries: [first], named }) => {
+    wellFormed(first);
+    return named(first);
   });
-  const found = certificates.find(({ all }) => hashes.every(({ of, digest }) => same(of(all), digest)));
-  need(hashes.length > 0 && found, 'badTime');
+  const found = certificates.find(({ all }) => names.every(({ hasHashOf }) => hasHashOf(all)));
+  need(names.length > 0 && found, 'badTime');
   return certificateOf(found.all);
+};
+
+const isNamed = ({ hasHashOf, issuerAndSerial }: Named, { bytes, id }: Certificate): boolean => {
+  if (!issuerAndSerial) return hasHashOf(bytes);
+  const fields = new Fields(issuerAndSerial.body);
+  return hasHashOf(bytes) && same(id, join(fields.enter().take().body, fields.take().all));
+};
+
+/** Whether each field has its form, and all that name a hash or a certificate agree. Other verifiers insist on that. */
+const isRegular = (reply: Uint8Array, token: Token, signer: Certificate, all: Certificate[]): boolean => {
+  const [, id, hash, attributes] = listOf(token.signer);
+  wellFormed(id && hash && attributes);
+  const others = all.filter(({ bytes }) => !same(bytes, signer.bytes));
+  const namesRightly = ({ value, entries, named }: ReturnType<typeof namingIn>[number]): boolean =>
+    fits(NAMED_CERTIFICATES, value) &&
+    entries.every((entry, at) => (at === 0 ? [signer] : others).some((one) => isNamed(named(entry), one)));
+  return (
+    fits(REPLY, only(reply, SEQUENCE)) &&
+    fits(INFO, only(token.info, SEQUENCE)) &&
+    listOf(token.hashes).map(hashNamed).includes(hashNamed(hash)) &&
+    same(id.body, signer.id) &&
+    namingIn(attributes).every(namesRightly)
+  );
 };
 
 /** The certificate that has signed the TSTInfo. */
@@ -150,7 +187,7 @@ const signerOf = async ({ info, certificates, signer }: Token): Promise<Certific
 export const timeInStamp = (reply: Uint8Array): number => infoOf(tokenOf(reply).info, null).latest;
 
 /** Why a stamp with a right signature confirms nothing. It is a key of the texts. */
-export type Unfit = NoPath | 'version' | 'purpose' | 'name';
+export type Unfit = NoPath | 'version' | 'purpose' | 'name' | 'layout';
 
 /** The rules of RFC 3161, 2.3 and 2.4.2. */
 const breachOf = ({ version, authority, isCritical }: Info, signer: Certificate): Unfit | null => {
@@ -171,5 +208,6 @@ export const checkStamp = async (reply: Uint8Array, stamped: Uint8Array, roots: 
   const signer = await signerOf(token);
   const others = token.certificates.flatMap(({ all }) => unlessRefused(() => certificateOf(all)) ?? []);
   const root = breachOf(info, signer) ?? (await rootOf(signer, others, roots, info.made));
-  return { time: info.latest, by: titleOf(signer.subject), root };
+  const stands = typeof root === 'string' || unlessRefused(() => isRegular(reply, token, signer, [...others, root]));
+  return { time: info.latest, by: titleOf(signer.subject), root: stands ? root : 'layout' };
 };

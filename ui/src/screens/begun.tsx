@@ -8,8 +8,8 @@ import { useData, useProgress } from '../live.ts';
 import { Mark, Said, Title, Trouble, useWork } from '../parts.tsx';
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
+import { Checkpoint } from './checkpoint.tsx';
 import { LeftOut, Stopped } from './recording.tsx';
-import { Checkpoint } from './status.tsx';
 
 const text = (bucket: BucketStatus): string => {
   const files = bucket.importing?.progress?.files ?? bucket.files;

@@ -9,6 +9,7 @@ import { incoming, recentCalls } from '../calls/recent.ts';
 import { safe } from '../format.ts';
 import { Mark, useWork } from '../parts.tsx';
 import { link, route } from '../route.ts';
+import { access } from '../session.ts';
 import { words } from '../texts/calls.ts';
 import { t } from '../texts.ts';
 import { CallTrouble, Clock, InBrowser, Live, useSessionCheck } from './call-parts.tsx';
@@ -21,7 +22,7 @@ export const Calls = (): JSX.Element => {
   const offer = incoming.value.find(({ id, who }) => !silenced.value.includes(id) && !isSettling(who));
   useEffect(dismissNews, [route.value]);
   // Nothing stays on when the session ends.
-  useEffect(() => () => present.value?.hangUp(), []);
+  useEffect(() => () => present.value?.hangUp(), [access.value]);
   return (
     <>
       {call && <Going call={call} />}

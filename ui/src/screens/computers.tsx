@@ -14,7 +14,6 @@ import { Join } from './join.tsx';
 import { Requested, Requests, requestIn } from './requests.tsx';
 import { Shards } from './shards.tsx';
 import { Abstains, Stake, StandsStill } from './stake.tsx';
-import { type Warned, showWarning } from '../warning.tsx';
 
 export const Computers = (): JSX.Element => {
   const { data, failure, reload } = useData(() => ask<MachineList>('/v1/nodes'), []);
@@ -150,7 +149,7 @@ const TakeAway = ({ node, close, done }: TakeAwayProps): JSX.Element => {
   const { busy, failure, run } = useWork();
   const leave = (): void =>
     run(async () => {
-      showWarning(await ask<Warned>(`/v1/nodes/${encodeURIComponent(node.name)}`, { method: 'DELETE' }));
+      await ask(`/v1/nodes/${encodeURIComponent(node.name)}`, { method: 'DELETE' });
       close();
       done();
     });
@@ -178,7 +177,7 @@ const GoOnAlone = ({ isStaked, done }: { isStaked: boolean; done: () => void }):
   const [asks, setAsks] = useState(false);
   const recover = (): void =>
     run(async () => {
-      showWarning(await post<Warned>('/v1/nodes/recover'));
+      await post('/v1/nodes/recover');
       setAsks(false);
       done();
     });

@@ -11,7 +11,6 @@ import { t } from '../texts.ts';
 import { words } from '../texts/stake.ts';
 import { Readers } from './readers.tsx';
 import { Requested, requestIn } from './requests.tsx';
-import { showWarning } from '../warning.tsx';
 
 export const Copies = ({ nodes, isStaked }: { nodes: NodeLine[]; isStaked: boolean }): JSX.Element => {
   const { data, failure, reload } = useData(
@@ -116,7 +115,6 @@ const Row = ({ bucket, nodes, isStaked, done }: RowProps): JSX.Element => {
             close={() => setHands(false)}
             done={(reply) => {
               setTaken(reply);
-              showWarning({ warning: reply.warnings?.join('; ') });
               done();
             }}
           />
@@ -133,8 +131,7 @@ const hand = async (name: string, node: string): Promise<void> => {
   const isConnected = buckets.some((bucket: BucketStatus) => bucket.origin === name && bucket.state === 'mounted');
   if (isConnected) await post(`/v1/buckets/${name}/unmount`);
   try {
-    const { warnings } = await ask<HandedReply>(`/v1/buckets/${name}/home`, { method: 'PUT', json: { node } });
-    showWarning({ warning: warnings?.join('; ') });
+    await ask(`/v1/buckets/${name}/home`, { method: 'PUT', json: { node } });
   } finally {
     if (isConnected) await post(`/v1/buckets/${name}/mount`, {});
   }

@@ -76,8 +76,8 @@ export const Damage = ({ bucket, path, entry }: { bucket: string; path: string; 
   const checkAgain = (): Promise<unknown> => post(`/v1/buckets/${bucket}/verify/${path}`);
   const accept = (): void =>
     run(async () => {
-      const { warning } = await post<{ warning?: string | null }>(`/v1/buckets/${bucket}/accept/${path}`);
-      setOutcome(warning ? <Mark state="warn">{safe(warning)}</Mark> : null);
+      await post(`/v1/buckets/${bucket}/accept/${path}`);
+      setOutcome(null);
       await checkAgain();
     });
   const replace = (work: () => Promise<string | null>): void =>

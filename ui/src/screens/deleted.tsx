@@ -71,11 +71,6 @@ const DeletedList = ({ bucket, folder, picked }: Props): JSX.Element => {
           </button>
         )}
       </div>
-      {data?.moment.is_pending && (
-        <p class="sum">
-          <Mark state="warn">{t.kinds['not-final']}</Mark>
-        </p>
-      )}
       <Unlisted bucket={bucket} failure={failure} again={reload} />
       {data && total > 0 && <Table {...{ bucket, folder, picked, view, data, selection, needs, load }} />}
       {data && total === 0 && <p class="empty">{view.filter ? t.noMatch : t.past.noneDeleted}</p>}

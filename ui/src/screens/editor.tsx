@@ -11,7 +11,6 @@ import { type TextFile, foreignCharacter, linesOf, writeText } from '../text-fil
 import { t } from '../texts.ts';
 import { words } from '../texts/files.ts';
 import { draftOf, keepDraft } from '../drafts.ts';
-import { type Warned, showWarning } from '../warning.tsx';
 
 /** `file` and `tag` are those of the content with which the typing began. */
 type Draft = { typed: string; file: TextFile; tag: string };
@@ -53,7 +52,7 @@ export const Editor = ({ bucket, path, label, present, done }: Props): JSX.Eleme
     run(async () => {
       const headers = { 'if-match': tag };
       const body = writeText(draft.file, draft.typed);
-      showWarning(await ask<Warned>(`${url}?seen_ms=${nodeTime()}`, { method: 'PUT', body, headers }).finally(done));
+      await ask(`${url}?seen_ms=${nodeTime()}`, { method: 'PUT', body, headers }).finally(done);
       keep(url, null);
     });
   return (

@@ -1,7 +1,7 @@
 // "Export as evidence": a folder with its history as one package, and what its recipient needs.
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { ExportAddress, Moment, NewExport, NodePolicy, Witnesses } from '../api-types.ts';
+import type { ExportAddress, Moment, NewExport, ReplyWarning, NodePolicy, Witnesses } from '../api-types.ts';
 import { Failure, ask } from '../api.ts';
 import { Tick } from '../form.tsx';
 import { local, safe } from '../format.ts';
@@ -11,10 +11,13 @@ import { Command, CopyButton, Dialog, Mark, More, Trouble, useWork } from '../pa
 import { useFolder } from '../past.ts';
 import { decode, join, named } from '../path.ts';
 import { may } from '../role.ts';
-import { saveFrom, saveAs } from '../save.ts';
+import { downloadFrom, saveAs } from '../save.ts';
 import { t } from '../texts.ts';
 import { PassphraseField, Weakness, randomPassphrase } from './passphrase.tsx';
 import { WITNESSES } from './witnesses.tsx';
+import { announce } from '../heard.ts';
+import { OwnKey } from './own-key.tsx';
+import { Warnings } from './warnings.tsx';
 
 /** 7-Zip refuses a longer passphrase. */
 const MOST_BYTES = 99;
@@ -44,7 +47,7 @@ export const MoreOfFolder = (place: Place): JSX.Element | null => {
 const nameOf = ({ bucket, path }: Place): string =>
   path ? join(labelOf(bucket), safe(decode(path))) : labelOf(bucket);
 
-type Begun = { passphrase: string | null; partial: boolean; address: ExportAddress };
+type Begun = { passphrase: string | null; partial: boolean; saving: Promise<ReplyWarning[]> };
 type Props = Place & { isEncrypted: boolean };
 
 export const Export = ({ close, ...props }: Props & { close: () => void }): JSX.Element => {
@@ -74,8 +77,7 @@ const Question = ({ isEncrypted, done, ...place }: Props & { done: (begun: Begun
     const json: NewExport = { bucket, ...named(path), at: moment?.at ?? null, partial, trash, passphrase };
     run(async () => {
       const address = await ask<ExportAddress>('/v1/exports', { method: 'POST', json, signal: closed.signal });
-      saveFrom(address);
-      done({ passphrase, partial, address });
+      done({ passphrase, partial, saving: downloadFrom(address) });
     });
   };
   const words = t.evidence;
@@ -130,28 +132,23 @@ const Confirmed = (): JSX.Element | null => {
   );
 };
 
-const Saving = ({ passphrase, partial, address }: Begun): JSX.Element => {
-  const { differs = null, home } = address;
+/** The node knows the warnings only when it has sent the whole package. If the dialog is closed before, the frame shows them. */
+const Saving = ({ passphrase, partial, saving }: Begun): JSX.Element => {
+  const [warnings, setWarnings] = useState<ReplyWarning[] | null>(null);
+  const { busy, failure, run } = useWork();
   // The button that had the focus is gone.
   const first = useRef<HTMLParagraphElement>(null);
   useEffect(() => first.current?.focus(), []);
+  useEffect(() => run(() => saving.then((all) => (first.current ? setWarnings(all) : announce(all)))), []);
+  const state = partial || warnings?.length ? 'warn' : 'ok';
   return (
     <>
-      <p ref={first} tabIndex={-1}>
-        <Mark state={partial ? 'warn' : 'ok'}>{partial ? t.evidence.begunPartial : t.evidence.begun}</Mark>
+      <p ref={first} tabIndex={-1} role="status">
+        {busy && <Mark state="busy">{t.evidence.saving}</Mark>}
+        {warnings && <Mark state={state}>{partial ? t.evidence.begunPartial : t.evidence.begun}</Mark>}
       </p>
-      {differs !== null && (
-        <p>
-          <Mark state="warn">{t.evidence.differs(safe(differs) || '/')}</Mark>
-        </p>
-      )}
-      {address.leaves_out_trash && <p>{t.evidence.withoutTrash}</p>}
-      {home && (
-        <p>
-          <Mark state="warn">{t.evidence.home(home)}</Mark>
-        </p>
-      )}
-
+      <Trouble failure={failure} isOpen />
+      <Warnings of={warnings ?? []} />
       {passphrase && <p>{t.evidence.keepPassphrase}</p>}
       {passphrase && <Command text={passphrase} />}
     </>
@@ -161,6 +158,7 @@ const Saving = ({ passphrase, partial, address }: Begun): JSX.Element => {
 const ForRecipient = (): JSX.Element => {
   const { data, failure, reload } = useData(() => ask<NodePolicy>('/v1/log/policy'), [], false);
   const words = t.evidence;
+  const vkey = /^(?:log )?(\S+\+\S+)/m.exec(data?.policy ?? '')?.[1];
   return (
     <>
       <h3>{words.recipient}</h3>
@@ -174,6 +172,7 @@ const ForRecipient = (): JSX.Element => {
           <CopyButton text={data.policy} label={words.copyKey} />
         </div>
       )}
+      {vkey && <OwnKey vkey={vkey} />}
       <p>
         {words.checkText}{' '}
         <a href="/ui/check.html" download="check.html">

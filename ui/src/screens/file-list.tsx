@@ -95,7 +95,7 @@ const Table = ({ bucket, opened, list, begin }: Props): JSX.Element => {
           />
         </td>
         <Cells entry={entry} href={href} time={entry.modified} />
-        <td>
+        <td class={entry.state && entry.state !== 'ok' && entry.state !== 'recorded' ? 'state' : 'state usual'}>
           <StateOf entry={entry} />
         </td>
         <td class="row-menu">

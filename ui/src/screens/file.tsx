@@ -13,7 +13,7 @@ import { decode, last, parent, pathOf } from '../path.ts';
 import { may } from '../role.ts';
 import { link } from '../route.ts';
 import { download } from '../save.ts';
-import { By, Standing, What } from '../sentence.tsx';
+import { By, What } from '../sentence.tsx';
 import { StateOf } from '../state.tsx';
 import { t } from '../texts.ts';
 import { words } from '../texts/files.ts';
@@ -26,6 +26,7 @@ import type { Task } from './organise.tsx';
 import { Preview } from './preview.tsx';
 import { Mint, TokenLink } from './tokens.tsx';
 import { VersionActions } from './version.tsx';
+import { markOf } from '../stories.ts';
 
 /** The place of one file beside the list. `back` is where closing it leads. */
 export const Panel = ({
@@ -73,10 +74,11 @@ export const OneFile = ({ bucket, path, begin }: FileProps): JSX.Element => {
   useEffect(() => {
     if (isFolder) location.replace(link('folders', bucket, path));
   }, [isFolder]);
+  const file = isFolder ? undefined : entry;
   return (
     <Panel path={path} back={link('folders', bucket, parent(path))}>
       <Trouble failure={failure} />
-      {entry && !isFolder && (
+      {entry && file && (
         <>
           <p>
             {size(entry.size)}, <StateOf entry={entry} />
@@ -84,18 +86,18 @@ export const OneFile = ({ bucket, path, begin }: FileProps): JSX.Element => {
           {may('owner') && entry.sha256 && <TokenLink sha256={entry.sha256} />}
           <Damage bucket={bucket} path={path} entry={entry} />
           <Actions bucket={bucket} path={path} entry={entry} begin={begin} />
-          {/* The node sends no damaged bytes. */}
-          {entry.state === 'foreign' && <ForeignPreview bucket={bucket} path={path} entry={entry} />}
-          {entry.state !== 'damaged' && entry.state !== 'foreign' && (
-            <Preview bucket={bucket} path={path} bytes={entry.size} blake3={entry.blake3 ?? null} />
-          )}
         </>
+      )}
+      {failure?.kind !== 'passphrase' && <History bucket={bucket} path={path} />}
+      {/* The node sends no damaged bytes. */}
+      {file?.state === 'foreign' && <ForeignPreview bucket={bucket} path={path} entry={file} />}
+      {file && file.state !== 'damaged' && file.state !== 'foreign' && (
+        <Preview bucket={bucket} path={path} bytes={file.size} blake3={file.blake3 ?? null} />
       )}
       {/* What was typed can still be downloaded. */}
       {(isAbsent || entry?.state === 'damaged' || entry?.state === 'foreign') && (
         <Editor bucket={bucket} path={path} label={t.edit} present={null} done={reload} />
       )}
-      {failure?.kind !== 'passphrase' && <History bucket={bucket} path={path} />}
     </Panel>
   );
 };
@@ -149,7 +151,7 @@ const Actions = ({ bucket, path, entry, begin }: FileProps & { entry: Entry }): 
     <>
       <div class="row">
         {entry.blake3 && (
-          <button type="button" class={entry.state === 'damaged' ? '' : 'main'} disabled={busy} onClick={prove}>
+          <button type="button" disabled={busy} onClick={prove}>
             {t.makeProof}
           </button>
         )}
@@ -228,15 +230,27 @@ type RowsProps = {
   versions: VersionLine[];
   mayRestore: boolean;
   old: OldCopy | null;
+  /** What follows the last row. */
+  children: ComponentChildren;
 };
 
 /** A save through a temporary file ends with a rename, but people know it as a save. */
 const asSave = (line: LogEntry): LogEntry =>
   line.op === 'rename' && line.event?.kind === 'saved' ? { ...line, op: 'put', from: null } : line;
 
+/** What a person calls the putting of a content. */
+const wordsFor = (line: LogEntry): string | undefined =>
+  line.op === 'put'
+    ? words.versions[markOf(line) ?? (line.event?.kind === 'touched' ? 'touched' : 'saved')]
+    : undefined;
+
+/** The newest rows are enough for most visits, and leave room for the content below. */
+const FIRST_ROWS = 4;
+
 /** A note stands below the change that it is about. It has a row of its own if that change is not shown. */
-const HistoryRows = ({ bucket, path, history, versions, mayRestore, old }: RowsProps): JSX.Element => {
+const HistoryRows = ({ bucket, path, history, versions, mayRestore, old, children }: RowsProps): JSX.Element => {
   const [showsAll, setShowsAll] = useState(false);
+  const [isLong, setLong] = useState(false);
   const isStep = (line: LogEntry): boolean =>
     line.event?.kind === 'temporary' && !versions.some(({ txid }) => txid === line.txid);
   const steps = history.filter(isStep).length;
@@ -248,10 +262,8 @@ const HistoryRows = ({ bucket, path, history, versions, mayRestore, old }: RowsP
       <Moment of={line.time} />
       <br />
       {isStep(line) && `${safe(line.path ?? '')} `}
-      <What line={showsAll ? line : asSave(line)} />
+      <What line={showsAll ? line : asSave(line)} words={wordsFor(showsAll ? line : asSave(line))} />
       <By line={line} />
-      <br />
-      <Standing line={line} />
       {notes.map((note) => isAbout(note, line) && <OneNote key={note.txid} line={note} />)}
       <VersionActions
         bucket={bucket}
@@ -274,10 +286,18 @@ const HistoryRows = ({ bucket, path, history, versions, mayRestore, old }: RowsP
         <OneNote line={note} />
       </li>
     );
+  const rows = shown.map((line) => (isNote(line) ? lone(line) : row(line))).filter(Boolean);
+  const isCut = !isLong && !old && !showsAll && rows.length > FIRST_ROWS + 1;
   return (
     <>
+      <ol class="line">{isCut ? rows.slice(0, FIRST_ROWS) : rows}</ol>
+      {isCut && (
+        <button type="button" onClick={() => setLong(true)}>
+          {words.versions.all}
+        </button>
+      )}
+      {!isCut && children}
       {steps > 0 && <Tick label={t.past.showSteps(steps)} is={showsAll} set={setShowsAll} />}
-      <ol class="line">{shown.map((line) => (isNote(line) ? lone(line) : row(line)))}</ol>
     </>
   );
 };
@@ -304,10 +324,9 @@ export const History = ({ bucket, path }: { bucket: string; path: string }): JSX
     compare(event.dataTransfer?.files[0]);
   };
   return (
-    <section aria-label={t.history} onDragOver={(event) => event.preventDefault()} onDrop={drop}>
-      <h3>{t.history}</h3>
+    <section aria-label={t.versionsOfFile} onDragOver={(event) => event.preventDefault()} onDrop={drop}>
+      <h3>{t.versionsOfFile}</h3>
       <Trouble failure={failure ?? unread} />
-      {may('write') && takesNotes && <NewNote bucket={bucket} path={path} changes={changes} done={reload} />}
       <HistoryRows
         bucket={bucket}
         path={path}
@@ -315,19 +334,20 @@ export const History = ({ bucket, path }: { bucket: string; path: string }): JSX
         versions={versions}
         mayRestore={canRestore(folder)}
         old={old}
-      />
-      {data?.length === most && (
-        <button type="button" onClick={() => setMost(most + ROWS)}>
-          {t.past.older}
-        </button>
-      )}
+      >
+        {data?.length === most && (
+          <button type="button" onClick={() => setMost(most + ROWS)}>
+            {t.past.older}
+          </button>
+        )}
+      </HistoryRows>
       <p role="status">{old?.versions.length === 0 && <Mark state="warn">{t.isNoVersion(safe(old.name))}</Mark>}</p>
-      <p>
-        <small>{t.oldCopy}</small>
-      </p>
-      <button type="button" disabled={busy} onClick={() => input.current?.click()}>
-        {t.compareCopy}
-      </button>
+      <div class="row">
+        {may('write') && takesNotes && <NewNote bucket={bucket} path={path} changes={changes} done={reload} />}
+        <button type="button" disabled={busy} title={t.oldCopy} onClick={() => input.current?.click()}>
+          {t.compareCopy}
+        </button>
+      </div>
       <input
         ref={input}
         type="file"

@@ -1,6 +1,6 @@
 // The folders of this node: one card for each, with one state.
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import type {
   BucketReply,
   BucketStatus,
@@ -19,19 +19,25 @@ import { number, safe, size } from '../format.ts';
 import { Icon } from '../icons.tsx';
 import { labelOf, loadBuckets, plainLabelOf, setLabel } from '../labels.ts';
 import { type Loaded, useData, useProgress } from '../live.ts';
-import { FromOthers, loadStatus } from '../others.tsx';
+import { FromOthers, hasOthers, loadStatus } from '../others.tsx';
 import { Dialog, Mark, More, NodeText, Time, Title, Trouble, useWork } from '../parts.tsx';
 import { may } from '../role.ts';
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
-import { type Warned, showWarning } from '../warning.tsx';
+import { useLater } from '../use-later.ts';
 import { AddFolder, isAdding } from './add-folder.tsx';
-import { Export } from './export.tsx';
 import { Keeping } from './keeping.tsx';
 import { Safety } from './safety.tsx';
 import { ProblemLine, useProblems } from './problems.tsx';
 import { ChangePassphrase, Unlock, inBase64 } from './passphrase.tsx';
 import { LeftOut, LoginQuestion, Stopped, connect } from './recording.tsx';
+import { rescuing } from '../rescuing.ts';
+import type { Safety as Answers } from '../api-types.ts';
+
+const Export = (props: { bucket: string; isEncrypted: boolean; close: () => void }): JSX.Element | null => {
+  const later = useLater();
+  return later && <later.Export path="" {...props} />;
+};
 
 export const Folders = (): JSX.Element => {
   const { data, failure, reload } = useData(loadBuckets, []);
@@ -41,6 +47,7 @@ export const Folders = (): JSX.Element => {
     return (
       <>
         <Overview folders={null} status={status} reload={reload} />
+        {data?.buckets.length === 0 && !isAdding.value && !hasOthers.value && <FromBackup />}
         <AddFolder />
       </>
     );
@@ -82,20 +89,31 @@ export const Folders = (): JSX.Element => {
 
 type OverviewProps = { folders: BucketsReply | null; status: Loaded<StatusReply>; reload: () => void };
 
-/** An acknowledged problem still counts here, and an answer that could not be renewed is not shown. */
+/** An answer that could not be renewed is not shown. */
 const Overview = ({ folders, status, reload }: OverviewProps): JSX.Element => {
+  const isShown = may('owner') && !!folders;
+  const safety = useData(async () => (isShown ? ask<Answers>('/v1/safety') : null), [isShown]);
   const list = useProblems(status.reload);
-  const problems = !list.failure && list.data && [...list.data.problems, ...(list.data.acknowledged ?? [])];
+  // Both are loaded again without an event: the problems at intervals, and the folders while a check runs.
+  useEffect(safety.reload, [folders, list.data]);
   return (
     <>
       <ProblemLine list={list} />
-      {folders && <Trouble failure={status.failure} again={status.reload} />}
-      {may('owner') && folders && problems && status.data && !status.failure && (
-        <Safety folders={folders} status={status.data} problems={problems} reload={reload} />
-      )}
+      {folders && <Trouble failure={status.failure ?? safety.failure} again={status.reload} />}
+      {safety.data && !safety.failure && !list.failure && <Safety answers={safety.data} reload={reload} />}
     </>
   );
 };
+
+/** The other way to begin, on a computer without folders. */
+const FromBackup = (): JSX.Element => (
+  <section class="banner" aria-label={t.fromBackup}>
+    <p>{t.fromBackupWhy}</p>
+    <button type="button" onClick={() => (rescuing.value = { step: 'asking' })}>
+      {t.fromBackup}
+    </button>
+  </section>
+);
 
 /** `bypass` is an adopted folder whose changes do not pass through its mount. */
 type Facts = {
@@ -209,7 +227,7 @@ const Card = ({ bucket, stopped, left, bypass, kept, reload }: CardProps): JSX.E
         </div>
       )}
       {asks === 'label' && <Rename bucket={origin} close={close} />}
-      {asks === 'export' && <Export bucket={origin} path="" isEncrypted={isEncrypted} close={close} />}
+      {asks === 'export' && <Export bucket={origin} isEncrypted={isEncrypted} close={close} />}
       {asks === 'passphrase' && <ChangePassphrase bucket={origin} close={close} />}
       {asks === 'delete' && <Delete bucket={bucket} versions={kept?.versions} close={close} done={reload} />}
     </li>
@@ -337,7 +355,7 @@ const Delete = ({ bucket, versions, close, done }: DeleteProps): JSX.Element => 
   const send = (event: Event): void => {
     event.preventDefault();
     run(async () => {
-      showWarning(await ask<Warned>(`/v1/buckets/${bucket.origin}?unmount=true`, { method: 'DELETE' }));
+      await ask(`/v1/buckets/${bucket.origin}?unmount=true`, { method: 'DELETE' });
       close();
       done();
     });

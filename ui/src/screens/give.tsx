@@ -11,7 +11,6 @@ import { useData } from '../live.ts';
 import { decode } from '../path.ts';
 import { go } from '../route.ts';
 import { t } from '../texts.ts';
-import { showWarning } from '../warning.tsx';
 import { ANYBODY, passphrases } from './letter.tsx';
 import { Weakness, inBase64, randomPassphrase } from './passphrase.tsx';
 
@@ -28,18 +27,12 @@ export const Give = ({ bucket, paths, title, close }: Props): JSX.Element => {
   const send = async (field: Fields): Promise<void> => {
     const passphrase = field('passphrase');
     const wanted = passphrase ? { passphrase: inBase64(passphrase) } : { text: field('text'), until: untilOf(field) };
-    const {
-      messages,
-      problems = [],
-      offsite_warning: warning,
-    } = await post<Messages & { offsite_warning?: string }>(`/v1/messages/${encodeURIComponent(who)}`, {
+    const { messages } = await post<Messages>(`/v1/messages/${encodeURIComponent(who)}`, {
       files: paths.map((path) => ({ bucket, path: decode(path) })),
       ...wanted,
     });
     for (const { id } of messages) passphrases.set(id, passphrase);
     setText('');
-    leftOut.value = { who, problems };
-    showWarning({ warning });
     go('messages', encodeURIComponent(who));
   };
   return (

@@ -8,7 +8,6 @@ import { work } from '../past.ts';
 import { may } from '../role.ts';
 import { link } from '../route.ts';
 import { language, t } from '../texts.ts';
-import { type Warned, showWarning } from '../warning.tsx';
 
 type Change = { busy: boolean; state: JSX.Element; change: (json: VersionsRequest) => void };
 
@@ -20,9 +19,7 @@ export const useChange = (bucket: string, done: () => void): Change => {
     run(async () => {
       setProgress({ files: 0, bytes: 0 });
       const url = `/v1/buckets/${bucket}/versions`;
-      showWarning(
-        await work<VersionsReply & Warned>(url, { method: 'PUT', json }, (line) => setProgress(line.progress)),
-      );
+      await work<VersionsReply>(url, { method: 'PUT', json }, (line) => setProgress(line.progress));
       done();
     });
   const text = t.keeping.storing(progress.files, size(progress.bytes));

@@ -21,7 +21,6 @@ import { Rows, arrows } from '../rows.tsx';
 import { may } from '../role.ts';
 import { Sentence, Standing } from '../sentence.tsx';
 import { t } from '../texts.ts';
-import { type Warned, showWarning } from '../warning.tsx';
 
 export const Ledger = ({ kind, id }: { kind: string; id: string }): JSX.Element => {
   if (kind === 'block') return <OneBlock key={id} id={id} />;
@@ -250,7 +249,7 @@ const Forget = ({ line }: { line: LogLine }): JSX.Element | null => {
     });
   const erase = (): void =>
     run(async () => {
-      showWarning(await post<Warned>(url));
+      await post(url);
       setIsAsked(false);
     });
   const erased = erasedOf(line);

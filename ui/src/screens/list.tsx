@@ -87,7 +87,9 @@ export const Columns = ({
         {head('name', t.name, '')}
         {head('size', t.size, 'num')}
         {head('modified', timeLabel, 'wide')}
-        <th scope="col">{t.state}</th>
+        <th scope="col" class="state">
+          {t.state}
+        </th>
         {hasMenu && <td />}
       </tr>
     </thead>
@@ -108,6 +110,9 @@ export const Cells = ({ entry, name = nameOf(pathOf(entry)), href, time }: Cells
           <Icon name={iconOf(entry.kind, name)} />
           {name}
         </a>
+        <small class="slim">
+          <Time of={time} />
+        </small>
       </th>
       <td class="num">{isFolder ? '' : size(entry.size)}</td>
       <td class="wide">

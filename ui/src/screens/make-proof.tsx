@@ -6,12 +6,17 @@ import { Failure, ask, request } from '../api.ts';
 import { Tick } from '../form.tsx';
 import { exact, local, safe } from '../format.ts';
 import { useData } from '../live.ts';
-import { Command, Dialog, Mark, Trouble, useWork } from '../parts.tsx';
+import { Dialog, Mark, Trouble, useWork } from '../parts.tsx';
 import { atQuery } from '../past.ts';
 import { decode, last } from '../path.ts';
 import { saveAs } from '../save.ts';
 import { t } from '../texts.ts';
 import { WITNESSES } from './witnesses.tsx';
+import type { Warned } from '../heard.ts';
+import { OwnKey } from './own-key.tsx';
+import { Warnings } from './warnings.tsx';
+
+const SHOWN = { showsWarnings: true };
 
 const escape = (text: string): string => text.replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`);
 
@@ -32,7 +37,7 @@ type Made = { vkey: string; newest: DatedProof; first: DatedProof | null };
 type Past = { at: string; txid: string; hasState: boolean };
 
 const ofPast = async (url: string, { at, txid, hasState }: Past): Promise<DatedProof> => {
-  const proof = await ask<DatedProof>(`${url}&${atQuery(at)}&state=${hasState}`);
+  const proof = await ask<DatedProof>(`${url}&${atQuery(at)}&state=${hasState}`, SHOWN);
   if (proof.txid !== txid) throw new Failure('internal', `the proof is about ${proof.txid}, and not about ${txid}`);
   return proof;
 };
@@ -45,16 +50,16 @@ const make = async (bucket: string, path: string, past: Past | undefined): Promi
   const isEncrypted = buckets.some(({ origin, locked }) => origin === bucket && typeof locked === 'boolean');
   const url = `/v1/buckets/${bucket}/proof/${path}?open=${isEncrypted}`;
   if (past) return { vkey, newest: await ofPast(url, past), first: null };
-  const newest = await ask<DatedProof>(`${url}&state=true`);
+  const newest = await ask<DatedProof>(`${url}&state=true`, SHOWN);
   return {
     vkey,
     newest,
-    first: newest.unchanged_since ? await ask<DatedProof>(`${url}&first=true`) : null,
+    first: newest.unchanged_since ? await ask<DatedProof>(`${url}&first=true`, SHOWN) : null,
   };
 };
 
 /** Whether a witness confirms the proof, and what else the node has to say about it. */
-const Confirmed = ({ proof }: { proof: DatedProof }): JSX.Element => (
+const Confirmed = ({ proof }: { proof: DatedProof & Warned }): JSX.Element => (
   <>
     {proof.confirmed ? (
       <p>
@@ -65,31 +70,9 @@ const Confirmed = ({ proof }: { proof: DatedProof }): JSX.Element => (
         <Mark state="warn">{t.witnesses.proofUnconfirmed}</Mark> <a href={WITNESSES}>{t.witnesses.title}</a>
       </p>
     )}
-    {proof.warnings?.map((warning) => (
-      <p key={warning}>
-        <Mark state="warn">{safe(warning)}</Mark>
-      </p>
-    ))}
+    <Warnings of={proof.warning_list} />
   </>
 );
-
-const OwnKey = ({ vkey }: { vkey: string }): JSX.Element => {
-  const [isOpen, setOpen] = useState(false);
-  // The checker is large, so it is loaded only for somebody who looks.
-  const load = async (): Promise<string> => (isOpen ? (await import('./proof.js')).fingerprintOf(vkey) : '');
-  const { data, failure } = useData(load, [vkey, isOpen], false);
-  return (
-    <details onToggle={(event) => setOpen(event.currentTarget.open)}>
-      <summary>{t.ownKey}</summary>
-      <p>{t.ownKeyText}</p>
-      <p>
-        {t.checker.fingerprint} <b>{data}</b>
-      </p>
-      <Trouble failure={failure} />
-      <Command text={vkey} />
-    </details>
-  );
-};
 
 type Props = { bucket: string; path: string; past?: Past; close: () => void };
 

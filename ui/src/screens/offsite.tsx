@@ -9,10 +9,12 @@ import { useData, useProgress } from '../live.ts';
 import { Mark, Moment, NodeText, Title, Trouble, useWork } from '../parts.tsx';
 import { t } from '../texts.ts';
 import { words } from '../texts/offsite.ts';
-import { AddStore, RescueCommand, problemOf } from './offsite-add.tsx';
+import { AddStore, problemOf } from './offsite-add.tsx';
 import { ProblemTitle, isOfBackup } from './problems.tsx';
 import { missesChanges } from './recording.tsx';
 import { loadStatus } from '../others.tsx';
+import { care } from '../texts/care.ts';
+import { Rehearsal } from './rescue.tsx';
 
 type Props = { status: StatusReply; isStale: boolean; reload: () => void };
 
@@ -28,7 +30,8 @@ export const Backup = (): JSX.Element => {
 };
 
 const Offsite = ({ status, isStale, reload }: Props): JSX.Element => {
-  const [adds, setAdds] = useState(false);
+  const [adds, setAdds] = useState<'first' | 'further' | null>(null);
+  const [rehearses, setRehearses] = useState(false);
   const [changed, setChanged] = useState<OffsiteStore | null>(null);
   const { offsite } = status;
   // An upload is no change of this history, so no event tells of it.
@@ -40,16 +43,29 @@ const Offsite = ({ status, isStale, reload }: Props): JSX.Element => {
       ) : (
         <>
           <p class="big">
-            <Mark state="warn">{t.safety.noBackup}</Mark>
+            <Mark state="warn">{t.safety.answers['no-backup']}</Mark>
           </p>
           <p class="narrow">{words.store.why}</p>
-          <button type="button" class="main" onClick={() => setAdds(true)}>
+          <button type="button" class="main" onClick={() => setAdds('first')}>
             {words.add.title}
           </button>
         </>
       )}
-      {offsite?.store && <RescueCommand store={offsite.store} />}
-      {adds && <AddStore present={null} done={reload} close={() => setAdds(false)} />}
+      {offsite && (
+        <>
+          <div class="row">
+            <button type="button" onClick={() => setRehearses(true)}>
+              {care.rescue.rehearse}
+            </button>
+            <button type="button" onClick={() => setAdds('further')}>
+              {words.add.further}
+            </button>
+          </div>
+          <p class="narrow">{words.add.rescue}</p>
+        </>
+      )}
+      {rehearses && <Rehearsal close={() => setRehearses(false)} />}
+      {adds && <AddStore present={null} isFurther={adds === 'further'} done={reload} close={() => setAdds(null)} />}
       {changed && <AddStore present={changed.store} name={changed.name} done={reload} close={() => setChanged(null)} />}
     </section>
   );
@@ -61,11 +77,11 @@ type StandingProps = { store: OffsiteStatus; status: StatusReply };
 const Standing = ({ store, status }: StandingProps): JSX.Element => {
   const { ledger, problems } = status;
   const listed = problems?.find(isOfBackup);
-  if (store.problem) return <Mark state="bad">{problemOf(store.problem)}</Mark>;
+  if (store.problem) return <Mark state="bad">{problemOf(store.problem, store.store ?? '')}</Mark>;
   if (!store.time && !listed) return <Mark state="busy">{words.store.isFirst}</Mark>;
   if (store.lacks.length > 0) return <Mark state="warn">{words.store.lacks}</Mark>;
   if (listed) return <ProblemTitle problem={listed} />;
-  if (missesChanges(status)) return <Mark state="warn">{t.safety.unrecorded}</Mark>;
+  if (missesChanges(status)) return <Mark state="warn">{t.safety.answers.unrecorded}</Mark>;
   if (store.block !== ledger.height || ledger.pending > 0) return <Mark state="busy">{words.store.isSending}</Mark>;
   if (ledger.unsettled > 0) return <Mark state="busy">{words.store.isWritten}</Mark>;
   return <Mark state="ok">{words.store.isComplete}</Mark>;
@@ -188,7 +204,9 @@ const Store = ({
       <Facts store={store} />
       {only && <Reach store={only} onlyThere={store.only_there} />}
       <p role="status">{checked && !store.problem && <Findings checked={checked} />}</p>
-      {!store.problem && <Trouble failure={failure} text={failure ? problemOf(failure) : undefined} isOpen />}
+      {!store.problem && (
+        <Trouble failure={failure} text={failure ? problemOf(failure, store.store ?? '') : undefined} isOpen />
+      )}
       <div class="row">
         <button type="button" class="main" disabled={busy} onClick={() => work('/v1/offsite/sync?list=true')}>
           {words.store.send}

@@ -18,7 +18,6 @@ import { Give } from './give.tsx';
 import { nameOf } from './list.tsx';
 import { Conflict } from '../conflict.tsx';
 import type { Answer } from '../upload.ts';
-import { type Warned, showWarning } from '../warning.tsx';
 import { timeOfChoice } from '../chosen.ts';
 import { hasTypedIn, moveDrafts } from '../drafts.ts';
 
@@ -68,12 +67,11 @@ const batch = async (
   if (typed) throw new Failure('unsaved', decode(typed));
 
   closeFile(bucket, entries.map(pathOf));
-  const reply = await post<BatchReply & Warned>(`/v1/buckets/${bucket}/batch`, {
+  const reply = await post<BatchReply>(`/v1/buckets/${bucket}/batch`, {
     ...how,
     seen_ms: timeOfChoice(entries),
     entries: entries.map(seen),
   });
-  if (reply.warning) showWarning(reply);
 
   const left = new Set(reply.left.map(pathOf));
   const moved = how.action === 'keep-both' ? [] : entries.map(pathOf).filter((path) => !left.has(path));

@@ -80,12 +80,7 @@ export const Past = ({ bucket, at, path, isFile }: Props): JSX.Element => {
 
 const YouSee = ({ time, moment }: { time: string; moment: Moment }): JSX.Element => (
   <p>
-    <b>{t.past.youSee(minute(time))}</b> <small>{t.past.lastChange(local(moment.time))}</small>{' '}
-    {moment.may_hide_files && <Mark state="warn">{t.past.mayHide}</Mark>}
-    {moment.is_pending && <Mark state="warn">{t.kinds['not-final']}</Mark>}
-    {moment.clock_jump && (
-      <Mark state="warn">{t.past.clockJump(local(moment.clock_jump.from), local(moment.clock_jump.to))}</Mark>
-    )}
+    <b>{t.past.youSee(minute(time))}</b> <small>{t.past.lastChange(local(moment.time))}</small>
   </p>
 );
 

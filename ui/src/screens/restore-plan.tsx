@@ -1,16 +1,18 @@
 // What bringing something back would do, and what stands in its way.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { DiffLine, Entries, Restored, Skipped as SkippedPath, WirePath } from '../api-types.ts';
+import type { DiffLine, Entries, Restored, Skipped as SkippedPath } from '../api-types.ts';
 import { ask, lines } from '../api.ts';
 import { Tick } from '../form.tsx';
 import { local, number, safe, size } from '../format.ts';
 import { useData } from '../live.ts';
 import { Mark } from '../parts.tsx';
 import { type Wanted, routeOf } from '../past.ts';
-import { decode, pathOf } from '../path.ts';
+import { decode } from '../path.ts';
 import { t } from '../texts.ts';
-import { words } from '../texts/files.ts';
+import type { Warned } from '../heard.ts';
+import { Warnings } from './warnings.tsx';
+import { care } from '../texts/care.ts';
 
 /** The most names in one list, and the most differences that are read to fill the lists. */
 const MOST_NAMES = 50;
@@ -28,16 +30,10 @@ const Names = ({ names, more }: { names: string[]; more?: boolean }): JSX.Elemen
   </ul>
 );
 
-const Warning = ({ text, entries }: { text: string; entries: WirePath[] }): JSX.Element => (
-  <div>
-    <p>{text}</p>
-    <Names names={[...new Set(entries.map((entry) => decode(pathOf(entry)) || '.'))]} />
-  </div>
-);
-
-const aimOf = ({ time, undoes, deleted }: Wanted, name: string): string => {
+const aimOf = ({ time, undoes, deleted, by }: Wanted, name: string): string => {
   if (deleted) return t.restore.deletedAim;
   if (time === null) return t.restore.undoAim(name);
+  if (by?.length) return care.remedies.undoAim(name, safe(by.join(', ')), local(time));
   return undoes ? t.restore.undoFromAim(name, local(time)) : t.restore.aim(name, local(time));
 };
 
@@ -75,13 +71,15 @@ const changesSince = async ({ bucket, path, at }: Wanted): Promise<Changes> => {
 /** The names come from the history. The numbers of the plan also count what differs on the disk. */
 const ChangesSince = ({ what }: { what: Wanted }): JSX.Element => {
   const { data } = useData(() => changesSince(what), [what], false);
-  const list = (title: string, names: string[] = []): JSX.Element | false =>
-    names.length > 0 && (
+  const list = (title: string, names: string[] | null = null): JSX.Element | false =>
+    !!names?.length && (
       <details open={names.length <= 5}>
         <summary>{title}</summary>
         <Names names={names} more={!!data?.isCut} />
       </details>
     );
+  // The history of the folder also has the changes of other accounts, which stay.
+  if (what.by?.length) return <>{list(care.remedies.allSince, data && [...new Set([...data.older, ...data.newer])])}</>;
   return (
     <>
       {list(t.restore.whatReturns, data?.older)}
@@ -116,34 +114,9 @@ export const Skipped = ({ skipped }: { skipped: SkippedPath[] }): JSX.Element | 
   );
 };
 
-/** Whether a folder is restored to a moment at which its files may not fit together. */
-export const isMixed = (of: Restored): boolean => !!of.is_folder && !of.undo_by && !of.moment.has_existed;
-
-/** Where the result differs from the moment, or its undo from the present. */
-export const Remarks = ({ of }: { of: Restored }): JSX.Element => (
-  <>
-    {of.newer > 0 && <p>{t.restore.newer(of.newer)}</p>}
-    {!!of.special && <p>{t.restore.special(of.special)}</p>}
-    {!!of.excluded && <p>{words.exclusions.leftAlone(of.excluded)}</p>}
-    {of.were_open.length > 0 && <p>{t.restore.wereOpen(of.were_open.length)}</p>}
-    {of.moment.is_earlier && <p>{t.restore.earlier}</p>}
-    {of.moment.lacks && <Warning text={t.restore.lacks(of.moment.lacks.count)} entries={of.moment.lacks.paths} />}
-    {of.beside && <Warning text={t.restore.beside} entries={of.beside} />}
-    {of.of_others && <Warning text={t.restore.changedSince} entries={of.of_others} />}
-    {isMixed(of) && <p>{t.restore.mixed}</p>}
-    {of.foreign && <Warning text={t.restore.foreign} entries={of.foreign} />}
-    {of.inexact && <Warning text={t.restore.inexact(of.inexact.length)} entries={of.inexact} />}
-    {of.journals && <Warning text={t.restore.journals} entries={of.journals} />}
-    {of.other_access && <Warning text={t.restore.otherAccess(of.other_access.length)} entries={of.other_access} />}
-    {of.is_pending && <p>{t.kinds['not-final']}</p>}
-    {of.moment.may_hide_files && <p>{t.past.mayHide}</p>}
-    {of.not_undone > 0 && <p>{t.restore.notUndone(of.not_undone)}</p>}
-  </>
-);
-
 type PlanProps = {
   what: Wanted;
-  plan: Restored;
+  plan: Restored & Warned;
   agree: (planId: string) => void;
   again: () => void;
   close: () => void;
@@ -164,7 +137,7 @@ export const Plan = ({ what, plan, agree, again, close }: PlanProps): JSX.Elemen
           {!hasWork && skipped.length === 0 && t.restore.nothingToDo}
         </b>
       </p>
-      <Remarks of={plan} />
+      <Warnings of={plan.warning_list} />
       {what.isFolder && !what.deleted && what.time !== null && <ChangesSince what={what} />}
       <Skipped skipped={skipped} />
       {lost > 0 && (

@@ -11,12 +11,14 @@ import { labelOf } from '../labels.ts';
 import { decode, last, named, pathOf } from '../path.ts';
 import { notice } from '../session.ts';
 import { t } from '../texts.ts';
-import { Aim, Plan, Remarks, Skipped, isMixed } from './restore-plan.tsx';
+import { Aim, Plan, Skipped } from './restore-plan.tsx';
+import type { Warned } from '../heard.ts';
+import { Warnings } from './warnings.tsx';
 
 type Line = { progress: Progress; plan?: RestorePlan | null };
 
 /** One request: a dry run, or the work itself. `plan` comes before the first change. */
-type Run = { isDry: boolean; progress?: Progress; plan?: RestorePlan; result?: Restored; failure?: Failure };
+type Run = { isDry: boolean; progress?: Progress; plan?: RestorePlan; result?: Restored & Warned; failure?: Failure };
 
 type Runner = { run: Run; start: (isDry: boolean, removes: boolean, planId?: string) => void; stop: () => void };
 
@@ -27,10 +29,11 @@ const explained = (error: unknown, request: AbortSignal, awaitsStart: boolean): 
   return awaitsStart && failure.kind === 'busy' ? new Failure('other-plan', failure.message) : failure;
 };
 
-const queryOf = ({ at, time, deleted, group, undoes }: Wanted, removes: boolean): string => {
+const queryOf = ({ at, time, deleted, group, undoes, by = [] }: Wanted, removes: boolean): string => {
   if (deleted) return group ? `deleted=true&group=${group}` : 'deleted=true';
   if (time === null) return `undo=${at}`;
-  return `${atQuery(at)}&delete=${removes}&skip_temporary=${!!undoes}&follow=${!!undoes}`;
+  const accounts = by.length > 0 ? `&by=${encodeURIComponent(by.join(','))}` : '';
+  return `${atQuery(at)}${accounts}&delete=${removes}&skip_temporary=${!!undoes}&follow=${!!undoes}`;
 };
 
 const useRun = (what: Wanted): Runner => {
@@ -52,7 +55,12 @@ const useRun = (what: Wanted): Runner => {
     let awaitsStart = !isDry;
     work<Restored, Line>(
       `${routeOf(bucket, 'restore', path)}?${query}`,
-      { method: 'POST', signal: own.signal, ...(deleted && { json: { paths: deleted.map(named) } }) },
+      {
+        method: 'POST',
+        showsWarnings: true,
+        signal: own.signal,
+        ...(deleted && { json: { paths: deleted.map(named) } }),
+      },
       ({ progress, plan }) => {
         if (plan) awaitsStart = false;
         add(plan ? { progress, plan } : { progress });
@@ -124,20 +132,21 @@ const Working = ({ run: { progress, plan } }: { run: Run }): JSX.Element => {
   );
 };
 
+/** With these warnings, the files are still as they were. */
+const HARMLESS = new Set([
+  'former-name',
+  'earlier-snapshot',
+  'later-access-undone',
+  'newest-not-final',
+  'undo-inexact',
+]);
+
+type OutcomeProps = { result: Restored & Warned; name: string; what: Wanted };
+
 /** There is no tick if anything was skipped, and "as it was" is said only if that is the whole truth. */
-const Outcome = ({ result, name, what }: { result: Restored; name: string; what: Wanted }): JSX.Element => {
+const Outcome = ({ result, name, what }: OutcomeProps): JSX.Element => {
   const isExact =
-    !what.deleted &&
-    result.newer + (result.special ?? 0) + (result.excluded ?? 0) === 0 &&
-    result.were_open.length === 0 &&
-    !result.moment.may_hide_files &&
-    !result.inexact &&
-    !result.foreign &&
-    !result.journals &&
-    !result.of_others &&
-    !result.moment.lacks &&
-    !result.moment.snapshot?.lacks_metadata &&
-    !isMixed(result);
+    !what.deleted && !what.by?.length && (result.warning_list ?? []).every(({ code }) => HARMLESS.has(code));
   const success = !isExact
     ? t.restore.doneNearly
     : what.time === null || what.undoes
@@ -150,7 +159,7 @@ const Outcome = ({ result, name, what }: { result: Restored; name: string; what:
       </p>
       <p>{t.restore.counts(result.restored, result.removed)}</p>
       <Skipped skipped={result.skipped} />
-      <Remarks of={result} />
+      <Warnings of={result.warning_list} />
     </div>
   );
 };

@@ -27,7 +27,7 @@ export const Shards = ({ status, isStaked, reload }: Props): JSX.Element => {
   return (
     <section aria-label={words.shards.title}>
       <h2>{words.shards.title}</h2>
-      <div role="status">{left && !shard && <Left warning={left.warning} />}</div>
+      <div role="status">{left && !shard && <p class="banner">{words.leave.isDone}.</p>}</div>
       {shard ? (
         <AsShard shard={shard} pending={ledger.pending} changed={changed} />
       ) : (
@@ -36,20 +36,6 @@ export const Shards = ({ status, isStaked, reload }: Props): JSX.Element => {
     </section>
   );
 };
-
-const Left = ({ warning }: { warning: LeftShard['warning'] }): JSX.Element => (
-  <div class="banner">
-    <p>{words.leave.isDone}.</p>
-    {warning && (
-      <>
-        <p>
-          <Mark state="warn">{words.leave.stillListed}</Mark>
-        </p>
-        <p lang="en">{safeText(warning)}</p>
-      </>
-    )}
-  </div>
-);
 
 const AsMain = ({ isStaked, joined }: { isStaked: boolean; joined: () => void }): JSX.Element => {
   const { data, failure, reload } = useData(() => ask<ShardList>('/v1/shards'), []);

@@ -7,6 +7,7 @@ import { isInWindow, problem } from '../calls/devices.ts';
 import { type Draft, LONGEST, type Running, discard, drafts, record, recorded, sendDraft } from '../calls/recording.ts';
 import { useWork } from '../parts.tsx';
 import { route } from '../route.ts';
+import { access } from '../session.ts';
 import { words } from '../texts/calls.ts';
 import { t } from '../texts.ts';
 import { CallTrouble, Clock, InBrowser, Live, minutes, useSessionCheck } from './call-parts.tsx';
@@ -20,8 +21,9 @@ export const Speak = ({ contact: { name: who, box }, folder, reload }: Props): J
   const row = useRef<HTMLDivElement>(null);
   const isCalling = present.value !== null;
   const draft = drafts.value.get(who);
-  // A recording stops when its screen goes, and has nothing of a call.
-  useEffect(() => (isCalling ? running?.stop() : running?.stop), [running, isCalling]);
+  // A recording stops when its screen goes or is hidden, and has nothing of a call.
+  const mustStop = isCalling || access.value !== 'open';
+  useEffect(() => (mustStop ? running?.stop() : running?.stop), [running, mustStop]);
   useEffect(
     () => () => {
       isShown.current = false;

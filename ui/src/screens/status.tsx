@@ -1,17 +1,18 @@
 // Can the node work? What was kept outside, how the day went, and what wizefs doctor finds.
 import type { JSX } from 'preact';
-import type { Doctor, DoctorCheck, NodeProblem, Sample, Samples, StatusReply } from '../api-types.ts';
-import { ask, post, request } from '../api.ts';
+import type { Doctor, DoctorCheck, NodeProblem, Sample, Samples } from '../api-types.ts';
+import { ask, post } from '../api.ts';
 import { number, safe, size } from '../format.ts';
 import { useData } from '../live.ts';
 import { FromOthers, loadStatus } from '../others.tsx';
 import { Mark, NodeText, type State, Time, Title, Trouble, useWork } from '../parts.tsx';
-import { saveAs } from '../save.ts';
 import { t } from '../texts.ts';
-import { showWarning } from '../warning.tsx';
 import { Chart } from '../chart.tsx';
 import { may } from '../role.ts';
-import { Problems, useProblems } from './problems.tsx';
+import { Alerts } from './alerts.tsx';
+import { Checkpoint } from './checkpoint.tsx';
+import { Problems } from './problem-list.tsx';
+import { useProblems } from './problems.tsx';
 
 export const Status = (): JSX.Element => {
   const { data, failure, reload } = useData(loadStatus, []);
@@ -24,6 +25,7 @@ export const Status = (): JSX.Element => {
       <Trouble failure={failure} again={reload} />
       <Problems list={list} />
       <FromOthers />
+      {may('owner') && <Alerts />}
       {node && ledger && (
         <dl>
           <div>
@@ -48,42 +50,6 @@ export const Status = (): JSX.Element => {
       <Day />
       {may('owner') && list.data && <DoctorList listed={list.data.problems} />}
     </>
-  );
-};
-
-/** A node can rewrite its own history, unless somebody else has a checkpoint of it. */
-export const Checkpoint = ({ status, done }: { status: StatusReply; done: () => void }): JSX.Element | null => {
-  const { busy, failure, run } = useWork();
-  const { witnessed, witnessed_time: time } = status.ledger;
-  const keep = (): void =>
-    run(async () => {
-      const reply = await request('/log/checkpoint');
-      showWarning({ warning: decodeURIComponent(reply.headers.get('wizefs-warning') ?? '') });
-      const note = await reply.text();
-      saveAs(`checkpoint-${new Date().toISOString().slice(0, 10)}.txt`, note, 'text/plain');
-      await request('/v1/log/witnessed', { method: 'POST', body: note });
-      done();
-    });
-  if (!may('owner')) return null;
-  return (
-    <section class="card">
-      <h2>{t.checkpoint}</h2>
-      <p>{t.checkpointWhy}</p>
-      <p>
-        {typeof witnessed === 'number' ? (
-          <Mark state="ok">
-            {t.checkpointKept(number(witnessed))} {time && <Time of={time} />}
-          </Mark>
-        ) : (
-          <Mark state="warn">{t.checkpointNone}</Mark>
-        )}
-      </p>
-      {typeof witnessed === 'number' && <p>{t.checkpointWhere}</p>}
-      <Trouble failure={failure} />
-      <button type="button" disabled={busy} onClick={keep}>
-        {t.keepCheckpoint}
-      </button>
-    </section>
   );
 };
 

@@ -156,7 +156,9 @@ const Change = ({ token, step: { op, to }, people, close, done }: ChangeProps): 
   const send = async (field: Fields): Promise<void> => {
     const typed = field('to').trim();
     if (op === 'give' && typed !== warnedOf) {
-      const { warning } = await ask<TokenReceiver>(`/v1/token-receivers/${encodeURIComponent(typed)}`);
+      const { warning } = await ask<TokenReceiver>(`/v1/token-receivers/${encodeURIComponent(typed)}`, {
+        showsWarnings: true,
+      });
       setWarnedOf(warning ? typed : null);
       if (warning) throw new Failure('other-chain', warning);
     }

@@ -13,6 +13,7 @@ import { words } from '../texts/files.ts';
 import { Compare, isReadable } from './compare.tsx';
 import { MakeProof } from './make-proof.tsx';
 import { Preview } from './preview.tsx';
+import { Standing } from '../sentence.tsx';
 
 type Place = { bucket: string; path: string };
 
@@ -50,9 +51,22 @@ type RowProps = Place & {
   mayRestore: boolean;
 };
 
+type ContentProps = Pick<RowProps, 'bucket' | 'path' | 'line'> & { close: () => void };
+
+const Content = ({ bucket, path, line, close }: ContentProps): JSX.Element => (
+  <Dialog title={t.past.versionOf(safe(decode(last(path))), local(line.time))} close={close}>
+    <p>{size(line.size ?? 0)}</p>
+    <Preview bucket={bucket} path={path} bytes={line.size ?? 0} blake3={line.blake3 ?? null} at={line.txid} />
+    <div class="row">
+      <DownloadVersion bucket={bucket} path={path} at={line.txid} />
+    </div>
+  </Dialog>
+);
+
 /** What a row of a file's history offers. `version` is there if the row has put a content. It can be compared with the `readable` ones. */
 export const VersionActions = ({ bucket, path, line, version, readable, mayRestore }: RowProps): JSX.Element => {
   const [shows, setShows] = useState<'content' | 'compare' | 'proof' | null>(null);
+  const [hasDetails, setDetails] = useState(false);
   const close = (): void => setShows(null);
   const time = local(line.time);
   const action = (label: string, act: () => void): JSX.Element => (
@@ -66,7 +80,9 @@ export const VersionActions = ({ bucket, path, line, version, readable, mayResto
         <Note line={line} version={version} />
       </div>
       <div class="actions">
-        {line.blake3 && (version?.kept || version?.present) && action(t.past.open, () => setShows('content'))}
+        {line.blake3 &&
+          (version?.kept || version?.present) &&
+          action(words.versions.preview, () => setShows('content'))}
         {version &&
           isReadable(version) &&
           readable.length > 1 &&
@@ -75,23 +91,31 @@ export const VersionActions = ({ bucket, path, line, version, readable, mayResto
           version?.kept &&
           !version.present &&
           action(t.past.bringBack, () => bringBack({ bucket, path }, line.txid, line.time))}
-        {line.blake3 && version && action(t.makeProof, () => setShows('proof'))}
-        <a
-          href={pastLink(bucket, line.time, parent(pathOf(line)))}
-          aria-label={t.past.ofVersion(t.past.folderThen, time)}
+        <button
+          type="button"
+          class="plain soft"
+          aria-expanded={hasDetails}
+          aria-label={t.past.ofVersion(t.details, time)}
+          onClick={() => setDetails(!hasDetails)}
         >
-          {t.past.folderThen}
-        </a>
+          {t.details}
+        </button>
       </div>
-      {shows === 'content' && (
-        <Dialog title={t.past.versionOf(safe(decode(last(path))), time)} close={close}>
-          <p>{size(line.size ?? 0)}</p>
-          <Preview bucket={bucket} path={path} bytes={line.size ?? 0} blake3={line.blake3 ?? null} at={line.txid} />
-          <div class="row">
-            <DownloadVersion bucket={bucket} path={path} at={line.txid} />
+      {hasDetails && (
+        <>
+          <Standing line={line} />
+          <div class="actions">
+            {line.blake3 && version && action(t.makeProof, () => setShows('proof'))}
+            <a
+              href={pastLink(bucket, line.time, parent(pathOf(line)))}
+              aria-label={t.past.ofVersion(t.past.folderThen, time)}
+            >
+              {t.past.folderThen}
+            </a>
           </div>
-        </Dialog>
+        </>
       )}
+      {shows === 'content' && <Content bucket={bucket} path={path} line={line} close={close} />}
       {shows === 'compare' && version && (
         <Compare bucket={bucket} path={path} version={version} versions={readable} close={close} />
       )}

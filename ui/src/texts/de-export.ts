@@ -18,16 +18,12 @@ export const evidence: typeof en.evidence = {
   now: 'Exportieren',
   working: 'Die Dateien werden durchgesehen',
   withTrash: 'Auch die Inhalte der Dateien im Papierkorb exportieren',
-  withoutTrash: 'Das Paket nennt die Dateien im Papierkorb, enthält aber nicht ihre Inhalte.',
   partial: 'Ohne sie exportieren',
   partialText:
     'Sie können die Dateien weglassen, deren Inhalt nicht verfügbar ist. Das Paket nennt sie, und seine Prüfung sagt, dass sie fehlen.',
-  begun: 'Ihr Browser speichert das Paket',
-  begunPartial: 'Ihr Browser speichert das Paket, ohne einige Dateien',
-  differs: (path: string) =>
-    `Das Paket enthält den aufgezeichneten Stand, aber der Ordner hat Schäden oder Änderungen von außen, zum Beispiel bei ${path}. Wählen Sie Jetzt prüfen auf der Karte des Ordners.`,
-  home: (name: string) =>
-    `Dieser Ordner wird auf ${name} geändert. Was dort noch nicht aufgezeichnet ist, fehlt im Paket. Exportieren Sie ihn sicherheitshalber dort.`,
+  saving: 'Das Paket wird gespeichert',
+  begun: 'Das Paket ist gespeichert',
+  begunPartial: 'Das Paket ist gespeichert, ohne einige Dateien',
   keepPassphrase: 'Kopieren Sie die Passphrase jetzt, und senden Sie sie getrennt vom Paket:',
   recipient: 'Für den Empfänger',
   keyText:

@@ -65,6 +65,8 @@ export const activity: typeof en.activity = {
     created: ['hat', 'angelegt'],
     saved: ['hat', 'gespeichert'],
     touched: ['hat die Eigenschaften von', 'geändert'],
+    restored: ['hat', 'wiederhergestellt'],
+    repaired: ['hat', 'repariert'],
     moved: ['hat', 'verschoben'],
     trashed: ['hat', 'in den Papierkorb verschoben'],
     deleted: ['hat', 'gelöscht'],
@@ -77,6 +79,8 @@ export const activity: typeof en.activity = {
     created: 'angelegt',
     saved: 'gespeichert',
     touched: 'mit neuen Eigenschaften',
+    restored: 'wiederhergestellt',
+    repaired: 'repariert',
     moved: 'verschoben',
     trashed: 'in den Papierkorb verschoben',
     deleted: 'gelöscht',
@@ -97,5 +101,13 @@ export const exclusions: typeof en.exclusions = {
   recorded:
     'Passen aufgezeichnete Dateien, bleiben ihre früheren Versionen, und wizefs meldet ein Problem, bis Sie es zur Kenntnis nehmen.',
   remove: 'Wieder einschließen',
-  leftAlone: (count) => `Ausgeschlossene Einträge bleiben unverändert (${count}).`,
+};
+
+export const versions: typeof en.versions = {
+  saved: 'Gespeichert',
+  touched: 'Eigenschaften geändert',
+  restored: 'Wiederhergestellt',
+  repaired: 'Repariert',
+  preview: 'Vorschau',
+  all: 'Alle Versionen zeigen',
 };

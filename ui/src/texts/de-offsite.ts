@@ -46,9 +46,13 @@ export const add: typeof en.add = {
   keepText:
     'Ohne diese Datei ist keine Wiederherstellung möglich, und sie öffnet Ihre Dateien und Schlüssel. Bewahren Sie sie geheim und fern von diesem Computer auf. Ein verschlüsselter Ordner braucht auch seine Passphrase.',
   keepKey: 'Legen Sie Ihre S3-Zugangsdaten dazu.',
-  rescue: 'Auf einem neuen Computer stellt dieser Befehl alles wieder her:',
+  rescue:
+    'Öffnen Sie wizefs auf einem neuen Computer, und wählen Sie „Aus einer Sicherung wiederherstellen“. Dafür brauchen Sie die Wiederherstellungsdatei.',
+  further: 'Weitere Sicherung hinzufügen',
+  name: 'Name dieser Sicherung, in Kleinbuchstaben',
+  away: 'Tage, die diese Festplatte ohne Warnung fehlen darf',
+  notWritable: 'wizefs darf nicht in diesen Ordner schreiben',
   present: (names) => `Diese Ordner hatten keine Versionen und bewahren jetzt ihre aktuellen Dateien auf: ${names}`,
-  isWeak: 'Dieses Sicherungsziel kann zwei Computer nicht daran hindern, gleichzeitig zu schreiben.',
 };
 
 export const remove: typeof en.remove = {

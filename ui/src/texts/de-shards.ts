@@ -97,5 +97,4 @@ export const leave: typeof en.leave = {
   afterRequest:
     'Wenn die anderen zugestimmt haben, bitten Sie die Leute der Hauptkette, die Verankerung auch dort zu beenden.',
   isDone: 'Dieses Protokoll ist kein Shard mehr',
-  stillListed: 'Die Hauptkette hat es nicht erfahren und führt diesen Shard noch',
 };

@@ -28,7 +28,6 @@ export const past: typeof en.past = {
   show: 'Anzeigen',
   youSee: (time) => `Sie sehen den Stand vom ${time}.`,
   lastChange: (time) => `Die letzte Änderung bis dahin war am ${time}.`,
-  mayHide: 'Einträge des Protokolls wurden gelöscht, darum können hier Dateien fehlen.',
   bringAllBack: 'Ordner wiederherstellen',
   backToNow: 'Zum aktuellen Stand',
   otherTime: 'Andere Zeit',
@@ -52,8 +51,6 @@ export const past: typeof en.past = {
   temporaryLeftOut: (count) =>
     `Sperrdateien und temporäre Dateien sind nicht aufgeführt (${count.toLocaleString('de')}).`,
   showSteps: (count) => `Auch die Zwischenschritte beim Speichern zeigen (${count.toLocaleString('de')})`,
-  clockJump: (from, to) =>
-    `Die Uhr wurde von ${from} auf ${to} zurückgestellt. Vielleicht ist dies nicht der gemeinte Zeitpunkt.`,
   proveState: 'Auch nachweisen, dass es damals noch die aktuelle Version war. Das kann eine Weile dauern.',
   proofOfVersion: 'Der Nachweis gilt dieser Version. Er zeigt nicht, wie lange die Datei so blieb.',
 };
@@ -75,17 +72,12 @@ export const restore: typeof en.restore = {
   returning: (count) => `${files(count)} ${one(count, 'kommt', 'kommen')} zurück.`,
   removing: (count) => `${files(count)} ${one(count, 'wird', 'werden')} entfernt.`,
   folders: (count) => `${count} Ordner ${one(count, 'wird', 'werden')} angelegt, entfernt oder geändert.`,
-  newer: (count) => `${entries(count)} ${one(count, 'ist neuer und bleibt', 'sind neuer und bleiben')}.`,
-  special: (count) =>
-    `${entries(count)} ${one(count, 'bleibt', 'bleiben')}, weil Pipes, Sockets und Geräte nie entfernt werden.`,
   removeNewer: 'Auch neuere Dateien löschen',
   whatReturns: 'Was seitdem geändert, verschoben oder gelöscht wurde',
   whatIsNewer: 'Neuere Dateien',
   andOthers: 'und weitere',
   nothingToDo: 'Es gibt nichts wiederherzustellen.',
   canUndo: 'Was ersetzt oder entfernt wird, bleibt als Version. Sie können das also rückgängig machen.',
-  notUndone: (count) =>
-    `Für ${entries(count)} lässt sich das nicht rückgängig machen: Der Inhalt wich von der Aufzeichnung ab oder hatte keine Version.`,
   cannot: (count) => `${entries(count)} ${one(count, 'lässt', 'lassen')} sich nicht wiederherstellen`,
   why: {
     'not-kept':
@@ -101,18 +93,6 @@ export const restore: typeof en.restore = {
   lostText:
     'Kopieren Sie diese Dateien vorher aus dem Ordner heraus. Bewahrt der Ordner keine Versionen auf oder fehlt der Platz, ändern Sie das unter Versionierung.',
   giveUp: 'Diese Inhalte endgültig verwerfen',
-  wereOpen: (count) =>
-    `${files(count)} ${one(count, 'wurde', 'wurden')} damals gerade geschrieben und ${one(count, 'bekommt', 'bekommen')} einen früheren oder unfertigen Inhalt.`,
-  earlier: 'Zu dieser Zeit wurden Dateien geändert, deshalb gilt ein früherer Snapshot.',
-  lacks: (count) => `Ihm fehlt der letzte Stand von ${files(count)}, der damals schon gespeichert war:`,
-  beside: 'Ihre Namen sind vergeben, deshalb bekommen diese Dateien neue:',
-  changedSince: 'Diese wurden seitdem geändert und bleiben, wie sie sind:',
-  mixed: 'Von diesem Zeitpunkt gibt es keinen Snapshot. Dateien, die geöffnet waren, passen vielleicht nicht zusammen.',
-  foreign: 'Diese Dateien wurden außerhalb von wizefs geändert oder beschädigt. Sie bleiben so markiert.',
-  inexact: (count) => `Für ${entries(count)} lassen sich Eigentümer und Rechte nicht genau wiederherstellen.`,
-  journals:
-    'Eine Datenbank kommt ohne ihr Journal zurück und kann beschädigt sein. Sicher ist nur der ganze Ordner ohne neuere Dateien.',
-  otherAccess: (count) => `Für ${entries(count)} werden spätere Änderungen an Eigentümer oder Rechten zurückgenommen.`,
   goOn: 'Jetzt wiederherstellen',
   goOnWithRest: 'Den Rest wiederherstellen',
   stop: 'Anhalten',

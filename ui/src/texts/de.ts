@@ -85,6 +85,7 @@ export const checker: ProofTexts = {
       algorithm: 'Die Aussage eines Zeugen wurde nicht geprüft, weil diese Seite ihr Verfahren nicht kennt',
       webCrypto:
         'Ein Zeitstempel wurde nicht geprüft, weil der Browser einer Seite, die über einfaches HTTP kam, keine Kryptografie anbietet. Speichern Sie diese Seite und öffnen Sie sie von Ihrer Festplatte.',
+      layout: 'Ein Zeitstempel zählt nicht: Er ist nicht nach RFC 3161 aufgebaut',
       version: 'Ein Zeitstempel zählt nicht: Er hat nicht die Version 1',
       purpose: 'Ein Zeitstempel zählt nicht: Zeitstempel sind nicht der einzige, kritische Zweck seines Zertifikats',
       name: 'Ein Zeitstempel zählt nicht: Er nennt einen anderen Dienst als sein Zertifikat',
@@ -119,6 +120,9 @@ export const checker: ProofTexts = {
   restarts: (count) =>
     `Neuanfänge dieses Shards: ${count}. Seine früheren Nachweise können einen anderen Verlauf zeigen.`,
   needsStake: 'Die Signaturen für Ihren Einsatzschlüssel fehlen. Der Schlüssel des Protokolls genügt nicht.',
+  onlyLogKey:
+    'Hier wird nach Einsatz abgestimmt, und Ihr Schlüssel schützt nicht vor einem einzelnen Mitglied. Holen Sie den Einsatzschlüssel von den Mitgliedern.',
+  ofShard: 'Das stammt aus einem Shard. Auch der Schlüssel seiner Hauptkette prüft es.',
   otherKey: 'Wessen Protokoll ist das? Keiner Ihrer Schlüssel zeigt das.',
   tooFewWitnesses: (names) => `Zu wenige der Zeugen in ${names} haben das Protokoll signiert.`,
   otherWitnesses: 'Zeugen mit ML-DSA-Schlüsseln kann diese Seite nicht zählen, wizefs verify aber schon.',
@@ -185,7 +189,7 @@ export const de: Texts = {
     tokens: 'Eigentum',
     messages: 'Nachrichten',
   },
-  groups: { people: 'Teilen', history: 'Erweitert', computer: 'Dieser Computer' },
+  groups: { people: 'Teilen', computer: 'Dieser Computer' },
   menu: 'Hauptmenü',
   skip: 'Zum Inhalt springen',
   loading: 'Wird geladen…',
@@ -208,7 +212,11 @@ export const de: Texts = {
   startIt:
     'Diese Seite verbindet sich von selbst wieder. Prüfen Sie Ihre Verbindung. Wurde wizefs beendet, wählen Sie wizefs im Menü Ihres Desktops, oder geben Sie ein:',
   keepTab:
-    'In diesem Tab ist eine Aufnahme, die noch nicht gesendet ist. Fügen Sie den neuen Link hier ein, um sie zu behalten.',
+    'Dieser Tab behält, was Sie getippt oder aufgenommen haben. Fügen Sie den neuen Link hier ein, um weiterzumachen.',
+  less: 'Weniger',
+  needsOwner: 'Melden Sie sich dafür als Besitzer an',
+  fromBackup: 'Aus einer Sicherung wiederherstellen',
+  fromBackupWhy: 'Ersetzt dieser Computer einen anderen?',
   noSession: 'Bei wizefs anmelden',
   noSessionText:
     'Wenn Sie wizefs auf diesem Computer betreiben, wählen Sie wizefs im Menü Ihres Desktops, oder geben Sie ein:',
@@ -381,6 +389,7 @@ export const de: Texts = {
   beginning: (size) => `Die ersten ${size}`,
   edit: 'Bearbeiten',
   history: 'Verlauf',
+  versionsOfFile: 'Versionen',
   oldCopy:
     'Haben Sie eine alte Kopie, zum Beispiel in einer Sicherung? Vergleichen Sie sie, dann wird der Eintrag markiert, zu dem sie gehört.',
   compareCopy: 'Kopie vergleichen',

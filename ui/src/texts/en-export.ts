@@ -17,16 +17,12 @@ export const evidence = {
   now: 'Export',
   working: 'Looking at the files',
   withTrash: 'Include the contents of files in the trash',
-  withoutTrash: 'The package lists the files in the trash, but does not have their contents.',
   partial: 'Export without them',
   partialText:
     'You can leave out the files whose content is not available. The package lists them, and its check says that they are missing.',
-  begun: 'Your browser is saving the package',
-  begunPartial: 'Your browser is saving the package, without some files',
-  differs: (path: string) =>
-    `The package has what is recorded, but the folder has damage or changes from outside, for example at ${path}. Choose Check now on the card of the folder.`,
-  home: (name: string) =>
-    `This folder is changed on ${name}, and the package lacks what is not recorded there yet. Export it there to be sure.`,
+  saving: 'The package is being saved',
+  begun: 'The package is saved',
+  begunPartial: 'The package is saved, without some files',
   keepPassphrase: 'Copy the passphrase now, and send it apart from the package:',
   recipient: 'For the recipient',
   keyText:

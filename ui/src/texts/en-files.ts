@@ -65,6 +65,8 @@ export const activity = {
     created: ['created', ''],
     saved: ['saved', ''],
     touched: ['changed the properties of', ''],
+    restored: ['restored', ''],
+    repaired: ['repaired', ''],
     moved: ['moved', ''],
     trashed: ['moved', 'to the trash'],
     deleted: ['deleted', ''],
@@ -77,6 +79,8 @@ export const activity = {
     created: 'created',
     saved: 'saved',
     touched: 'with new properties',
+    restored: 'restored',
+    repaired: 'repaired',
     moved: 'moved',
     trashed: 'moved to the trash',
     deleted: 'deleted',
@@ -97,5 +101,13 @@ export const exclusions = {
   recorded:
     'If recorded files match, their earlier versions stay, and wizefs reports a problem until you acknowledge it.',
   remove: 'Include again',
-  leftAlone: (count: number) => `Excluded entries stay as they are (${count}).`,
+};
+
+export const versions = {
+  saved: 'Saved',
+  touched: 'Properties changed',
+  restored: 'Restored',
+  repaired: 'Repaired',
+  preview: 'Preview',
+  all: 'Show all versions',
 };

@@ -45,9 +45,12 @@ export const add = {
   keepText:
     'You cannot restore without this file, and it decrypts your files and keys. Keep it secret, and away from this computer. An encrypted folder also needs its passphrase.',
   keepKey: 'It does not include your S3 credentials, so keep a copy of both.',
-  rescue: 'On a new computer, this command restores everything:',
+  rescue: 'On a new computer, open wizefs and choose “Restore from a backup”. You need the recovery file for that.',
+  further: 'Add another backup',
+  name: 'Name of this backup, in small letters',
+  away: 'Days for which this disk may be away without an alert',
+  notWritable: 'wizefs may not write to this folder',
   present: (names: string) => `These folders kept no versions, and now keep their current files: ${names}`,
-  isWeak: 'This destination cannot keep two computers from writing at once.',
 };
 
 export const remove = {

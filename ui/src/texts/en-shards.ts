@@ -92,5 +92,4 @@ export const leave = {
   anchorFirst: 'Some changes may have no anchor yet. Choose Anchor now first, if they should get one',
   afterRequest: 'Once the others have agreed, ask the people of the main chain to end the anchoring there, too.',
   isDone: 'This ledger is no longer a shard',
-  stillListed: 'The main chain was not told, and still lists this shard',
 };

@@ -27,7 +27,6 @@ export const past = {
   show: 'Show',
   youSee: (time: string) => `Viewing ${time}.`,
   lastChange: (time: string) => `The last change until then was on ${time}.`,
-  mayHide: 'Entries of the history were erased, so files may be missing here.',
   bringAllBack: 'Restore folder',
   backToNow: 'Back to current',
   otherTime: 'Change time',
@@ -50,8 +49,6 @@ export const past = {
   restoreSelected: (count: string) => `Restore ${count} selected`,
   temporaryLeftOut: (count: number) => `Lock files and temporary files are not listed (${count.toLocaleString('en')}).`,
   showSteps: (count: number) => `Also show the temporary steps of saves (${count.toLocaleString('en')})`,
-  clockJump: (from: string, to: string) =>
-    `The clock was set back from ${from} to ${to}, so this may not be the moment that you mean.`,
   proveState: 'Also prove that it was still the current version then. This can take a while.',
   proofOfVersion: 'The proof is about this version. It does not show how long the file stayed like that.',
 };
@@ -72,17 +69,12 @@ export const restore = {
   returning: (count: number) => `${files(count)} will be restored.`,
   removing: (count: number) => `${files(count)} will be deleted.`,
   folders: (count: number) => `${count} ${one(count, 'folder is', 'folders are')} made, removed or changed.`,
-  newer: (count: number) => `${entries(count)} ${one(count, 'is newer, and stays', 'are newer, and stay')}.`,
-  special: (count: number) =>
-    `${entries(count)} ${one(count, 'stays', 'stay')}, because pipes, sockets and devices are never removed.`,
   removeNewer: 'Delete newer files too',
   whatReturns: 'Files to restore',
   whatIsNewer: 'Newer files',
   andOthers: 'and others',
   nothingToDo: 'Nothing to restore.',
   canUndo: 'What is replaced or removed stays as a version, so you can undo this.',
-  notUndone: (count: number) =>
-    `Undo cannot restore ${entries(count)}, which differed from the record or had no version.`,
   cannot: (count: number) => `${entries(count)} cannot be restored`,
   why: {
     'not-kept': 'The content of that time is not kept. Choose another time, or look in a backup.',
@@ -96,19 +88,6 @@ export const restore = {
   lostText:
     'Copy these files out of the folder first. If the folder keeps no versions or has no room for them, change that under Version settings.',
   giveUp: 'Discard these contents permanently',
-  wereOpen: (count: number) =>
-    `${files(count)} ${one(count, 'was', 'were')} being written then, and ${one(count, 'gets', 'get')} an earlier or unfinished content.`,
-  earlier: 'Files were changing at that time, so an earlier snapshot is used.',
-  lacks: (count: number) => `It lacks the last saves of ${files(count)}, which were finished by then:`,
-  beside: 'Their names are in use, so these files get new ones:',
-  changedSince: 'These have changed since, and stay as they are:',
-  mixed: 'There is no snapshot of this moment, so files that were open may be inconsistent.',
-  foreign: 'These files were changed outside wizefs or damaged. They keep that mark.',
-  inexact: (count: number) =>
-    `Check the owner and the permissions of ${entries(count)}. They cannot be restored exactly.`,
-  journals:
-    'A database is restored without its journal, and can be corrupt. Restore its whole folder, and remove newer files.',
-  otherAccess: (count: number) => `Later changes of owners or permissions are undone for ${entries(count)}.`,
   goOn: 'Restore now',
   goOnWithRest: 'Restore the rest',
   stop: 'Stop',

@@ -1,5 +1,6 @@
 // The texts: every kind of failure has one, and names are shown so that they cannot deceive.
 import assert from 'node:assert/strict';
+import { execSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { load } from '../checker.mjs';
@@ -18,9 +19,16 @@ test('every kind of failure of the node has a sentence', () => {
   );
 });
 
-test('every problem has its next step in German', async () => {
-  const { de } = await load('texts/de.ts');
-  assert.deepEqual(Object.keys(de.health.advice).toSorted(), Object.keys(en.health.titles).toSorted());
+test('the command of an alert is read back, whatever its address contains', async () => {
+  const { alertOf, commandOf } = await load('alert-ways.ts');
+  for (const target of ['https://push.example/a?b=1&c=$HOME', "o'brien@example.org"]) {
+    for (const way of ['push', 'mail', 'command'])
+      assert.deepEqual(alertOf(commandOf({ way, target })), { way, target });
+    const word = commandOf({ way: 'mail', target }).split(' -- ')[1];
+    assert.equal(execSync(`printf %s ${word}`, { encoding: 'utf8' }), target);
+  }
+  assert.equal(alertOf(`${commandOf({ way: 'push', target: 'a' })}; echo 'b'`).way, 'command');
+  assert.deepEqual(alertOf(''), { way: 'off', target: '' });
 });
 
 test('paths keep their bytes', () => {

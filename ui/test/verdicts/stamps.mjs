@@ -89,14 +89,27 @@ export const oldName = ({ bytes }) =>
 export const newName = ({ bytes }) =>
   attribute('0910022f', sequence(sequence(sequence(der(4, digest('sha256', bytes))))));
 
+/** The same with the issuer and the serial number of each certificate. */
+export const fullNames = (...all) => {
+  const idOf = ({ issuer, serial }) => sequence(sequence(der(0xa4, issuer.name)), serial);
+  const entries = all.map((one) => sequence(der(4, digest('sha256', one.bytes)), idOf(one)));
+  return attribute('0910022f', sequence(sequence(...entries)));
+};
+
+const same = (bytes) => bytes;
+
 /** An hour after the forged transactions. */
 export const STAMPED = '2023-11-14T23:13:20Z';
 
-/** The reply for some bytes. It carries the whole chain of its signer, with the root. The options make it odd. */
+/**
+ * The reply for some bytes. It carries the whole chain of its signer, with the root. The options make it odd.
+ * `edits` change its parts, each before it is signed.
+ */
 export const stampOf = (stamped, options = {}) => {
   const { signer = SIGNER, time = STAMPED, hash = 'sha256', imprint = 'sha256', more = [], salt, status = 0 } = options;
   const { carried = chainOf(signer), names = [newName(signer)], type = TST_INFO, signers = 1 } = options;
-  const info = sequence(
+  const { edits: { ofInfo = same, ofAttributes = same, ofReply = same } = {} } = options;
+  const fields = sequence(
     integer(options.version ?? 1),
     oid('2a0304'),
     sequence(hashNamed(imprint), der(4, digest(imprint, stamped))),
@@ -104,17 +117,17 @@ export const stampOf = (stamped, options = {}) => {
     der(0x18, time.replace(/[-:T]/g, '')),
     ...more,
   );
-  const attributes = [attribute('0903', type), attribute('0904', der(4, digest(hash, info))), ...names].toSorted(
-    Buffer.compare,
-  );
+  const info = ofInfo(fields);
+  const listed = [attribute('0903', type), attribute('0904', der(4, digest(hash, info))), ...names];
+  const attributes = ofAttributes(der(0x31, ...listed.toSorted(Buffer.compare)));
   const [algorithm, signed] = signing(options.privateKey ?? signer.privateKey, hash, salt, options.isBare);
   const signerInfo = sequence(
     integer(1),
     sequence((signer.issuer ?? signer).name, signer.serial),
     hashNamed(hash),
-    der(0xa0, ...attributes),
+    join(0xa0, attributes.subarray(1)),
     algorithm,
-    der(4, signed(der(0x31, ...attributes))),
+    der(4, signed(attributes)),
   );
   const signedData = sequence(
     integer(3),
@@ -123,5 +136,5 @@ export const stampOf = (stamped, options = {}) => {
     der(0xa0, ...carried.map(({ bytes }) => bytes)),
     der(0x31, ...Array.from({ length: signers }, () => signerInfo)),
   );
-  return sequence(sequence(integer(status)), sequence(pkcs('0702'), der(0xa0, signedData)));
+  return ofReply(sequence(sequence(integer(status)), sequence(pkcs('0702'), der(0xa0, signedData))));
 };

@@ -128,6 +128,10 @@ const ofPaths = () => {
   });
 };
 
+/** One case for the options of each stamp. It states no result. */
+export const withStamps = (named) =>
+  casesOf(Object.fromEntries(named.map(([name, options]) => [name, [stamp(options)]])));
+
 export const ofAuthorities = () =>
   casesOf(
     Object.fromEntries(

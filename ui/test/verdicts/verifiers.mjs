@@ -5,6 +5,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { open, program } from '../node.mjs';
+import { STAMPED, stampOf } from './stamps.mjs';
 
 const NAMES = {
   proof: 'p',
@@ -86,6 +87,10 @@ const warnings = (text) => ({
   ...timesIn(text),
 });
 
+const ADVICE = [/one member can fool/, /comes from a shard/, /key of the (log|ledger) is not enough/i];
+/** What a verifier says about the choice of keys. */
+const adviceIn = (text) => ADVICE.filter((words) => words.test(text)).map(String);
+
 const COMMAND_FAILURES = [
   [26, /nothing was compared/, 'uncompared'],
   [26, /differs from the proven|, but \S+ (exists|is not)|does not continue/, 'differs'],
@@ -118,7 +123,16 @@ const byCommand = (node, { range, paths, isStaked }) => {
     certified,
     anchor: anchorOf(anchor),
     ...warnings(stdout),
+    advice: adviceIn(stderr),
   };
+};
+
+/** Whether openssl accepts a stamp with these options. */
+export const opensslAccepts = (node, options, root) => {
+  const files = { data: 'a', in: stampOf('a', options), CAfile: root.pem };
+  const words = Object.entries(files).flatMap(([name, content]) => [`-${name}`, node.file(name, content)]);
+  const rules = ['-partial_chain', '-auth_level', '2', '-attime', String(Date.parse(STAMPED) / 1000)];
+  return spawnSync('openssl', ['ts', '-verify', ...words, ...rules]).status === 0;
 };
 
 /** One process answers all calls of a checker, because Python starts slowly. */
@@ -186,7 +200,7 @@ const byPage = async (page, { file, paths: { file: path, ...parts } }) => {
   await startOver(page);
   const rows = await rowsAfter(page, [...(file === null ? [] : [path]), ...Object.values(parts)]);
   const shown = rows.map(({ text }) => text).join('\n');
-  const said = { ...warnings(shown), certified: certifiedIn(shown), anchor: anchorIn(shown) };
+  const said = { ...warnings(shown), advice: adviceIn(shown), certified: certifiedIn(shown), anchor: anchorIn(shown) };
   // A policy that cannot be read has a row of its own. The file is still compared, but nobody is trusted.
   const isBadPolicy =
     rows.some(({ verdict }) => verdict === 'badPolicy') && rows.every(({ signer }) => signer !== 'trusted');
