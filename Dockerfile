@@ -1,5 +1,5 @@
 # The node in a container: ./start.sh docker. A mount inside it needs --device /dev/fuse --cap-add SYS_ADMIN --cap-add LEASE.
-FROM rust:1.95-bookworm AS build
+FROM rust:1.100-bookworm AS build
 RUN apt-get update && apt-get install -y --no-install-recommends clang libclang-dev && rm -rf /var/lib/apt/lists/*
 WORKDIR /wizefs
 COPY . .

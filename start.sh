@@ -8,7 +8,7 @@
 #   ./start.sh lint     checks format, lints, generated files and dependencies
 #   ./start.sh campaigns  runs the long tests; with subjects, only those. CI runs test, lint and campaigns
 #   ./start.sh env      prints the settings for cargo by hand: eval "$(./start.sh env)"
-#   ./start.sh ui       builds the interface from ui/src: run it after changes there, and after a merge; needs Node.js 20
+#   ./start.sh ui       builds the interface from ui/src: run it after changes there, and after a merge; needs Node.js 26
 #   ./start.sh ui-test  runs the journeys in a real browser, and saves pictures of each screen
 #   ./start.sh desktop  builds the window for the interface and its Debian package, and tries it on a virtual screen
 #   ./start.sh bench    runs a quick round of each benchmark

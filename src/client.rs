@@ -409,7 +409,7 @@ impl Client {
             tokio::select! {
                 result = work => result,
                 signal = interrupted() => Err(signal),
-                never = self.notice_stopped() => match never {},
+                never = self.notice_stopped() => never,
             }
         })
     }

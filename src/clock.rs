@@ -28,7 +28,7 @@ pub(crate) fn modified_us(metadata: &std::fs::Metadata) -> u64 {
 pub(crate) fn local(time: &str, has_fraction: bool) -> String {
     let form = if has_fraction { "%Y-%m-%d %H:%M:%S%.6f %Z" } else { "%Y-%m-%d %H:%M:%S %Z" };
     match time.parse::<jiff::Timestamp>() {
-        Ok(time) => time.to_zoned(jiff::tz::TimeZone::system()).strftime(form).to_string(),
+        Ok(time) => time.to_zoned_datetime(jiff::tz::TimeZone::system()).strftime(form).to_string(),
         Err(_) => time.to_owned(),
     }
 }

@@ -200,7 +200,7 @@ fn status(error: &Error) -> Status {
     let mut more = MetadataMap::new();
     let mut add_field = |name: &'static str, value: &str| {
         // Text that a header cannot hold is left out.
-        if let Ok(value) = MetadataValue::try_from(value) {
+        if let Ok(value) = MetadataValue::try_from(value.as_bytes()) {
             more.insert(name, value);
         }
     };

@@ -2,7 +2,10 @@
 //!
 //! Such a server is not trusted, so each caller limits the time and the size of its replies.
 
+mod provider;
 mod trust;
+
+pub(crate) use provider::tls_provider;
 
 pub(crate) use trust::Certificates;
 

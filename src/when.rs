@@ -6,7 +6,7 @@ use crate::error::{Error, Kind, Result};
 use jiff::civil::{DateTime, Time};
 use jiff::fmt::temporal::Pieces;
 use jiff::tz::{AmbiguousOffset, TimeZone};
-use jiff::{SignedDuration, Span, Timestamp, ToSpan, Zoned};
+use jiff::{SignedDuration, Span, Timestamp, ToSpan, ZonedDateTime};
 use std::fmt;
 
 /// The fewest hex digits that name a transaction. A shorter number is a block.
@@ -37,7 +37,7 @@ impl When {
     /// # Errors
     /// [`Kind::Usage`] if it is not understood, is ambiguous, or is in the future.
     pub(crate) fn parse(text: &str) -> Result<When> {
-        When::parse_at(text, &Zoned::now())
+        When::parse_at(text, &ZonedDateTime::now())
     }
 
     /// Read a time that may be in the future. A month, day, hour or minute means its beginning.
@@ -45,7 +45,7 @@ impl When {
     /// # Errors
     /// [`Kind::Usage`] if it is not understood, is ambiguous, or is no time.
     pub(crate) fn parse_start(text: &str) -> Result<Timestamp> {
-        let now = Zoned::now();
+        let now = ZonedDateTime::now();
         match When::read(Reader { typed: text.trim(), now: &now, wants_start: true }) {
             Ok(When::Time(time)) => Ok(time),
             Ok(When::Now) => Ok(now.timestamp()),
@@ -55,7 +55,7 @@ impl When {
         .map_err(|error| error.hint("a time is 2026-03-31, 2026-03-31 14:05, or a span back from now (2h, 3d)"))
     }
 
-    fn parse_at(text: &str, now: &Zoned) -> Result<When> {
+    fn parse_at(text: &str, now: &ZonedDateTime) -> Result<When> {
         let reader = Reader { typed: text.trim(), now, wants_start: false };
         match When::read(reader)? {
             // The node could not read the text of a negative year.
@@ -119,7 +119,7 @@ fn has_form(text: &str, form: &str) -> bool {
 struct Reader<'a> {
     /// The text for messages.
     typed: &'a str,
-    now: &'a Zoned,
+    now: &'a ZonedDateTime,
     /// Whether a period means its beginning, which may be in the future.
     wants_start: bool,
 }
@@ -150,7 +150,7 @@ impl Reader<'_> {
             None => pieces.to_time_zone().map_err(invalid)?.map_or_else(|| self.own_zone(), Ok)?,
         };
         let civil = pieces.date().to_datetime(pieces.time().unwrap_or(Time::midnight()));
-        let start = civil.to_zoned(zone.clone()).map_err(invalid)?;
+        let start = civil.to_zoned_datetime(zone.clone()).map_err(invalid)?;
         if pieces.time().is_some() {
             self.expect_once(&zone, civil)?;
         }
@@ -163,8 +163,8 @@ impl Reader<'_> {
         let clock = text.bytes().skip("0000-00-00t".len()).take_while(|byte| byte.is_ascii_digit() || *byte == b':');
         let next = match clock.filter(u8::is_ascii_digit).count() {
             // A day may begin at 01:00, so its length is added to the date.
-            _ if is_month => civil.checked_add(1.month()).and_then(|next| next.to_zoned(zone)),
-            _ if pieces.time().is_none() => civil.checked_add(1.day()).and_then(|next| next.to_zoned(zone)),
+            _ if is_month => civil.checked_add(1.month()).and_then(|next| next.to_zoned_datetime(zone)),
+            _ if pieces.time().is_none() => civil.checked_add(1.day()).and_then(|next| next.to_zoned_datetime(zone)),
             2 => start.checked_add(1.hour()),
             4 => start.checked_add(1.minute()),
             _ if !text.contains(['.', ',']) => start.checked_add(1.second()),
@@ -238,7 +238,7 @@ mod tests {
     /// Noon of 26 December 2026 in Berlin.
     fn read(text: &str) -> Result<When> {
         let berlin = TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
-        When::parse_at(text, &"2026-12-26T11:00:30Z".parse::<Timestamp>().unwrap().to_zoned(berlin))
+        When::parse_at(text, &"2026-12-26T11:00:30Z".parse::<Timestamp>().unwrap().to_zoned_datetime(berlin))
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! Raft's log and vote, in private rows of the ledger.
 
+#![expect(clippy::result_large_err, reason = "openraft prescribes this error")]
+
 use std::collections::VecDeque;
 use std::fmt::Debug;
 use std::ops::{Bound, ControlFlow, RangeBounds};
@@ -26,21 +28,11 @@ const NUMBER: &[u8] = b"raft/number";
 /// This many of the last entries are also kept in memory, because openraft reads each one again for every follower, and to apply it.
 const RECENT: usize = 16;
 
-/// Encode a value as bytes. The functions of postcard that return a `Vec` need a feature of serde, for which half of
-/// all packages would be compiled a second time.
+/// Encode a value as bytes. `postcard::to_vec` needs a feature of serde, for which half of all packages would be compiled a second time.
 pub(crate) fn pack<T: Serialize>(value: &T) -> Vec<u8> {
-    let mut bytes = vec![0; 512];
-    loop {
-        match postcard::to_slice(value, &mut bytes) {
-            Ok(written) => {
-                let length = written.len();
-                bytes.truncate(length);
-                return bytes;
-            }
-            Err(postcard::Error::SerializeBufferFull) => bytes.resize(bytes.len() * 2, 0),
-            Err(error) => unreachable!("these types have no part that cannot be written: {error}"),
-        }
-    }
+    let mut bytes = Vec::new();
+    postcard::to_extend(value, &mut bytes).expect("invariant: these types have no part that cannot be written");
+    bytes
 }
 
 pub(crate) fn unpack<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, LedgerError> {

@@ -1,5 +1,7 @@
 //! The chain as raft's state machine. It adopts the blocks that raft has ordered.
 
+#![expect(clippy::result_large_err, reason = "openraft prescribes this error")]
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

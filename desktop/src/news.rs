@@ -35,12 +35,13 @@ impl News {
     fn send(&self) -> zbus::Result<()> {
         // Desktops read the text as markup, but not the title.
         let text = gtk::glib::markup_escape_text(&self.text);
-        let (actions, hints) = (Vec::<&str>::new(), HashMap::<&str, zbus::zvariant::Value<'_>>::new());
+        let (actions, hints) = (Vec::<&str>::new(), HashMap::<&str, zbus::Variant<'_>>::new());
         let note = ("wizefs", 0_u32, "wizefs", &self.title, text.as_str(), actions, hints, -1_i32);
         let name = Some("org.freedesktop.Notifications");
-        zbus::blocking::Connection::session()?
-            .call_method(name, "/org/freedesktop/Notifications", name, "Notify", &note)
-            .map(drop)
+        zbus::block_on(async {
+            let session = zbus::Connection::session().await?;
+            session.call_method(name, "/org/freedesktop/Notifications", name, "Notify", &note).await.map(drop)
+        })
     }
 }
 

@@ -59,12 +59,12 @@ impl OpenHandles {
     }
 
     /// The mount has ended.
-    pub(crate) fn release_all(&mut self, vfs: &dyn Vfs) {
-        let files = std::mem::take(&mut self.files);
-        for (file, _) in files.lock().drain() {
+    pub(crate) fn release_all(&self, vfs: &dyn Vfs) {
+        for (file, _) in self.files.lock().drain() {
             vfs.release(file);
         }
-        for directory in self.directories.get_mut().drain() {
+        self.mounts.0.lock().retain(|mount| mount.as_ptr() != Arc::as_ptr(&self.files));
+        for directory in self.directories.lock().drain() {
             vfs.releasedir(directory);
         }
     }

@@ -40,7 +40,7 @@ use crate::error::{FsError, FsResult};
 use crate::path::BucketPath;
 use allowance::{LAST_BYTES, Room};
 use index::{Index, Indexed, Location, PackKey};
-use parking_lot::{Condvar, Mutex, RwLock};
+use parking_lot::{Condvar, Mutex, MutexGuard, RecursiveRwLock, RwLock};
 use record::{HEADER_BYTES, Id, Record};
 use remote::{Place, Remote};
 use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
@@ -98,7 +98,7 @@ pub struct Packs {
     /// Held by a sweep, and while a check changes rows; before `indexing`.
     sweeping: Mutex<()>,
     /// Shared while a content is marked, and exclusive while a sweep removes rows; between `sweeping` and `indexing`.
-    marking: RwLock<()>,
+    marking: RecursiveRwLock<()>,
     state: Mutex<State>,
     /// Signalled when a pack has come back from the store.
     fetched: Condvar,
@@ -217,7 +217,7 @@ impl Packs {
             index: Index::new(rows),
             indexing: Mutex::default(),
             sweeping: Mutex::default(),
-            marking: RwLock::default(),
+            marking: RecursiveRwLock::default(),
             state: Mutex::default(),
             fetched: Condvar::new(),
             spools: RwLock::default(),
@@ -425,6 +425,14 @@ impl Packs {
         Ok(found.filter(|location| state.holds(location)))
     }
 
+    /// As [`Packs::find`], for a loop over many records. A thread that waits for the state gets it next.
+    fn find_in_turn(&self, id: &Id) -> FsResult<Option<Location>> {
+        let state = self.state.lock();
+        let found = self.find(&state, id);
+        MutexGuard::unlock_fair(state);
+        found
+    }
+
     /// Append a record, unless the packs would exceed `room` then.
     fn append(&self, state: &mut State, record: &Record<'_>, size: u64, room: Option<Room>) -> FsResult<()> {
         let length = (HEADER_BYTES + record.body.len()) as u64;
@@ -452,7 +460,7 @@ impl Packs {
         pack.length += length;
         pack.records += 1;
         let is_full = pack.is_full() || state.has_short_packs && pack.length >= SHORT_PACK_BYTES;
-        state.active = Some(key).filter(|_| !is_full);
+        state.active = (!is_full).then_some(key);
         state.bytes += length;
         state.mark(&location);
         state.unsynced.insert(record.id, location);

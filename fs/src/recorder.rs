@@ -182,7 +182,14 @@ impl std::fmt::Debug for OnDemand {
 
 /// Proof that the caller holds the namespace lock: names do not change, and changes get their numbers in order.
 #[derive(Debug)]
-pub struct Namespace<'a>(#[expect(dead_code, reason = "held for its drop")] MutexGuard<'a, ()>);
+pub struct Namespace<'a>(MutexGuard<'a, ()>);
+
+impl Namespace<'_> {
+    /// Release the lock to a thread that waits. After a plain drop, a loop would get it again first.
+    fn hand_over(self) {
+        MutexGuard::unlock_fair(self.0);
+    }
+}
 
 /// The parts of a recorder.
 #[derive(Debug)]

@@ -128,8 +128,7 @@ pub(crate) fn read_tile(read: &dyn Read, level: u8, number: u64, width: usize) -
     if !whole || bytes.len() < width * 32 {
         return Err(StoreError::Corrupt(format!("log tile {level}/{number} is missing or cut short")));
     }
-    let hashes = bytes.chunks_exact(32).take(width);
-    Ok(hashes.map(|chunk| Hash(chunk.try_into().expect("invariant: chunks of 32"))).collect())
+    Ok(bytes.as_chunks().0.iter().take(width).copied().map(Hash).collect())
 }
 
 /// A stored log at a given size, for creating proofs.

@@ -5,7 +5,7 @@ source scripts/lib/packages.sh
 
 export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-${XDG_CACHE_HOME:-${HOME:?}/.cache}/wizefs-target}"
 wizefs="$CARGO_TARGET_DIR/release/wizefs"
-rust_needed=1.95
+rust_needed=1.100
 own_packages=(wizefs wizefs-{cluster,fs,ledger,zip})
 
 say() { printf '%s\n' "$*"; }

@@ -6,8 +6,8 @@
 # Change to ui/, and install its packages.
 enter_ui() {
     cd ui || exit
-    { has node && has npm; } || tool_is_missing "Node.js and npm are missing (apt-get install nodejs npm)"
-    [ "$(node -p 'process.versions.node.split(".")[0]')" -ge 20 ] || tool_is_missing "Node.js is older than 20"
+    { has node && has npm; } || tool_is_missing "Node.js and npm are missing: see https://nodejs.org"
+    [ "$(node -p 'process.versions.node.split(".")[0]')" -ge 26 ] || tool_is_missing "Node.js is older than 26: see https://nodejs.org"
     [ node_modules/.package-lock.json -nt package-lock.json ] ||
         npm ci --ignore-scripts --no-audit --no-fund || tool_is_missing "the packages of ui/ cannot be installed"
 }

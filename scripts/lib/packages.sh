@@ -36,7 +36,6 @@ missing_for_lint() {
     has git || echo git
     has python3 || echo python3
     python3 -c 'import venv, ensurepip' 2>/dev/null || echo python3-venv
-    has node && has npm || echo nodejs npm
     has shellcheck || echo shellcheck
 }
 

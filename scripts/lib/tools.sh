@@ -36,7 +36,7 @@ install_conda() {
 # Install the programs that tests/it runs: a gRPC client, a tester for bags, an S3 server, and what drives a browser.
 install_test_tools() {
     step "install grpcio" install_python python \
-        grpcio==1.85.3 grpcio-reflection==1.85.1 grpcio-health-checking==1.85.1 protobuf==7.36.2
+        grpcio==1.86.1 grpcio-reflection==1.86.1 grpcio-health-checking==1.86.1 protobuf==7.37.1
     step "install bagit-python" install_python bagit bagit==1.9.0
     step "install SeaweedFS" install_conda seaweedfs 4.18
     step "install the packages of ui/" enter_ui

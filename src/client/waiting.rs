@@ -8,7 +8,6 @@ use axum::body::Body;
 use axum::http::Method;
 use http_body_util::BodyExt;
 use rustix::process::Pid;
-use std::convert::Infallible;
 use std::future::pending;
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -32,15 +31,15 @@ pub(super) fn hear(warnings: Vec<Warning>) {
 
 impl Client {
     /// Print a message if a signal has stopped the process of the node, because it does not answer then. Never returns.
-    pub(super) async fn notice_stopped(&self) -> Infallible {
-        let (Some(out), Some(pid)) = (OUT.get(), self.node) else { return pending().await };
+    pub(super) async fn notice_stopped(&self) -> ! {
+        let (Some(out), Some(pid)) = (OUT.get(), self.node) else { pending::<!>().await };
         loop {
             tokio::time::sleep(LOOK).await;
             if is_stopped(pid) {
                 let pid = pid.as_raw_nonzero();
                 out.note(&format!("waiting for the node (pid {pid}), which a signal has stopped"));
                 out.hint(&format!("kill -CONT {pid} lets it continue"));
-                return pending().await;
+                pending::<!>().await;
             }
         }
     }
@@ -49,12 +48,12 @@ impl Client {
     pub(super) async fn noticing_hashes<T>(&self, reply: impl Future<Output = T>) -> T {
         tokio::select! {
             reply = reply => reply,
-            never = self.notice_hashing() => match never {},
+            never = self.notice_hashing() => never,
         }
     }
 
-    async fn notice_hashing(&self) -> Infallible {
-        let (Some(out), Transport::Socket(_)) = (OUT.get(), &self.transport) else { return pending().await };
+    async fn notice_hashing(&self) -> ! {
+        let (Some(out), Transport::Socket(_)) = (OUT.get(), &self.transport) else { pending::<!>().await };
         tokio::time::sleep(PATIENCE).await;
         if let Some(unsettled) = self.unsettled().await.filter(|unsettled| *unsettled > 0) {
             out.note(&format!("waiting until the node has hashed {}", count(unsettled, "changed file")));

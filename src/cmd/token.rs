@@ -128,8 +128,8 @@ impl Args {
 
 /// Reads `--until`.
 pub(super) fn until(text: &str) -> std::result::Result<jiff::Timestamp, String> {
-    let now = jiff::Zoned::now();
-    let local = || text.parse::<jiff::civil::DateTime>()?.to_zoned(now.time_zone().clone());
+    let now = jiff::ZonedDateTime::now();
+    let local = || text.parse::<jiff::civil::DateTime>()?.to_zoned_datetime(now.time_zone().clone());
     let later = || now.checked_add(text.parse::<jiff::Span>()?);
     let time = text.parse().or_else(|_| local().or_else(|_| later()).map(|time| time.timestamp()));
     time.map_err(|_| "expected a date such as 2030-02-01, a time, or a span such as 30d".into())

@@ -125,7 +125,7 @@ mod tests {
     fn asked(fields: &[(&'static str, &str)], size: u64) -> Wanted {
         let mut headers = HeaderMap::new();
         for (name, value) in fields {
-            headers.append(*name, HeaderValue::from_str(value).unwrap());
+            headers.append(*name, HeaderValue::from_bytes(value.as_bytes()).unwrap());
         }
         wanted(&headers, size, "\"tag\"", "2026-11-26T22:00:00Z".parse().ok())
     }

@@ -575,6 +575,6 @@ impl<'a> Copies<'a> {
         if let Some(snapshot) = self.unfetched_snapshot(bucket)? {
             position = position.min(snapshot.index);
         }
-        Ok(Some(position).filter(|_| self.lacking(bucket, 1).is_ok_and(|lacking| lacking.is_empty())))
+        Ok(self.lacking(bucket, 1).is_ok_and(|lacking| lacking.is_empty()).then_some(position))
     }
 }

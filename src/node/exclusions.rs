@@ -144,7 +144,7 @@ impl Exclusions {
         for Setting { time_us, known, .. } in &self.0 {
             let patterns = known.as_ref().map_or(&[][..], |(patterns, _)| patterns);
             for (pattern, _, until) in &mut periods {
-                *until = until.or(Some(*time_us).filter(|_| !patterns.iter().any(|it| it == pattern)));
+                *until = until.or(patterns.iter().all(|it| it != pattern).then_some(*time_us));
             }
             for pattern in patterns {
                 if !periods.iter().any(|(known, _, until)| known == pattern && until.is_none()) {

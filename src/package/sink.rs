@@ -228,7 +228,8 @@ impl<'a> Folder<'a> {
 
     fn close(&mut self) -> io::Result<()> {
         let Some((file, Some(mtime_ns))) = self.open.take() else { return Ok(()) };
-        Timestamp::from_nanosecond(mtime_ns.into()).map_or(Ok(()), |time| file.set_modified(time.into()))
+        let time = Timestamp::from_nanosecond(mtime_ns.into()).and_then(TryInto::try_into);
+        time.map_or(Ok(()), |time| file.set_modified(time))
     }
 }
 

@@ -96,7 +96,7 @@ impl PeerKeys {
     /// # Errors
     /// [`Kind::Internal`] if the keys cannot be used for TLS.
     pub fn acceptor(&self) -> Result<TlsAcceptor> {
-        let provider = Arc::new(ring::default_provider());
+        let provider = crate::web::tls_provider();
         let anybody = Arc::new(Pinned { expected: None, provider: Arc::clone(&provider) });
         let config =
             ServerConfig::builder_with_provider(provider).with_protocol_versions(&[&TLS13]).map_err(unusable)?;
@@ -111,7 +111,7 @@ impl PeerKeys {
     /// # Errors
     /// [`Kind::Internal`] if the keys cannot be used for TLS.
     pub fn connector(&self, expected: Expected) -> Result<TlsConnector> {
-        let provider = Arc::new(ring::default_provider());
+        let provider = crate::web::tls_provider();
         let pinned = Arc::new(Pinned { expected: Some(expected), provider: Arc::clone(&provider) });
         let config =
             ClientConfig::builder_with_provider(provider).with_protocol_versions(&[&TLS13]).map_err(unusable)?;

@@ -16,7 +16,6 @@ use std::path::Path;
 use std::sync::Arc;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;
-use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use zeroize::Zeroizing;
@@ -58,7 +57,7 @@ pub(super) fn load(root: &Root) -> Result<(TlsAcceptor, String)> {
     let fingerprint = shown(&Sha256::digest(first));
     private(&key)?;
     let secret = PrivateKeyDer::from_pem_slice(pem(&key)?.as_bytes()).map_err(|e| unreadable(&key, &e))?;
-    let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let config = ServerConfig::builder_with_provider(crate::web::tls_provider())
         .with_safe_default_protocol_versions()
         .and_then(|builder| builder.with_no_client_auth().with_single_cert(chain, secret));
     let mut config = config.map_err(|e| unreadable(&certificate, &e))?;

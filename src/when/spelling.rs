@@ -2,7 +2,7 @@
 
 use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
-use jiff::{ToSpan, Zoned};
+use jiff::{ToSpan, ZonedDateTime};
 
 const WEEKDAYS: [&str; 7] = ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
 const MONTHS: [&str; 12] = [
@@ -149,14 +149,14 @@ fn offset(word: &str, civil: DateTime, zone: &TimeZone) -> Option<String> {
         return Some(word.to_owned());
     }
 
-    let time = zone.to_ambiguous_zoned(civil);
+    let time = zone.to_ambiguous_zoned_datetime(civil);
     let both = [time.clone().earlier().ok()?, time.later().ok()?];
     let named = both.into_iter().find(|time| time.strftime("%Z").to_string().eq_ignore_ascii_case(word))?;
     Some(named.strftime("%:z").to_string())
 }
 
 /// The same date or time in ISO 8601, with the same precision. `None` if the text, which is in lower case, is not understood.
-pub(super) fn to_iso(text: &str, now: &Zoned) -> Option<String> {
+pub(super) fn to_iso(text: &str, now: &ZonedDateTime) -> Option<String> {
     let text = text.replace("a.m.", "am").replace("p.m.", "pm");
     let mut words = Words::default();
     let mut rest = text.split([' ', '\t', ',', '\u{202f}']).filter(|word| !word.is_empty()).peekable();

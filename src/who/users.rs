@@ -69,7 +69,7 @@ impl Stored {
 
 /// Whether this is today or a later day.
 fn is_to_come(day: &str) -> bool {
-    Date::strptime("%F", day).is_ok_and(|day| day >= jiff::Zoned::now().date())
+    Date::strptime("%F", day).is_ok_and(|day| day >= jiff::ZonedDateTime::now().date())
 }
 
 fn check(permissions: &Permissions) -> Result<()> {

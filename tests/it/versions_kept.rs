@@ -93,7 +93,8 @@ pub(crate) fn packs(root: &TestRoot) -> Vec<PathBuf> {
 /// The files below `folder` of a root that have a part of these random bytes.
 pub(crate) fn files_with(root: &TestRoot, folder: &str, content: &[u8]) -> String {
     // `grep` compares lines.
-    let parts: Vec<&[u8]> = content.chunks_exact(24).filter(|part| !part.contains(&b'\n')).collect();
+    let parts: Vec<&[u8]> =
+        content.as_chunks::<24>().0.iter().map(|part| &part[..]).filter(|part| !part.contains(&b'\n')).collect();
     let sample: Vec<&[u8]> = parts.iter().copied().step_by(parts.len() / 40 + 1).collect();
     fs::write(root.outside().join("parts"), sample.join(&b'\n')).unwrap();
     // The reserve of the ledger is 64 MiB of zeros.

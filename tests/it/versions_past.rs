@@ -101,8 +101,11 @@ fn blocks_transactions_and_times_name_moments_without_a_node() {
     for when in ["now", "0s", text(&other, "txid")] {
         assert_eq!(root.run(&format!("get a docs - --at {when}")).expect(0).stdout, "two", "{when}");
     }
-    let local =
-        time.parse::<jiff::Timestamp>().unwrap().to_zoned(jiff::tz::Offset::constant(9).to_time_zone()).datetime();
+    let local = time
+        .parse::<jiff::Timestamp>()
+        .unwrap()
+        .to_zoned_datetime(jiff::tz::Offset::constant(9).to_time_zone())
+        .datetime();
     let in_tokyo = root.command(&["get", "a", "docs", "-", "--at", &local.to_string()]).env("TZ", "JST-9").output();
     assert_eq!(Ran::from(in_tokyo.unwrap()).expect(0).stdout, "one");
     for (when, code, reason) in [

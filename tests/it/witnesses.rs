@@ -129,7 +129,7 @@ fn a_back_dated_proof_fails_before_and_names_the_gap() {
     assert_eq!(before(time.to_string()), 0);
     assert_eq!(before((time - jiff::SignedDuration::from_secs(1)).to_string()), 27);
     assert_eq!(
-        before(time.to_zoned(jiff::tz::TimeZone::system()).date().to_string()),
+        before(time.to_zoned_datetime(jiff::tz::TimeZone::system()).date().to_string()),
         27 * i32::from(time.as_second() % 86_400 > 0)
     );
     // The certificate of the authority has expired by then.

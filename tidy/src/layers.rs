@@ -55,7 +55,7 @@ const OWNERS: [(&str, &[&str]); 11] = [
     // Without a mode, a file of the node can be changed by everybody. `replace_file` takes one.
     ("fs::write(", &["cmd/"]),
     // The forwarders in former_names.rs are deprecated, so that the core cannot reach a feature through them.
-    ("(deprecated", &["features/mail/format/"]),
+    ("(deprecated", &["features/mail/format/", "web/provider.rs"]),
 ];
 
 /// The files of the program: their paths below `src/`, and their text without tests.

@@ -66,7 +66,7 @@ impl BucketKeys {
     /// The AES-256-GCM that XAES-256-GCM uses for nonces that begin with these 12 bytes.
     pub(super) fn gcm(&self, start: &[u8; 12]) -> LessSafeKey {
         let mut key = Zeroizing::new([0; 32]);
-        for (half, part) in key.chunks_exact_mut(16).zip(1..) {
+        for (half, part) in key.as_chunks_mut::<16>().0.iter_mut().zip(1..) {
             let mut block = [0, part, b'X', 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
             block[4..].copy_from_slice(start);
             half.copy_from_slice(&encrypted(&self.content, u128::from_be_bytes(block) ^ self.subkey).to_be_bytes());

@@ -53,7 +53,7 @@ pub(super) fn answer(name: &OsStr, value: FsResult<Vec<u8>>) -> FsResult<Vec<u8>
 }
 
 /// Call this after `who` has set the attribute `name`. A new access list clears the set-group-id bit of a file if `who` is not in
-/// its group. The kernel can request this itself, but in a form that fuser 0.19.0 refuses.
+/// its group. Kernels before 5.13 do not request this.
 pub(super) fn was_set(vfs: &dyn Vfs, ino: Ino, name: &OsStr, who: Caller) -> FsResult<()> {
     if name != ACCESS_LIST || who.uid == 0 {
         return Ok(());

@@ -1,25 +1,26 @@
 //! Translates FUSE requests to [`Vfs`] calls. It makes no decisions about files.
 
 use super::acl;
-use super::convert::{NOTHING, acting, caller, code, dir_flags, file_attr, file_type, maker, set_time, time};
+use super::convert::{
+    NOTHING, acting, caller, code, dir_flags, file_attr, file_type, maker, set_time, time, type_bits,
+};
 use super::features;
-use super::replies::{Adapter, add_unknown, empty, for_its_size, shown, xattr};
+use super::replies::{Adapter, empty, for_its_size, shown, xattr};
 use crate::stat::Kind;
 use crate::vfs::{self, Attr, CopyRange, Fh, Ino, SetAttr};
 use fuser::{
-    AccessFlags, BsdFileFlags, CopyFileRangeFlags, Errno, FileHandle, FileType, Filesystem, Generation, INodeNo,
-    IoctlFlags, KernelConfig, LockOwner, OpenFlags, Owner, RenameFlags, ReplyAttr, ReplyCreate, ReplyData,
-    ReplyDirectory, ReplyDirectoryPlus, ReplyEmpty, ReplyEntry, ReplyIoctl, ReplyLseek, ReplyOpen, ReplyStatfs,
-    ReplyStatx, ReplyWrite, ReplyXattr, Request, StatxAttr, StatxMask, TimeOrNow, WriteFlags,
+    AccessFlags, CopyFileRangeFlags, Errno, FallocateFlags, FileHandle, FileType, Filesystem, Generation, INodeNo,
+    IoctlFlags, KernelConfig, LockOwner, Mode, OpenFlags, Owner, RenameFlags, ReplyAttr, ReplyCopyFileRange,
+    ReplyCreate, ReplyData, ReplyDirectory, ReplyDirectoryPlus, ReplyEmpty, ReplyEntry, ReplyIoctl, ReplyLseek,
+    ReplyOpen, ReplyStatfs, ReplyStatx, ReplyWrite, ReplyXattr, Request, SecurityContext, StatxAttr, StatxMask, Whence,
+    WriteFlags, XattrFlags,
 };
-use rustix::fs::{FallocateFlags, XattrFlags};
 use std::cell::RefCell;
 use std::ffi::OsStr;
 use std::io;
 use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
-use std::time::SystemTime;
 
 const READ: u32 = 4;
 const SEARCH: u32 = 1;
@@ -35,7 +36,7 @@ impl Filesystem for Adapter {
         Ok(())
     }
 
-    fn destroy(&mut self) {
+    fn destroy(&self) {
         self.handles.release_all(&*self.vfs);
     }
 
@@ -68,15 +69,7 @@ impl Filesystem for Adapter {
         self.attr(if fh.is_some() { attr.map(for_its_size) } else { attr }, reply);
     }
 
-    fn statx(
-        &self,
-        _req: &Request,
-        ino: INodeNo,
-        _fh: Option<FileHandle>,
-        _flags: u32,
-        _mask: StatxMask,
-        reply: ReplyStatx,
-    ) {
+    fn statx(&self, _req: &Request, ino: INodeNo, _fh: Option<FileHandle>, _mask: StatxMask, reply: ReplyStatx) {
         if self.trust.immutable {
             // Archives and past trees have no birth times. After this reply, the kernel stops asking for that of each file.
             return reply.error(Errno::ENOSYS);
@@ -94,22 +87,14 @@ impl Filesystem for Adapter {
         &self,
         req: &Request,
         ino: INodeNo,
-        mode: Option<u32>,
-        uid: Option<u32>,
-        gid: Option<u32>,
-        size: Option<u64>,
-        atime: Option<TimeOrNow>,
-        mtime: Option<TimeOrNow>,
-        _ctime: Option<SystemTime>,
+        changes: fuser::SetAttr,
         fh: Option<FileHandle>,
-        _crtime: Option<SystemTime>,
-        _chgtime: Option<SystemTime>,
-        _bkuptime: Option<SystemTime>,
-        _flags: Option<BsdFileFlags>,
         kill_suid_gid: bool,
         reply: ReplyAttr,
     ) {
         let _acting = acting(req);
+        let fuser::SetAttr { mode, uid, gid, size, atime, mtime, .. } = changes;
+        let mode = mode.map(|mode| u32::from(mode.bits()));
         let (atime, mtime) = match (set_time(atime), set_time(mtime)) {
             (Ok(atime), Ok(mtime)) => (atime, mtime),
             (Err(error), _) | (_, Err(error)) => return reply.error(error),
@@ -133,14 +118,16 @@ impl Filesystem for Adapter {
         req: &Request,
         parent: INodeNo,
         name: &OsStr,
-        mode: u32,
-        umask: u32,
+        kind: FileType,
+        mode: Mode,
+        umask: Mode,
         rdev: u32,
         owner: Owner,
+        _labels: &[SecurityContext<'_>],
         reply: ReplyEntry,
     ) {
         let _acting = acting(req);
-        let mode = self.masked(parent, mode, umask);
+        let mode = type_bits(kind) | self.masked(parent, mode, umask);
         let made = self.vfs.mknod(Ino(parent.0), name, mode, u64::from(rdev), maker(req, owner));
         self.entry(made, reply);
     }
@@ -150,9 +137,10 @@ impl Filesystem for Adapter {
         req: &Request,
         parent: INodeNo,
         name: &OsStr,
-        mode: u32,
-        umask: u32,
+        mode: Mode,
+        umask: Mode,
         owner: Owner,
+        _labels: &[SecurityContext<'_>],
         reply: ReplyEntry,
     ) {
         let _acting = acting(req);
@@ -177,7 +165,16 @@ impl Filesystem for Adapter {
         empty(self.vfs.rmdir(Ino(parent.0), name, caller(req)), reply);
     }
 
-    fn symlink(&self, req: &Request, parent: INodeNo, name: &OsStr, target: &Path, owner: Owner, reply: ReplyEntry) {
+    fn symlink(
+        &self,
+        req: &Request,
+        parent: INodeNo,
+        name: &OsStr,
+        target: &Path,
+        owner: Owner,
+        _labels: &[SecurityContext<'_>],
+        reply: ReplyEntry,
+    ) {
         let _acting = acting(req);
         let target = target.as_os_str().as_bytes();
         self.entry(self.vfs.symlink(Ino(parent.0), name, target, maker(req, owner)), reply);
@@ -337,11 +334,14 @@ impl Filesystem for Adapter {
                 Ok(attr) => attr,
                 // Removed since the listing was made.
                 Err(error) if error.errno() == rustix::io::Errno::NOENT => return ControlFlow::Continue(()),
-                Err(_) => return shown(add_unknown(&mut reply, &entry)),
+                // The name is listed, and a program that asks for its attributes gets the error.
+                Err(_) => {
+                    let kind = entry.kind.map_or(FileType::RegularFile, file_type);
+                    return shown(reply.add_without_attr(INodeNo(entry.ino), entry.next, kind, entry.name));
+                }
             };
             let (file, generation) = (file_attr(&attr), Generation(attr.generation));
-            let number = INodeNo(if looked_up { attr.ino.0 } else { entry.ino });
-            let full = reply.add(number, entry.next, entry.name, &self.kept(attr.caching), &file, generation);
+            let full = reply.add(entry.next, entry.name, &self.kept(attr.caching), &file, generation);
             if full && looked_up {
                 self.vfs.forget(attr.ino, 1);
             }
@@ -393,13 +393,14 @@ impl Filesystem for Adapter {
         ino: INodeNo,
         name: &OsStr,
         value: &[u8],
-        flags: i32,
+        flags: XattrFlags,
         _position: u32,
+        _kill_sgid: bool,
         reply: ReplyEmpty,
     ) {
         let _acting = acting(req);
         self.plain.forget();
-        let flags = XattrFlags::from_bits_retain(flags as u32);
+        let flags = rustix::fs::XattrFlags::from_bits_retain(flags.bits().cast_unsigned());
         let set = self.vfs.setxattr(Ino(ino.0), name, value, flags);
         empty(set.and_then(|()| acl::was_set(&*self.vfs, Ino(ino.0), name, caller(req))), reply);
     }
@@ -436,11 +437,12 @@ impl Filesystem for Adapter {
         req: &Request,
         parent: INodeNo,
         name: &OsStr,
-        mode: u32,
-        umask: u32,
-        flags: i32,
+        mode: Mode,
+        umask: Mode,
+        OpenFlags(flags): OpenFlags,
         _kill_suid_gid: bool,
         owner: Owner,
+        _labels: &[SecurityContext<'_>],
         reply: ReplyCreate,
     ) {
         let _acting = acting(req);
@@ -455,11 +457,12 @@ impl Filesystem for Adapter {
         &self,
         req: &Request,
         parent: INodeNo,
-        mode: u32,
-        umask: u32,
-        flags: i32,
+        mode: Mode,
+        umask: Mode,
+        OpenFlags(flags): OpenFlags,
         _kill_suid_gid: bool,
         owner: Owner,
+        _labels: &[SecurityContext<'_>],
         reply: ReplyCreate,
     ) {
         let _acting = acting(req);
@@ -474,10 +477,10 @@ impl Filesystem for Adapter {
         fh: FileHandle,
         offset: u64,
         length: u64,
-        mode: i32,
+        mode: FallocateFlags,
         reply: ReplyEmpty,
     ) {
-        let mode = FallocateFlags::from_bits_retain(mode as u32);
+        let mode = rustix::fs::FallocateFlags::from_bits_retain(mode.bits().cast_unsigned());
         empty(self.vfs.fallocate(Fh(fh.0), mode, offset, length), reply);
     }
 
@@ -496,9 +499,13 @@ impl Filesystem for Adapter {
         reply.error(Errno::ENOTTY);
     }
 
-    fn lseek(&self, _req: &Request, _ino: INodeNo, fh: FileHandle, offset: i64, whence: i32, reply: ReplyLseek) {
-        match self.vfs.lseek(Fh(fh.0), offset, whence) {
-            Ok(at) => reply.offset(at),
+    fn lseek(&self, _req: &Request, _ino: INodeNo, fh: FileHandle, offset: u64, whence: Whence, reply: ReplyLseek) {
+        let whence = match whence {
+            Whence::Data => libc::SEEK_DATA,
+            Whence::Hole => libc::SEEK_HOLE,
+        };
+        match self.vfs.lseek(Fh(fh.0), offset.cast_signed(), whence) {
+            Ok(at) => reply.offset(at.cast_unsigned()),
             Err(error) => reply.error(code(&error)),
         }
     }
@@ -514,11 +521,11 @@ impl Filesystem for Adapter {
         offset_out: u64,
         len: u64,
         _flags: CopyFileRangeFlags,
-        reply: ReplyWrite,
+        reply: ReplyCopyFileRange,
     ) {
         let range = CopyRange { from: (vfs::Fh(fh_in.0), offset_in), to: (vfs::Fh(fh_out.0), offset_out), len };
         match self.vfs.copy_file_range(range) {
-            Ok(copied) => reply.written(copied as u32),
+            Ok(copied) => reply.copied(copied as u64),
             Err(error) => reply.error(code(&error)),
         }
     }

@@ -72,6 +72,19 @@ pub(super) fn file_type(kind: Kind) -> FileType {
     }
 }
 
+/// The `S_IFMT` bits of a mode.
+pub(super) fn type_bits(kind: FileType) -> u32 {
+    match kind {
+        FileType::RegularFile => libc::S_IFREG,
+        FileType::Directory => libc::S_IFDIR,
+        FileType::Symlink => libc::S_IFLNK,
+        FileType::NamedPipe => libc::S_IFIFO,
+        FileType::Socket => libc::S_IFSOCK,
+        FileType::CharDevice => libc::S_IFCHR,
+        FileType::BlockDevice => libc::S_IFBLK,
+    }
+}
+
 pub(super) fn file_attr(attr: &Attr) -> FileAttr {
     let stat = &attr.stat;
     FileAttr {

@@ -2,7 +2,7 @@
 
 use fuser::{InitFlags, KernelConfig};
 
-/// Features that are requested if the kernel has them. With `FUSE_ASYNC_DIO`, the parts of a direct append would arrive in any order.
+/// Features that are requested if the kernel has them.
 const WANTED: [InitFlags; 9] = [
     InitFlags::FUSE_ATOMIC_O_TRUNC,
     InitFlags::FUSE_DO_READDIRPLUS,
@@ -30,6 +30,8 @@ pub(super) fn negotiate(config: &mut KernelConfig, checked: bool, exclusive: boo
             tracing::debug!(?missing, "kernel without a feature");
         }
     }
+    // The parts of a direct append would arrive in any order.
+    config.remove_capabilities(InitFlags::FUSE_ASYNC_DIO);
     if let Err(limit) = config.set_max_write(WRITE_BYTES_MAX) {
         tracing::debug!(limit, "smaller writes");
     }

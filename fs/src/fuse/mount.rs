@@ -1,6 +1,6 @@
 //! Mounting and unmounting.
 //!
-//! wizefs does both itself, because fuser 0.19.0 detaches a busy mount when it unmounts as root, and refuses requests in the name
+//! wizefs does both itself, because fuser detaches a busy mount when it unmounts as root, and refuses requests in the name
 //! of other users unless the mount has `allow_other`.
 
 use super::acl::Plain;

@@ -2,7 +2,7 @@
 
 use super::acl;
 use super::contents::Contents;
-use super::convert::{NOTHING, code, file_attr, file_type};
+use super::convert::{code, file_attr};
 use super::drop_behind::DropBehind;
 use super::inotify::Replay;
 use super::listings::Listings;
@@ -12,9 +12,7 @@ use crate::error::FsResult;
 use crate::open_handles::OpenHandles;
 use crate::recorder::Recorder;
 use crate::vfs::{Attr, AttrCaching, CachePolicy, Dirent, Fh, Ino, Vfs};
-use fuser::{
-    Errno, FileAttr, FileType, Generation, INodeNo, ReplyAttr, ReplyDirectoryPlus, ReplyEmpty, ReplyEntry, ReplyXattr,
-};
+use fuser::{Errno, Generation, INodeNo, Mode, ReplyAttr, ReplyEmpty, ReplyEntry, ReplyXattr};
 use std::ops::ControlFlow;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -74,7 +72,8 @@ impl Adapter {
     }
 
     /// Permission bits for a new file or folder in `parent`.
-    pub(super) fn masked(&self, parent: INodeNo, mode: u32, umask: u32) -> u32 {
+    pub(super) fn masked(&self, parent: INodeNo, mode: Mode, umask: Mode) -> u32 {
+        let (mode, umask) = (u32::from(mode.bits()), u32::from(umask.bits()));
         acl::masked(&*self.vfs, self.trust.exclusive.then_some(&*self.plain), Ino(parent.0), mode, umask)
     }
 
@@ -107,15 +106,6 @@ pub(super) fn for_its_size(attr: Attr) -> Attr {
 /// Continue a listing, unless the last entry did not fit.
 pub(super) fn shown(full: bool) -> ControlFlow<()> {
     if full { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-}
-
-/// Add a name whose attributes cannot be read. A program that asks for them gets the error. The size in this reply is invalid, so
-/// the kernel lists the name but does not accept the file, and at once forgets its inode number, which no file has.
-pub(super) fn add_unknown(reply: &mut ReplyDirectoryPlus, entry: &Dirent<'_>) -> bool {
-    let number = INodeNo(entry.ino | 1 << 63);
-    let kind = entry.kind.map_or(FileType::RegularFile, file_type);
-    let unknown = FileAttr { ino: number, kind, size: u64::MAX, ..NOTHING };
-    reply.add(number, entry.next, entry.name, &Duration::ZERO, &unknown, Generation(0))
 }
 
 pub(super) fn empty(result: FsResult<()>, reply: ReplyEmpty) {

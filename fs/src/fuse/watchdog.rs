@@ -6,10 +6,11 @@ use crate::busy;
 use crate::meter;
 use crate::vfs::Ino;
 use fuser::{
-    AccessFlags, BsdFileFlags, CopyFileRangeFlags, FileHandle, Filesystem, INodeNo, IoctlFlags, KernelConfig,
-    LockOwner, OpenFlags, Owner, RenameFlags, ReplyAttr, ReplyCreate, ReplyData, ReplyDirectory, ReplyDirectoryPlus,
-    ReplyEmpty, ReplyEntry, ReplyIoctl, ReplyLseek, ReplyOpen, ReplyStatfs, ReplyStatx, ReplyWrite, ReplyXattr,
-    Request, StatxMask, TimeOrNow, WriteFlags,
+    AccessFlags, CopyFileRangeFlags, FallocateFlags, FileHandle, FileType, Filesystem, INodeNo, IoctlFlags,
+    KernelConfig, LockOwner, Mode, OpenFlags, Owner, RenameFlags, ReplyAttr, ReplyCopyFileRange, ReplyCreate,
+    ReplyData, ReplyDirectory, ReplyDirectoryPlus, ReplyEmpty, ReplyEntry, ReplyIoctl, ReplyLseek, ReplyOpen,
+    ReplyStatfs, ReplyStatx, ReplyWrite, ReplyXattr, Request, SecurityContext, SetAttr, StatxMask, Whence, WriteFlags,
+    XattrFlags,
 };
 use parking_lot::Mutex;
 use std::cell::OnceCell;
@@ -21,7 +22,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 
 /// A request that is being answered.
 #[derive(Debug, Clone, Copy)]
@@ -159,7 +160,7 @@ impl<T: Filesystem> Filesystem for Watched<T> {
         self.inner.init(req, config)
     }
 
-    fn destroy(&mut self) {
+    fn destroy(&self) {
         self.inner.destroy();
         self.watch.ended.store(true, Ordering::Release);
         if let Some(notify) = self.watch.on_end.get() {
@@ -176,19 +177,17 @@ impl<T: Filesystem> Filesystem for Watched<T> {
     watched! {
         lookup(name: &OsStr, reply: ReplyEntry);
         getattr(fh: Option<FileHandle>, reply: ReplyAttr);
-        statx(fh: Option<FileHandle>, flags: u32, mask: StatxMask, reply: ReplyStatx);
-        setattr(
-            mode: Option<u32>, uid: Option<u32>, gid: Option<u32>, size: Option<u64>, atime: Option<TimeOrNow>,
-            mtime: Option<TimeOrNow>, ctime: Option<SystemTime>, fh: Option<FileHandle>, crtime: Option<SystemTime>,
-            chgtime: Option<SystemTime>, bkuptime: Option<SystemTime>, flags: Option<BsdFileFlags>, kill_suid_gid: bool,
-            reply: ReplyAttr
-        );
+        statx(fh: Option<FileHandle>, mask: StatxMask, reply: ReplyStatx);
+        setattr(changes: SetAttr, fh: Option<FileHandle>, kill_suid_gid: bool, reply: ReplyAttr);
         readlink(reply: ReplyData);
-        mknod(name: &OsStr, mode: u32, umask: u32, rdev: u32, owner: Owner, reply: ReplyEntry);
-        mkdir(name: &OsStr, mode: u32, umask: u32, owner: Owner, reply: ReplyEntry);
+        mknod(
+            name: &OsStr, kind: FileType, mode: Mode, umask: Mode, rdev: u32, owner: Owner,
+            labels: &[SecurityContext<'_>], reply: ReplyEntry
+        );
+        mkdir(name: &OsStr, mode: Mode, umask: Mode, owner: Owner, labels: &[SecurityContext<'_>], reply: ReplyEntry);
         unlink(name: &OsStr, reply: ReplyEmpty);
         rmdir(name: &OsStr, reply: ReplyEmpty);
-        symlink(link_name: &OsStr, target: &Path, owner: Owner, reply: ReplyEntry);
+        symlink(link_name: &OsStr, target: &Path, owner: Owner, labels: &[SecurityContext<'_>], reply: ReplyEntry);
         rename(
             name: &OsStr, newparent: INodeNo, newname: &OsStr, flags: RenameFlags, whiteout: Option<Owner>,
             reply: ReplyEmpty
@@ -209,21 +208,25 @@ impl<T: Filesystem> Filesystem for Watched<T> {
         releasedir(fh: FileHandle, flags: OpenFlags, reply: ReplyEmpty);
         fsyncdir(fh: FileHandle, datasync: bool, reply: ReplyEmpty);
         statfs(reply: ReplyStatfs);
-        setxattr(name: &OsStr, value: &[u8], flags: i32, position: u32, reply: ReplyEmpty);
+        setxattr(name: &OsStr, value: &[u8], flags: XattrFlags, position: u32, kill_sgid: bool, reply: ReplyEmpty);
         getxattr(name: &OsStr, size: u32, reply: ReplyXattr);
         listxattr(size: u32, reply: ReplyXattr);
         removexattr(name: &OsStr, reply: ReplyEmpty);
         access(mask: AccessFlags, reply: ReplyEmpty);
         create(
-            name: &OsStr, mode: u32, umask: u32, flags: i32, kill_suid_gid: bool, owner: Owner, reply: ReplyCreate
+            name: &OsStr, mode: Mode, umask: Mode, flags: OpenFlags, kill_suid_gid: bool, owner: Owner,
+            labels: &[SecurityContext<'_>], reply: ReplyCreate
         );
-        tmpfile(mode: u32, umask: u32, flags: i32, kill_suid_gid: bool, owner: Owner, reply: ReplyCreate);
-        fallocate(fh: FileHandle, offset: u64, length: u64, mode: i32, reply: ReplyEmpty);
+        tmpfile(
+            mode: Mode, umask: Mode, flags: OpenFlags, kill_suid_gid: bool, owner: Owner,
+            labels: &[SecurityContext<'_>], reply: ReplyCreate
+        );
+        fallocate(fh: FileHandle, offset: u64, length: u64, mode: FallocateFlags, reply: ReplyEmpty);
         ioctl(fh: FileHandle, flags: IoctlFlags, cmd: u32, in_data: &[u8], out_size: u32, reply: ReplyIoctl);
-        lseek(fh: FileHandle, offset: i64, whence: i32, reply: ReplyLseek);
+        lseek(fh: FileHandle, offset: u64, whence: Whence, reply: ReplyLseek);
         copy_file_range(
             fh_in: FileHandle, offset_in: u64, ino_out: INodeNo, fh_out: FileHandle, offset_out: u64, len: u64,
-            flags: CopyFileRangeFlags, reply: ReplyWrite
+            flags: CopyFileRangeFlags, reply: ReplyCopyFileRange
         );
     }
 }

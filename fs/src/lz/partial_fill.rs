@@ -103,7 +103,7 @@ impl Filling {
         };
 
         let mut written = Ranges::default();
-        for record in bytes.strip_prefix(&boot()?[..]).unwrap_or_default().chunks_exact(RECORD_BYTES) {
+        for record in bytes.strip_prefix(&boot()?[..]).unwrap_or_default().as_chunks::<RECORD_BYTES>().0 {
             let number = |at: usize| record[at..at + 8].iter().rev().fold(0, |n, &b| n << 8 | u64::from(b));
             written.add(number(0)..number(0).saturating_add(number(8)));
         }

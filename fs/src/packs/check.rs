@@ -218,6 +218,8 @@ impl Packs {
         if let Some((census, moved)) = census.as_mut().zip(unsynced.get(&record.id)) {
             census.note_move(location, moved);
         }
+        // The next record follows at once.
+        parking_lot::MutexGuard::unlock_fair(state);
         Ok(())
     }
 
@@ -311,7 +313,7 @@ impl Packs {
         let mut missing = 0;
         self.index.records(|rows| {
             for (id, location) in rows.into_iter().filter_map(|(id, location)| Some((id, location?))) {
-                if self.find(&self.state.lock(), &id)?.is_none() {
+                if self.find_in_turn(&id)?.is_none() {
                     missing += 1;
                     self.drop_record(&id, &location)?;
                 }
@@ -387,7 +389,7 @@ impl Packs {
                 Ok((read.is_some(), location))
             });
             let damaged = match read {
-                Ok((is_right, location)) => Some(location).filter(|_| !is_right),
+                Ok((is_right, location)) => (!is_right).then_some(location),
                 Err(error) if matches!(error.errno(), Errno::NOENT | Errno::NODATA) => Some(location.clone()),
                 Err(error) => return Err(error),
             };

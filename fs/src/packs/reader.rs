@@ -46,7 +46,7 @@ impl Packs {
         let mut is_whole = true;
         let mut stack = Vec::from_iter((top.size > 0).then_some((top, 0)));
         while let Some((entry, depth)) = stack.pop() {
-            let found = self.find(&self.state.lock(), &entry.id)?;
+            let found = self.find_in_turn(&entry.id)?;
             let Some(location) = found.filter(|found| found.size == entry.size && depth < MAX_DEPTH) else {
                 is_whole = false;
                 continue;
@@ -165,7 +165,7 @@ impl Packs {
     pub(super) fn locate(&self, entry: &Entry, open: &mut Option<(PackKey, File)>) -> FsResult<Location> {
         let mut tried = None;
         loop {
-            let found = self.find(&self.state.lock(), &entry.id)?;
+            let found = self.find_in_turn(&entry.id)?;
             let location = found.filter(|found| found.size == entry.size).ok_or_else(not_kept)?;
             if location.kind == Kind::List || open.as_ref().is_some_and(|(key, _)| *key == location.pack) {
                 return Ok(location);

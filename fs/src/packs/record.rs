@@ -116,7 +116,7 @@ pub(super) fn list_id(body: &[u8]) -> Id {
 
 /// The entries in the body of a list.
 pub(super) fn entries(body: &[u8]) -> impl Iterator<Item = Entry> {
-    body.chunks_exact(ENTRY_BYTES).filter_map(|bytes| {
+    body.as_chunks::<ENTRY_BYTES>().0.iter().filter_map(|bytes| {
         let (id, size) = bytes.split_first_chunk()?;
         Some(Entry { id: *id, size: u64::from_le_bytes(size.try_into().ok()?) })
     })

@@ -97,7 +97,7 @@ impl Packs {
         }
 
         for (id, _) in rows {
-            let found = self.find(&self.state.lock(), &id)?;
+            let found = self.find_in_turn(&id)?;
             let Some(location) = found.filter(|location| location.pack == key) else { continue };
             let Some((record, _)) = record_in(&bytes, &id, &location) else { return Ok(false) };
             self.move_record(&record, &location)?;

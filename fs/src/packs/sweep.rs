@@ -139,7 +139,7 @@ impl Packs {
 
     /// Returns the bytes of the new marks.
     fn mark_and_weigh(&self, top: Entry) -> FsResult<u64> {
-        let _no_removal = self.marking.read_recursive();
+        let _no_removal = self.marking.read();
         let mut bytes = 0;
         let mark = &mut |_: &Entry, location: &Location| {
             let is_new = self.state.lock().mark(location);

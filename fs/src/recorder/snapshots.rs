@@ -221,7 +221,9 @@ impl Recorder {
             }
 
             for inode in closed.iter().skip(FEW) {
-                self.freeze_if_finished(&self.lock_names(), inode, occasion)?;
+                let names = self.lock_names();
+                self.freeze_if_finished(&names, inode, occasion)?;
+                names.hand_over();
             }
             state.manifest.update(self, Scan::new(self, None).touched(self.stream.touched.take())?)?;
         }

@@ -50,7 +50,7 @@ fn random<const N: usize>() -> FsResult<[u8; N]> {
 
 /// The records in `bytes`.
 fn records(bytes: &mut [u8]) -> impl Iterator<Item = &mut Record> {
-    bytes.chunks_exact_mut(RECORD_BYTES).map(|record| record.try_into().expect("invariant: cut to that length"))
+    bytes.as_chunks_mut().0.iter_mut()
 }
 
 impl Content {

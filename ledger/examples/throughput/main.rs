@@ -229,7 +229,7 @@ fn put(bucket: BucketId, number: u64) -> Draft {
 fn random_looking(seed: u64) -> [u8; 32] {
     let mut bytes = [0; 32];
     let mut state = seed.wrapping_mul(0x9e37_79b9_7f4a_7c15);
-    for chunk in bytes.chunks_exact_mut(8) {
+    for chunk in bytes.as_chunks_mut::<8>().0 {
         state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut mixed = (state ^ (state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);

@@ -188,7 +188,7 @@ impl Ledger {
         synced_from: Reach,
     ) -> Result<Adopted> {
         self.revive()?;
-        let _sealer = self.sealer.lock();
+        let sealer = self.sealer.lock();
         self.check_health()?;
         self.make_room()?;
         let mode = |reach| if reach >= synced_from { SyncMode::Synced } else { SyncMode::Buffered };
@@ -205,6 +205,8 @@ impl Ledger {
         certificate.inspect(|certificate| made.certify(certificate));
         made.batch.rows.extend(local_batch(rows).rows);
         self.write_block(made, first_left, mode(applied.reach))?;
+        // A node that catches up adopts the next block at once.
+        parking_lot::MutexGuard::unlock_fair(sealer);
         Ok(Adopted::Written(changes))
     }
 

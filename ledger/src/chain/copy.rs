@@ -16,7 +16,7 @@ impl Ledger {
     /// # Errors
     /// See [`LedgerError`].
     pub fn export(&self, visit: &mut dyn FnMut(Vec<u8>) -> ControlFlow<()>) -> Result<()> {
-        let _exporting = self.pasts.exporting.read_recursive();
+        let _exporting = self.pasts.exporting.read();
         let mut failed = None;
         let seen = self.store.snapshot(&mut |read| {
             failed = export_columns(read, visit).err();

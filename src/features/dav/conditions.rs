@@ -153,7 +153,7 @@ mod tests {
         fn check(name: &'static str, values: &[&str], expect: &str) {
             let mut headers = HeaderMap::new();
             for value in values {
-                headers.append(name, HeaderValue::from_str(value).unwrap());
+                headers.append(name, HeaderValue::from_bytes(value.as_bytes()).unwrap());
             }
             readable(&mut headers).unwrap();
             let found: Vec<_> = headers.get_all(name).iter().collect();

@@ -32,7 +32,8 @@ impl Meta {
             "file" => false,
             _ => return None,
         };
-        let modified = entry.modified.parse::<jiff::Timestamp>().unwrap_or_default().into();
+        let modified = entry.modified.parse::<jiff::Timestamp>().unwrap_or_default();
+        let modified = modified.try_into().unwrap_or(std::time::UNIX_EPOCH);
         // The hash of a pending file is that of its previous content.
         let hash = entry.blake3.as_ref().filter(|_| entry.state != Some(api::EntryState::Pending));
         let tag = hash.map(|hash| if quoted { format!("\"{hash}\"") } else { hash.clone() });

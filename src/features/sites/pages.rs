@@ -113,7 +113,7 @@ async fn page(node: Arc<Node>, site: Option<String>, mut request: Request) -> Re
                 reply
             })
         }
-        Ok(Page::Elsewhere(to, status)) => match HeaderValue::try_from(to) {
+        Ok(Page::Elsewhere(to, status)) => match HeaderValue::try_from(to.into_bytes()) {
             Ok(to) => Ok((status, [(header::LOCATION, to)]).into_response()),
             Err(_) => Ok(plain(StatusCode::NOT_FOUND, "There is no such page.")),
         },

@@ -91,7 +91,7 @@ pub(super) fn passphrase(path: &Path) -> Result<Passphrase> {
     let bytes = bytes
         .map_err(|e| Error::io(Kind::Passphrase, format!("cannot read the passphrase in {}", path.display()), &e))?;
     let mut given = bytes.clone();
-    for end in [b'\n', b'\r'] {
+    for end in *b"\n\r" {
         if given.last() == Some(&end) {
             given.pop();
         }

@@ -49,8 +49,9 @@ impl Node {
         unmounted.sort();
         for (rank, (looks, is_adopted_folder, name)) in unmounted.into_iter().enumerate() {
             if (is_adopted_folder && looks >= LOOKS) || (rank >= KEPT && looks >= LOOKS_OF_REST) {
-                let Some(_one_at_a_time) = self.lifecycle.try_lock() else { return };
+                let Some(one_at_a_time) = self.lifecycle.try_lock() else { return };
                 self.close_idle(&name);
+                parking_lot::MutexGuard::unlock_fair(one_at_a_time);
             }
         }
     }

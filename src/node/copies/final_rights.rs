@@ -156,7 +156,7 @@ impl Walk<'_> {
         };
 
         let recorded = self.files.recorded_metadata(&at).map_err(errors::fs)?;
-        let known = Some(&recorded).filter(|_| self.is_takeover || path.is_root());
+        let known = (self.is_takeover || path.is_root()).then_some(&recorded);
         let mut rights = self.rights.of(self.copies.node, path, entry, known)?.without_revoked();
         if path.is_root() && !rights.is_listed && self.may_have_had_private_top()? {
             rights.close();

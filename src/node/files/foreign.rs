@@ -385,13 +385,13 @@ impl<'n> Foreign<'n> {
         let is_behind = is_on_its_way || Copies::of(self.node).is_copy(&self.bucket.id).ok()?;
         match (found.as_ref().map(|found| found.kind), self.entry(path).ok()?) {
             (None | Some(FoundKind::Special), None) => None,
-            (None, Some(_)) => Some(Difference::Missing).filter(|_| !is_behind),
+            (None, Some(_)) => (!is_behind).then_some(Difference::Missing),
             (Some(FoundKind::Directory), Some(entry)) if entry.is_directory() => {
                 let is_new =
                     Marks::of(&self.node.ledger, &self.bucket.id).is_new(&entry, &self.bucket.tree_path(path).ok()?);
                 let on_disk = (&*self.bucket, &*self.bucket.fs().ok()?);
                 let has_mode = Copies::of(self.node).has_mode_on_disk(on_disk, &found?, &entry);
-                Some(Difference::Foreign).filter(|_| !is_behind && (!has_mode || is_new.is_ok_and(|is_new| is_new)))
+                (!is_behind && (!has_mode || is_new.is_ok_and(|is_new| is_new))).then_some(Difference::Foreign)
             }
             (Some(FoundKind::File | FoundKind::Symlink), Some(_)) => {
                 match self.node.list(&self.bucket.name, path).ok()?.entries.pop()?.state? {
@@ -400,7 +400,7 @@ impl<'n> Foreign<'n> {
                     _ => None,
                 }
             }
-            (Some(_), _) => Some(Difference::Foreign).filter(|_| !is_behind),
+            (Some(_), _) => (!is_behind).then_some(Difference::Foreign),
         }
     }
 

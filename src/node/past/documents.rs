@@ -249,7 +249,7 @@ impl<'a> Documents<'a> {
         {
             places.extend(self.home(last.index, &before)?);
         }
-        Ok(Some(home).filter(|_| places.iter().all(|place| place.below(top).is_none())))
+        Ok(places.iter().all(|place| place.below(top).is_none()).then_some(home))
     }
 
     /// What a final change means to a person. `None` if it is about a folder and says it all.

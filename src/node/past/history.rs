@@ -33,7 +33,7 @@ pub(super) fn name_of(snapshot: &Snapshot) -> String {
 
 /// The end of the second that a name means.
 fn time_of(name: &[u8]) -> Option<u64> {
-    let time = jiff::civil::DateTime::strptime(NAME, name).ok()?.to_zoned(TimeZone::UTC).ok()?;
+    let time = jiff::civil::DateTime::strptime(NAME, name).ok()?.to_zoned_datetime(TimeZone::UTC).ok()?;
     Some(u64::try_from(time.timestamp().as_microsecond()).ok()? + SECOND_US - 1)
 }
 

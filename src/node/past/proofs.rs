@@ -146,7 +146,7 @@ impl<'a> PastProof<'a> {
             };
             let was_there = |end| tree.past.entry(&node.ledger, end, stored).map(|entry| entry.is_some());
             if was_there(index).map_err(errors::ledger)? {
-                return Ok(Some(logged.txid).filter(|_| matches!(was_there(index + 1), Ok(false))));
+                return Ok(matches!(was_there(index + 1), Ok(false)).then_some(logged.txid));
             }
             before = index;
         }

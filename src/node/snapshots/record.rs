@@ -158,6 +158,9 @@ mod tests {
     #[test]
     fn a_long_gap_waits_only_for_its_own_file() {
         let record = Record::parse(RECORD).unwrap();
-        assert_eq!([1, 3, 5, 9].map(|number| record.awaited_after(number)), [&[][..], &[4..=5, 9..=9], &[9..=9], &[]]);
+        assert_eq!(
+            [1, 3, 5, 9].map(|number| record.awaited_after(number)),
+            [&[][..], &[4..=5, 9..=9], std::slice::from_ref(&(9..=9)), &[]]
+        );
     }
 }

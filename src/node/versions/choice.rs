@@ -234,7 +234,12 @@ impl Job<'_> {
             let last = self.ledger.transaction_at(held.until).map_err(errors::ledger)?;
             match last.as_ref().and_then(|last| Some(&last.transaction.as_ref()?.file()?.op)) {
                 Some(FileOp::Rename { from, to }) if *from == held.path && documents.is_temporary(to)? => {
-                    self.add_companion(past, (to.clone(), end), Some(&[held.until..=held.until]), choice)?;
+                    self.add_companion(
+                        past,
+                        (to.clone(), end),
+                        Some(std::slice::from_ref(&(held.until..=held.until))),
+                        choice,
+                    )?;
                 }
                 // An earlier save of the same file.
                 Some(FileOp::Put(_)) => {}

@@ -32,7 +32,7 @@ pub(super) enum Beginning {
 impl Days {
     /// These days with the date of a time, unless they have it. The changes from `start` on belong to it.
     pub(super) fn with(&self, zone: &TimeZone, now_us: u64, start: u64) -> Option<Days> {
-        let date = jiff::Timestamp::from_microsecond(now_us.cast_signed()).ok()?.to_zoned(zone.clone()).date();
+        let date = jiff::Timestamp::from_microsecond(now_us.cast_signed()).ok()?.to_zoned_datetime(zone.clone()).date();
         let name = (date.year(), date.month(), date.day());
         if self.dates.iter().rev().any(|date| date.name == name) {
             return None;

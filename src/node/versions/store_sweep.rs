@@ -50,7 +50,8 @@ pub(super) fn course(was_away: bool, notice: Option<Leaving>, consent: Consent, 
 /// A notice ends when the same day of the next week begins. So it is over before a weekly swap, whatever the hour of that is.
 pub(super) fn notice_of(bytes: u64, now_us: u64) -> Leaving {
     let end_us = days_after(now_us, NOTICE_DAYS);
-    let end = jiff::Timestamp::from_microsecond(end_us as i64).map(|end| end.to_zoned(jiff::tz::TimeZone::system()));
+    let end =
+        jiff::Timestamp::from_microsecond(end_us as i64).map(|end| end.to_zoned_datetime(jiff::tz::TimeZone::system()));
     let midnight = end.and_then(|end| end.start_of_day());
     Leaving { bytes, until_us: midnight.map_or(end_us, |midnight| midnight.timestamp().as_microsecond() as u64) }
 }

@@ -53,7 +53,7 @@ impl Job<'_> {
     pub(super) fn first_replaced(&self, past: &Past, from: u64) -> Result<Option<u64>> {
         let mut first: Option<u64> = None;
         let scanned = past.replaced(self.ledger, from, &mut |row| {
-            first = Some(row.index).filter(|_| !self.is_key_file(&row.path));
+            first = (!self.is_key_file(&row.path)).then_some(row.index);
             if first.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
         scanned.map(|()| first).map_err(errors::ledger)

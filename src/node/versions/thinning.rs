@@ -17,7 +17,7 @@ use crate::error::Result;
 use crate::node::errors;
 use borsh::{BorshDeserialize, BorshSerialize};
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, Zoned};
+use jiff::{Timestamp, ZonedDateTime};
 use std::collections::{HashMap, HashSet};
 use std::ops::{Range, RangeInclusive};
 use wizefs_fs::packs::{SMALL_BYTES, Sweep};
@@ -78,12 +78,12 @@ pub(super) struct OldVersions<'a> {
 impl Period {
     /// The beginning of the period that has a time, in the local zone. A time beyond the calendar is its own period.
     pub(in crate::node) fn start_us(self, zone: &TimeZone, time_us: u64) -> u64 {
-        let start = |time: Zoned| match self {
+        let start = |time: ZonedDateTime| match self {
             Period::Month => time.first_of_month()?.start_of_day(),
             Period::Day => time.start_of_day(),
             Period::Hour => time.with().minute(0).second(0).subsec_nanosecond(0).build(),
         };
-        let time = Timestamp::from_microsecond(time_us.cast_signed()).map(|time| time.to_zoned(zone.clone()));
+        let time = Timestamp::from_microsecond(time_us.cast_signed()).map(|time| time.to_zoned_datetime(zone.clone()));
         time.and_then(start).map_or(time_us, |start| u64::try_from(start.timestamp().as_microsecond()).unwrap_or(0))
     }
 }

@@ -40,7 +40,7 @@ fn payload_of(
         if is_encrypted { (api::unhex(sha256)?, Some(api::unhex(salt)?)) } else { (hashes.sha256, None) };
     let is_right = salt.is_none_or(|salt| commitment(&salt, &sha256) == hashes.sha256)
         && is_name_of(name, &trail.plain_path(path));
-    Some((Payload { name: name.clone(), sha256, salt }, trail.size_of(content)?)).filter(|_| is_right)
+    is_right.then_some((Payload { name: name.clone(), sha256, salt }, trail.size_of(content)?))
 }
 
 impl Package<'_> {

@@ -38,7 +38,10 @@ fn a_token_and_its_session_follow_a_new_role_and_expire() {
     let root = office().root.with_clock();
     let started = root.shell("wizefs stop; wizefs node --listen 127.0.0.1:0 --json");
     let rest = Service { address: started.json()["node"]["rest"].as_str().unwrap().to_owned(), root };
-    let ann = user(&rest.root, &format!("ann --role write --until {}", jiff::Zoned::now().date().tomorrow().unwrap()));
+    let ann = user(
+        &rest.root,
+        &format!("ann --role write --until {}", jiff::ZonedDateTime::now().date().tomorrow().unwrap()),
+    );
     let session = session_of(&rest, &ann);
     let put = || [&ann, &session].map(|who| rest.ask("PUT", "/v1/buckets/docs/files/b", who, "x").0);
     assert_eq!(put(), [200, 200]);

@@ -168,7 +168,7 @@ fn likeness(path: &[u8]) -> Vec<u8> {
 fn read_steps(value: &[u8]) -> Option<Steps> {
     let (&log2, lengths) = value.split_first()?;
     let mut at = 0_u64;
-    let lengths = lengths.chunks_exact(4);
+    let lengths = lengths.as_chunks::<4>().0.iter();
     let offsets = lengths.map(|length| {
         at += u64::from(u32_at(length, 0));
         at

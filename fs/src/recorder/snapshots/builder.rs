@@ -43,7 +43,7 @@ pub(super) fn entry_key(key: &Key) -> Vec<u8> {
 
 fn key_in(row_key: &[u8]) -> Key {
     let mut key = Key::default();
-    for (byte, pair) in key.iter_mut().zip(row_key[1..].chunks_exact(2)) {
+    for (byte, pair) in key.iter_mut().zip(row_key[1..].as_chunks::<2>().0) {
         *byte = pair[0] << 4 | pair[1];
     }
     key

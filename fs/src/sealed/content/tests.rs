@@ -77,8 +77,8 @@ impl Disk for Remembering {
     }
 
     fn write(&self, pages: &[u8], offset: u64) -> io::Result<()> {
-        for (number, page) in (offset / RECORD..).zip(pages.chunks_exact(RECORD_BYTES)) {
-            self.step(Step::Page(number, Box::new(page.try_into().unwrap())));
+        for (number, page) in (offset / RECORD..).zip(pages.as_chunks::<RECORD_BYTES>().0) {
+            self.step(Step::Page(number, Box::new(*page)));
         }
         Ok(())
     }

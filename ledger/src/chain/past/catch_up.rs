@@ -30,7 +30,7 @@ pub(in crate::chain) struct Indexes {
     /// Held while a comparison has a snapshot of the store.
     snapshot: Mutex<()>,
     /// Shared by the exports, which have snapshots too.
-    pub(in crate::chain) exporting: parking_lot::RwLock<()>,
+    pub(in crate::chain) exporting: parking_lot::RecursiveRwLock<()>,
 }
 
 /// What is in memory about the index of one bucket.
@@ -210,7 +210,7 @@ impl Ledger {
                 StoreError::Full => LedgerError::Full,
                 error => self.unread(error),
             })?;
-            drop(index);
+            parking_lot::MutexGuard::unlock_fair(index);
             if progress(done).is_break() {
                 return Ok(None);
             }

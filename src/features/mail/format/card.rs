@@ -136,5 +136,5 @@ impl Signed<Card> {
 pub(crate) fn check_code(one: &PublicKey, other: &PublicKey) -> String {
     let hash = Sha512::digest([b"wizefs code v1\0".as_slice(), &one.min(other).0, &one.max(other).0].concat());
     let number = |bytes: &[u8]| bytes.iter().fold(0_u64, |number, byte| number << 8 | u64::from(*byte));
-    hash.chunks_exact(5).map(|bytes| format!("{:05}", number(bytes) % 100_000)).collect::<Vec<_>>().join(" ")
+    hash.as_chunks::<5>().0.iter().map(|bytes| format!("{:05}", number(bytes) % 100_000)).collect::<Vec<_>>().join(" ")
 }

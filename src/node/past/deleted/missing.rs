@@ -64,7 +64,7 @@ impl Scan<'_> {
 
         let Some(position) = past.end_at_time(ledger, time_us).map_err(errors::ledger)? else { return Ok(None) };
         let is_explained = past.may_have_changed(ledger, id, position..past.end()).map_err(errors::ledger)?;
-        Ok(Some(position).filter(|_| !is_explained))
+        Ok((!is_explained).then_some(position))
     }
 }
 

@@ -27,7 +27,7 @@ fn commit_for_ever(place: &Path) {
         u64::from_le_bytes(number) + 1
     });
     let mut out = std::io::stdout();
-    for number in first.. {
+    for number in first..u64::MAX {
         let name = format!("d/{}", number % FILES);
         let mut edits = vec![put(&name, &content(number)), put("last", &number.to_le_bytes())];
         if number % 5 == 4 {

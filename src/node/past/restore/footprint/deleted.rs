@@ -173,7 +173,7 @@ impl Chooser<'_> {
     fn place_beside(&mut self, stored: &TreePath, index: u64) -> Result<TreePath> {
         let removal = self.now.transaction_at(self.node, index)?;
         let time = Timestamp::from_microsecond(removal.map_or_else(api::now_us, |it| it.time_us).cast_signed());
-        let date = time.unwrap_or_default().to_zoned(TimeZone::system()).date().to_string();
+        let date = time.unwrap_or_default().to_zoned_datetime(TimeZone::system()).date().to_string();
 
         let path = self.now.opened_path(stored);
         let start = path.as_bytes().iter().rposition(|byte| *byte == b'/').map_or(0, |slash| slash + 1);
