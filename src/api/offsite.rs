@@ -267,6 +267,9 @@ pub(crate) struct Rescued {
     pub(crate) newer: u64,
     /// Whether the last upload lacked something. `warnings` says what.
     pub(crate) incomplete: bool,
+    /// Whether everything is back as it was backed up, so that `lacks`, `gap`, `newer` and `incomplete` say nothing.
+    #[serde(default)]
+    pub(crate) whole: bool,
     /// Which later changes were undone to reach a snapshot, and which rights differ. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[serde(with = "crate::warning::messages")]

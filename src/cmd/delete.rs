@@ -47,7 +47,8 @@ pub struct Args {
 /// # Errors
 /// As `Node::delete`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
-    let name = meant::bucket(context, &args.origin, ForPart::Command("remove"))?;
+    let for_file = if args.dry_run { "remove --dry-run" } else { "remove" };
+    let name = meant::bucket(context, &args.origin, ForPart::Command(for_file))?;
     context.prepare_erasure()?;
     let check = format!("/v1/buckets/{}/check", segment(args.origin.as_bytes()));
     if args.dry_run {

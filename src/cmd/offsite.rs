@@ -5,6 +5,8 @@ mod prune;
 mod rescue;
 mod restore;
 
+pub(super) use rescue::resume as resume_rescue;
+
 use super::Context;
 use crate::api::{OffsiteChecked, OffsiteRemoved, OffsiteStatus, OffsiteStore, OffsiteWaiting, StatusReply, is_about};
 use crate::client::Client;
@@ -222,13 +224,6 @@ fn or_never(out: &Terminal, time: &Option<String>) -> String {
     time.as_deref().map_or_else(|| "never".to_owned(), |time| out.time(time))
 }
 
-/// After work on the stores that are there.
-pub(super) fn name_absent(out: &Terminal, status: &OffsiteStatus) {
-    for store in status.stores.iter().filter(|store| !store.connected) {
-        out.warn(&format!("{} is away, and has {}", store.name, has(out, store.into())));
-    }
-}
-
 fn described(waiting: &OffsiteWaiting) -> String {
     match &waiting.bucket {
         Some(name) => format!("{} of former contents of {name}", size(waiting.bytes)),
@@ -333,11 +328,9 @@ pub(super) fn warn_if_unsent(context: &Context) {
 fn check(context: &Context, read: bool) -> Result<()> {
     let (out, uri) = (&context.out, format!("/v1/offsite/check?read={read}"));
     let progress = Progress::start(out, "checking the store", Measure::Bytes, None);
-    let (checked, status): (OffsiteChecked, OffsiteStatus) = context.with_node(|client| {
-        Ok((client.work(Method::POST, &uri, None::<&()>, &progress)?, client.get("/v1/offsite")?))
-    })?;
+    let checked: OffsiteChecked =
+        context.with_node(|client| client.work(Method::POST, &uri, None::<&()>, &progress))?;
     drop(progress);
-    name_absent(out, &status);
     checked.returned.iter().for_each(|name| out.note(&format!("{name} is back in the store")));
     let objects = count(checked.objects, "object");
     let store = if checked.stores.len() > 1 { listed(&checked.stores) } else { "the store".to_owned() };

@@ -48,16 +48,18 @@ pub(super) fn is_bucket(client: &Client, name: &BucketName) -> Result<bool> {
 /// `if_ambiguous` gets the first name of the text, if that has two meanings.
 fn find_target(context: &Context, typed: &OsStr, if_ambiguous: &dyn Fn(&str) -> Result<()>) -> Result<Target> {
     let parsed = Target::parse(typed);
-    let may_be_relative = !typed.is_empty() && rustix::fs::statfs(".").is_ok_and(|folder| folder.f_type == FUSE_MAGIC);
+    let first = Path::new(OsStr::from_bytes(typed.as_bytes().split(|byte| *byte == b'/').next().unwrap_or_default()));
+    let is_mounted = |path: &Path| rustix::fs::statfs(path).is_ok_and(|folder| folder.f_type == FUSE_MAGIC);
+    let may_be_relative = !typed.is_empty() && (is_mounted(Path::new(".")) || is_mounted(first));
     if !is_real(typed) && !may_be_relative {
         return parsed;
     }
 
     let buckets: BucketsReply = context.with_node(|client| client.get("/v1/buckets"))?;
-    let first = typed.as_bytes().split(|byte| *byte == b'/').next().unwrap_or_default();
-    if buckets.list.buckets.iter().any(|bucket| bucket.origin.as_str().as_bytes() == first) {
-        if Path::new(OsStr::from_bytes(first)).exists() {
-            if_ambiguous(&escape(&String::from_utf8_lossy(first)))?;
+    if let Some(named) = buckets.list.buckets.iter().find(|bucket| Path::new(bucket.origin.as_str()) == first) {
+        let is_its_top = |here: PathBuf| find(&buckets, &here) == Some((named.origin.clone(), PathBuf::new()));
+        if first.canonicalize().is_ok_and(|here| !is_its_top(here)) {
+            if_ambiguous(named.origin.as_str())?;
         }
         return parsed;
     }

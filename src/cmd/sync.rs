@@ -74,7 +74,6 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     })?;
     let SyncReply { synced, not_recording, snapshots, .. } = &reply;
     let offsite = offsite.transpose()?;
-    offsite.iter().for_each(|status| super::offsite::name_absent(&context.out, status));
     if context.out.json {
         return context.out.document(&Printed { reply: &reply, shard, offsite });
     }

@@ -56,6 +56,9 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return save_page(context, file, assets::OPENER, "opens sealed files");
     }
     let config = context.serving_config(&args.listen)?;
+    if let Some(address) = super::offsite::resume_rescue(context)? {
+        return show_rescue(context, args, &page(address, false));
+    }
     let client = match context.running_node(&config)? {
         Some(client) => {
             args.listen.agree(|| client.get("/v1/status"))?;
@@ -70,7 +73,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     };
     let _staying: Staying = client.call(Method::POST, "/v1/stay", None::<&()>)?;
     let Ticket { ticket, .. } = client.call(Method::POST, "/v1/sessions", None::<&()>)?;
-    let url = link(address, status.node.tls.is_some(), &ticket);
+    let url = format!("{}#ticket={ticket}", page(address, status.node.tls.is_some()));
     if context.out.json {
         return context.out.document(&json!({"v": V, "url": url}));
     }
@@ -93,6 +96,16 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     Ok(())
 }
 
+/// No node runs during a rescue, so its page needs no ticket.
+fn show_rescue(context: &Context, args: &Args, url: &str) -> Result<()> {
+    context.out.note("wizefs is restoring this computer from its backup, and starts when that is done");
+    if context.out.json {
+        return context.out.document(&json!({"v": V, "url": url}));
+    }
+    let is_opened = !args.print && has_screen() && open(url, args.window);
+    if is_opened { Ok(()) } else { context.out.line(url) }
+}
+
 fn start(context: &Context, config: &Config) -> Result<Client> {
     context.warn_of_owner(config);
     let slow = |text: &str| context.out.note(text);
@@ -101,10 +114,10 @@ fn start(context: &Context, config: &Config) -> Result<Client> {
 }
 
 /// The address for a browser on this machine. It is a number and not `localhost`, so that other programs' pages are foreign to it.
-fn link(address: SocketAddr, tls: bool, ticket: &str) -> String {
+fn page(address: SocketAddr, tls: bool) -> String {
     let ip = if address.ip().is_unspecified() { IpAddr::V4(Ipv4Addr::LOCALHOST) } else { address.ip() };
     let scheme = if tls { "https" } else { "http" };
-    format!("{scheme}://{}/ui/#ticket={ticket}", SocketAddr::new(ip, address.port()))
+    format!("{scheme}://{}/ui/", SocketAddr::new(ip, address.port()))
 }
 
 fn has_screen() -> bool {
@@ -149,10 +162,10 @@ mod tests {
     #[test]
     fn the_link_is_for_this_machine() {
         fn check(address: &str, tls: bool, expect: &str) {
-            assert_eq!(link(address.parse().unwrap(), tls, "t"), expect);
+            assert_eq!(page(address.parse().unwrap(), tls), expect);
         }
-        check("127.0.0.1:7", false, "http://127.0.0.1:7/ui/#ticket=t");
-        check("0.0.0.0:7", true, "https://127.0.0.1:7/ui/#ticket=t");
-        check("[::1]:7", false, "http://[::1]:7/ui/#ticket=t");
+        check("127.0.0.1:7", false, "http://127.0.0.1:7/ui/");
+        check("0.0.0.0:7", true, "https://127.0.0.1:7/ui/");
+        check("[::1]:7", false, "http://[::1]:7/ui/");
     }
 }

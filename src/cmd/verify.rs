@@ -189,7 +189,12 @@ fn show(out: &Terminal, subject: &str, line: &VerifyLine) -> Result<()> {
         }
         VerifyLine::Foreign(path) => {
             out.line(&format!("{} {}   came from outside wizefs", out.mark(false), at(path)))?;
-            advise(out, &place(path));
+            let is_new = path.expected.is_none();
+            if is_new {
+                advise_accept(out, &place(path))
+            } else {
+                advise(out, &place(path))
+            }
             Ok(())
         }
         VerifyLine::Pending(path) => {
@@ -207,6 +212,10 @@ fn show(out: &Terminal, subject: &str, line: &VerifyLine) -> Result<()> {
 /// `repair` comes first, because it saves what it replaces.
 fn advise(out: &Terminal, place: &str) {
     advise_repair(out, place);
+    advise_accept(out, place);
+}
+
+fn advise_accept(out: &Terminal, place: &str) {
     out.hint(&format!("if the change is right, sign it: wizefs accept {}", pasted(place)));
 }
 

@@ -108,8 +108,9 @@ impl<'a> Health<'a> {
     /// The answers to "are my files safe?".
     pub(crate) fn safety(&self) -> Result<api::Safety> {
         let (status, list) = self.inspect();
-        // To acknowledge a problem does not make the files safer.
-        let problems = self.for_client([list.problems, list.acknowledged].concat());
+        // To acknowledge a problem does not make the files safer. But an exclusion is a choice, which that confirms.
+        let accepted = list.acknowledged.into_iter().filter(|problem| !problem.is(Code::FILES_EXCLUDED));
+        let problems = self.for_client(Vec::from_iter(list.problems.into_iter().chain(accepted)));
         Ok(safety::judge(&status?, &WantedMounts::of(self.node).buckets()?, &problems))
     }
 

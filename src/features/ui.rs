@@ -11,6 +11,7 @@ mod rescue;
 mod routes;
 mod samples;
 
+pub(crate) use rescue::failure_of;
 pub(super) use routes::routes;
 pub(super) use samples::SAMPLER;
 

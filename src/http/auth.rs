@@ -94,7 +94,9 @@ impl Guard {
         }
 
         // A session has the permissions that its token has now.
-        let user = match self.sessions.opener(&given).as_ref().map(Actor::token_name) {
+        let opener = self.sessions.opener(&given);
+        let user = match opener.as_ref().map(Actor::token_name) {
+            Some(None) if self.token.is_none() && opener.as_ref().is_some_and(is_guest) => return Token::Missing,
             Some(None) => return Token::Unnamed,
             Some(Some(name)) => self.named.as_ref().and_then(|users| users.named(name)),
             None => self.named.as_ref().and_then(|users| users.with_token(&given)),
@@ -181,6 +183,11 @@ fn local_user<B>(request: &HttpRequest<B>) -> Option<u32> {
     request.extensions().get::<Arc<Caller>>().filter(|_| !is_proxied(request))?.user()
 }
 
+/// Whether this is another account of this machine. If it needs no token, a session gives it no more than it has without one.
+fn is_guest(opener: &Actor) -> bool {
+    opener.uid.is_some_and(|uid| uid != 0 && uid != rustix::process::geteuid().as_raw())
+}
+
 fn has_owner_token(parts: &Parts) -> bool {
     Access::of(&parts.extensions).role() == Some(UserRole::Owner)
 }
@@ -254,7 +261,8 @@ impl FromRequestParts<Arc<Node>> for InPerson {
     type Rejection = NotOwner;
 
     async fn from_request_parts(parts: &mut Parts, node: &Arc<Node>) -> Result<InPerson, NotOwner> {
-        if has_owner_token(parts) || opener(parts, node).is_some_and(|opener| opener.token_name().is_none()) {
+        let is_trusted = |opener: Actor| opener.token_name().is_none() && (node.settings().token || !is_guest(&opener));
+        if has_owner_token(parts) || opener(parts, node).is_some_and(is_trusted) {
             return Ok(InPerson);
         }
         let error = Error::new(

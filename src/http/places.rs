@@ -13,11 +13,15 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 const SHARE: usize = 64;
 /// The most uploads of all clients at once.
 const TOTAL: usize = 3 * SHARE;
+/// The most uploads of one token, with those that wait. Each has a connection, and a listener has 1,024.
+const MOST_OF_TOKEN: usize = 4 * SHARE;
 /// How long a queue may stand still. Uploads are not read while they wait.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// The right to receive one upload.
 pub(crate) struct Place {
+    /// Its holders count the uploads of the client.
+    _queue: Arc<Queue>,
     _of_client: OwnedSemaphorePermit,
     _of_all: OwnedSemaphorePermit,
 }
@@ -44,16 +48,20 @@ impl Queue {
                     return Ok(place);
                 }
                 Err(_) if self.admitted.load(Ordering::Relaxed) != before => {}
-                _ => return Err(Error::new(Kind::Overloaded, "too many uploads at once")),
+                _ => return Err(too_many()),
             }
         }
     }
 }
 
+fn too_many() -> Error {
+    Error::new(Kind::Overloaded, "too many uploads at once")
+}
+
 /// Wait for a place for the client of this task.
 ///
 /// # Errors
-/// [`Kind::Overloaded`] if the queue stands still.
+/// [`Kind::Overloaded`] if the queue stands still, or that of a token is full.
 pub(crate) async fn place() -> Result<Place> {
     place_of(who::token_name(&crate::acting::client())).await
 }
@@ -63,13 +71,19 @@ async fn place_of(token: Option<String>) -> Result<Place> {
     static ALL: LazyLock<Queue> = LazyLock::new(|| Queue::new(TOTAL));
     static CLIENTS: Mutex<BTreeMap<Option<String>, Arc<Queue>>> = Mutex::new(BTreeMap::new());
 
+    let is_owner = token.is_none();
     let own = Arc::clone(CLIENTS.lock().entry(token).or_insert_with(|| Arc::new(Queue::new(SHARE))));
-    Ok(Place { _of_client: own.wait().await?, _of_all: ALL.wait().await? })
+    let uploads = Arc::strong_count(&own) - 1;
+    if !is_owner && uploads > MOST_OF_TOKEN {
+        return Err(too_many());
+    }
+    Ok(Place { _of_client: own.wait().await?, _of_all: ALL.wait().await?, _queue: own })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use futures_util::FutureExt;
 
     #[test]
     fn stalled_uploads_block_only_their_own_token() {
@@ -83,6 +97,11 @@ mod tests {
 
             assert_eq!(place("scanner").await.err().unwrap().kind, Kind::Overloaded);
             assert!(place("ann").await.is_ok());
+
+            let mut waiting = Vec::from_iter((SHARE..MOST_OF_TOKEN).map(|_| Box::pin(place("scanner"))));
+            assert!(waiting.iter_mut().all(|upload| upload.now_or_never().is_none()));
+            assert!(place("scanner").now_or_never().unwrap().is_err(), "it would keep its connection");
+            drop(waiting);
             stalled.pop();
             assert!(place("scanner").await.is_ok());
         });

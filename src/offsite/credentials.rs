@@ -140,12 +140,17 @@ impl Credentials {
     }
 
     pub(crate) fn load(root: &Root, of: &settings::Settings) -> Result<Credentials> {
-        let path = of.slot.folder(root).join(FILE);
+        let path = Credentials::path(root, of.slot);
         if !path.exists() {
             let error = Error::new(Kind::Unauthorised, "this machine does not have the key of the store");
             return Err(error.hint(format!("wizefs offsite add {} --keyfile FILE", crate::name::pasted(&of.store))));
         }
         Credentials::parse(&settings::read_secret(&path)?, None).map_err(|why| crate::config::unreadable(&path, &why))
+    }
+
+    /// Where a root keeps the key of a store.
+    pub(crate) fn path(root: &Root, slot: Slot) -> std::path::PathBuf {
+        slot.folder(root).join(FILE)
     }
 
     pub(crate) fn save(&self, root: &Root, slot: Slot) -> Result<()> {

@@ -93,7 +93,7 @@ impl fmt::Display for Action {
             Action::VerifyVersions { bucket } => write!(f, "verify {bucket} --versions"),
             Action::VerifyLedger => f.write_str("integrity"),
             Action::VerifyEvery { days } => write!(f, "verify --every {days}"),
-            Action::Mount { bucket } => write!(f, "mount {bucket}"),
+            Action::Mount { bucket } => write!(f, "mount {bucket} --at-start"),
             Action::Sync { bucket } => write!(f, "sync {bucket}"),
             Action::KeepVersions { bucket } => write!(f, "bucket versions {bucket} on"),
             Action::SetVersions { bucket } => write!(f, "bucket versions {bucket}"),

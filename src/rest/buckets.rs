@@ -193,7 +193,9 @@ async fn passphrase(State(node): State<Arc<Node>>, access: Access, uri: Uri, sen
         let name = bucket_at(&uri, 2)?;
         let changed = warn_if_weak(node.change_passphrase(&name, &request)?, Some(request.new.bytes()));
         let erased_in = ErasedIn { name: &name, is_deleted: false };
-        Ok(changed.and_of_store(Offsite::of(&node).after_erasure((), false, Some(erased_in)).warning_list))
+        let stays = Offsite::of(&node).after_erasure((), false, Some(erased_in)).warning_list;
+        let consequence = (!stays.is_empty()).then(crate::warning::old_passphrase_opens_backup);
+        Ok(changed.listing(consequence).and_of_store(stays))
     })
     .await
 }

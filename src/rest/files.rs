@@ -309,7 +309,8 @@ async fn remove(
             vec![(path.clone(), removed.txid.clone())]
         })?;
         let pending = reply.txid.as_ref().and_then(|_| api::unless_final(reply.block));
-        Ok(api::Warned::new(reply, fate.warning(&name, &path)).listing(pending))
+        let is_routine = fate == Fate::Unversioned && node.is_filled_by_wizefs(&name);
+        Ok(api::Warned::new(reply, fate.warning(&name, &path).filter(|_| !is_routine)).listing(pending))
     })
     .await
 }

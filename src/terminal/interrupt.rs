@@ -96,6 +96,14 @@ pub fn runtime() -> io::Result<Runtime> {
     tokio::runtime::Builder::new_current_thread().enable_all().build()
 }
 
+/// Let SIGINT and SIGTERM end the process again, for long work that survives a crash. A request to a node leaves their handlers.
+pub(crate) fn end_at_once() {
+    for number in [libc::SIGINT, libc::SIGTERM] {
+        // SAFETY: installing SIG_DFL has no handler that could run.
+        unsafe { libc::signal(number, libc::SIG_DFL) };
+    }
+}
+
 /// From now on, SIGUSR1, which asks for progress, does not end commands that have none to show.
 pub fn survive_questions() {
     // SAFETY: installing SIG_IGN has no handler that could run.

@@ -103,11 +103,13 @@ impl Plan {
         };
         let message = format!("the check of {target} is overdue: {last}");
         Some(match target {
-            Target::Files(name) | Target::Versions(name) if self.is_locked => {
-                let unlock = Action::Mount { bucket: name.clone() };
-                Problem::new(Code::CHECK_OVERDUE, target, message, format!("unlock it for a while: {unlock}"))
-                    .offering([unlock])
-            }
+            Target::Files(name) | Target::Versions(name) if self.is_locked => Problem::new(
+                Code::CHECK_OVERDUE,
+                target,
+                message,
+                format!("unlock it for a while: wizefs mount {name}"),
+            )
+            .offering([Action::Mount { bucket: name.clone() }]),
             _ => Problem::solved_by(action(target), Code::CHECK_OVERDUE, target, message),
         })
     }

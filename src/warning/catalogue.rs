@@ -143,6 +143,8 @@ catalogue! {
         ("for {days} days, the offsite store keeps the backup of {bucket}{detail}; to erase it now: wizefs offsite prune {bucket}");
     store_away(store: Text<'_>, days: u64) =>
         ("{store} is away, and still has what is erased here. It follows {days} days after its return, or with wizefs offsite prune");
+    store_absent(store: Text<'_>) => ("{store} is away, so it is left out");
+    old_passphrase_opens_backup() => ("the old passphrase may still open the backup");
     store_keeps_erased(detail: Text<'_>) => ("{detail}");
     store_hides_deleted() =>
         ("the S3 bucket has versioning, so the provider keeps erased data until a lifecycle rule removes old versions");
@@ -263,6 +265,8 @@ catalogue! {
         ("{bucket} was on a disk at {folder}, where nothing is mounted now. If that disk has survived: wizefs stop, mount it, and wizefs mount {bucket} --new-backing");
     mountpoint_missing(bucket: Text<'_>, folder: Text<'_>) =>
         ("the mountpoint of {bucket} is missing: mkdir -p {}; wizefs mount {bucket} --at-start", pasted(folder.to_string()));
+    passphrase_not_tested(bucket: Text<'_>) =>
+        ("{bucket} is encrypted, so you also need its passphrase or recovery key, which this has not tested").minor();
     links_leave_trial(items: Items<'_>) =>
         ("these symbolic links lead out of the trial, perhaps to live files: {}", listed(items));
     recovery_file_outdated(store: Text<'_>) =>

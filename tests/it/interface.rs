@@ -44,6 +44,16 @@ fn other_users_of_the_machine_are_refused_unless_they_are_named_as_root() {
     let rest = Service::start_with(rest.root, &format!("--user {OTHER}"));
     assert_eq!(status_for_other(&rest, "/v1/buckets", "").unwrap(), "200");
     assert_eq!(status_for_other(&rest, "/v1/places", "").unwrap(), "403", "folders outside the buckets");
+    rest.root.shell(&format!(
+        r#"
+        ask() {{ setpriv --reuid {OTHER} --regid {OTHER} --clear-groups curl -s -H "Authorization: Bearer ${{token:-}}" "${{@:2}}" "http://{}$1"; }}
+        ticket=$(ask /v1/sessions -X POST | grep -o '"ticket":"[^"]*"')
+        token=$(ask /v1/sessions/open -d "{{$ticket}}" | sed 's/.*"token":"\([^"]*\)".*/\1/')
+        ask /v1/me | grep '"is_owner":false'
+        ask /v1/places | grep unauthorised
+        ask /v1/offsite -X PUT -d "{{\"store\":\"$PWD/store\"}}" | grep unauthorised; [ ! -e store ]"#,
+        rest.address
+    ));
     rest.root.run("stop").expect(0);
     // A root that was made before there was such a file.
     fs::remove_file(rest.root.path("users")).unwrap();

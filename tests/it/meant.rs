@@ -34,7 +34,12 @@ fn remove_refuses_a_path_with_two_meanings() {
         wizefs create work; mkdir work; wizefs mount work "$PWD/work"; cd work; mkdir docs; echo 2 >docs/a.txt
         never 2 wizefs remove docs/a.txt
         wizefs remove ./docs/a.txt; eventually test ! -e docs/a.txt; wizefs get a.txt docs -
-        cd ..; wizefs unmount work"#,
+        cd ..; wizefs unmount work
+
+        : the mount of another bucket has that name
+        mkdir docs; wizefs mount work "$PWD/docs"; never 2 wizefs remove docs/a.txt; wizefs unmount work
+        : both meanings are one file
+        wizefs mount docs "$PWD/docs"; wizefs remove docs/a.txt; wizefs unmount docs"#,
     );
 }
 
@@ -45,6 +50,7 @@ fn a_refusal_has_the_line_that_was_meant() {
     for (line, code, meant) in [
         (&["unmount", "docs/a.txt"][..], 6, "unmount docs"),
         (&["delete", "docs/a.txt"], 6, "remove docs/a.txt"),
+        (&["delete", "docs/a.txt", "--dry-run"], 6, "remove --dry-run docs/a.txt"),
         (&["create", "./My Work"], 6, "create my-work --from './My Work'"),
         (&["versions", "a.txt"], 2, "versions docs/a.txt"),
     ] {
@@ -69,5 +75,31 @@ fn only_on_a_terminal_status_begins_with_the_verdict() {
         script --quiet --return --command "'$0' status" /dev/null >shown
         head -4 shown | grep 'backup .*offsite add'
         wizefs status >piped; never 1 grep 'last check' piped"#,
+    );
+}
+
+#[test]
+fn a_remedy_fits_its_cause() {
+    with_files().shell(
+        r#"
+        verdict() { script --quiet --return --command "'$0' status" /dev/null | head -4; }
+        wizefs verify docs; verdict | grep 'last check .*verify old'
+        echo new >"$WIZEFS_ROOT/buckets/old/data/new.txt"; never 26 wizefs verify old 2>hints
+        verdict >>hints
+        grep 'accept old/new.txt' hints; grep 'differences.*verify old' hints; never 1 grep repair hints"#,
+    );
+}
+
+#[test]
+fn a_command_does_not_warn_of_its_own_housekeeping() {
+    let (root, other) = (with_files(), TestRoot::new());
+    crate::share::introduce(&root, "bob", &other);
+    root.shell(
+        r#"
+        wizefs share docs/a.txt bob -o letter 2>said
+        mkdir pages; echo 1 >pages/index.html; echo 2 >pages/old.html; wizefs publish ./pages site 2>>said
+        rm pages/old.html; wizefs publish ./pages site 2>>said
+        never 1 grep 'gone for good' said
+        wizefs bucket versions docs off --yes; wizefs remove docs/a.txt 2>&1 | grep 'gone for good'"#,
     );
 }

@@ -1215,7 +1215,8 @@ var de = {
     background: "wizefs konnte nicht gestartet werden",
     fuse: "Dieser Computer lässt wizefs keine Ordner verbinden. Die Seite Status sagt, was fehlt",
     internal: "Das ist ein Fehler in wizefs. Bitte melden Sie ihn",
-    unreachable: "wizefs antwortet nicht",
+    silent: "wizefs antwortet nicht",
+    unreachable: "Eine Sicherung oder ein anderer Computer ist nicht erreichbar",
     stopping: "wizefs wird gerade beendet. Versuchen Sie es gleich noch einmal",
     unauthorised: "Dafür fehlt Ihnen die Berechtigung",
     interrupted: "Es wurde unterbrochen. Fangen Sie noch einmal an"

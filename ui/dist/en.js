@@ -1211,7 +1211,8 @@ var en = {
     background: "wizefs could not be started",
     fuse: "This computer does not let wizefs mount folders. The page Status says what is missing",
     internal: "This is a bug in wizefs. Please report it",
-    unreachable: "wizefs is not responding",
+    silent: "wizefs is not responding",
+    unreachable: "A backup or another computer cannot be reached",
     stopping: "wizefs is stopping. Try again in a moment",
     unauthorised: "Permission denied",
     interrupted: "It was interrupted. Start it again"

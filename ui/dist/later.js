@@ -25,6 +25,7 @@ import {
   PatternField,
   ProblemTitle,
   Said,
+  Silence,
   Tick,
   Time,
   Title,
@@ -61,7 +62,6 @@ import {
   failureOf,
   fileUrl,
   go,
-  goneSince,
   hasCalled,
   iconOf,
   inBase64,
@@ -1193,6 +1193,9 @@ var warnings = {
   "backup-lacks-change": "Der Sicherung fehlt diese Änderung. Eine Wiederherstellung daraus würde sie rückgängig machen.",
   "backup-lacks-log": "Der Sicherung fehlt das Ende des Protokolls. Ein wiederhergestelltes Protokoll schiene dem zu widersprechen.",
   "backup-keeps-bucket": "Die Sicherung behält {bucket} noch {days} Tage.",
+  "store-absent": "Die Sicherung {store} ist nicht angeschlossen und wurde ausgelassen.",
+  "old-passphrase-opens-backup": "Die alte Passphrase öffnet die Sicherung vielleicht noch.",
+  "passphrase-not-tested": "{bucket} ist verschlüsselt. Sie brauchen auch die Passphrase oder den Wiederherstellungsschlüssel, was hier nicht geprüft wurde.",
   "store-away": "Eine Sicherung ist nicht angeschlossen und hat noch, was hier gelöscht ist. Sie folgt {days} Tage nach ihrer Rückkehr.",
   "store-keeps-erased": "Die Sicherung hat vielleicht noch, was hier gelöscht ist.",
   "store-hides-deleted": "Der S3-Bucket ist versioniert. Der Anbieter behält Gelöschtes, bis eine Lifecycle-Regel es entfernt.",
@@ -1469,6 +1472,9 @@ var warnings2 = {
   "backup-lacks-change": "The backup lacks this change, so a restore from it would undo the change.",
   "backup-lacks-log": "The backup lacks the end of the ledger, so a restored ledger would seem to contradict this.",
   "backup-keeps-bucket": "The backup keeps {bucket} for {days} days.",
+  "store-absent": "The backup {store} is not connected, so it was left out.",
+  "old-passphrase-opens-backup": "The old passphrase may still open the backup.",
+  "passphrase-not-tested": "{bucket} is encrypted. You also need its passphrase or recovery key, which this has not tested.",
   "store-away": "A backup is not connected, and still has what is erased here. It follows {days} days after its return.",
   "store-keeps-erased": "The backup may still have what is erased here.",
   "store-hides-deleted": "The S3 bucket has versioning, so the provider keeps erased data until a lifecycle rule removes it.",
@@ -4175,7 +4181,11 @@ var problems3 = {
 };
 var add = {
   title: "Sicherung einrichten",
-  change: "Zugangsdaten ändern",
+  change: "Einstellungen und Wiederherstellungsdatei",
+  save: "Speichern",
+  moved: "Ändern Sie das, wenn die Sicherung jetzt woanders liegt. Nach dem Speichern gibt es die Wiederherstellungsdatei erneut.",
+  continues: "Eine frühere Sicherung dieses Computers fortsetzen",
+  takeOver: "Trotzdem benutzen. Ein anderer Computer kann dort dann nicht mehr schreiben, und Versionen, die dieser Kopie fehlen, werden aufgegeben",
   address: "Ordner oder Adresse",
   example: "Ein Ordner wie /mnt/usb/buero, oder eine Adresse wie https://s3.example/archiv/buero",
   id: "Zugriffsschlüssel-ID",
@@ -4183,7 +4193,7 @@ var add = {
   region: "Region, falls der Bucket eine hat",
   days: "Tage, die alte Versionen in der Sicherung bleiben (leer: für immer)",
   keep: "Wiederherstellungsdatei speichern",
-  keepText: "Ohne diese Datei ist keine Wiederherstellung möglich, und sie öffnet Ihre Dateien und Schlüssel. Bewahren Sie sie geheim und fern von diesem Computer auf. Ein verschlüsselter Ordner braucht auch seine Passphrase.",
+  keepText: "Ohne diese Datei ist keine Wiederherstellung möglich, und sie öffnet Ihre Dateien und Schlüssel. Bewahren Sie sie geheim auf, fern von diesem Computer und außerhalb aufgezeichneter Ordner. Ein verschlüsselter Ordner braucht auch seine Passphrase.",
   keepKey: "Legen Sie Ihre S3-Zugangsdaten dazu.",
   rescue: "Öffnen Sie wizefs auf einem neuen Computer, und wählen Sie „Aus einer Sicherung wiederherstellen“. Dafür brauchen Sie die Wiederherstellungsdatei.",
   further: "Weitere Sicherung hinzufügen",
@@ -4194,7 +4204,8 @@ var add = {
 };
 var remove = {
   title: "Sicherung ausschalten",
-  text: "wizefs holt zuerst die Versionen, die nur die Sicherung hat. Dort wird nichts gelöscht."
+  text: "wizefs holt zuerst die Versionen, die nur die Sicherung hat. Dort wird nichts gelöscht.",
+  giveUp: "Nichts holen und diese Versionen aufgeben"
 };
 
 // src/texts/en-offsite.ts
@@ -4236,7 +4247,11 @@ var problems4 = {
 };
 var add2 = {
   title: "Set up backup",
-  change: "Change credentials",
+  change: "Settings and recovery file",
+  save: "Save",
+  moved: "Change this if the backup is now at another place. After saving, you can get the recovery file again.",
+  continues: "Continue an earlier backup of this computer",
+  takeOver: "Use it anyway. Another computer can then no longer write there, and versions that this copy lacks are given up",
   address: "Folder or S3 URL",
   example: "A folder such as /mnt/usb/office, or an address such as https://s3.example/archive/office",
   id: "Access key ID",
@@ -4244,7 +4259,7 @@ var add2 = {
   region: "Region (optional)",
   days: "Days for which old versions stay in the backup (empty: for ever)",
   keep: "Save the recovery file",
-  keepText: "You cannot restore without this file, and it decrypts your files and keys. Keep it secret, and away from this computer. An encrypted folder also needs its passphrase.",
+  keepText: "You cannot restore without this file, and it decrypts your files and keys. Keep it secret, away from this computer, and out of recorded folders. An encrypted folder also needs its passphrase.",
   keepKey: "It does not include your S3 credentials, so keep a copy of both.",
   rescue: "On a new computer, open wizefs and choose “Restore from a backup”. You need the recovery file for that.",
   further: "Add another backup",
@@ -4255,7 +4270,8 @@ var add2 = {
 };
 var remove2 = {
   title: "Turn off backup",
-  text: "wizefs first downloads the versions that exist only in the backup. It deletes nothing there."
+  text: "wizefs first downloads the versions that exist only in the backup. It deletes nothing there.",
+  giveUp: "Download nothing, and give up these versions"
 };
 
 // src/texts/offsite.ts
@@ -4403,11 +4419,14 @@ var rescue = {
   why: "Dieser Computer bekommt alle Ordner mit ihren Versionen. Dann übernimmt er die Sicherung, und der alte Computer kann dort nicht mehr schreiben.",
   begin: "Wiederherstellen",
   working: (size2) => `Wiederherstellung: ${size2}`,
+  isAway: "wizefs stellt diesen Computer wieder her",
   staysOn: "Das läuft weiter, wenn Sie die Seite schließen.",
   starting: "wizefs startet",
   done: (folders, files) => `Wiederhergestellt. Ordner: ${folders}. Dateien, die zum Protokoll passen: ${files}`,
   asOf: "Stand der Sicherung:",
   notAll: "Nicht alles ist zurückgekommen",
+  differs: "Ordner, die noch auf diesem Computer waren, weichen von der Sicherung ab. Prüfen Sie sie, und reparieren oder übernehmen Sie die Änderungen",
+  refused: "Das Sicherungsziel verweigert den Zugriff",
   lacks: "Diese Dateien fehlen:",
   gap: "Spätere Änderungen können fehlen.",
   setAlerts: "Benachrichtigungen sind nicht in der Sicherung. Richten Sie sie unter Status neu ein.",
@@ -4564,11 +4583,14 @@ var rescue2 = {
   why: "This computer gets all folders with their versions. It then takes the backup over, so the old computer can no longer write there.",
   begin: "Restore",
   working: (size2) => `Restoring: ${size2}`,
+  isAway: "wizefs is restoring this computer",
   staysOn: "This continues if you close the page.",
   starting: "wizefs is starting",
   done: (folders, files) => `Restored. Folders: ${folders}. Files that match the ledger: ${files}`,
   asOf: "State of the backup:",
   notAll: "Not everything has come back",
+  differs: "Folders that were still on this computer differ from the backup. Check them, and repair or accept the changes",
+  refused: "The backup destination refuses access",
   lacks: "These files are missing:",
   gap: "Later changes may be missing.",
   setAlerts: "Alerts are not in the backup, so set them up again under Status.",
@@ -4618,14 +4640,15 @@ var Picker = ({ pick }) => {
       /* @__PURE__ */ a("ul", { children: data.places.map(
         (place) => !place.archive && /* @__PURE__ */ a("li", { children: open(safe(place.name), place.path) }, place.path)
       ) }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: () => pick(data.path), children: words4.use })
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => pick(data), children: words4.use })
     ] })
   ] });
 };
-var FolderField = ({ label, value, set, inside }) => {
+var FolderField = ({ label, value, set, inside, ifThere }) => {
   const [picks, setPicks] = s(false);
-  const pick = (path2) => {
-    set(inside && !path2.endsWith(`/${inside}`) ? `${path2.replace(/\/$/, "")}/${inside}` : path2);
+  const pick = ({ path: path2, places }) => {
+    const isAbove = ifThere ? places.some(({ name }) => name === inside) : inside && !path2.endsWith(`/${inside}`);
+    set(isAbove ? `${path2.replace(/\/$/, "")}/${inside}` : path2);
     setPicks(false);
   };
   return /* @__PURE__ */ a($, { children: [
@@ -4643,11 +4666,28 @@ var FILE = "wizefs.rescue";
 var INSIDE = "wizefs-backup";
 var DAY2 = 86400;
 var isS3 = (address) => /^\s*https?:/i.test(address);
-var problemOf = ({ kind }, store4) => {
-  if (goneSince.value) return words3.problems.failed;
+var problemOf = (failure, store4) => {
+  const { kind } = failure;
+  if (failure instanceof Silence) return words3.problems.failed;
   if (kind === "unauthorised" && !isS3(store4)) return words3.add.notWritable;
   return words3.problems[kind] ?? words3.problems.failed;
 };
+var MOST_BYTES3 = 64 << 10;
+var recoveryIn = async (form) => {
+  const file = form.get("file");
+  if (!file) return null;
+  if (file.size > MOST_BYTES3) throw new Failure("usage", care.rescue.notAFile);
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  const encoding = { 255: "utf-16le", 254: "utf-16be" }[bytes[0] ?? 0] ?? "utf-8";
+  return new TextDecoder(encoding).decode(bytes);
+};
+var RecoveryField = () => /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a("label", { children: [
+    care.rescue.file,
+    /* @__PURE__ */ a("input", { name: "file", type: "file", required: true })
+  ] }),
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: care.rescue.fileWhy }) })
+] });
 var KeyFields = ({ isRequired }) => /* @__PURE__ */ a($, { children: [
   /* @__PURE__ */ a("label", { children: [
     words3.add.id,
@@ -4658,57 +4698,85 @@ var KeyFields = ({ isRequired }) => /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("input", { name: "secret", type: "password", required: isRequired })
   ] })
 ] });
-var FurtherFields = ({ mayBeAway }) => /* @__PURE__ */ a($, { children: [
-  /* @__PURE__ */ a("label", { children: [
-    words3.add.name,
-    /* @__PURE__ */ a("input", { name: "name", required: true, pattern: "[a-z0-9][a-z0-9\\-]*", spellcheck: false })
-  ] }),
-  mayBeAway && /* @__PURE__ */ a("label", { children: [
-    words3.add.away,
-    /* @__PURE__ */ a("input", { name: "away", type: "number", min: "1", max: "365", defaultValue: "14" })
-  ] })
-] });
-var AddStore = ({ present: present2, name, isFurther, done, close: close3 }) => {
+var Rules = ({ of, address, continues }) => {
+  const present2 = typeof of === "string" ? null : of;
+  const away = present2?.away && present2.away % DAY2 === 0 ? present2.away / DAY2 : "";
+  const days = present2 || continues ? present2?.keep ?? "" : 365;
+  return /* @__PURE__ */ a($, { children: [
+    of === "further" && /* @__PURE__ */ a("label", { children: [
+      words3.add.name,
+      /* @__PURE__ */ a("input", { name: "name", required: true, pattern: "[a-z0-9][a-z0-9\\-]*", spellcheck: false })
+    ] }),
+    isS3(address) ? /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a(KeyFields, { isRequired: !isS3(present2?.store ?? "") }),
+      /* @__PURE__ */ a("label", { children: [
+        words3.add.region,
+        /* @__PURE__ */ a("input", { name: "region", spellcheck: false })
+      ] })
+    ] }) : /* @__PURE__ */ a("label", { children: [
+      words3.add.away,
+      /* @__PURE__ */ a("input", { name: "away", type: "number", min: "1", max: "365", defaultValue: of === "further" ? 14 : away })
+    ] }),
+    /* @__PURE__ */ a("label", { children: [
+      words3.add.days,
+      /* @__PURE__ */ a("input", { name: "days", type: "number", min: "1", max: "36500", defaultValue: days }, days)
+    ] })
+  ] });
+};
+var requestOf = async (form, of, address) => {
+  const field = (key5) => form.get(key5)?.trim();
+  const [id, secret, region2, days, away] = ["id", "secret", "region", "days", "away"].map(field);
+  return {
+    store: await expanded(address),
+    name: typeof of === "string" ? field("name") : of.name,
+    key: id || secret ? `${id}
+${secret}` : null,
+    region: region2 || null,
+    keep: days ? Number(days) : null,
+    keep_all: !days,
+    away: away ? Number(away) * DAY2 : null,
+    recovery: await recoveryIn(form)
+  };
+};
+var BEFORE_TAKEOVER = /* @__PURE__ */ new Set(["busy", "not-kept"]);
+var StoreForm = ({ of, done, close: close3 }) => {
   const { busy, failure, run } = useWork();
-  const [address, setAddress] = s(present2 ?? "");
+  const isNew = typeof of === "string";
+  const [address, setAddress] = s(isNew ? "" : of.store);
+  const [continues, setContinues] = s(false);
+  const [takesOver, setTakesOver] = s(false);
   const [added, setAdded] = s(null);
   if (added) return /* @__PURE__ */ a(Recovery, { added, close: close3 });
   const send2 = (event) => {
     event.preventDefault();
     const form = new FormData(event.currentTarget);
-    const field = (key6) => form.get(key6)?.trim();
-    const [id, secret, region2, days, away] = ["id", "secret", "region", "days", "away"].map(field);
-    const key5 = id || secret ? `${id}
-${secret}` : null;
-    const json = { name: name ?? field("name"), key: key5, region: region2 || null, keep: days ? Number(days) : null };
     run(async () => {
-      const all2 = { ...json, store: await expanded(address), away: away ? Number(away) * DAY2 : null };
-      await ask("/v1/offsite", { method: "PUT", json: all2, showsWarnings: true }).then(setAdded).finally(done);
+      const json = { ...await requestOf(form, of, address), take_over: takesOver };
+      await ask("/v1/offsite", { method: "PUT", json, showsWarnings: true }).then(setAdded).finally(done);
     });
   };
-  const adding = isFurther ? words3.add.further : words3.add.title;
-  const title = present2 ? isS3(present2) ? words3.add.change : words3.add.keep : adding;
+  const title = isNew ? { first: words3.add.title, further: words3.add.further }[of] : words3.add.change;
   const isOfStore = !!failure && failure.kind !== "failed" && failure.kind in words3.problems;
+  const mayTakeOver = takesOver || (!isNew || continues) && BEFORE_TAKEOVER.has(failure?.kind ?? "");
   return /* @__PURE__ */ a(Dialog, { title, close: close3, children: /* @__PURE__ */ a("form", { onSubmit: send2, autocomplete: "off", children: [
-    present2 ? /* @__PURE__ */ a("p", { class: "copy", children: /* @__PURE__ */ a("code", { children: safe(present2) }) }) : /* @__PURE__ */ a($, { children: [
-      /* @__PURE__ */ a(FolderField, { label: words3.add.address, value: address, set: setAddress, inside: INSIDE }),
-      /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words3.add.example }) })
-    ] }),
-    isFurther && /* @__PURE__ */ a(FurtherFields, { mayBeAway: !isS3(address) }),
-    isS3(address) && /* @__PURE__ */ a($, { children: [
-      /* @__PURE__ */ a(KeyFields, { isRequired: !present2 }),
-      /* @__PURE__ */ a("label", { children: [
-        words3.add.region,
-        /* @__PURE__ */ a("input", { name: "region", spellcheck: false })
-      ] })
-    ] }),
-    !present2 && /* @__PURE__ */ a("label", { children: [
-      words3.add.days,
-      /* @__PURE__ */ a("input", { name: "days", type: "number", min: "1", max: "36500", defaultValue: "365" })
-    ] }),
+    /* @__PURE__ */ a(
+      FolderField,
+      {
+        label: words3.add.address,
+        value: address,
+        set: setAddress,
+        inside: INSIDE,
+        ifThere: !isNew || continues
+      }
+    ),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: isNew ? words3.add.example : words3.add.moved }) }),
+    /* @__PURE__ */ a(Rules, { of, address, continues }),
+    of === "first" && /* @__PURE__ */ a(Tick, { label: words3.add.continues, is: continues, set: setContinues }),
+    continues && /* @__PURE__ */ a(RecoveryField, {}),
     /* @__PURE__ */ a(Trouble, { failure, text: isOfStore ? problemOf(failure, address) : void 0, isOpen: true }),
+    mayTakeOver && /* @__PURE__ */ a(Tick, { label: words3.add.takeOver, is: takesOver, set: setTakesOver }),
     /* @__PURE__ */ a("div", { class: "row", children: [
-      /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy, children: title }),
+      /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy, children: isNew ? title : words3.add.save }),
       /* @__PURE__ */ a("button", { type: "button", onClick: close3, children: t.cancel })
     ] })
   ] }) });
@@ -4741,14 +4809,7 @@ var Recovery = ({ added, close: close3 }) => {
 
 // src/screens/rescue.tsx
 var words5 = care.rescue;
-var MOST_BYTES3 = 64 << 10;
 var POLL_INTERVAL = 500;
-var textOf = async (file) => {
-  if (file.size > MOST_BYTES3) throw new Failure("usage", words5.notAFile);
-  const bytes = new Uint8Array(await file.arrayBuffer());
-  const encoding = { 255: "utf-16le", 254: "utf-16be" }[bytes[0] ?? 0] ?? "utf-8";
-  return new TextDecoder(encoding).decode(bytes);
-};
 var Form = ({ action, send: send2, close: close3, children }) => {
   const { busy, failure, run } = useWork();
   const [from, setFrom] = s(null);
@@ -4758,22 +4819,18 @@ var Form = ({ action, send: send2, close: close3, children }) => {
     const form = new FormData(event.currentTarget);
     const field = (name) => form.get(name)?.trim() ?? null;
     run(async () => {
-      const recovery = await textOf(form.get("file"));
+      const recovery = await recoveryIn(form) ?? "";
       await send2({ recovery, from: from && await expanded(from), key_id: field("id"), key_secret: field("secret") });
     });
   };
   return /* @__PURE__ */ a("form", { onSubmit: submit, autocomplete: "off", children: [
-    /* @__PURE__ */ a("label", { children: [
-      words5.file,
-      /* @__PURE__ */ a("input", { name: "file", type: "file", required: true })
-    ] }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words5.fileWhy }) }),
+    /* @__PURE__ */ a(RecoveryField, {}),
     /* @__PURE__ */ a(Tick, { label: words5.elsewhere, is: from !== null, set: (is) => setFrom(is ? "" : null) }),
-    from !== null && /* @__PURE__ */ a(FolderField, { label: words3.add.address, value: from, set: setFrom }),
+    from !== null && /* @__PURE__ */ a(FolderField, { label: words3.add.address, value: from, set: setFrom, inside: INSIDE, ifThere: true }),
     /* @__PURE__ */ a(Tick, { label: words5.key, is: hasKey, set: setHasKey }),
     hasKey && /* @__PURE__ */ a(KeyFields, { isRequired: true }),
     children,
-    /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
+    /* @__PURE__ */ a(Trouble, { failure, text: failure?.kind === "unauthorised" ? words5.refused : void 0, isOpen: true }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy, children: action }),
       /* @__PURE__ */ a("button", { type: "button", onClick: close3, children: t.cancel })
@@ -4785,12 +4842,17 @@ var Working = ({ text: text2 }) => /* @__PURE__ */ a($, { children: [
   /* @__PURE__ */ a("p", { "aria-hidden": "true", children: /* @__PURE__ */ a(Mark, { state: "busy", children: text2 }) }),
   /* @__PURE__ */ a("progress", { "aria-label": text2 })
 ] });
+var Verdict = ({ result }) => {
+  const { buckets, files, whole, lacks, gap, incomplete, trial } = result;
+  if (whole) return /* @__PURE__ */ a(Mark, { state: "ok", children: (trial ? words5.rehearsed : words5.done)(number(buckets), number(files)) });
+  const lacksAny = lacks.length > 0 || !!gap || incomplete;
+  return lacksAny ? /* @__PURE__ */ a(Mark, { state: "bad", children: words5.notAll }) : /* @__PURE__ */ a(Mark, { state: "warn", children: words5.differs });
+};
 var Outcome = ({ result }) => {
-  const { buckets, files, lacks, gap, incomplete, trial } = result;
-  const isWhole = lacks.length === 0 && !gap && !incomplete;
-  const success = (trial ? words5.rehearsed : words5.done)(number(buckets), number(files));
+  const { lacks, gap, store: store4 } = result;
   return /* @__PURE__ */ a("div", { role: "status", children: [
-    /* @__PURE__ */ a("p", { children: isWhole ? /* @__PURE__ */ a(Mark, { state: "ok", children: success }) : /* @__PURE__ */ a(Mark, { state: "bad", children: words5.notAll }) }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Verdict, { result }) }),
+    /* @__PURE__ */ a("p", { class: "copy", children: /* @__PURE__ */ a("code", { children: safe(store4) }) }),
     /* @__PURE__ */ a("p", { children: [
       words5.asOf,
       " ",
@@ -4885,6 +4947,7 @@ var close2 = () => {
 var begin = async (request2) => {
   const { url } = await post("/v1/offsite/rescue", request2);
   rescuing.value = { step: "working", url };
+  awaited.value = words5.isAway;
 };
 var Rescuing = () => {
   const now2 = rescuing.value;
@@ -4906,27 +4969,25 @@ var Backup = () => {
   ] });
 };
 var Offsite = ({ status, isStale, reload }) => {
-  const [adds, setAdds] = s(null);
+  const [edited, setEdited] = s(null);
   const [rehearses, setRehearses] = s(false);
-  const [changed, setChanged] = s(null);
   const { offsite } = status;
   useProgress(!!offsite, reload);
   return /* @__PURE__ */ a("section", { "aria-label": t.screens.backup, children: [
-    offsite ? !isStale && /* @__PURE__ */ a(Store, { store: offsite, status, reload, change: setChanged }) : /* @__PURE__ */ a($, { children: [
+    offsite ? !isStale && /* @__PURE__ */ a(Store, { store: offsite, status, reload, change: setEdited }) : /* @__PURE__ */ a($, { children: [
       /* @__PURE__ */ a("p", { class: "big", children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.safety.answers["no-backup"] }) }),
       /* @__PURE__ */ a("p", { class: "narrow", children: words3.store.why }),
-      /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => setAdds("first"), children: words3.add.title })
+      /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => setEdited("first"), children: words3.add.title })
     ] }),
     offsite && /* @__PURE__ */ a($, { children: [
       /* @__PURE__ */ a("div", { class: "row", children: [
         /* @__PURE__ */ a("button", { type: "button", onClick: () => setRehearses(true), children: care.rescue.rehearse }),
-        /* @__PURE__ */ a("button", { type: "button", onClick: () => setAdds("further"), children: words3.add.further })
+        /* @__PURE__ */ a("button", { type: "button", onClick: () => setEdited("further"), children: words3.add.further })
       ] }),
       /* @__PURE__ */ a("p", { class: "narrow", children: words3.add.rescue })
     ] }),
     rehearses && /* @__PURE__ */ a(Rehearsal, { close: () => setRehearses(false) }),
-    adds && /* @__PURE__ */ a(AddStore, { present: null, isFurther: adds === "further", done: reload, close: () => setAdds(null) }),
-    changed && /* @__PURE__ */ a(AddStore, { present: changed.store, name: changed.name, done: reload, close: () => setChanged(null) })
+    edited && /* @__PURE__ */ a(StoreForm, { of: edited, done: reload, close: () => setEdited(null) })
   ] });
 };
 var Standing3 = ({ store: store4, status }) => {
@@ -4976,17 +5037,24 @@ var Findings = ({ checked: { damaged, lost, problem: problem2 } }) => {
     lost.length === 0 && !problem2 && words3.store.isRepaired
   ] });
 };
-var Removal = ({ store: store4, isOnly, reload, close: close3 }) => /* @__PURE__ */ a(
-  Ask,
-  {
-    title: isOnly ? words3.remove.title : `${words3.remove.title}: ${safe(store4.name)}`,
-    action: words3.remove.title,
-    isFinal: true,
-    send: () => all(`/v1/offsite?name=${encodeURIComponent(store4.name)}`, { method: "DELETE" }).then(reload),
-    close: close3,
-    children: /* @__PURE__ */ a("p", { children: words3.remove.text })
-  }
-);
+var Removal = ({ store: store4, isOnly, reload, close: close3 }) => {
+  const [hasFailed, setFailed] = s(false);
+  const [givesUp, setGivesUp] = s(false);
+  const send2 = async () => {
+    try {
+      await all(`/v1/offsite?name=${encodeURIComponent(store4.name)}&force=${givesUp}`, { method: "DELETE" });
+    } catch (error) {
+      setFailed(true);
+      throw error;
+    }
+    reload();
+  };
+  const title = isOnly ? words3.remove.title : `${words3.remove.title}: ${safe(store4.name)}`;
+  return /* @__PURE__ */ a(Ask, { title, action: words3.remove.title, isFinal: true, send: send2, close: close3, children: [
+    /* @__PURE__ */ a("p", { children: words3.remove.text }),
+    hasFailed && /* @__PURE__ */ a(Tick, { label: words3.remove.giveUp, is: givesUp, set: setGivesUp })
+  ] });
+};
 var Store = ({
   store: store4,
   status,
@@ -5000,7 +5068,7 @@ var Store = ({
   const stores = store4.stores ?? [];
   const only = stores.length === 1 ? stores[0] : void 0;
   const buttons = (one) => /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("button", { type: "button", onClick: () => change(one), children: one.store.startsWith("/") ? words3.add.keep : words3.add.change }),
+    /* @__PURE__ */ a("button", { type: "button", onClick: () => change(one), children: words3.add.change }),
     /* @__PURE__ */ a("button", { type: "button", onClick: () => setRemoved(one), children: words3.remove.title })
   ] });
   const work2 = (path2) => run(async () => {
@@ -6351,7 +6419,7 @@ var Line = ({ begun }) => {
 };
 
 // src/screens/shard-dialogs.tsx
-var isAway = ({ kind }) => kind === "not-final" || kind === "unreachable" && !goneSince.value;
+var isAway = (failure) => failure.kind === "not-final" || failure.kind === "unreachable" && !(failure instanceof Silence);
 var NotJoined2 = ({ failure }) => {
   const shortId = requestIn(failure);
   if (shortId)
@@ -7027,7 +7095,7 @@ var AddContact = ({ stranger, close: close3 }) => {
   const send2 = async (field) => {
     if (file && file.size > LARGEST_CARD) throw new Failure("too-large", "this file is too large for a card");
     const who = encodeURIComponent(field("name").trim());
-    await ask(`/v1/contacts/${who}`, { method: "PUT", json: { card: file ? await textOf2(file) : stranger } });
+    await ask(`/v1/contacts/${who}`, { method: "PUT", json: { card: file ? await textOf(file) : stranger } });
     go("messages", who);
   };
   return /* @__PURE__ */ a(Ask, { title: t.mail.addContact, action: t.mail.add, send: send2, close: close3, children: [
@@ -7041,7 +7109,7 @@ var AddContact = ({ stranger, close: close3 }) => {
     ] })
   ] });
 };
-var textOf2 = (file) => new Promise((resolve, reject) => {
+var textOf = (file) => new Promise((resolve, reject) => {
   const reader = new FileReader();
   reader.addEventListener("loadend", () => reader.error ? reject(reader.error) : resolve(String(reader.result)));
   reader.readAsText(file);

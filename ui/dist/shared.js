@@ -1083,6 +1083,11 @@ var Failure = class extends Error {
     this.hint = hint;
   }
 };
+var Silence = class extends Failure {
+  constructor(message) {
+    super("unreachable", message);
+  }
+};
 var failureOf = (error) => {
   if (error instanceof Failure) return error;
   return new Failure("page", error instanceof Error ? error.message : String(error));
@@ -1124,7 +1129,7 @@ var request = async (path, options = {}) => {
   } catch (error) {
     if (rest.signal?.aborted) throw new Failure("cancelled", "cancelled");
     goneSince.value ??= /* @__PURE__ */ new Date();
-    throw new Failure("unreachable", failureOf(error).message);
+    throw new Silence(failureOf(error).message);
   }
   if (goneSince.value) awaited.value = null;
   goneSince.value = null;
@@ -1178,7 +1183,7 @@ var upload = (path, content, options = {}) => new Promise((resolve, reject) => {
     if (sending.status < 300) resolve(sending.responseText);
     else reject(fromBody(sending.responseText, sending.status));
   });
-  sending.addEventListener("error", () => reject(new Failure("unreachable", "the upload was interrupted")));
+  sending.addEventListener("error", () => reject(new Silence("the upload was interrupted")));
   sending.addEventListener("abort", () => reject(new Failure("cancelled", "cancelled")));
   options.signal?.addEventListener("abort", () => sending.abort());
   sending.send(content);
@@ -2218,7 +2223,8 @@ var Trouble = ({
   isOpen
 }) => {
   if (!failure || failure.kind === "cancelled") return null;
-  const known2 = text ?? t4.kinds[failure.kind] ?? t4.kinds.failed;
+  const kind = failure instanceof Silence ? "silent" : failure.kind;
+  const known2 = text ?? t4.kinds[kind] ?? t4.kinds.failed;
   return /* @__PURE__ */ a4("div", { class: "trouble", role: "alert", children: [
     /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "bad", children: known2 }) }),
     /* @__PURE__ */ a4("details", { open: isOpen && language === "en", children: [
@@ -3190,6 +3196,7 @@ export {
   announce,
   ofScreen,
   Failure,
+  Silence,
   failureOf,
   goneSince,
   awaited,

@@ -24,6 +24,13 @@ export class Failure extends Error {
   }
 }
 
+/** The node itself has not answered. In its replies, `unreachable` is about a store or another computer. */
+export class Silence extends Failure {
+  constructor(message: string) {
+    super('unreachable', message);
+  }
+}
+
 export const failureOf = (error: unknown): Failure => {
   if (error instanceof Failure) return error;
   return new Failure('page', error instanceof Error ? error.message : String(error));
@@ -101,7 +108,7 @@ export const request = async (path: string, options: Request = {}): Promise<Resp
   } catch (error) {
     if (rest.signal?.aborted) throw new Failure('cancelled', 'cancelled');
     goneSince.value ??= new Date();
-    throw new Failure('unreachable', failureOf(error).message);
+    throw new Silence(failureOf(error).message);
   }
   if (goneSince.value) awaited.value = null;
   goneSince.value = null;
@@ -170,7 +177,7 @@ export const upload = (
       if (sending.status < 300) resolve(sending.responseText);
       else reject(fromBody(sending.responseText, sending.status));
     });
-    sending.addEventListener('error', () => reject(new Failure('unreachable', 'the upload was interrupted')));
+    sending.addEventListener('error', () => reject(new Silence('the upload was interrupted')));
     sending.addEventListener('abort', () => reject(new Failure('cancelled', 'cancelled')));
     options.signal?.addEventListener('abort', () => sending.abort());
     sending.send(content);

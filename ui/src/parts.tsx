@@ -1,7 +1,7 @@
 // Small parts that every screen uses.
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { type Failure, goneSince } from './api.ts';
+import { type Failure, Silence, goneSince } from './api.ts';
 import { ago, exact, local, safeText } from './format.ts';
 import { now } from './live.ts';
 import { notice } from './session.ts';
@@ -76,7 +76,8 @@ export const Trouble = ({
   isOpen?: boolean;
 }): JSX.Element | null => {
   if (!failure || failure.kind === 'cancelled') return null;
-  const known = text ?? t.kinds[failure.kind as keyof typeof t.kinds] ?? t.kinds.failed;
+  const kind = failure instanceof Silence ? 'silent' : failure.kind;
+  const known = text ?? t.kinds[kind as keyof typeof t.kinds] ?? t.kinds.failed;
   return (
     <div class="trouble" role="alert">
       <p>

@@ -2,6 +2,8 @@
 
 mod for_page;
 
+pub(in crate::cmd) use for_page::resume;
+
 use super::Access;
 use crate::api::Warns;
 use crate::api::{Rescued, StatusReply, Stopping};
@@ -14,7 +16,7 @@ use crate::name::pasted;
 use crate::offsite::recovery::{Place, Recovery};
 use crate::offsite::settings::{Address, Settings};
 use crate::root::Root;
-use crate::terminal::{Measure, Progress, Terminal, count};
+use crate::terminal::{Measure, Progress, Terminal, count, interrupt};
 use crate::warning;
 use axum::http::Method;
 use std::ops::ControlFlow;
@@ -186,6 +188,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
         return for_page::run(context, &from, args.page_address);
     }
     make_way(context, &from)?;
+    interrupt::end_at_once();
     let progress = Progress::start(out, "rescuing", Measure::Bytes, None);
     let rescued = rescue(&context.config()?, &from, &|so_far| {
         progress.set(so_far.bytes, so_far.files);
@@ -231,7 +234,7 @@ pub(super) fn expect_no_gap(gap: Option<&str>) -> Result<()> {
 
 fn show(out: &Terminal, rescued: &Rescued) -> Result<()> {
     out.done(&format!("the ledger is valid up to block {} ({})", rescued.block, out.time(&rescued.time)));
-    if rescued.lacks.is_empty() && rescued.newer == 0 && !rescued.incomplete {
+    if rescued.whole {
         let (buckets, files) = (count(rescued.buckets, "bucket"), count(rescued.files, "file"));
         out.done(&format!("{buckets}, {files}, all match the ledger; older versions are fetched when needed"));
     }

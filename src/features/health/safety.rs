@@ -82,11 +82,16 @@ fn recording(reply: &BucketsReply, problems: &[Problem]) -> SafetyAnswer {
 }
 
 fn last_check(buckets: &[BucketStatus], problems: &[Problem]) -> SafetyAnswer {
-    let differs =
-        |bucket: &&BucketStatus| bucket.checked.as_ref().is_some_and(|it| it.damaged + it.missing + it.foreign > 0);
-    if let Some(differing) = buckets.iter().find(differs) {
-        return SafetyAnswer::new(SafetyState::Warn, "differences", "differences found")
-            .offering([Action::Repair { bucket: differing.origin.clone() }]);
+    let next_step = |status: &BucketStatus| {
+        let (checked, bucket) = (status.checked.as_ref()?, status.origin.clone());
+        if checked.damaged + checked.missing > 0 {
+            return Some(Action::Repair { bucket });
+        }
+        // A repair leaves those of them that are new, and `verify` advises on each.
+        (checked.foreign > 0).then_some(Action::Verify { bucket })
+    };
+    if let Some(action) = buckets.iter().find_map(next_step) {
+        return SafetyAnswer::new(SafetyState::Warn, "differences", "differences found").offering([action]);
     }
     let about_checks = [Code::FILES_DIFFER, Code::VERSIONS_DAMAGED, Code::VERSIONS_MISSING];
     if let Some(problem) = problems.iter().find(|it| it.area == "checks" || is_any(it, &about_checks)) {
@@ -103,7 +108,11 @@ fn last_check(buckets: &[BucketStatus], problems: &[Problem]) -> SafetyAnswer {
     } else {
         SafetyAnswer::new(SafetyState::Ok, "passed", "passed").at(times.into_iter().min())
     };
-    answer.offering(buckets.iter().map(|bucket| Action::Verify { bucket: bucket.origin.clone() }))
+
+    // The command line names the first one.
+    let mut by_need = Vec::from_iter(buckets);
+    by_need.sort_by_key(|bucket| (bucket.locked != Some(true), bucket.checked.is_some()));
+    answer.offering(by_need.iter().map(|bucket| Action::Verify { bucket: bucket.origin.clone() }))
 }
 
 fn backup(store: Option<&OffsiteStatus>, stopped: &[NotRecording], problems: &[Problem]) -> SafetyAnswer {

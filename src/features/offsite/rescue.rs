@@ -241,6 +241,10 @@ fn result(node: &Node, from: &Rescue, plan: Plan, filled: Filled) -> Result<Resc
     }
 
     let (buckets, tip) = (node.buckets()?, node.ledger().tip().header);
+    if from.is_trial {
+        let encrypted = buckets.iter().filter(|bucket| bucket.locked.is_some());
+        warnings.extend(encrypted.map(|bucket| warning::passphrase_not_tested(&bucket.origin)));
+    }
     let excluded = buckets.iter().map(|it| Excluder::of(node, &it.origin).count_files()).sum::<Result<u64>>()?;
     Ok(Rescued {
         v: api::V,
@@ -248,6 +252,7 @@ fn result(node: &Node, from: &Rescue, plan: Plan, filled: Filled) -> Result<Resc
         trial: from.is_trial,
         newer: filled.newer,
         incomplete: filled.is_incomplete,
+        whole: plan.lacks.is_empty() && plan.gap.is_none() && filled.newer == 0 && !filled.is_incomplete,
         block: tip.height,
         time: api::time_of(tip.time_us),
         buckets: buckets.len() as u64,

@@ -11,6 +11,7 @@ use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::node::Node;
 use crate::offsite::waiting::DAYS;
+use crate::warning::{self, Warning};
 use axum::extract::State;
 use axum::response::Response;
 use serde::Deserialize;
@@ -89,8 +90,18 @@ async fn remove(State(node): Shared, _: InPerson, QueryParams(query): QueryParam
         .await
 }
 
+/// The warnings after work on the stores that are there.
+fn absent_stores(status: &api::OffsiteStatus) -> Vec<Warning> {
+    status.stores.iter().filter(|store| !store.connected).map(|store| warning::store_absent(&store.name)).collect()
+}
+
 async fn sync(State(node): Shared, QueryParams(query): QueryParams<SyncQuery>) -> Response {
-    lines::working(move |watch| Offsite::of(&node).sync(query.list, watch)).await
+    lines::working(move |watch| {
+        let status = Offsite::of(&node).sync(query.list, watch)?;
+        let absent = absent_stores(&status);
+        Ok(Warned::plain(status).listing(absent))
+    })
+    .await
 }
 
 async fn flush(State(node): Shared) -> Response {
@@ -102,8 +113,8 @@ async fn check(State(node): Shared, QueryParams(query): QueryParams<CheckQuery>)
     lines::working(move |watch| {
         let checked = Offsite::of(&node).check(depth, watch)?;
         let unknown = &checked.unknown;
-        let expiring = (!unknown.is_empty()).then(|| crate::warning::unnamed_objects_expire(DAYS.into(), unknown));
-        Ok(Warned::plain(checked).listing(expiring))
+        let expiring = (!unknown.is_empty()).then(|| warning::unnamed_objects_expire(DAYS.into(), unknown));
+        Ok(Warned::plain(checked).listing(expiring).listing(absent_stores(&Offsite::of(&node).status()?)))
     })
     .await
 }

@@ -4,8 +4,10 @@
 
 use super::Ui;
 use crate::api::lines::Lines;
-use crate::api::{ErrorBody, NewRescue, RescueBegun};
+use crate::api::{self, ErrorBody, NewRescue, RescueBegun};
 use crate::error::{Error, Kind, Result};
+use crate::offsite::recovery::Recovery;
+use crate::offsite::settings;
 use crate::root::problems::free_bytes;
 use crate::terminal::size;
 use std::io::{BufRead, BufReader, Write};
@@ -25,11 +27,11 @@ impl Ui<'_> {
     /// As [`Ui::expect_replaceable`]; those of the command, until it has opened the store.
     pub(crate) fn rescue(&self, request: &NewRescue) -> Result<RescueBegun> {
         self.expect_replaceable().map_err(|error| error.hint("wizefs offsite rescue RECOVERY-FILE"))?;
-        let settings = self.node.settings();
-        let address = settings.rest.ok_or_else(|| Error::new(Kind::Unsupported, "this node serves no page"))?;
+        let api::Settings { rest, grpc, .. } = self.node.settings();
+        let address = rest.ok_or_else(|| Error::new(Kind::Unsupported, "this node serves no page"))?;
 
         let mut command = command(self.node.root().path(), request);
-        command.args(["--page-address", &address]).env("WIZEFS_GRPC_LISTEN", settings.grpc.as_deref().unwrap_or("off"));
+        command.args(["--page-address", &address]).env("WIZEFS_GRPC_LISTEN", grpc.as_deref().unwrap_or("off"));
         let mut child = start(command, request)?;
         let first = lines_of(&mut child).next().and_then(|line| serde_json::from_str(&line).ok());
         first.ok_or_else(|| failure_of(child))
@@ -43,6 +45,7 @@ impl Ui<'_> {
         let Some(_only_one) = self.state.rehearsing.try_lock() else {
             return Err(Error::new(Kind::Busy, "another rehearsal is running"));
         };
+        self.expect_own_recovery(request)?;
         let place = request.place.as_ref().map_or_else(|| self.node.root().path().to_owned(), PathBuf::from);
         let root = place.join(REHEARSAL);
         let failed = |e: std::io::Error| Error::io(Kind::Failed, format!("cannot use {}", root.display()), &e);
@@ -61,6 +64,16 @@ impl Ui<'_> {
         // The client may be gone.
         let _unread = lines.write_all(result.as_bytes());
         Ok(())
+    }
+
+    /// The file of a former backup would pass the rehearsal, and not open the present one.
+    fn expect_own_recovery(&self, request: &NewRescue) -> Result<()> {
+        let given = Recovery::parse(request.recovery.as_bytes(), "this file")?;
+        if !settings::is_set(self.node.root()) || Recovery::load(self.node.root())?.has_key_of(&given) {
+            return Ok(());
+        }
+        let error = Error::new(Kind::Usage, "this recovery file does not open the present backup of this computer");
+        Err(error.hint("save the recovery file again, and keep it instead of this one"))
     }
 
     /// Versions are dropped when a disk has less than its margin, and a rehearsal must not cause that.
@@ -123,7 +136,7 @@ fn lines_of(child: &mut Child) -> impl Iterator<Item = String> + use<> {
 }
 
 /// Wait for the end of the command, and return the error that it has printed.
-fn failure_of(child: Child) -> Error {
+pub(crate) fn failure_of(child: Child) -> Error {
     let printed = child.wait_with_output().map(|output| output.stderr).unwrap_or_default();
     let error =
         printed.split(|byte| *byte == b'\n').rev().find_map(|line| serde_json::from_slice::<ErrorBody>(line).ok());

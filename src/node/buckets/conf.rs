@@ -14,6 +14,10 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use wizefs_ledger::BucketId;
 
+fn has_mail_name(name: &BucketName) -> bool {
+    matches!(name.as_str().trim_end_matches(|c: char| c.is_ascii_digit() || c == '-'), "messages" | "boxes")
+}
+
 impl Node {
     /// All buckets with their state.
     ///
@@ -128,10 +132,19 @@ impl Node {
 
     /// Whether a bucket has the messages or boxes of an owner. A copy is known only by its name.
     pub(crate) fn is_mail(&self, name: &BucketName) -> bool {
-        let has_mail_name =
-            matches!(name.as_str().trim_end_matches(|c: char| c.is_ascii_digit() || c == '-'), "messages" | "boxes");
         let is_copy = || !matches!(Cluster::of(self).home_elsewhere(name), Ok(None));
-        self.with_confs(|all| all.get(name).is_some_and(|conf| conf.role.is_some())) || has_mail_name && is_copy()
+        self.with_confs(|all| all.get(name).is_some_and(|conf| conf.role.is_some())) || has_mail_name(name) && is_copy()
+    }
+
+    /// As [`Node::is_mail`], for a bucket of the ledger. A deleted one is known only by its name, too.
+    pub(crate) fn was_mail(&self, bucket: &wizefs_ledger::Bucket) -> bool {
+        let Ok(name) = BucketName::new(bucket.record.name.as_str()) else { return false };
+        if bucket.record.closed { has_mail_name(&name) } else { self.is_mail(&name) }
+    }
+
+    /// Whether commands replace and remove the files of a bucket as a part of their work: it has mail, or a site.
+    pub(crate) fn is_filled_by_wizefs(&self, name: &BucketName) -> bool {
+        self.with_confs(|all| all.get(name).is_some_and(|conf| conf.role.is_some() || conf.site.is_some()))
     }
 
     /// The bucket with this role, if there is one.

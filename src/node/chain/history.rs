@@ -438,8 +438,8 @@ impl Names {
         if let Some(is_withheld) = self.withheld.get(&id) {
             return Ok(*is_withheld);
         }
-        let name = self.known(node, id)?.0.and_then(|name| BucketName::new(&name).ok());
-        let is_withheld = crate::who::is_kept_from_mail() && name.is_some_and(|name| node.is_mail(&name));
+        let is_withheld = crate::who::is_kept_from_mail()
+            && node.ledger.bucket(&id).map_err(errors::ledger)?.is_some_and(|bucket| node.was_mail(&bucket));
         self.withheld.insert(id, is_withheld);
         Ok(is_withheld)
     }

@@ -96,7 +96,8 @@ impl Node {
             return self.sync_bucket(name, unhashed);
         };
         let report = fs.sync().map_err(errors::fs)?;
-        let named = |path: &BucketPath| format!("{name}/{path}");
+        let is_withheld = crate::who::is_kept_from_mail() && self.is_mail(name);
+        let named = |path: &BucketPath| if is_withheld { format!("{name}/") } else { format!("{name}/{path}") };
         unhashed.open_writers.extend(report.open_writers.iter().filter(|path| fs.is_pending(path)).map(named));
         unhashed.hashing.extend(report.hashing.iter().map(named));
         Ok(())

@@ -4,6 +4,7 @@ use crate::clock::timestamp;
 use crate::error::Result;
 use crate::node::Node;
 use crate::problem::Problem;
+use crate::root::Root;
 use crate::state_file;
 use serde::{Deserialize, Serialize};
 
@@ -18,13 +19,22 @@ struct Incident {
 
 /// Replace or remove the incident with the code and the subject of `problem`.
 fn replace(node: &Node, problem: &Problem, new: Option<Incident>) -> Result<()> {
-    let path = node.root.health_file(FILE);
     let _one_at_a_time = node.health.incidents.lock();
+    replace_in(&node.root, problem, new)
+}
+
+fn replace_in(root: &Root, problem: &Problem, new: Option<Incident>) -> Result<()> {
+    let path = root.health_file(FILE);
     let mut all: Vec<Incident> = state_file::load(&path)?;
 
     all.retain(|known| !known.problem.is_same(problem));
     all.extend(new);
     state_file::save(&path, &all)
+}
+
+/// As [`note`], for the next node of a root that has none now.
+pub(crate) fn leave(root: &Root, problem: &Problem, time_us: u64) -> Result<()> {
+    replace_in(root, problem, Some(Incident { problem: problem.clone(), time_us }))
 }
 
 pub(crate) fn note(node: &Node, problem: &Problem, time_us: u64) -> Result<()> {

@@ -172,13 +172,22 @@ fn only_the_owner_gets_the_names_of_contacts() {
 
     let owner = user(&rest.root, "owner --role owner");
     assert!(has_name(rest.exchange("GET", "/v1/log", &owner, b"")));
-    for limits in ["monitor --role monitor", "reader --role read", "writer --role write"] {
-        let who = user(&rest.root, limits);
+    let limited = ["monitor --role monitor", "reader --role read", "writer --role write"];
+    let limited = limited.map(|limits| (limits, user(&rest.root, limits)));
+    for (limits, who) in limited.clone() {
         for place in &places {
             assert!(!has_name(rest.exchange("GET", place, &who, b"")), "{limits}: {place}");
         }
         for route in Route::all(&rest).iter().filter(|route| route.method == "GET") {
             assert!(!route.ask(&rest, &who, "messages").1.contains("whistleblower"), "{limits}: {}", route.path);
+        }
+    }
+
+    rest.root.run("delete messages --yes").expect(0);
+    assert!(has_name(rest.exchange("GET", "/v1/log", &owner, b"")));
+    for (limits, who) in limited {
+        for place in &places {
+            assert!(!has_name(rest.exchange("GET", place, &who, b"")), "{limits}, after the deletion: {place}");
         }
     }
 }

@@ -28,7 +28,7 @@ const withDisks = async (): Promise<string[]> => {
   return asked.flatMap((it) => (it.status === 'fulfilled' && it.value.places.length > 0 ? it.value.path : []));
 };
 
-const Picker = ({ pick }: { pick: (path: string) => void }): JSX.Element => {
+const Picker = ({ pick }: { pick: (folder: Places) => void }): JSX.Element => {
   const [path, setPath] = useState('');
   const { data, failure } = useData(() => placesIn(path), [path], false);
   const disks = useData(withDisks, [], false).data ?? [];
@@ -55,7 +55,7 @@ const Picker = ({ pick }: { pick: (path: string) => void }): JSX.Element => {
               (place) => !place.archive && <li key={place.path}>{open(safe(place.name), place.path)}</li>,
             )}
           </ul>
-          <button type="button" onClick={() => pick(data.path)}>
+          <button type="button" onClick={() => pick(data)}>
             {words.use}
           </button>
         </>
@@ -70,12 +70,15 @@ type Props = {
   set: (value: string) => void;
   /** The name of a folder that is meant inside the picked one. */
   inside?: string;
+  /** That one is only meant if it exists. */
+  ifThere?: boolean;
 };
 
-export const FolderField = ({ label, value, set, inside }: Props): JSX.Element => {
+export const FolderField = ({ label, value, set, inside, ifThere }: Props): JSX.Element => {
   const [picks, setPicks] = useState(false);
-  const pick = (path: string): void => {
-    set(inside && !path.endsWith(`/${inside}`) ? `${path.replace(/\/$/, '')}/${inside}` : path);
+  const pick = ({ path, places }: Places): void => {
+    const isAbove = ifThere ? places.some(({ name }) => name === inside) : inside && !path.endsWith(`/${inside}`);
+    set(isAbove ? `${path.replace(/\/$/, '')}/${inside}` : path);
     setPicks(false);
   };
   return (

@@ -1,32 +1,56 @@
 // The form that sets up the offsite store. It ends by saving the recovery file.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { OffsiteAdded } from '../api-types.ts';
-import { ask, goneSince } from '../api.ts';
+import type { OffsiteAdded, OffsiteStore } from '../api-types.ts';
+import { Failure, Silence, ask } from '../api.ts';
+import { Tick } from '../form.tsx';
 import { Dialog, Trouble, useWork } from '../parts.tsx';
 import { saveAs } from '../save.ts';
 import { t } from '../texts.ts';
+import { care } from '../texts/care.ts';
 import { words } from '../texts/offsite.ts';
-import { safe } from '../format.ts';
 import type { Warned } from '../heard.ts';
 import { FolderField, expanded } from './folder-field.tsx';
 import { Warnings } from './warnings.tsx';
 
 const FILE = 'wizefs.rescue';
 /** The folder of a new store, inside the one that is picked. */
-const INSIDE = 'wizefs-backup';
+export const INSIDE = 'wizefs-backup';
 const DAY = 86_400;
 
 const isS3 = (address: string): boolean => /^\s*https?:/i.test(address);
 
-/** The sentence for a failure of the store. The page calls its own node unreachable, too. */
-export const problemOf = ({ kind }: { kind: string }, store: string): string => {
-  if (goneSince.value) return words.problems.failed;
+/** The sentence for a failure of the store. */
+export const problemOf = (failure: { kind: string }, store: string): string => {
+  const { kind } = failure;
+  if (failure instanceof Silence) return words.problems.failed;
   if (kind === 'unauthorised' && !isS3(store)) return words.add.notWritable;
   return words.problems[kind as keyof typeof words.problems] ?? words.problems.failed;
 };
 
-type Props = { present: string | null; name?: string; isFurther?: boolean; done: () => void; close: () => void };
+const MOST_BYTES = 64 << 10;
+
+/** A recovery file may have been saved again by an editor of Windows. */
+export const recoveryIn = async (form: FormData): Promise<string | null> => {
+  const file = form.get('file') as File | null;
+  if (!file) return null;
+  if (file.size > MOST_BYTES) throw new Failure('usage', care.rescue.notAFile);
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  const encoding = { 0xff: 'utf-16le', 0xfe: 'utf-16be' }[bytes[0] ?? 0] ?? 'utf-8';
+  return new TextDecoder(encoding).decode(bytes);
+};
+
+export const RecoveryField = (): JSX.Element => (
+  <>
+    <label>
+      {care.rescue.file}
+      <input name="file" type="file" required />
+    </label>
+    <p>
+      <small>{care.rescue.fileWhy}</small>
+    </p>
+  </>
+);
 
 export const KeyFields = ({ isRequired }: { isRequired: boolean }): JSX.Element => (
   <>
@@ -41,79 +65,107 @@ export const KeyFields = ({ isRequired }: { isRequired: boolean }): JSX.Element 
   </>
 );
 
-const FurtherFields = ({ mayBeAway }: { mayBeAway: boolean }): JSX.Element => (
-  <>
-    <label>
-      {words.add.name}
-      <input name="name" required pattern="[a-z0-9][a-z0-9\-]*" spellcheck={false} />
-    </label>
-    {mayBeAway && (
-      <label>
-        {words.add.away}
-        <input name="away" type="number" min="1" max="365" defaultValue="14" />
-      </label>
-    )}
-  </>
-);
+/** A store that is set up already, or which one is added. */
+export type Subject = OffsiteStore | 'first' | 'further';
 
-/** With a `present` store, the form changes its key, and gives its recovery file again. */
-export const AddStore = ({ present, name, isFurther, done, close }: Props): JSX.Element => {
+/** The fields that depend on what the store is. */
+const Rules = ({ of, address, continues }: { of: Subject; address: string; continues: boolean }): JSX.Element => {
+  const present = typeof of === 'string' ? null : of;
+  const away = present?.away && present.away % DAY === 0 ? present.away / DAY : '';
+  // An earlier backup may have older versions than a new one would keep.
+  const days = present || continues ? (present?.keep ?? '') : 365;
+  return (
+    <>
+      {of === 'further' && (
+        <label>
+          {words.add.name}
+          <input name="name" required pattern="[a-z0-9][a-z0-9\-]*" spellcheck={false} />
+        </label>
+      )}
+      {isS3(address) ? (
+        <>
+          <KeyFields isRequired={!isS3(present?.store ?? '')} />
+          <label>
+            {words.add.region}
+            <input name="region" spellcheck={false} />
+          </label>
+        </>
+      ) : (
+        <label>
+          {words.add.away}
+          <input name="away" type="number" min="1" max="365" defaultValue={of === 'further' ? 14 : away} />
+        </label>
+      )}
+      <label>
+        {words.add.days}
+        <input key={days} name="days" type="number" min="1" max="36500" defaultValue={days} />
+      </label>
+    </>
+  );
+};
+
+const requestOf = async (form: FormData, of: Subject, address: string): Promise<object> => {
+  const field = (key: string): string | undefined => (form.get(key) as string | null)?.trim();
+  const [id, secret, region, days, away] = ['id', 'secret', 'region', 'days', 'away'].map(field);
+  return {
+    store: await expanded(address),
+    name: typeof of === 'string' ? field('name') : of.name,
+    key: id || secret ? `${id}\n${secret}` : null,
+    region: region || null,
+    keep: days ? Number(days) : null,
+    keep_all: !days,
+    away: away ? Number(away) * DAY : null,
+    recovery: await recoveryIn(form),
+  };
+};
+
+/** The refusals that a takeover ends: another computer has written to the store, or a copy of it lacks versions. */
+const BEFORE_TAKEOVER = new Set(['busy', 'not-kept']);
+
+type Props = { of: Subject; done: () => void; close: () => void };
+
+/** Each use of this form ends with the recovery file. */
+export const StoreForm = ({ of, done, close }: Props): JSX.Element => {
   const { busy, failure, run } = useWork();
-  const [address, setAddress] = useState(present ?? '');
+  const isNew = typeof of === 'string';
+  const [address, setAddress] = useState(isNew ? '' : of.store);
+  const [continues, setContinues] = useState(false);
+  const [takesOver, setTakesOver] = useState(false);
   const [added, setAdded] = useState<(OffsiteAdded & Warned) | null>(null);
   if (added) return <Recovery added={added} close={close} />;
+
   const send = (event: Event): void => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
-    const field = (key: string): string | undefined => (form.get(key) as string | null)?.trim();
-    const [id, secret, region, days, away] = ['id', 'secret', 'region', 'days', 'away'].map(field);
-    const key = id || secret ? `${id}\n${secret}` : null;
-    const json = { name: name ?? field('name'), key, region: region || null, keep: days ? Number(days) : null };
     run(async () => {
-      const all = { ...json, store: await expanded(address), away: away ? Number(away) * DAY : null };
-      await ask<OffsiteAdded>('/v1/offsite', { method: 'PUT', json: all, showsWarnings: true })
-        .then(setAdded)
-        .finally(done);
+      const json = { ...(await requestOf(form, of, address)), take_over: takesOver };
+      await ask<OffsiteAdded>('/v1/offsite', { method: 'PUT', json, showsWarnings: true }).then(setAdded).finally(done);
     });
   };
-  const adding = isFurther ? words.add.further : words.add.title;
-  const title = present ? (isS3(present) ? words.add.change : words.add.keep) : adding;
+  const title = isNew ? { first: words.add.title, further: words.add.further }[of] : words.add.change;
   const isOfStore = !!failure && failure.kind !== 'failed' && failure.kind in words.problems;
+  const mayTakeOver = takesOver || ((!isNew || continues) && BEFORE_TAKEOVER.has(failure?.kind ?? ''));
   return (
     <Dialog title={title} close={close}>
       <form onSubmit={send} autocomplete="off">
-        {present ? (
-          <p class="copy">
-            <code>{safe(present)}</code>
-          </p>
-        ) : (
-          <>
-            <FolderField label={words.add.address} value={address} set={setAddress} inside={INSIDE} />
-            <p>
-              <small>{words.add.example}</small>
-            </p>
-          </>
-        )}
-        {isFurther && <FurtherFields mayBeAway={!isS3(address)} />}
-        {isS3(address) && (
-          <>
-            <KeyFields isRequired={!present} />
-            <label>
-              {words.add.region}
-              <input name="region" spellcheck={false} />
-            </label>
-          </>
-        )}
-        {!present && (
-          <label>
-            {words.add.days}
-            <input name="days" type="number" min="1" max="36500" defaultValue="365" />
-          </label>
-        )}
+        <FolderField
+          label={words.add.address}
+          value={address}
+          set={setAddress}
+          inside={INSIDE}
+          ifThere={!isNew || continues}
+        />
+        <p>
+          <small>{isNew ? words.add.example : words.add.moved}</small>
+        </p>
+        <Rules of={of} address={address} continues={continues} />
+        {of === 'first' && <Tick label={words.add.continues} is={continues} set={setContinues} />}
+        {continues && <RecoveryField />}
         <Trouble failure={failure} text={isOfStore ? problemOf(failure, address) : undefined} isOpen />
+        {mayTakeOver && <Tick label={words.add.takeOver} is={takesOver} set={setTakesOver} />}
         <div class="row">
           <button type="submit" class="main" disabled={busy}>
-            {title}
+            {isNew ? title : words.add.save}
           </button>
           <button type="button" onClick={close}>
             {t.cancel}

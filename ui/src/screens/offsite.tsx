@@ -3,13 +3,13 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ErrorFields, OffsiteChecked, OffsiteStatus, OffsiteStore, Progress, StatusReply } from '../api-types.ts';
 import { all, lines } from '../api.ts';
-import { Ask } from '../form.tsx';
+import { Ask, Tick } from '../form.tsx';
 import { safe, safeText, size } from '../format.ts';
 import { useData, useProgress } from '../live.ts';
 import { Mark, Moment, NodeText, Title, Trouble, useWork } from '../parts.tsx';
 import { t } from '../texts.ts';
 import { words } from '../texts/offsite.ts';
-import { AddStore, problemOf } from './offsite-add.tsx';
+import { StoreForm, type Subject, problemOf } from './offsite-add.tsx';
 import { ProblemTitle, isOfBackup } from './problems.tsx';
 import { missesChanges } from './recording.tsx';
 import { loadStatus } from '../others.tsx';
@@ -30,23 +30,22 @@ export const Backup = (): JSX.Element => {
 };
 
 const Offsite = ({ status, isStale, reload }: Props): JSX.Element => {
-  const [adds, setAdds] = useState<'first' | 'further' | null>(null);
+  const [edited, setEdited] = useState<Subject | null>(null);
   const [rehearses, setRehearses] = useState(false);
-  const [changed, setChanged] = useState<OffsiteStore | null>(null);
   const { offsite } = status;
   // An upload is no change of this history, so no event tells of it.
   useProgress(!!offsite, reload);
   return (
     <section aria-label={t.screens.backup}>
       {offsite ? (
-        !isStale && <Store store={offsite} status={status} reload={reload} change={setChanged} />
+        !isStale && <Store store={offsite} status={status} reload={reload} change={setEdited} />
       ) : (
         <>
           <p class="big">
             <Mark state="warn">{t.safety.answers['no-backup']}</Mark>
           </p>
           <p class="narrow">{words.store.why}</p>
-          <button type="button" class="main" onClick={() => setAdds('first')}>
+          <button type="button" class="main" onClick={() => setEdited('first')}>
             {words.add.title}
           </button>
         </>
@@ -57,7 +56,7 @@ const Offsite = ({ status, isStale, reload }: Props): JSX.Element => {
             <button type="button" onClick={() => setRehearses(true)}>
               {care.rescue.rehearse}
             </button>
-            <button type="button" onClick={() => setAdds('further')}>
+            <button type="button" onClick={() => setEdited('further')}>
               {words.add.further}
             </button>
           </div>
@@ -65,8 +64,7 @@ const Offsite = ({ status, isStale, reload }: Props): JSX.Element => {
         </>
       )}
       {rehearses && <Rehearsal close={() => setRehearses(false)} />}
-      {adds && <AddStore present={null} isFurther={adds === 'further'} done={reload} close={() => setAdds(null)} />}
-      {changed && <AddStore present={changed.store} name={changed.name} done={reload} close={() => setChanged(null)} />}
+      {edited && <StoreForm of={edited} done={reload} close={() => setEdited(null)} />}
     </section>
   );
 };
@@ -150,17 +148,26 @@ interface RemovalProps {
   close: () => void;
 }
 
-const Removal = ({ store, isOnly, reload, close }: RemovalProps): JSX.Element => (
-  <Ask
-    title={isOnly ? words.remove.title : `${words.remove.title}: ${safe(store.name)}`}
-    action={words.remove.title}
-    isFinal
-    send={() => all(`/v1/offsite?name=${encodeURIComponent(store.name)}`, { method: 'DELETE' }).then(reload)}
-    close={close}
-  >
-    <p>{words.remove.text}</p>
-  </Ask>
-);
+const Removal = ({ store, isOnly, reload, close }: RemovalProps): JSX.Element => {
+  const [hasFailed, setFailed] = useState(false);
+  const [givesUp, setGivesUp] = useState(false);
+  const send = async (): Promise<void> => {
+    try {
+      await all(`/v1/offsite?name=${encodeURIComponent(store.name)}&force=${givesUp}`, { method: 'DELETE' });
+    } catch (error) {
+      setFailed(true);
+      throw error;
+    }
+    reload();
+  };
+  const title = isOnly ? words.remove.title : `${words.remove.title}: ${safe(store.name)}`;
+  return (
+    <Ask title={title} action={words.remove.title} isFinal send={send} close={close}>
+      <p>{words.remove.text}</p>
+      {hasFailed && <Tick label={words.remove.giveUp} is={givesUp} set={setGivesUp} />}
+    </Ask>
+  );
+};
 
 const Store = ({
   store,
@@ -177,7 +184,7 @@ const Store = ({
   const buttons = (one: OffsiteStore): JSX.Element => (
     <>
       <button type="button" onClick={() => change(one)}>
-        {one.store.startsWith('/') ? words.add.keep : words.add.change}
+        {words.add.change}
       </button>
       <button type="button" onClick={() => setRemoved(one)}>
         {words.remove.title}

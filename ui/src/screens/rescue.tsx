@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ErrorBody, NewRescue, Progress, RescueBegun, Rescued } from '../api-types.ts';
-import { Failure, ask, post } from '../api.ts';
+import { Failure, ask, awaited, post } from '../api.ts';
 import { Tick } from '../form.tsx';
 import { number, safe, size } from '../format.ts';
 import type { Warned } from '../heard.ts';
@@ -13,20 +13,11 @@ import { t } from '../texts.ts';
 import { care } from '../texts/care.ts';
 import { words as offsite } from '../texts/offsite.ts';
 import { FolderField, expanded } from './folder-field.tsx';
-import { KeyFields } from './offsite-add.tsx';
+import { INSIDE, KeyFields, RecoveryField, recoveryIn } from './offsite-add.tsx';
 import { Warnings } from './warnings.tsx';
 
 const words = care.rescue;
-const MOST_BYTES = 64 << 10;
 const POLL_INTERVAL = 500;
-
-/** A recovery file may have been saved again by an editor of Windows. */
-const textOf = async (file: File): Promise<string> => {
-  if (file.size > MOST_BYTES) throw new Failure('usage', words.notAFile);
-  const bytes = new Uint8Array(await file.arrayBuffer());
-  const encoding = { 0xff: 'utf-16le', 0xfe: 'utf-16be' }[bytes[0] ?? 0] ?? 'utf-8';
-  return new TextDecoder(encoding).decode(bytes);
-};
 
 type FormProps = {
   action: string;
@@ -44,25 +35,19 @@ const Form = ({ action, send, close, children }: FormProps): JSX.Element => {
     const form = new FormData(event.currentTarget as HTMLFormElement);
     const field = (name: string): string | null => (form.get(name) as string | null)?.trim() ?? null;
     run(async () => {
-      const recovery = await textOf(form.get('file') as File);
+      const recovery = (await recoveryIn(form)) ?? '';
       await send({ recovery, from: from && (await expanded(from)), key_id: field('id'), key_secret: field('secret') });
     });
   };
   return (
     <form onSubmit={submit} autocomplete="off">
-      <label>
-        {words.file}
-        <input name="file" type="file" required />
-      </label>
-      <p>
-        <small>{words.fileWhy}</small>
-      </p>
+      <RecoveryField />
       <Tick label={words.elsewhere} is={from !== null} set={(is) => setFrom(is ? '' : null)} />
-      {from !== null && <FolderField label={offsite.add.address} value={from} set={setFrom} />}
+      {from !== null && <FolderField label={offsite.add.address} value={from} set={setFrom} inside={INSIDE} ifThere />}
       <Tick label={words.key} is={hasKey} set={setHasKey} />
       {hasKey && <KeyFields isRequired />}
       {children}
-      <Trouble failure={failure} isOpen />
+      <Trouble failure={failure} text={failure?.kind === 'unauthorised' ? words.refused : undefined} isOpen />
       <div class="row">
         <button type="submit" class="main" disabled={busy}>
           {action}
@@ -87,14 +72,23 @@ const Working = ({ text }: { text: string }): JSX.Element => (
 
 type Result = Rescued & Warned;
 
-/** There is no tick if the backup lacks anything. */
+const Verdict = ({ result }: { result: Result }): JSX.Element => {
+  const { buckets, files, whole, lacks, gap, incomplete, trial } = result;
+  if (whole) return <Mark state="ok">{(trial ? words.rehearsed : words.done)(number(buckets), number(files))}</Mark>;
+  const lacksAny = lacks.length > 0 || !!gap || incomplete;
+  return lacksAny ? <Mark state="bad">{words.notAll}</Mark> : <Mark state="warn">{words.differs}</Mark>;
+};
+
 const Outcome = ({ result }: { result: Result }): JSX.Element => {
-  const { buckets, files, lacks, gap, incomplete, trial } = result;
-  const isWhole = lacks.length === 0 && !gap && !incomplete;
-  const success = (trial ? words.rehearsed : words.done)(number(buckets), number(files));
+  const { lacks, gap, store } = result;
   return (
     <div role="status">
-      <p>{isWhole ? <Mark state="ok">{success}</Mark> : <Mark state="bad">{words.notAll}</Mark>}</p>
+      <p>
+        <Verdict result={result} />
+      </p>
+      <p class="copy">
+        <code>{safe(store)}</code>
+      </p>
       <p>
         {words.asOf} <Moment of={result.time} />
       </p>
@@ -230,6 +224,7 @@ const close = (): void => {
 const begin = async (request: NewRescue): Promise<void> => {
   const { url } = await post<RescueBegun>('/v1/offsite/rescue', request);
   rescuing.value = { step: 'working', url };
+  awaited.value = words.isAway;
 };
 
 export const Rescuing = (): JSX.Element | null => {

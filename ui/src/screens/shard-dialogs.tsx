@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { LeftShard, ShardStatus } from '../api-types.ts';
-import { type Failure, ask, goneSince } from '../api.ts';
+import { type Failure, Silence, ask } from '../api.ts';
 import { Tick } from '../form.tsx';
 import { safe } from '../format.ts';
 import { Dialog, Mark, Trouble, useWork } from '../parts.tsx';
@@ -12,9 +12,9 @@ import { words as stake } from '../texts/stake.ts';
 import { invitationIn, isForShard } from './join.tsx';
 import { Requested, requestIn } from './requests.tsx';
 
-/** Whether the main chain has not answered, or has too few computers. The page calls its own node unreachable, too. */
-export const isAway = ({ kind }: { kind: string }): boolean =>
-  kind === 'not-final' || (kind === 'unreachable' && !goneSince.value);
+/** Whether the main chain has not answered, or has too few computers. */
+export const isAway = (failure: { kind: string }): boolean =>
+  failure.kind === 'not-final' || (failure.kind === 'unreachable' && !(failure instanceof Silence));
 
 /** Under stake on either side, the first try makes a request. */
 const NotJoined = ({ failure }: { failure: Failure | null }): JSX.Element => {

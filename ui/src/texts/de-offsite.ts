@@ -35,7 +35,13 @@ export const problems: typeof en.problems = {
 
 export const add: typeof en.add = {
   title: 'Sicherung einrichten',
-  change: 'Zugangsdaten ändern',
+  change: 'Einstellungen und Wiederherstellungsdatei',
+  save: 'Speichern',
+  moved:
+    'Ändern Sie das, wenn die Sicherung jetzt woanders liegt. Nach dem Speichern gibt es die Wiederherstellungsdatei erneut.',
+  continues: 'Eine frühere Sicherung dieses Computers fortsetzen',
+  takeOver:
+    'Trotzdem benutzen. Ein anderer Computer kann dort dann nicht mehr schreiben, und Versionen, die dieser Kopie fehlen, werden aufgegeben',
   address: 'Ordner oder Adresse',
   example: 'Ein Ordner wie /mnt/usb/buero, oder eine Adresse wie https://s3.example/archiv/buero',
   id: 'Zugriffsschlüssel-ID',
@@ -44,7 +50,7 @@ export const add: typeof en.add = {
   days: 'Tage, die alte Versionen in der Sicherung bleiben (leer: für immer)',
   keep: 'Wiederherstellungsdatei speichern',
   keepText:
-    'Ohne diese Datei ist keine Wiederherstellung möglich, und sie öffnet Ihre Dateien und Schlüssel. Bewahren Sie sie geheim und fern von diesem Computer auf. Ein verschlüsselter Ordner braucht auch seine Passphrase.',
+    'Ohne diese Datei ist keine Wiederherstellung möglich, und sie öffnet Ihre Dateien und Schlüssel. Bewahren Sie sie geheim auf, fern von diesem Computer und außerhalb aufgezeichneter Ordner. Ein verschlüsselter Ordner braucht auch seine Passphrase.',
   keepKey: 'Legen Sie Ihre S3-Zugangsdaten dazu.',
   rescue:
     'Öffnen Sie wizefs auf einem neuen Computer, und wählen Sie „Aus einer Sicherung wiederherstellen“. Dafür brauchen Sie die Wiederherstellungsdatei.',
@@ -58,4 +64,5 @@ export const add: typeof en.add = {
 export const remove: typeof en.remove = {
   title: 'Sicherung ausschalten',
   text: 'wizefs holt zuerst die Versionen, die nur die Sicherung hat. Dort wird nichts gelöscht.',
+  giveUp: 'Nichts holen und diese Versionen aufgeben',
 };

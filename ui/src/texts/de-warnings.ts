@@ -80,6 +80,10 @@ export const warnings: typeof en.warnings = {
   'backup-lacks-log':
     'Der Sicherung fehlt das Ende des Protokolls. Ein wiederhergestelltes Protokoll schiene dem zu widersprechen.',
   'backup-keeps-bucket': 'Die Sicherung behält {bucket} noch {days} Tage.',
+  'store-absent': 'Die Sicherung {store} ist nicht angeschlossen und wurde ausgelassen.',
+  'old-passphrase-opens-backup': 'Die alte Passphrase öffnet die Sicherung vielleicht noch.',
+  'passphrase-not-tested':
+    '{bucket} ist verschlüsselt. Sie brauchen auch die Passphrase oder den Wiederherstellungsschlüssel, was hier nicht geprüft wurde.',
   'store-away':
     'Eine Sicherung ist nicht angeschlossen und hat noch, was hier gelöscht ist. Sie folgt {days} Tage nach ihrer Rückkehr.',
   'store-keeps-erased': 'Die Sicherung hat vielleicht noch, was hier gelöscht ist.',

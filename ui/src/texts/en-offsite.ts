@@ -34,7 +34,12 @@ export const problems = {
 
 export const add = {
   title: 'Set up backup',
-  change: 'Change credentials',
+  change: 'Settings and recovery file',
+  save: 'Save',
+  moved: 'Change this if the backup is now at another place. After saving, you can get the recovery file again.',
+  continues: 'Continue an earlier backup of this computer',
+  takeOver:
+    'Use it anyway. Another computer can then no longer write there, and versions that this copy lacks are given up',
   address: 'Folder or S3 URL',
   example: 'A folder such as /mnt/usb/office, or an address such as https://s3.example/archive/office',
   id: 'Access key ID',
@@ -43,7 +48,7 @@ export const add = {
   days: 'Days for which old versions stay in the backup (empty: for ever)',
   keep: 'Save the recovery file',
   keepText:
-    'You cannot restore without this file, and it decrypts your files and keys. Keep it secret, and away from this computer. An encrypted folder also needs its passphrase.',
+    'You cannot restore without this file, and it decrypts your files and keys. Keep it secret, away from this computer, and out of recorded folders. An encrypted folder also needs its passphrase.',
   keepKey: 'It does not include your S3 credentials, so keep a copy of both.',
   rescue: 'On a new computer, open wizefs and choose “Restore from a backup”. You need the recovery file for that.',
   further: 'Add another backup',
@@ -56,4 +61,5 @@ export const add = {
 export const remove = {
   title: 'Turn off backup',
   text: 'wizefs first downloads the versions that exist only in the backup. It deletes nothing there.',
+  giveUp: 'Download nothing, and give up these versions',
 };

@@ -68,6 +68,10 @@ export const warnings = {
   'backup-lacks-change': 'The backup lacks this change, so a restore from it would undo the change.',
   'backup-lacks-log': 'The backup lacks the end of the ledger, so a restored ledger would seem to contradict this.',
   'backup-keeps-bucket': 'The backup keeps {bucket} for {days} days.',
+  'store-absent': 'The backup {store} is not connected, so it was left out.',
+  'old-passphrase-opens-backup': 'The old passphrase may still open the backup.',
+  'passphrase-not-tested':
+    '{bucket} is encrypted. You also need its passphrase or recovery key, which this has not tested.',
   'store-away':
     'A backup is not connected, and still has what is erased here. It follows {days} days after its return.',
   'store-keeps-erased': 'The backup may still have what is erased here.',

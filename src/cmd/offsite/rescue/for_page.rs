@@ -1,22 +1,33 @@
 //! A rescue that a node runs for its page. No node runs during a real one, so this process answers the page meanwhile.
 
 use super::make_way;
-use crate::api::{ErrorBody, Progress, RescueBegun, Rescued, V, Warned, Warns, Working};
+use crate::api::{ErrorBody, Progress, RescueBegun, Rescued, V, Warned, Warns, Working, now_us};
 use crate::cmd::Context;
 use crate::config::{Listen, ListenArgs};
-use crate::error::{Error, Kind, Result};
+use crate::error::{Error, Kind, Result, listed};
 use crate::features::offsite::{Rescue, rescue};
+use crate::features::ui::failure_of;
 use crate::http::json;
+use crate::node::health::incidents;
+use crate::offsite::credentials::Credentials;
+use crate::offsite::recovery::Recovery;
+use crate::offsite::{Slot, settings};
+use crate::problem::{Code, Problem};
+use crate::root::{Root, RootLock};
+use crate::terminal::interrupt;
 use crate::terminal::warnings::heard;
+use crate::warning::Warning;
 use axum::Router;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
-use axum::response::{IntoResponse, Response};
+use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::get;
 use parking_lot::{Condvar, Mutex};
 use std::cell::Cell;
-use std::net::SocketAddr;
+use std::net::{SocketAddr, TcpStream};
 use std::ops::ControlFlow;
+use std::os::unix::process::CommandExt;
+use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::runtime::Runtime;
@@ -25,10 +36,19 @@ use tokio::runtime::Runtime;
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(200);
 /// How long a result waits for a page that may be closed.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(15);
-/// How long a failed rescue waits for its owner to connect a disk or free some space.
-const RETRY_TIMEOUT: Duration = Duration::from_secs(24 * 3600);
+/// How long a failed rescue waits for its owner to connect a disk or free some space. Later, `wizefs ui` continues it.
+const RETRY_TIMEOUT: Duration = Duration::from_hours(1);
 /// The last answer needs a moment to leave this process.
 const LINGER: Duration = Duration::from_millis(200);
+
+/// Has the address of the page, beside the plan of a rescue that it has begun.
+const ADDRESS_FILE: &str = "rescue-page";
+
+/// Anybody on this machine can read it, so it has no details.
+const STOPPED: &str = "<!doctype html><html lang=en><meta name=viewport content=width=device-width><title>wizefs</title>\
+    <p>Restoring from the backup has stopped. Check that the backup can be reached, and that this computer has enough free space.\
+    <form method=post><button>Continue</button></form>\
+    <p>This command continues too, and names the cause: <code>wizefs offsite rescue RECOVERY-FILE</code>";
 
 const NOTHING: Progress = Progress { files: 0, bytes: 0 };
 
@@ -39,6 +59,33 @@ pub(super) fn run(context: &Context, from: &Rescue, address: Option<SocketAddr>)
         Some(address) => replace_node(context, from, address),
         None => rehearse(context, from),
     }
+}
+
+/// Continue the rescue that a page has begun in this root, if that was interrupted. Returns the address that shows it.
+pub(in crate::cmd) fn resume(context: &Context) -> Result<Option<SocketAddr>> {
+    let root = Root::new(&context.config()?.root);
+    let folder = settings::folder(&root);
+    // Without that file, the command line has begun it, with options that are unknown here.
+    let address = std::fs::read_to_string(folder.join(ADDRESS_FILE)).ok().and_then(|text| text.parse().ok());
+    let (Some(address), Some(store)) = (address, Rescue::begun_at(&root)) else { return Ok(None) };
+    if TcpStream::connect(address).is_ok() || RootLock::take(&root)?.is_none() {
+        return Ok(Some(address));
+    }
+
+    let mut command = Command::new("/proc/self/exe");
+    command.arg("--root").arg(root.path()).args(["--json", "offsite", "rescue"]).arg(Recovery::path(&root));
+    command.args(["--for-page", &format!("--page-address={address}"), &format!("--from={store}")]);
+    command.arg("--keyfile").arg(Credentials::path(&root, Slot::FIRST));
+    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()).process_group(0);
+    let failed = |e: std::io::Error| Error::io(Kind::Background, "cannot continue the rescue", &e);
+    let mut child = command.spawn().map_err(failed)?;
+    while TcpStream::connect(address).is_err() {
+        if child.try_wait().map_err(failed)?.is_some() {
+            return Err(failure_of(child));
+        }
+        std::thread::sleep(PROGRESS_INTERVAL);
+    }
+    Ok(Some(address))
 }
 
 /// Print the progress and the result. If the node no longer reads them, this ends.
@@ -85,6 +132,9 @@ fn replace_node(context: &Context, from: &Rescue, address: SocketAddr) -> Result
 fn rescue_behind(context: &Context, from: &Rescue, address: SocketAddr, url: &str) -> Result<()> {
     let board = Arc::new(Board { step: Mutex::new(Step::Working(NOTHING)), changed: Condvar::new() });
     let _server = serve(address, url, Arc::clone(&board))?;
+    let root = Root::new(&context.config()?.root);
+    settings::save_secret(&root, Slot::FIRST, ADDRESS_FILE, address.to_string().as_bytes())?;
+    interrupt::end_at_once();
     loop {
         let rescued = rescue(&context.config()?, from, &|progress| {
             board.show(Step::Working(progress));
@@ -92,14 +142,30 @@ fn rescue_behind(context: &Context, from: &Rescue, address: SocketAddr, url: &st
         });
         match rescued {
             Ok(rescued) => {
-                board.show_for(Step::Done(Box::new(with_warnings(rescued))), FETCH_TIMEOUT);
+                let result = with_warnings(rescued);
+                let problem = as_problem(&result);
+                if !board.show_for(Step::Done(Box::new(result)), FETCH_TIMEOUT) {
+                    problem.iter().try_for_each(|problem| incidents::leave(&root, problem, now_us()))?;
+                }
                 std::thread::sleep(LINGER);
-                return Ok(());
+                return settings::remove_file(&root, Slot::FIRST, ADDRESS_FILE);
             }
             Err(error) if !board.show_for(Step::Failed(error.clone()), RETRY_TIMEOUT) => return Err(error),
             Err(_) => {}
         }
     }
+}
+
+/// What the owner must learn of a result that no page has fetched. The root that was set aside had no buckets.
+fn as_problem(result: &Warned<Rescued>) -> Option<Problem> {
+    let Rescued { lacks, gap, .. } = &result.reply;
+    let mut parts = Vec::from_iter((!lacks.is_empty()).then(|| format!("these have not come back: {}", listed(lacks))));
+    parts.extend(gap.as_ref().map(|gap| format!("later changes may be missing, because {gap}")));
+    let matters = |warning: &&Warning| !warning.minor && warning.code != "former-root-kept";
+    parts.extend(result.warning_list.iter().filter(matters).map(ToString::to_string));
+
+    let message = format!("that its rescue needs attention: {}", parts.join("; "));
+    (!parts.is_empty()).then(|| Problem::new(Code::RECOVERY_DIFFERS, "", message, "check these files and settings"))
 }
 
 /// What the page is told.
@@ -133,7 +199,10 @@ fn serve(address: SocketAddr, url: &str, board: Arc<Board>) -> Result<Runtime> {
     let failed = |e: std::io::Error| Error::io(Kind::Background, format!("cannot listen on {address}"), &e);
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().map_err(failed)?;
     let listener = runtime.block_on(tokio::net::TcpListener::bind(address)).map_err(failed)?;
-    let routes = Router::new().route(url, get(step).post(retry)).route("/ui/", get(reloaded)).fallback(busy);
+    let routes = Router::new()
+        .route(url, get(step).post(retry))
+        .route("/ui/", get(reloaded).post(retry_reloaded))
+        .fallback(busy);
     runtime.spawn(axum::serve(listener, routes.with_state(board)).into_future());
     Ok(runtime)
 }
@@ -161,13 +230,16 @@ async fn retry(State(board): State<Arc<Board>>) -> StatusCode {
 
 /// For a browser that has lost its page.
 async fn reloaded(State(board): State<Arc<Board>>) -> Response {
-    let text = match *board.step.lock() {
-        Step::Failed(_) => {
-            "Restoring from the backup has failed. To continue it, run: wizefs offsite rescue RECOVERY-FILE"
-        }
-        _ => "wizefs is restoring your files from the backup. This page loads again by itself.",
-    };
+    if matches!(*board.step.lock(), Step::Failed(_)) {
+        return (StatusCode::SERVICE_UNAVAILABLE, Html(STOPPED)).into_response();
+    }
+    let text = "wizefs is restoring your files from the backup. This page loads again by itself.";
     (StatusCode::SERVICE_UNAVAILABLE, [(header::REFRESH, "5")], text).into_response()
+}
+
+async fn retry_reloaded(board: State<Arc<Board>>) -> Redirect {
+    retry(board).await;
+    Redirect::to("/ui/")
 }
 
 async fn busy() -> Error {

@@ -251,7 +251,9 @@ impl Filler<'_> {
         let advice = if self.node.ledger().standing() == wizefs_ledger::Standing::Together {
             "if the other machines have a later history, it replaces them, and wizefs problems says where they are saved".to_owned()
         } else {
-            format!("keep them with wizefs accept {name} --all, or list them with wizefs verify {name}")
+            format!(
+                "list them with wizefs verify {name}. Then undo them with wizefs repair {name}, or keep them with wizefs accept {name} --all"
+            )
         };
         self.filled.warnings.push(warning::newer_than_backup(name, newer, &format!(": {advice}")));
         if !removed.is_empty() {

@@ -1,0 +1,157 @@
+// What goes wrong around a backup is put right in the page: a store that has moved or is gone, and a rescue that is interrupted.
+import assert from 'node:assert/strict';
+import { mkdirSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before } from 'node:test';
+import { Node, launch, look, open, test, until } from './node.mjs';
+
+let browser;
+before(async () => {
+  browser = await launch();
+});
+after(() => browser.close());
+
+const click = (within, name) => within.getByRole('button', { name, exact: true }).last().click();
+const visit = (page, name) => page.getByRole('navigation').getByRole('link', { name }).click();
+
+/** A node whose folder `work` has one file, with a store on the disk `Disk` of `owner`. */
+const backedUp = (t, owner) => {
+  const node = new Node();
+  t.after(() => node.end());
+  const home = (owner ?? node).home;
+  const [store, recovery] = [join(home, 'Disk/wizefs-backup'), join(home, 'rescue')];
+  mkdirSync(join(home, 'Disk'));
+  node.file('work/report.txt', 'what was agreed');
+  node.run('create', 'work', '--from', 'work', '--at-start');
+  node.run('offsite', 'add', store, '--recovery', recovery);
+  node.run('sync', '--offsite');
+  return { node, store, recovery, report: join(node.home, 'work/report.txt') };
+};
+
+/** The page of a new machine, and an old one whose root is lost. */
+const afterLoss = async (t) => {
+  const replacement = new Node();
+  t.after(() => replacement.end());
+  const old = backedUp(t, replacement);
+  old.node.run('stop');
+  rmSync(old.node.root, { recursive: true });
+
+  const page = await open(browser, replacement.link());
+  await click(page, 'Restore from a backup');
+  await page.getByLabel('Recovery file').setInputFiles(old.recovery);
+  return { ...old, replacement, page, dialog: page.getByRole('dialog') };
+};
+
+test('a store is moved, given up and continued', async (t) => {
+  const { node, store, recovery, report } = backedUp(t);
+  // After a rescue, only the store has the first version.
+  writeFileSync(report, 'what came later');
+  node.run('sync', '--offsite');
+  node.run('stop');
+  for (const lost of [node.root, join(report, '..')]) rmSync(lost, { recursive: true });
+  node.run('offsite', 'rescue', recovery);
+  const page = await open(browser, node.link());
+  const dialog = page.getByRole('dialog');
+  await visit(page, 'Backup');
+
+  renameSync(store, `${store}-new`);
+  await click(page, 'Settings and recovery file');
+  await dialog.getByLabel('Folder or S3 URL').fill(`${store}-new`);
+  await dialog.getByLabel('may be away').fill('3');
+  assert.deepEqual(await look(page, 'mishaps-change'), []);
+  await click(dialog, 'Save');
+  await dialog.locator('[data-warning=store-moved]').waitFor();
+  await click(dialog, 'Close');
+  const [changed] = node.json('offsite').stores;
+  assert.deepEqual([changed.store, changed.away], [`${store}-new`, 3 * 86_400]);
+
+  renameSync(`${store}-new`, store);
+  await click(page, 'Turn off backup');
+  await click(dialog, 'Turn off backup');
+  await dialog.getByText('A backup or another computer cannot be reached').waitFor();
+  await dialog.getByLabel('Download nothing').check();
+  assert.deepEqual(await look(page, 'mishaps-give-up'), []);
+  await click(dialog, 'Turn off backup');
+  await dialog.locator('[data-warning=versions-only-in-store]').waitFor();
+  await click(dialog, 'Close');
+
+  await click(page, 'Set up backup');
+  await dialog.getByLabel('Folder or S3 URL').fill(store);
+  await dialog.getByLabel('Continue an earlier backup').check();
+  await dialog.getByLabel('Recovery file').setInputFiles(recovery);
+  await click(dialog, 'Set up backup');
+  await dialog.getByLabel('Use it anyway').check();
+  assert.deepEqual(await look(page, 'mishaps-take-over'), []);
+  await click(dialog, 'Set up backup');
+  await dialog.getByText('You cannot restore without this file').waitFor();
+  node.run('offsite', 'check');
+  assert.equal(node.json('offsite').stores[0].keep, null);
+});
+
+test('a rehearsal refuses the recovery file of a former backup', async (t) => {
+  const { node, recovery } = backedUp(t);
+  node.run('offsite', 'remove');
+  node.run('offsite', 'add', 'second', '--recovery', 'second.rescue');
+  const page = await open(browser, node.link());
+  await visit(page, 'Backup');
+  await click(page, 'Rehearse a restore');
+  await page.getByLabel('Recovery file').setInputFiles(recovery);
+  await click(page, 'Rehearse');
+  await page.getByText('does not open the present backup').waitFor();
+});
+
+test('a surviving folder that differs from the backup gets no tick', async (t) => {
+  const { page, dialog, report, replacement, store } = await afterLoss(t);
+  writeFileSync(report, 'encrypted');
+  renameSync(join(store, '..'), join(replacement.home, 'Stick'));
+  await dialog.getByLabel('now at another place').check();
+  await click(dialog, 'Choose a folder…');
+  await click(dialog, 'Stick');
+  await dialog.getByRole('button', { name: 'wizefs-backup' }).waitFor();
+  await click(dialog, 'Use this folder');
+  await click(dialog, 'Restore');
+
+  await dialog.getByText('differ from the backup').waitFor();
+  await dialog.getByRole('button', { name: 'Show my folders', disabled: false }).waitFor();
+  assert.equal(await dialog.locator('.mark.ok').count(), 0);
+  assert.deepEqual(await look(page, 'mishaps-survivor'), []);
+});
+
+/** The process that rescues a root for its page. */
+const rescuerOf = ({ root }) =>
+  readdirSync('/proc').find((pid) => {
+    try {
+      const words = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
+      return words.includes(root) && words.includes('--for-page');
+    } catch {
+      // It is no process, or has ended.
+      return false;
+    }
+  });
+
+test('an interrupted rescue continues with the page, and its warnings wait for the owner', async (t) => {
+  const { page, dialog, report, replacement, store } = await afterLoss(t);
+  writeFileSync(report, 'encrypted');
+  const packs = join(store, 'packs');
+  renameSync(packs, `${packs}.away`);
+  writeFileSync(packs, '');
+  await click(dialog, 'Restore');
+  await dialog.getByRole('button', { name: 'Retry' }).waitFor();
+
+  process.kill(Number(rescuerOf(replacement)), 'SIGTERM');
+  await until('the rescue has ended', () => !rescuerOf(replacement));
+  await page.goto(replacement.link());
+  await page.getByText('Restoring from the backup has stopped').waitFor();
+  rmSync(packs);
+  renameSync(`${packs}.away`, packs);
+  await click(page, 'Continue');
+  await page.close();
+
+  await until('the rescue is over', () => !rescuerOf(replacement));
+  const next = await open(browser, replacement.link());
+  await visit(next, 'Status');
+  await next
+    .locator('[data-problem=recovery-differs]')
+    .getByText('that the backup lacks')
+    .waitFor({ state: 'attached' });
+});
