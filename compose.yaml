@@ -26,3 +26,8 @@ services:
       - WIZEFS_USERS
     volumes:
       - ${WIZEFS_DATA:-/var/lib/wizefs-docker}:/wizefs:rshared
+      # For the backup. Disks that the host mounts there later are visible too.
+      - ${WIZEFS_BACKUP:-/var/lib/wizefs-backup}:/backup:rslave
+      # The history names the accounts of the host.
+      - /etc/passwd:/etc/passwd:ro
+      - /etc/group:/etc/group:ro

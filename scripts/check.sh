@@ -18,6 +18,7 @@ lint
 if has_changed '^ui/'; then gate "interface made from ui/src" check_ui; fi
 if has_changed '^desktop/'; then gate "desktop build" build_desktop; fi
 if has_changed '^proto/|^src/grpc/'; then gate "code made from proto/wizefs.proto" check_generated; fi
+if has_changed '^\.github/|^compose'; then gate "workflow and compose files" check_deployment; fi
 if has_changed '^Cargo\.lock$|^deny\.toml$'; then gate "dependencies" check_dependencies; fi
 
 install_test_tools

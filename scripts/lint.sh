@@ -13,6 +13,7 @@ prepare lint
 lint
 gate "interface made from ui/src" check_ui
 gate "code made from proto/wizefs.proto" check_generated
+gate "workflow and compose files" check_deployment
 gate "dependencies" check_dependencies
 gate "documentation" check_docs
 gate "desktop build" build_desktop

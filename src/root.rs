@@ -1,5 +1,6 @@
 //! The root folder: its layout, and the lock that allows one node at a time.
 
+pub(crate) mod container;
 pub(crate) mod problems;
 pub(crate) mod rows;
 pub mod socket;

@@ -19,7 +19,7 @@ if [ -z "${WIZEFS_COMMIT:-}" ] && [ -e .git ]; then
 fi
 export WIZEFS_COMMIT="${WIZEFS_COMMIT:-}"
 
-# Prepare a build. The argument is `build`, or the job whose packages are needed as well: `lint`, `test` or `campaigns`.
+# Prepare a build. The argument is `build`, or the job whose packages are needed as well: `release`, `lint`, `test` or `campaigns`.
 prepare() {
     install_missing "$1"
     find_rust
@@ -63,6 +63,18 @@ use_rocksdb() {
         say "building RocksDB and wizefs; the first time this takes about 15 minutes on two cores"
     ROCKSDB_LIB_DIR=$(packaging/rocksdb.sh "$CARGO_TARGET_DIR/rocksdb") || die "RocksDB cannot be built"
     export ROCKSDB_LIB_DIR ROCKSDB_STATIC=1
+    link_runtimes_statically
+}
+
+# The program then needs only glibc. The crate and Rust ask for the shared libraries of C++ and of unwinding, but the linker looks
+# into the folder of RocksDB first.
+link_runtimes_statically() {
+    [ ! -e "$ROCKSDB_LIB_DIR/libgcc_s.so" ] || return 0
+    local library
+    library=$(g++ -print-file-name=libstdc++.a)
+    [ -e "$library" ] || return 0
+    ln -sf "$library" "$ROCKSDB_LIB_DIR/libstdc++.a"
+    echo 'INPUT(-lgcc_eh -lgcc)' >"$ROCKSDB_LIB_DIR/libgcc_s.so"
 }
 
 build() { cargo build --release --locked; }

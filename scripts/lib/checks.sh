@@ -94,6 +94,17 @@ check_generated() {
     CARGO_PROFILE_DEV_DEBUG=false cargo run -q --locked --manifest-path proto/Cargo.toml --target-dir "$tools/proto" -- --check
 }
 
+# The workflow and the compose files, which nothing here can run.
+check_deployment() {
+    local file
+    install_conda actionlint 1.7.12
+    install_conda docker-compose 5.5.1
+    "$tools/actionlint/bin/actionlint" .github/workflows/*.yml
+    for file in compose.yaml compose.cluster.yaml; do
+        "$tools/docker-compose/bin/docker-compose" --file "$file" config --quiet
+    done
+}
+
 check_dependencies() {
     local deny=("$tools/bin/cargo-deny" --all-features --locked --workspace)
     install_crate cargo-deny 0.22.3

@@ -20,6 +20,11 @@ missing_for_build() {
     has_libclang || echo clang libclang-dev
 }
 
+missing_for_release() {
+    missing_for_build
+    has dpkg-shlibdeps || echo dpkg-dev
+}
+
 missing_for_desktop() {
     missing_for_build
     pkg-config --exists webkit2gtk-4.1 2>/dev/null || echo libwebkit2gtk-4.1-dev

@@ -6,7 +6,7 @@ use crate::client::Client;
 use crate::error::{Error, Kind, Result};
 use crate::name::escape;
 use crate::node::{integrity_of_folder, rebuild_folder};
-use crate::root::{Root, RootLock};
+use crate::root::{Root, RootLock, container};
 use crate::terminal::{Measure, Progress, count};
 use axum::http::Method;
 
@@ -39,6 +39,11 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
     };
     let root = Root::new(&context.config()?.root);
     let report = if args.rebuild {
+        // A container would start its node again after `wizefs stop`.
+        let pause = container::pause(&root)?;
+        if pause.is_some() {
+            super::stop::end_node(&context.config()?)?;
+        }
         // Do not wait for a node that serves.
         let _lock = RootLock::wait(&root, || matches!(crate::root::socket::connect(root.path()), Ok(None)))?;
         rebuild_folder(&root.ledger(), &mut heard)?

@@ -8,7 +8,7 @@ use crate::config::file::Setting;
 use crate::config::{Config, Listen, ListenArgs};
 use crate::error::{Error, Kind, Result};
 use crate::peer::{self, Invitation, Joined, Joining};
-use crate::root::{Root, RootLock};
+use crate::root::{Root, RootLock, container};
 use crate::terminal::interrupt::{interrupted, runtime};
 use crate::terminal::{self, Measure, count};
 use axum::http::Method;
@@ -59,6 +59,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return join_as_shard(context, args);
     }
     let config = context.serving_config(&args.listen)?;
+    let _pause = container::pause(&Root::new(&config.root))?;
     let had_node = end_running_node(&config, args)?;
     let joined = match join(context, args, &config) {
         Ok(joined) => joined,

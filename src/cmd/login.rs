@@ -68,6 +68,9 @@ fn word(path: &Path) -> String {
 /// Say how the node of this root is started at boot, without a login.
 pub(super) fn advise_start_at_boot(context: &Context) -> Result<()> {
     let root = context.config()?.root;
+    if crate::root::container::has(&crate::root::Root::new(&root)) {
+        return Ok(());
+    }
     let how = if root == Path::new(SYSTEM_ROOT) && Path::new(SYSTEM_UNIT).exists() && autostart::has_systemd() {
         "systemctl enable wizefs-node".to_owned()
     } else if autostart::is_on_for(&root).is_some() {

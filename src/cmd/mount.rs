@@ -14,7 +14,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::{key_file, our_mounts};
 use crate::passphrase::PassArgs;
-use crate::root::{LOCK_PATIENCE, Root};
+use crate::root::{LOCK_PATIENCE, Root, container};
 use crate::server::background::{self, exit_code};
 use crate::server::{self, FirstMount};
 use crate::service::Unit;
@@ -117,13 +117,15 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
     };
     let when = args.at.as_deref().map(When::parse).transpose()?;
     let passphrase = passphrase(context, args, &bucket)?;
+    // The mounts of a container are for the accounts of its host, and nobody logs in to make them again.
+    let is_in_container = container::has(&Root::new(&context.config()?.root));
     let request = MountRequest {
         mountpoint: args.mountpoint.as_deref().or(args.history.as_deref()).map(super::absolute).transpose()?,
         in_place: args.in_place,
         read_only: args.read_only,
         durability: args.durability,
         exclusive: args.exclusive,
-        allow_other: args.allow_other,
+        allow_other: args.allow_other || is_in_container,
         noexec: args.noexec,
         // That of an encrypted bucket is read here, and not remembered.
         passfile: args.passfile.as_deref().filter(|_| passphrase.is_none()).map(super::absolute).transpose()?,
@@ -147,6 +149,7 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
         _ if args.at_start => mount_at_start(context, args, &first)?,
         _ if args.fg => return foreground::run(context, args, first),
         (None, Some(by)) => system::run(context, args, by, first)?,
+        (None, None) if is_in_container => mount_at_start(context, args, &first)?,
         (None, None) => print_result(context, &retry_if_node_ends(|| mount(context, args, &first))?, args.notifypid)?,
     }
     Ok(0)

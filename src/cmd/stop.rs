@@ -4,7 +4,7 @@ use super::Context;
 use crate::client::Client;
 use crate::config::Config;
 use crate::error::{Error, Kind, Result};
-use crate::root::{Root, RootLock};
+use crate::root::{Root, RootLock, container};
 use axum::http::Method;
 use serde_json::{Value, json};
 
@@ -24,13 +24,9 @@ pub struct Args {}
 /// left a mount or changes that are not recorded.
 pub fn run(context: &Context, _args: &Args) -> Result<()> {
     let config = context.config()?;
-    let client = running(&config)?.ok_or_else(|| Error::new(Kind::Unreachable, "no node is running"))?;
-    match client.call::<Value>(Method::POST, "/v1/stop", None::<&()>) {
-        Ok(_) => {}
-        Err(e) if e.kind == Kind::Stopping => {}
-        Err(e) => return Err(e),
+    if !end_node(&config)? {
+        return Err(Error::new(Kind::Unreachable, "no node is running"));
     }
-    client.wait_for_end()?;
     super::offsite::warn_if_unsent(context);
     if let Ok(why) = std::fs::read(Root::new(&config.root).stop_failure()) {
         let why = if why.is_empty() { "see node.log".into() } else { String::from_utf8_lossy(&why) };
@@ -41,7 +37,21 @@ pub fn run(context: &Context, _args: &Args) -> Result<()> {
         return context.out.document(&json!({"v": crate::api::V, "stopped": true}));
     }
     context.out.done("the node has stopped");
+    if container::has(&Root::new(&config.root)) {
+        context.out.hint("the container starts it again; to end both: docker stop");
+    }
     Ok(())
+}
+
+/// Returns whether there was one.
+pub(super) fn end_node(config: &Config) -> Result<bool> {
+    let Some(client) = running(config)? else { return Ok(false) };
+    match client.call::<Value>(Method::POST, "/v1/stop", None::<&()>) {
+        Ok(_) => {}
+        Err(e) if e.kind == Kind::Stopping => {}
+        Err(e) => return Err(e),
+    }
+    client.wait_for_end().map(|()| true)
 }
 
 /// The running node. If one is just starting or stopping, it holds the lock but does not listen, so wait for it.

@@ -23,6 +23,7 @@ mod coins;
 mod command_line;
 mod completions;
 mod conditional_requests;
+mod container;
 mod copies;
 mod copy_costs;
 mod copy_model;

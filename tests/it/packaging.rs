@@ -1,4 +1,4 @@
-//! Installing and starting wizefs: the helper of mount(8), systemd units, the Debian package, and the needs of a container.
+//! Installing and starting wizefs: the helper of mount(8), systemd units, the archive and the Debian package.
 
 use crate::places::wizefs_bin;
 use crate::root::{PATIENCE, Ran, TestRoot, finish, finish_within};
@@ -132,15 +132,28 @@ fn units_are_as_systemd_wants_them() {
 }
 
 #[test]
-fn the_program_needs_only_the_libraries_of_a_bare_image() {
-    // Libraries in debian:bookworm-slim, from the packages libc6, libgcc-s1 and libstdc++6.
-    const THERE: [&str; 6] =
-        ["linux-vdso.so.1", "libstdc++.so.6", "libgcc_s.so.1", "libm.so.6", "libc.so.6", "/lib64/ld-linux-x86-64.so.2"];
+fn the_program_needs_only_glibc() {
     let ran = Command::new("ldd").arg(wizefs_bin()).output().unwrap();
     let text = String::from_utf8(ran.stdout).unwrap();
-    let needed = text.lines().filter_map(|line| line.split_whitespace().next());
-    let missing: Vec<&str> = needed.filter(|name| !THERE.contains(name)).collect();
-    assert!(missing.is_empty() || cfg!(not(target_arch = "x86_64")), "{missing:?} in {text}");
+    let is_of_glibc = |name: &str| ["linux-vdso", "libm.so", "libc.so", "/ld-linux"].iter().any(|it| name.contains(it));
+    assert!(text.contains("libc.so") && text.lines().all(is_of_glibc), "{text}");
+}
+
+// docs: OPERATIONS#installing
+#[test]
+fn the_archive_has_all_that_is_installed_and_builds_an_image() {
+    TestRoot::new().shell(&format!(
+        r#"
+        archive=$('{}/packaging/archive.sh' "$0" .)
+        mkdir local; tar -xzf "$archive" -C local --strip-components 1; cd local
+        bin/wizefs create docs; readelf --sections bin/wizefs | never 1 grep -E 'symtab|debug_'
+        ls share/man/man1/wizefs-mount.1 share/bash-completion/completions/wizefs share/zsh/site-functions/_wizefs
+        grep ExecStart=/usr/local/bin/wizefs lib/systemd/system/wizefs-node.service
+
+        [ "$(grep -c ^FROM Dockerfile)" = 1 ]
+        copied=$(sed -n 's|^COPY \(.*\) /usr/local/bin/$|\1|p' Dockerfile); [ "$(find $copied -perm -o=x | wc -l)" = 3 ]"#,
+        top().display()
+    ));
 }
 
 // docs: OPERATIONS#installing

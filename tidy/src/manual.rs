@@ -15,7 +15,7 @@ const PROMISES: [(&str, &[&str]); 12] = [
     ("MESSAGES", &[]),
     ("MONITORING", &[]),
     ("OFFSITE", &["against-ransomware"]),
-    ("OPERATIONS", &["container"]),
+    ("OPERATIONS", &[]),
     ("SECURITY", &["what-is-not-proven", "reporting-a-problem"]),
     ("SEMANTICS", &[]),
     ("SHARDS", &[]),

@@ -8,7 +8,7 @@ use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result};
 use crate::offsite::recovery::Recovery;
 use crate::offsite::settings::{self, Settings};
-use crate::root::Root;
+use crate::root::{Root, container};
 use crate::terminal::{count, size};
 use axum::http::Method;
 use jiff::SpanRelativeTo;
@@ -85,6 +85,7 @@ fn expect_free(root: &Root, path: &Path) -> Result<()> {
         let error = Error::new(Kind::Usage, "the recovery file would be lost with the root folder");
         return Err(error.hint("choose a place outside it"));
     }
+    container::expect_volume(root, path, "the recovery file")?;
     let folder = path.parent().and_then(|folder| folder.canonicalize().ok()).unwrap_or_default();
     if crate::node::our_mounts()?.iter().any(|mount| folder.starts_with(mount)) {
         let error =

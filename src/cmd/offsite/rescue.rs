@@ -15,7 +15,7 @@ use crate::features::offsite::{Occupant, Rescue, rescue};
 use crate::name::pasted;
 use crate::offsite::recovery::{Place, Recovery};
 use crate::offsite::settings::{Address, Settings};
-use crate::root::Root;
+use crate::root::{Root, container};
 use crate::terminal::{Measure, Progress, Terminal, count, interrupt};
 use crate::warning;
 use axum::http::Method;
@@ -184,6 +184,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     }
 
     expect_outside_buckets(&context.config()?.root)?;
+    let _pause = container::pause(&Root::new(&context.config()?.root))?;
     if args.for_page {
         return for_page::run(context, &from, args.page_address);
     }

@@ -42,6 +42,7 @@ impl Offsite<'_> {
     /// Refuse a folder whose files would be sent into itself, or would go with the root.
     fn expect_apart(&self, address: &Address) -> Result<()> {
         let Address::Folder(path) = address else { return Ok(()) };
+        crate::root::container::expect_volume(self.node.root(), path, "the store")?;
         let backings = self.node.backings().into_iter().map(|(_, backing)| backing);
         let taken = backings.chain(crate::node::our_mounts()?).chain([self.node.root().path().to_owned()]);
         let path = resolved(path);
