@@ -57,7 +57,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return Err(Error::new(Kind::Usage, "the name of a contact is empty").hint("wizefs chat --help"));
     }
     if args.text.is_some() || !args.with.is_empty() {
-        let files = args.with.iter().map(|target| sending::file_at(target)).collect::<Result<_>>()?;
+        let files = args.with.iter().map(|target| sending::file_at(context, target)).collect::<Result<_>>()?;
         let new = NewMessage { text: args.text.clone().unwrap_or_default(), files, ..NewMessage::default() };
         return context.with_node(|client| sending::send(out, client, &people, &new, None));
     }

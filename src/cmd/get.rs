@@ -123,11 +123,17 @@ fn names_its_bucket(context: &Context, first: &OsStr, second: &OsStr) -> Result<
     if real_path::is_real(first) {
         return Ok(true);
     }
+    if let Ok(second) = BucketName::new(&second.to_string_lossy())
+        && context.with_node(|client| real_path::is_bucket(client, &second))?
+    {
+        return Ok(false);
+    }
+    if real_path::is_in_mount() {
+        return Ok(true);
+    }
     let Some(target) = Target::parse(first).ok().filter(|target| !target.path.is_root()) else { return Ok(false) };
-    let Ok(second) = BucketName::new(&second.to_string_lossy()) else { return Ok(true) };
-    context.with_node(|client| {
-        Ok(!real_path::is_bucket(client, &second)? && real_path::is_bucket(client, &target.bucket)?)
-    })
+    let is_no_name = BucketName::new(&second.to_string_lossy()).is_err();
+    Ok(is_no_name || context.with_node(|client| real_path::is_bucket(client, &target.bucket))?)
 }
 
 fn fetch(

@@ -18,6 +18,15 @@ pub(super) fn is_real(typed: &OsStr) -> bool {
     matches!(Path::new(typed).components().next(), Some(Component::RootDir | Component::CurDir | Component::ParentDir))
 }
 
+fn is_mounted(path: &Path) -> bool {
+    rustix::fs::statfs(path).is_ok_and(|folder| folder.f_type == FUSE_MAGIC)
+}
+
+/// Whether the working directory may be in a bucket.
+pub(super) fn is_in_mount() -> bool {
+    is_mounted(Path::new("."))
+}
+
 /// Read `ORIGIN[/PATH]`, or a path in a mounted bucket. Inside a mount, a text that begins with no bucket's name is a relative path.
 ///
 /// # Errors
@@ -49,8 +58,7 @@ pub(super) fn is_bucket(client: &Client, name: &BucketName) -> Result<bool> {
 fn find_target(context: &Context, typed: &OsStr, if_ambiguous: &dyn Fn(&str) -> Result<()>) -> Result<Target> {
     let parsed = Target::parse(typed);
     let first = Path::new(OsStr::from_bytes(typed.as_bytes().split(|byte| *byte == b'/').next().unwrap_or_default()));
-    let is_mounted = |path: &Path| rustix::fs::statfs(path).is_ok_and(|folder| folder.f_type == FUSE_MAGIC);
-    let may_be_relative = !typed.is_empty() && (is_mounted(Path::new(".")) || is_mounted(first));
+    let may_be_relative = !typed.is_empty() && (is_in_mount() || is_mounted(first));
     if !is_real(typed) && !may_be_relative {
         return parsed;
     }

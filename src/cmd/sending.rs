@@ -24,9 +24,9 @@ pub(super) fn file_uri(file: &FileAt) -> String {
     format!("/v1/buckets/{}/files/{}", file.bucket, segments(file.path.as_bytes()))
 }
 
-/// Read `ORIGIN/PATH`.
-pub(super) fn file_at(target: &OsStr) -> Result<FileAt> {
-    let Target { bucket, path, .. } = Target::parse(target)?;
+/// Read `ORIGIN/PATH`, or a path in a mount.
+pub(super) fn file_at(context: &super::Context, target: &OsStr) -> Result<FileAt> {
+    let Target { bucket, path, .. } = super::real_path::target(context, target)?;
     let odd =
         |_| Error::new(Kind::BadPath, format!("the name {path} is not UTF-8")).hint("rename it, or share its folder");
     Ok(FileAt { bucket, path: String::from_utf8(path.as_bytes().to_vec()).map_err(odd)?, range: None })

@@ -94,7 +94,7 @@ fn share(context: &Context, args: &Args, target: &OsStr) -> Result<()> {
     }
     let new = NewMessage {
         text: args.message.clone().unwrap_or_default(),
-        files: vec![FileAt { range: args.range.map(Into::into), ..sending::file_at(target)? }],
+        files: vec![FileAt { range: args.range.map(Into::into), ..sending::file_at(context, target)? }],
         until: args.until.map(|until| until.strftime("%FT%TZ").to_string()),
         by_hand: args.output.is_some(),
         passphrase: args.passphrase.then(|| args.pass.read_exact("the sealed file")).transpose()?.map(Passphrase),

@@ -189,12 +189,11 @@ fn show(out: &Terminal, subject: &str, line: &VerifyLine) -> Result<()> {
         }
         VerifyLine::Foreign(path) => {
             out.line(&format!("{} {}   came from outside wizefs", out.mark(false), at(path)))?;
-            let is_new = path.expected.is_none();
-            if is_new {
-                advise_accept(out, &place(path))
-            } else {
-                advise(out, &place(path))
+            // Only the node knows whether a foreign entry has a good version before it.
+            if path.expected.is_some() {
+                out.hint(&format!("if it has replaced a recorded file: wizefs repair {}", pasted(place(path))));
             }
+            advise_accept(out, &place(path));
             Ok(())
         }
         VerifyLine::Pending(path) => {

@@ -39,7 +39,7 @@ pub(crate) struct Place {
 }
 
 impl Place {
-    fn of(settings: &Settings) -> Place {
+    pub(crate) fn of(settings: &Settings) -> Place {
         Place { store: settings.store.clone(), region: Some(settings.region.clone()), ca: settings.ca.clone() }
     }
 }

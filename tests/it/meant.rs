@@ -103,3 +103,17 @@ fn a_command_does_not_warn_of_its_own_housekeeping() {
         wizefs bucket versions docs off --yes; wizefs remove docs/a.txt 2>&1 | grep 'gone for good'"#,
     );
 }
+
+#[test]
+fn inside_a_mount_a_name_is_a_file_there() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    crate::share::introduce(&root, "bob", &TestRoot::new());
+    root.shell(
+        r#"
+        wizefs create docs; mkdir mnt; wizefs mount docs "$PWD/mnt"; cd mnt; mkdir sub; echo 1 >f; echo 2 >sub/g; wizefs sync
+        [ "$(wizefs get f -)" = 1 ]; wizefs get f ../f; wizefs get sub/g copy; cmp sub/g copy
+        [ "$(wizefs get f docs -)" = 1 ]
+        wizefs share ./f bob -o ../letter; [ -s ../letter ]
+        cd ..; wizefs unmount docs"#,
+    );
+}

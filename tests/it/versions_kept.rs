@@ -222,6 +222,17 @@ fn an_encrypted_bucket_that_is_prepared_for_messages_stops_keeping_versions() {
     assert_eq!((&state["mode"], &state["bytes"]), (&json!("off"), &json!(0)));
 }
 
+#[test]
+fn an_encrypted_bucket_for_messages_is_backed_up() {
+    let Some(root) = mounted_docs("") else { return };
+    root.shell(
+        "wizefs offsite add store --recovery rescue; wizefs create messages --encrypt --passfile pass --mount
+        wizefs contact card; wizefs sync --offsite
+        wizefs bucket versions messages off --yes; wizefs bucket versions messages present --yes; wizefs sync --offsite
+        never 9 wizefs bucket versions messages on",
+    );
+}
+
 // docs: VERSIONS#settings
 #[test]
 fn the_buckets_of_an_earlier_version_keep_nothing_until_their_owner_says_so() {

@@ -460,6 +460,7 @@ var RecordingStep = ({ answer, reload }) => {
 var verify = (name) => post(`/v1/buckets/${name}/verify`);
 var CheckStep = ({ answer, reload }) => {
   if (answer.code in titles) return /* @__PURE__ */ a("a", { href: link("status"), children: t.safety.fix });
+  if (answer.code === "locked") return /* @__PURE__ */ a("small", { children: t.safety.seeBelow });
   if (answer.code === "differences") return /* @__PURE__ */ a("a", { href: link("findings", ...bucketsOf(answer)), children: t.safety.fix });
   return /* @__PURE__ */ a(ForAll, { label: t.safety.checkAll, answer, work: verify, reload });
 };

@@ -1964,7 +1964,7 @@ var Cells = ({ entry, name = nameOf3(pathOf(entry)), href, time }) => {
   ] });
 };
 
-// node_modules/diff/libesm/util/yield.js
+// ../../../../work/main/ui/node_modules/diff/libesm/util/yield.js
 var enqueueTaskCalls = 0;
 var lastSetTimeoutTime = 0;
 function enqueueTask(callback) {
@@ -1981,7 +1981,7 @@ function enqueueTask(callback) {
   port2.postMessage(void 0);
 }
 
-// node_modules/diff/libesm/diff/base.js
+// ../../../../work/main/ui/node_modules/diff/libesm/diff/base.js
 var Diff = class _Diff {
   diff(oldStr, newStr, options = {}) {
     let callback;
@@ -2329,7 +2329,7 @@ var Diff = class _Diff {
   }
 };
 
-// node_modules/diff/libesm/diff/array.js
+// ../../../../work/main/ui/node_modules/diff/libesm/diff/array.js
 var ArrayDiff = class extends Diff {
   tokenize(value) {
     return value.slice();
@@ -4155,6 +4155,7 @@ var store2 = {
   isComplete: "Die Sicherung ist aktuell",
   isSending: "Die neuesten Änderungen werden gesendet",
   isWritten: "Einige Dateien sind noch zum Schreiben geöffnet. Gesichert ist ihr letzter Snapshot",
+  awaitsDisk: "Keine Sicherung ist angeschlossen. Neue Änderungen warten darauf",
   isFirst: "Die erste Übertragung ist nicht fertig",
   lacks: "Einige Dateien sind nicht gesichert",
   sameDisk: "Die Sicherung liegt auf derselben Festplatte wie Ihre Ordner, im Arbeitsspeicher oder in einem Container, also kann beides zusammen verloren gehen",
@@ -4174,7 +4175,8 @@ var store2 = {
 var problems3 = {
   unreachable: "Das Sicherungsziel ist nicht erreichbar",
   unauthorised: "Das Sicherungsziel lehnt die Zugangsdaten ab",
-  busy: "Ein anderer Computer benutzt dieses Sicherungsziel",
+  busy: "Dort liegt eine frühere Sicherung, oder ein anderer Computer benutzt dieses Ziel",
+  "name-taken": "Eine andere Sicherung hat diesen Namen",
   damaged: "Die Sicherung ist beschädigt",
   "no-space": "Es ist kein Platz",
   failed: "Die letzte Übertragung ist fehlgeschlagen"
@@ -4183,6 +4185,7 @@ var add = {
   title: "Sicherung einrichten",
   change: "Einstellungen und Wiederherstellungsdatei",
   save: "Speichern",
+  dropOlder: "Ältere Versionen endgültig aus der Sicherung löschen. Vielleicht gibt es sie nur dort",
   moved: "Ändern Sie das, wenn die Sicherung jetzt woanders liegt. Nach dem Speichern gibt es die Wiederherstellungsdatei erneut.",
   continues: "Eine frühere Sicherung dieses Computers fortsetzen",
   takeOver: "Trotzdem benutzen. Ein anderer Computer kann dort dann nicht mehr schreiben, und Versionen, die dieser Kopie fehlen, werden aufgegeben",
@@ -4221,6 +4224,7 @@ var store3 = {
   isComplete: "The backup is up to date",
   isSending: "The newest changes are being uploaded",
   isWritten: "Some files are still open for writing. They are backed up as of their last snapshot",
+  awaitsDisk: "No backup is connected. New changes wait until one is",
   isFirst: "The first upload is not finished",
   lacks: "Some files are not backed up",
   sameDisk: "The backup is on the same disk as your folders, in memory, or inside a container, so both can be lost together",
@@ -4240,7 +4244,8 @@ var store3 = {
 var problems4 = {
   unreachable: "The backup destination is unreachable",
   unauthorised: "The backup destination rejects the credentials",
-  busy: "Another computer uses this backup destination",
+  busy: "This place has an earlier backup, or another computer uses it",
+  "name-taken": "Another backup has this name",
   damaged: "The backup is damaged",
   "no-space": "Not enough space",
   failed: "The last upload has failed"
@@ -4249,6 +4254,7 @@ var add2 = {
   title: "Set up backup",
   change: "Settings and recovery file",
   save: "Save",
+  dropOlder: "Delete the older versions from the backup for good. It may have their only copy",
   moved: "Change this if the backup is now at another place. After saving, you can get the recovery file again.",
   continues: "Continue an earlier backup of this computer",
   takeOver: "Use it anyway. Another computer can then no longer write there, and versions that this copy lacks are given up",
@@ -4702,6 +4708,8 @@ var Rules = ({ of, address, continues }) => {
   const present2 = typeof of === "string" ? null : of;
   const away = present2?.away && present2.away % DAY2 === 0 ? present2.away / DAY2 : "";
   const days = present2 || continues ? present2?.keep ?? "" : 365;
+  const [isShorter, setShorter] = s(false);
+  const compare4 = ({ value }) => setShorter((!!present2 || continues) && value !== "" && Number(value) < (present2?.keep ?? Infinity));
   return /* @__PURE__ */ a($, { children: [
     of === "further" && /* @__PURE__ */ a("label", { children: [
       words3.add.name,
@@ -4719,7 +4727,22 @@ var Rules = ({ of, address, continues }) => {
     ] }),
     /* @__PURE__ */ a("label", { children: [
       words3.add.days,
-      /* @__PURE__ */ a("input", { name: "days", type: "number", min: "1", max: "36500", defaultValue: days }, days)
+      /* @__PURE__ */ a(
+        "input",
+        {
+          name: "days",
+          type: "number",
+          min: "1",
+          max: "36500",
+          defaultValue: days,
+          onInput: (event) => compare4(event.currentTarget)
+        },
+        days
+      )
+    ] }),
+    isShorter && /* @__PURE__ */ a("label", { class: "tick", children: [
+      /* @__PURE__ */ a("input", { type: "checkbox", required: true }),
+      words3.add.dropOlder
     ] })
   ] });
 };
@@ -4739,7 +4762,7 @@ ${secret}` : null,
   };
 };
 var BEFORE_TAKEOVER = /* @__PURE__ */ new Set(["busy", "not-kept"]);
-var StoreForm = ({ of, done, close: close3 }) => {
+var StoreForm = ({ of, names, done, close: close3 }) => {
   const { busy, failure, run } = useWork();
   const isNew = typeof of === "string";
   const [address, setAddress] = s(isNew ? "" : of.store);
@@ -4751,6 +4774,7 @@ var StoreForm = ({ of, done, close: close3 }) => {
     event.preventDefault();
     const form = new FormData(event.currentTarget);
     run(async () => {
+      if (names.includes(String(form.get("name")))) throw new Failure("name-taken", "");
       const json = { ...await requestOf(form, of, address), take_over: takesOver };
       await ask("/v1/offsite", { method: "PUT", json, showsWarnings: true }).then(setAdded).finally(done);
     });
@@ -4771,8 +4795,8 @@ var StoreForm = ({ of, done, close: close3 }) => {
     ),
     /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: isNew ? words3.add.example : words3.add.moved }) }),
     /* @__PURE__ */ a(Rules, { of, address, continues }),
-    of === "first" && /* @__PURE__ */ a(Tick, { label: words3.add.continues, is: continues, set: setContinues }),
-    continues && /* @__PURE__ */ a(RecoveryField, {}),
+    isNew && /* @__PURE__ */ a(Tick, { label: words3.add.continues, is: continues, set: setContinues }),
+    continues && of === "first" && /* @__PURE__ */ a(RecoveryField, {}),
     /* @__PURE__ */ a(Trouble, { failure, text: isOfStore ? problemOf(failure, address) : void 0, isOpen: true }),
     mayTakeOver && /* @__PURE__ */ a(Tick, { label: words3.add.takeOver, is: takesOver, set: setTakesOver }),
     /* @__PURE__ */ a("div", { class: "row", children: [
@@ -4987,7 +5011,15 @@ var Offsite = ({ status, isStale, reload }) => {
       /* @__PURE__ */ a("p", { class: "narrow", children: words3.add.rescue })
     ] }),
     rehearses && /* @__PURE__ */ a(Rehearsal, { close: () => setRehearses(false) }),
-    edited && /* @__PURE__ */ a(StoreForm, { of: edited, done: reload, close: () => setEdited(null) })
+    edited && /* @__PURE__ */ a(
+      StoreForm,
+      {
+        of: edited,
+        names: offsite?.stores?.map(({ name }) => name) ?? [],
+        done: reload,
+        close: () => setEdited(null)
+      }
+    )
   ] });
 };
 var Standing3 = ({ store: store4, status }) => {
@@ -4998,6 +5030,7 @@ var Standing3 = ({ store: store4, status }) => {
   if (store4.lacks.length > 0) return /* @__PURE__ */ a(Mark, { state: "warn", children: words3.store.lacks });
   if (listed2) return /* @__PURE__ */ a(ProblemTitle, { problem: listed2 });
   if (missesChanges(status)) return /* @__PURE__ */ a(Mark, { state: "warn", children: t.safety.answers.unrecorded });
+  if (store4.stores?.every(({ connected }) => !connected)) return /* @__PURE__ */ a(Mark, { state: "warn", children: words3.store.awaitsDisk });
   if (store4.block !== ledger.height || ledger.pending > 0) return /* @__PURE__ */ a(Mark, { state: "busy", children: words3.store.isSending });
   if (ledger.unsettled > 0) return /* @__PURE__ */ a(Mark, { state: "busy", children: words3.store.isWritten });
   return /* @__PURE__ */ a(Mark, { state: "ok", children: words3.store.isComplete });

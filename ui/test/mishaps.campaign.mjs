@@ -88,6 +88,51 @@ test('a store is moved, given up and continued', async (t) => {
   assert.equal(node.json('offsite').stores[0].keep, null);
 });
 
+test('the forms of a second disk lose nothing', async (t) => {
+  const { node, store, recovery } = backedUp(t);
+  const second = join(node.home, 'second');
+  node.run('offsite', 'add', second, '--as', 'two', '--away', '14d');
+  node.run('sync', '--offsite');
+  const page = await open(browser, node.link());
+  const dialog = page.getByRole('dialog');
+  await visit(page, 'Backup');
+
+  await click(page, 'Rehearse a restore');
+  await page.getByLabel('Recovery file').setInputFiles(recovery);
+  await click(page, 'Rehearse');
+  await page.getByText('is older than the present backup').waitFor();
+  await click(dialog, 'Cancel');
+
+  await click(page, 'Settings and recovery file');
+  await dialog.getByLabel('old versions stay').fill('14');
+  await dialog.getByLabel('Delete the older versions').waitFor();
+  assert.equal(await dialog.locator('form:invalid').count(), 1);
+  await click(dialog, 'Cancel');
+
+  node.run('offsite', 'remove', 'two');
+  await click(page, 'Add another backup');
+  await dialog.getByLabel('Folder or S3 URL').fill(second);
+  await dialog.locator('[name=name]').fill('main');
+  await click(dialog, 'Add another backup');
+  await dialog.getByText('Another backup has this name').waitFor();
+  await dialog.locator('[name=name]').fill('two');
+  await dialog.getByLabel('Continue an earlier backup').check();
+  await click(dialog, 'Add another backup');
+  await dialog.getByLabel('Use it anyway').check();
+  await click(dialog, 'Add another backup');
+  await dialog.getByText('You cannot restore without this file').waitFor();
+  await click(dialog, 'Close');
+  assert.deepEqual(
+    node.json('offsite').stores.map(({ keep }) => keep),
+    [null, null],
+  );
+
+  node.run('offsite', 'remove', 'main');
+  renameSync(second, `${store}-drawer`);
+  node.code('sync', '--offsite');
+  await page.getByText('No backup is connected').waitFor();
+});
+
 test('a rehearsal refuses the recovery file of a former backup', async (t) => {
   const { node, recovery } = backedUp(t);
   node.run('offsite', 'remove');
@@ -97,7 +142,7 @@ test('a rehearsal refuses the recovery file of a former backup', async (t) => {
   await click(page, 'Rehearse a restore');
   await page.getByLabel('Recovery file').setInputFiles(recovery);
   await click(page, 'Rehearse');
-  await page.getByText('does not open the present backup').waitFor();
+  await page.getByText('is older than the present backup').waitFor();
 });
 
 test('a surviving folder that differs from the backup gets no tick', async (t) => {
@@ -140,10 +185,12 @@ test('an interrupted rescue continues with the page, and its warnings wait for t
 
   process.kill(Number(rescuerOf(replacement)), 'SIGTERM');
   await until('the rescue has ended', () => !rescuerOf(replacement));
-  await page.goto(replacement.link());
-  await page.getByText('Restoring from the backup has stopped').waitFor();
   rmSync(packs);
   renameSync(`${packs}.away`, packs);
+  renameSync(store, `${store}-new`);
+  await page.goto(replacement.link());
+  await page.getByText('Restoring from the backup has stopped').waitFor();
+  await page.getByLabel('Folder of the backup').fill(`${store}-new`);
   await click(page, 'Continue');
   await page.close();
 

@@ -142,7 +142,8 @@ fn newest(out: &Terminal, args: &Args, recovery: &Recovery, places: &[Place]) ->
             Ok((height, _)) => out.hear([warning::store_unused(&place.store, height)]),
             Err(error) => {
                 let unusable = warning::store_may_be_newer(&place.store, &error);
-                let may_be_absent = place.store.starts_with('/') || args.trial || args.part.to.is_some();
+                let is_named = recovery.places().contains(place);
+                let may_be_absent = !is_named || place.store.starts_with('/') || args.trial || args.part.to.is_some();
                 if let Some((_, best)) = best.filter(|_| !may_be_absent) {
                     let without = format!("to go without it: --from {}", pasted(&places[best].store));
                     let hints = Vec::from_iter(error.hint.into_iter().chain([without]));
@@ -155,16 +156,29 @@ fn newest(out: &Terminal, args: &Args, recovery: &Recovery, places: &[Place]) ->
     chosen.expect("invariant: one of the places is chosen")
 }
 
+/// The places of a recovery file, and those that were added after it was written, as far as its stores know them.
+fn all_places(args: &Args, recovery: &Recovery) -> Vec<Place> {
+    let mut places = recovery.places();
+    // The rescue reports a store that cannot be used.
+    let known = crate::parallel::map(places.len(), &places, |place| {
+        source_at(args, recovery, place).and_then(|source| source.other_places()).unwrap_or_default()
+    });
+    for place in known.into_iter().flatten() {
+        if places.iter().all(|named| named.store != place.store) {
+            places.push(place);
+        }
+    }
+    places
+}
+
 fn source(context: &Context, args: &Args) -> Result<Rescue> {
     let recovery = Recovery::read(&args.file)?;
-    let places = recovery.places();
     let typed = args.from.as_deref().map(super::address).transpose()?.map(|address| address.to_string());
-    let begun = match args.part.to {
-        None if places.len() > 1 => Rescue::begun_at(&Root::new(&context.config()?.root)),
-        _ => None,
-    };
+    let root = Root::new(&context.config()?.root);
+    let chosen = typed.or_else(|| Rescue::begun_at(&root).filter(|_| args.part.to.is_none()));
+    let places = if chosen.is_some() { recovery.places() } else { all_places(args, &recovery) };
 
-    match (typed.or(begun), &places[..]) {
+    match (chosen, &places[..]) {
         (Some(store), _) => {
             let known = places.iter().find(|place| place.store == store).or(places.first());
             source_at(args, &recovery, &Place { store, ..known.cloned().unwrap_or_default() })
@@ -186,7 +200,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     expect_outside_buckets(&context.config()?.root)?;
     let _pause = container::pause(&Root::new(&context.config()?.root))?;
     if args.for_page {
-        return for_page::run(context, &from, args.page_address);
+        return for_page::run(context, from, args.page_address);
     }
     make_way(context, &from)?;
     interrupt::end_at_once();

@@ -101,9 +101,12 @@ fn last_check(buckets: &[BucketStatus], problems: &[Problem]) -> SafetyAnswer {
     let locked = buckets.iter().filter(|bucket| bucket.locked == Some(true)).count();
     let times: Vec<Timestamp> = buckets.iter().filter_map(|it| it.checked.as_ref()?.time.parse().ok()).collect();
     let unchecked = buckets.len() - times.len();
-    let answer = if locked > 0 {
-        SafetyAnswer::about(locked, SafetyState::None, "locked", |buckets| format!("unlock {buckets} for the check"))
-    } else if unchecked > 0 || buckets.is_empty() {
+    if locked > 0 {
+        return SafetyAnswer::about(locked, SafetyState::None, "locked", |buckets| {
+            format!("unlock {buckets} for the check")
+        });
+    }
+    let answer = if unchecked > 0 || buckets.is_empty() {
         SafetyAnswer::about(unchecked, SafetyState::None, "unchecked", |buckets| format!("none yet for {buckets}"))
     } else {
         SafetyAnswer::new(SafetyState::Ok, "passed", "passed").at(times.into_iter().min())
@@ -111,7 +114,7 @@ fn last_check(buckets: &[BucketStatus], problems: &[Problem]) -> SafetyAnswer {
 
     // The command line names the first one.
     let mut by_need = Vec::from_iter(buckets);
-    by_need.sort_by_key(|bucket| (bucket.locked != Some(true), bucket.checked.is_some()));
+    by_need.sort_by_key(|bucket| bucket.checked.is_some());
     answer.offering(by_need.iter().map(|bucket| Action::Verify { bucket: bucket.origin.clone() }))
 }
 

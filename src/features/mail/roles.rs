@@ -65,8 +65,9 @@ impl Mail<'_> {
     fn adopt_for_messages(&self, name: &BucketName) -> Result<()> {
         if self.is_meant_for_messages(name)? {
             // A sender is told that a file is removed, so no version of it may stay.
-            let off = api::VersionsRequest { mode: Some(api::VersionsMode::Off), ..Default::default() };
-            Versions::of(self.node).configure(name, &off, &unwatched)?;
+            let versions = Versions::of(self.node);
+            let least = api::VersionsRequest { mode: Some(versions.least_mode()), ..Default::default() };
+            versions.configure(name, &least, &unwatched)?;
             self.node.update_conf(name, |conf| {
                 conf.role = Some(BucketRole::Messages);
                 Ok(())

@@ -11,7 +11,8 @@ mod surroundings;
 pub(crate) use former_root::Occupant;
 
 use super::journal::Position;
-use super::{Offsite, workers};
+use super::round::HEIGHT;
+use super::{Offsite, store_list, workers};
 use crate::api::lines::Watch;
 use crate::api::{self, ErrorBody, Rescued};
 use crate::config::Config;
@@ -22,8 +23,8 @@ use crate::node::copies::Copies;
 use crate::node::exclusions::Excluder;
 use crate::node::versions::Versions;
 use crate::offsite::credentials::Credentials;
-use crate::offsite::format::Writer;
-use crate::offsite::recovery::Recovery;
+use crate::offsite::format::{SmallFile, Writer};
+use crate::offsite::recovery::{Place, Recovery};
 use crate::offsite::settings::{self, RESCUE_FILE, Settings};
 use crate::offsite::small_files::SmallFiles;
 use crate::offsite::{Slot, Store};
@@ -59,19 +60,32 @@ impl Rescue {
         Store::new(&self.settings, self.key.as_ref(), &self.recovery, Arc::new(|| false))
     }
 
-    /// The height of the last block in the store. That of an older version counts as 0.
-    pub(crate) fn height(&self) -> Result<u64> {
+    /// The small files of the last steps, back to one that has the height.
+    fn last_files(&self) -> Result<SmallFiles> {
         let store = self.store()?;
+        let mut files = SmallFiles::new();
         for number in ledger::steps_in(&store, self)?.into_iter().rev() {
             let Some(step) = store.last_readable(std::iter::once(number))? else { continue };
-            if let Some((_, Some(file))) = step.changes.files.iter().find(|(name, _)| name == super::round::HEIGHT) {
-                return Ok(file.number().unwrap_or(0));
+            for (name, file) in step.changes.files {
+                if let Some(file) = file {
+                    files.entry(name).or_insert(file);
+                }
             }
-            if step.base.is_some() {
+            if files.contains_key(HEIGHT) || step.base.is_some() {
                 break;
             }
         }
-        Ok(0)
+        Ok(files)
+    }
+
+    /// The height of the last block in the store. That of an older version counts as 0.
+    pub(crate) fn height(&self) -> Result<u64> {
+        Ok(self.last_files()?.get(HEIGHT).and_then(SmallFile::number).unwrap_or(0))
+    }
+
+    /// The other stores that its root had at the last upload.
+    pub(crate) fn other_places(&self) -> Result<Vec<Place>> {
+        Ok(self.last_files()?.get(store_list::FILE).map(store_list::others).unwrap_or_default())
     }
 
     /// The store from which the interrupted rescue of a root comes.

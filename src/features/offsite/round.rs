@@ -242,6 +242,7 @@ impl<'r, 'a> Round<'r, 'a> {
         }
         self.add_changed_rows()?;
         self.drop_all_but(&BTreeSet::from_iter(inventory))?;
+        let stores = files.get(store_list::FILE).filter(|_| self.journal.backup.has_others()).cloned();
         self.add_files(files);
         if self.batch.base.is_none() && self.batch.changes.is_empty() {
             return self.journal.note(self.position.clone()).map(|()| None);
@@ -251,6 +252,8 @@ impl<'r, 'a> Round<'r, 'a> {
             // A rescue compares the stores by their steps alone.
             self.batch.changes.files.push((HEIGHT.to_owned(), Some(self.height_file())));
         }
+        // It also learns of the other stores there, which an old recovery file does not name.
+        self.batch.changes.files.extend(stores.map(|file| (store_list::FILE.to_owned(), Some(file))));
         self.position.time_us = api::now_us();
         self.journal.commit(std::mem::take(&mut self.batch), self.position.clone()).map(|()| None)
     }

@@ -5,6 +5,7 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
 use crate::offsite::format::{SmallFile, Writer};
+use crate::offsite::recovery::Place;
 use crate::offsite::settings::Settings;
 use crate::offsite::{Slot, identity};
 use crate::root::Root;
@@ -30,6 +31,13 @@ pub(super) fn file(root: &Root, ledger: &Ledger, own: Slot) -> Result<SmallFile>
     }
     let bytes = serde_json::to_vec(&list).map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
     Ok(SmallFile { mode: 0o600, bytes })
+}
+
+/// The other stores in a list.
+pub(super) fn others(file: &SmallFile) -> Vec<Place> {
+    // That of a newer program names none.
+    let list: Vec<Listed> = serde_json::from_slice(&file.bytes).unwrap_or_default();
+    list.iter().skip(1).map(|listed| Place::of(&listed.settings)).collect()
 }
 
 /// Give a rescued root the name and the rules of its store, and the other stores unless it is a trial.

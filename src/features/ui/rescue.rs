@@ -6,7 +6,7 @@ use super::Ui;
 use crate::api::lines::Lines;
 use crate::api::{self, ErrorBody, NewRescue, RescueBegun};
 use crate::error::{Error, Kind, Result};
-use crate::offsite::recovery::Recovery;
+use crate::offsite::recovery::{Place, Recovery};
 use crate::offsite::settings;
 use crate::root::problems::free_bytes;
 use crate::terminal::size;
@@ -66,13 +66,19 @@ impl Ui<'_> {
         Ok(())
     }
 
-    /// The file of a former backup would pass the rehearsal, and not open the present one.
+    /// The file of a former store would pass the rehearsal, and restore an old state.
     fn expect_own_recovery(&self, request: &NewRescue) -> Result<()> {
-        let given = Recovery::parse(request.recovery.as_bytes(), "this file")?;
-        if !settings::is_set(self.node.root()) || Recovery::load(self.node.root())?.has_key_of(&given) {
+        let (root, given) = (self.node.root(), Recovery::parse(request.recovery.as_bytes(), "this file")?);
+        if !settings::is_set(root) {
             return Ok(());
         }
-        let error = Error::new(Kind::Usage, "this recovery file does not open the present backup of this computer");
+        let (own, named) = (Recovery::load(root)?, given.places());
+        let is_named = |place: &Place| named.iter().any(|other| other.store == place.store);
+        let is_current = request.from.is_some() || own.places().iter().all(is_named);
+        if own.has_key_of(&given) && is_current {
+            return Ok(());
+        }
+        let error = Error::new(Kind::Usage, "this recovery file is older than the present backup of this computer");
         Err(error.hint("save the recovery file again, and keep it instead of this one"))
     }
 

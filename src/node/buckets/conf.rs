@@ -14,7 +14,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use wizefs_ledger::BucketId;
 
-fn has_mail_name(name: &BucketName) -> bool {
+/// Whether wizefs would give this name to a bucket of mail.
+pub(in crate::node) fn has_mail_name(name: &BucketName) -> bool {
     matches!(name.as_str().trim_end_matches(|c: char| c.is_ascii_digit() || c == '-'), "messages" | "boxes")
 }
 
@@ -130,10 +131,12 @@ impl Node {
         Ok(changed)
     }
 
-    /// Whether a bucket has the messages or boxes of an owner. A copy is known only by its name.
+    /// Whether a bucket has the messages or boxes of an owner. A copy is known only by its name, and so is one that is about to get its role.
     pub(crate) fn is_mail(&self, name: &BucketName) -> bool {
+        let awaits_role = || self.bucket_for(BucketRole::Messages).is_none() && self.root.sealing_key().exists();
         let is_copy = || !matches!(Cluster::of(self).home_elsewhere(name), Ok(None));
-        self.with_confs(|all| all.get(name).is_some_and(|conf| conf.role.is_some())) || has_mail_name(name) && is_copy()
+        self.with_confs(|all| all.get(name).is_some_and(|conf| conf.role.is_some()))
+            || has_mail_name(name) && (is_copy() || awaits_role())
     }
 
     /// As [`Node::is_mail`], for a bucket of the ledger. A deleted one is known only by its name, too.

@@ -158,7 +158,9 @@ pub(crate) fn has_pending_snapshot(node: &Node, id: &BucketId) -> bool {
 /// Every bucket that had this name, oldest first. There is at least one.
 pub(super) fn lifetimes(ledger: &Ledger, name: &BucketName) -> Result<Vec<Lifetime>> {
     let mut all = ledger.buckets_ever_named(name.as_str()).map_err(errors::ledger)?;
-    all.retain(|lifetime| lifetime.deleted.is_none() || crate::who::sees_deleted_buckets());
+    let may_be_mail = crate::who::is_kept_from_mail() && crate::node::buckets::conf::has_mail_name(name);
+    let sees_deleted = crate::who::sees_deleted_buckets() && !may_be_mail;
+    all.retain(|lifetime| lifetime.deleted.is_none() || sees_deleted);
     if all.is_empty() {
         return Err(Error::new(Kind::BucketUnknown, format!("no bucket is called {name}")));
     }

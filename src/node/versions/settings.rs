@@ -118,8 +118,8 @@ impl Settings {
 }
 
 /// Refuse to keep what wizefs promises to remove.
-fn refuse_for_letters(conf: &BucketConf, mode: VersionsMode) -> Result<()> {
-    if conf.role.is_none() || mode == VersionsMode::Off {
+fn refuse_for_letters(conf: &BucketConf, mode: VersionsMode, least: VersionsMode) -> Result<()> {
+    if conf.role.is_none() || mode == VersionsMode::Off || mode == least {
         return Ok(());
     }
     let text =
@@ -129,7 +129,7 @@ fn refuse_for_letters(conf: &BucketConf, mode: VersionsMode) -> Result<()> {
 
 impl Versions<'_> {
     /// The mode of a bucket that keeps no versions. An offsite store gets only what is kept.
-    pub(super) fn least_mode(&self) -> VersionsMode {
+    pub(crate) fn least_mode(&self) -> VersionsMode {
         if crate::offsite::settings::is_set(&self.node.root) { VersionsMode::Present } else { VersionsMode::Off }
     }
 
@@ -169,7 +169,7 @@ impl Versions<'_> {
         if !request.deleted {
             let id = self.named(name)?;
             let conf = self.node.conf(name).ok();
-            conf.zip(request.mode).map_or(Ok(()), |(conf, mode)| refuse_for_letters(&conf, mode))?;
+            conf.zip(request.mode).map_or(Ok(()), |(conf, mode)| refuse_for_letters(&conf, mode, self.least_mode()))?;
             past::record(self.node, name)?;
             self.node.seal_or_keep()?;
             let reply = self.configure_one(&id, request, watch)?;

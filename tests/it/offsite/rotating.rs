@@ -300,3 +300,17 @@ fn a_version_comes_from_whichever_store_is_there_and_a_new_store_gets_it_too() {
         wizefs offsite rescue rescue docs/a --at $then --from third --to back; cmp original back/a",
     );
 }
+
+#[test]
+fn the_first_recovery_file_finds_a_newer_store_that_it_does_not_name() {
+    run(
+        &TestRoot::new(),
+        r#"wizefs create docs; save a; wizefs offsite add store --away 14d --recovery rescue
+        wizefs offsite add second --as two; wizefs sync --offsite; save b; wizefs sync --offsite
+        mv store drawer; save c; wizefs sync --offsite; wizefs stop; mv drawer store
+        never 1 grep second rescue
+
+        wizefs --root new offsite rescue rescue; wizefs --root new stop
+        wizefs --root new get c docs - | cmp - c"#,
+    );
+}

@@ -167,6 +167,7 @@ fn only_the_owner_gets_the_names_of_contacts() {
         format!("/log/tile/entries/000.p/{size}"),
         "/v1/search?pattern=*".to_owned(),
         "/v1/log".to_owned(),
+        format!("/v1/buckets/messages/entries?recursive=true&at={}", entry["block"]),
     ];
     let has_name = |(_, _, body): (u16, String, Vec<u8>)| String::from_utf8_lossy(&body).contains("whistleblower");
 
@@ -183,13 +184,18 @@ fn only_the_owner_gets_the_names_of_contacts() {
         }
     }
 
-    rest.root.run("delete messages --yes").expect(0);
+    rest.root.shell(r#"cp -a "$WIZEFS_ROOT/buckets/messages/data" copy; wizefs delete messages --yes"#);
     assert!(has_name(rest.exchange("GET", "/v1/log", &owner, b"")));
-    for (limits, who) in limited {
-        for place in &places {
-            assert!(!has_name(rest.exchange("GET", place, &who, b"")), "{limits}, after the deletion: {place}");
+    let expect_no_name = |when: &str| {
+        for (limits, who) in &limited {
+            for place in &places {
+                assert!(!has_name(rest.exchange("GET", place, who, b"")), "{limits}, {when}: {place}");
+            }
         }
-    }
+    };
+    expect_no_name("after the deletion");
+    rest.root.shell("wizefs create messages --from copy; wizefs sync");
+    expect_no_name("when it is made again");
 }
 
 #[test]

@@ -74,6 +74,9 @@ const Rules = ({ of, address, continues }: { of: Subject; address: string; conti
   const away = present?.away && present.away % DAY === 0 ? present.away / DAY : '';
   // An earlier backup may have older versions than a new one would keep.
   const days = present || continues ? (present?.keep ?? '') : 365;
+  const [isShorter, setShorter] = useState(false);
+  const compare = ({ value }: HTMLInputElement): void =>
+    setShorter((!!present || continues) && value !== '' && Number(value) < (present?.keep ?? Infinity));
   return (
     <>
       {of === 'further' && (
@@ -98,8 +101,22 @@ const Rules = ({ of, address, continues }: { of: Subject; address: string; conti
       )}
       <label>
         {words.add.days}
-        <input key={days} name="days" type="number" min="1" max="36500" defaultValue={days} />
+        <input
+          key={days}
+          name="days"
+          type="number"
+          min="1"
+          max="36500"
+          defaultValue={days}
+          onInput={(event) => compare(event.currentTarget)}
+        />
       </label>
+      {isShorter && (
+        <label class="tick">
+          <input type="checkbox" required />
+          {words.add.dropOlder}
+        </label>
+      )}
     </>
   );
 };
@@ -122,10 +139,11 @@ const requestOf = async (form: FormData, of: Subject, address: string): Promise<
 /** The refusals that a takeover ends: another computer has written to the store, or a copy of it lacks versions. */
 const BEFORE_TAKEOVER = new Set(['busy', 'not-kept']);
 
-type Props = { of: Subject; done: () => void; close: () => void };
+/** `names` are those of the present stores. */
+type Props = { of: Subject; names: string[]; done: () => void; close: () => void };
 
 /** Each use of this form ends with the recovery file. */
-export const StoreForm = ({ of, done, close }: Props): JSX.Element => {
+export const StoreForm = ({ of, names, done, close }: Props): JSX.Element => {
   const { busy, failure, run } = useWork();
   const isNew = typeof of === 'string';
   const [address, setAddress] = useState(isNew ? '' : of.store);
@@ -138,6 +156,8 @@ export const StoreForm = ({ of, done, close }: Props): JSX.Element => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
     run(async () => {
+      // The node would change that store.
+      if (names.includes(String(form.get('name')))) throw new Failure('name-taken', '');
       const json = { ...(await requestOf(form, of, address)), take_over: takesOver };
       await ask<OffsiteAdded>('/v1/offsite', { method: 'PUT', json, showsWarnings: true }).then(setAdded).finally(done);
     });
@@ -159,8 +179,8 @@ export const StoreForm = ({ of, done, close }: Props): JSX.Element => {
           <small>{isNew ? words.add.example : words.add.moved}</small>
         </p>
         <Rules of={of} address={address} continues={continues} />
-        {of === 'first' && <Tick label={words.add.continues} is={continues} set={setContinues} />}
-        {continues && <RecoveryField />}
+        {isNew && <Tick label={words.add.continues} is={continues} set={setContinues} />}
+        {continues && of === 'first' && <RecoveryField />}
         <Trouble failure={failure} text={isOfStore ? problemOf(failure, address) : undefined} isOpen />
         {mayTakeOver && <Tick label={words.add.takeOver} is={takesOver} set={setTakesOver} />}
         <div class="row">

@@ -64,7 +64,14 @@ const Offsite = ({ status, isStale, reload }: Props): JSX.Element => {
         </>
       )}
       {rehearses && <Rehearsal close={() => setRehearses(false)} />}
-      {edited && <StoreForm of={edited} done={reload} close={() => setEdited(null)} />}
+      {edited && (
+        <StoreForm
+          of={edited}
+          names={offsite?.stores?.map(({ name }) => name) ?? []}
+          done={reload}
+          close={() => setEdited(null)}
+        />
+      )}
     </section>
   );
 };
@@ -80,6 +87,7 @@ const Standing = ({ store, status }: StandingProps): JSX.Element => {
   if (store.lacks.length > 0) return <Mark state="warn">{words.store.lacks}</Mark>;
   if (listed) return <ProblemTitle problem={listed} />;
   if (missesChanges(status)) return <Mark state="warn">{t.safety.answers.unrecorded}</Mark>;
+  if (store.stores?.every(({ connected }) => !connected)) return <Mark state="warn">{words.store.awaitsDisk}</Mark>;
   if (store.block !== ledger.height || ledger.pending > 0) return <Mark state="busy">{words.store.isSending}</Mark>;
   if (ledger.unsettled > 0) return <Mark state="busy">{words.store.isWritten}</Mark>;
   return <Mark state="ok">{words.store.isComplete}</Mark>;

@@ -60,6 +60,7 @@ const verify = (name: string): Promise<unknown> => post(`/v1/buckets/${name}/ver
 
 const CheckStep = ({ answer, reload }: StepProps): JSX.Element => {
   if (answer.code in titles) return <a href={link('status')}>{t.safety.fix}</a>;
+  if (answer.code === 'locked') return <small>{t.safety.seeBelow}</small>;
   if (answer.code === 'differences') return <a href={link('findings', ...bucketsOf(answer))}>{t.safety.fix}</a>;
   return <ForAll label={t.safety.checkAll} answer={answer} work={verify} reload={reload} />;
 };

@@ -6,6 +6,7 @@ export const store: typeof en.store = {
   isComplete: 'Die Sicherung ist aktuell',
   isSending: 'Die neuesten Änderungen werden gesendet',
   isWritten: 'Einige Dateien sind noch zum Schreiben geöffnet. Gesichert ist ihr letzter Snapshot',
+  awaitsDisk: 'Keine Sicherung ist angeschlossen. Neue Änderungen warten darauf',
   isFirst: 'Die erste Übertragung ist nicht fertig',
   lacks: 'Einige Dateien sind nicht gesichert',
   sameDisk:
@@ -27,7 +28,8 @@ export const store: typeof en.store = {
 export const problems: typeof en.problems = {
   unreachable: 'Das Sicherungsziel ist nicht erreichbar',
   unauthorised: 'Das Sicherungsziel lehnt die Zugangsdaten ab',
-  busy: 'Ein anderer Computer benutzt dieses Sicherungsziel',
+  busy: 'Dort liegt eine frühere Sicherung, oder ein anderer Computer benutzt dieses Ziel',
+  'name-taken': 'Eine andere Sicherung hat diesen Namen',
   damaged: 'Die Sicherung ist beschädigt',
   'no-space': 'Es ist kein Platz',
   failed: 'Die letzte Übertragung ist fehlgeschlagen',
@@ -37,6 +39,7 @@ export const add: typeof en.add = {
   title: 'Sicherung einrichten',
   change: 'Einstellungen und Wiederherstellungsdatei',
   save: 'Speichern',
+  dropOlder: 'Ältere Versionen endgültig aus der Sicherung löschen. Vielleicht gibt es sie nur dort',
   moved:
     'Ändern Sie das, wenn die Sicherung jetzt woanders liegt. Nach dem Speichern gibt es die Wiederherstellungsdatei erneut.',
   continues: 'Eine frühere Sicherung dieses Computers fortsetzen',

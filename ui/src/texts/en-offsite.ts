@@ -5,6 +5,7 @@ export const store = {
   isComplete: 'The backup is up to date',
   isSending: 'The newest changes are being uploaded',
   isWritten: 'Some files are still open for writing. They are backed up as of their last snapshot',
+  awaitsDisk: 'No backup is connected. New changes wait until one is',
   isFirst: 'The first upload is not finished',
   lacks: 'Some files are not backed up',
   sameDisk:
@@ -26,7 +27,8 @@ export const store = {
 export const problems = {
   unreachable: 'The backup destination is unreachable',
   unauthorised: 'The backup destination rejects the credentials',
-  busy: 'Another computer uses this backup destination',
+  busy: 'This place has an earlier backup, or another computer uses it',
+  'name-taken': 'Another backup has this name',
   damaged: 'The backup is damaged',
   'no-space': 'Not enough space',
   failed: 'The last upload has failed',
@@ -36,6 +38,7 @@ export const add = {
   title: 'Set up backup',
   change: 'Settings and recovery file',
   save: 'Save',
+  dropOlder: 'Delete the older versions from the backup for good. It may have their only copy',
   moved: 'Change this if the backup is now at another place. After saving, you can get the recovery file again.',
   continues: 'Continue an earlier backup of this computer',
   takeOver:

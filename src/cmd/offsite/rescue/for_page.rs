@@ -9,9 +9,10 @@ use crate::features::offsite::{Rescue, rescue};
 use crate::features::ui::failure_of;
 use crate::http::json;
 use crate::node::health::incidents;
+use crate::offsite::Slot;
 use crate::offsite::credentials::Credentials;
 use crate::offsite::recovery::Recovery;
-use crate::offsite::{Slot, settings};
+use crate::offsite::settings::{self, Address};
 use crate::problem::{Code, Problem};
 use crate::root::{Root, RootLock};
 use crate::terminal::interrupt;
@@ -47,17 +48,17 @@ const ADDRESS_FILE: &str = "rescue-page";
 /// Anybody on this machine can read it, so it has no details.
 const STOPPED: &str = "<!doctype html><html lang=en><meta name=viewport content=width=device-width><title>wizefs</title>\
     <p>Restoring from the backup has stopped. Check that the backup can be reached, and that this computer has enough free space.\
-    <form method=post><button>Continue</button></form>\
+    <form method=post><label>Folder of the backup, if it has moved: <input name=folder></label> <button>Continue</button></form>\
     <p>This command continues too, and names the cause: <code>wizefs offsite rescue RECOVERY-FILE</code>";
 
 const NOTHING: Progress = Progress { files: 0, bytes: 0 };
 
-pub(super) fn run(context: &Context, from: &Rescue, address: Option<SocketAddr>) -> Result<()> {
+pub(super) fn run(context: &Context, from: Rescue, address: Option<SocketAddr>) -> Result<()> {
     // A node has no umask, and this process has inherited that.
     rustix::process::umask(rustix::fs::Mode::from_raw_mode(0o022));
     match address {
         Some(address) => replace_node(context, from, address),
-        None => rehearse(context, from),
+        None => rehearse(context, &from),
     }
 }
 
@@ -115,28 +116,37 @@ fn with_warnings(rescued: Rescued) -> Warned<Rescued> {
     Warned::plain(rescued).listing(heard()).listing(warnings)
 }
 
-fn replace_node(context: &Context, from: &Rescue, address: SocketAddr) -> Result<()> {
+fn replace_node(context: &Context, from: Rescue, address: SocketAddr) -> Result<()> {
     // While the node runs, it can still show a wrong file or key.
-    from.expect_store()?;
+    if Rescue::begun_at(&Root::new(&context.config()?.root)).is_none() {
+        from.expect_store()?;
+    }
     let id = crate::random::text().map_err(|e| Error::io(Kind::Internal, "cannot make an address", &e))?;
     let url = format!("/v1/rescues/{id}");
     print(context, &RescueBegun { v: V, url: url.clone() })?;
 
-    let rescued = make_way(context, from).and_then(|()| rescue_behind(context, from, address, &url));
+    let rescued = make_way(context, &from).and_then(|()| rescue_behind(context, from, address, &url));
     // Also after a failure, because the page has nobody else to ask. The addresses of other services are in the environment.
     let listen = ListenArgs { listen: Some(Listen::On(address)), ..ListenArgs::default() };
     context.with_lasting_node(&listen, |_| Ok(())).and(rescued)
 }
 
 /// Rescue, as often as the page asks for it, while this process has the address of the node.
-fn rescue_behind(context: &Context, from: &Rescue, address: SocketAddr, url: &str) -> Result<()> {
-    let board = Arc::new(Board { step: Mutex::new(Step::Working(NOTHING)), changed: Condvar::new() });
+fn rescue_behind(context: &Context, mut from: Rescue, address: SocketAddr, url: &str) -> Result<()> {
+    let board = Arc::new(Board {
+        step: Mutex::new(Step::Working(NOTHING)),
+        changed: Condvar::new(),
+        moved_to: Mutex::default(),
+    });
     let _server = serve(address, url, Arc::clone(&board))?;
     let root = Root::new(&context.config()?.root);
     settings::save_secret(&root, Slot::FIRST, ADDRESS_FILE, address.to_string().as_bytes())?;
     interrupt::end_at_once();
     loop {
-        let rescued = rescue(&context.config()?, from, &|progress| {
+        if let Some(folder) = board.moved_to.lock().take() {
+            from.settings.store = folder.to_string();
+        }
+        let rescued = rescue(&context.config()?, &from, &|progress| {
             board.show(Step::Working(progress));
             ControlFlow::Continue(())
         });
@@ -179,6 +189,8 @@ struct Board {
     step: Mutex<Step>,
     /// The page has fetched the result, or has asked for another attempt.
     changed: Condvar,
+    /// The folder that has the store now.
+    moved_to: Mutex<Option<Address>>,
 }
 
 impl Board {
@@ -237,7 +249,11 @@ async fn reloaded(State(board): State<Arc<Board>>) -> Response {
     (StatusCode::SERVICE_UNAVAILABLE, [(header::REFRESH, "5")], text).into_response()
 }
 
-async fn retry_reloaded(board: State<Arc<Board>>) -> Redirect {
+/// Anybody on this machine can send the form, so it takes only a folder, which the key of the rescue must open.
+async fn retry_reloaded(board: State<Arc<Board>>, form: String) -> Redirect {
+    let typed = url::form_urlencoded::parse(form.as_bytes()).find(|(name, _)| name == "folder");
+    let address = typed.and_then(|(_, folder)| Address::parse(folder.trim()).ok());
+    *board.moved_to.lock() = address.filter(|address| matches!(address, Address::Folder(_)));
     retry(board).await;
     Redirect::to("/ui/")
 }
