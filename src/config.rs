@@ -431,7 +431,6 @@ mod tests {
         check("off", Some("127.0.0.1:13000"), false);
     }
 
-    // docs: SECURITY#addresses
     #[test]
     fn an_address_that_others_reach_needs_token_and_tls() {
         fn check(address: &str, token: bool, tls: bool, insecure: bool, expect: bool) {
@@ -463,7 +462,6 @@ mod tests {
         check(None, None, None);
     }
 
-    // docs: OPERATIONS#the-root-folder
     #[test]
     fn names_and_the_token_are_found_wherever_the_node_is_started() {
         let dir = tempfile::tempdir().unwrap();
@@ -478,7 +476,6 @@ mod tests {
         assert!(host_name("\u{e4}.example").is_err() && host_name("[::1]").is_err() && host_name("::1").is_ok());
     }
 
-    // docs: OPERATIONS#the-root-folder
     #[test]
     fn the_file_is_beaten_by_flags_and_refused_when_odd() {
         let dir = tempfile::tempdir().unwrap();

@@ -320,7 +320,6 @@ mod tests {
         assert!(RootLock::take(&root).unwrap().is_some());
     }
 
-    // docs: OPERATIONS#the-root-folder
     #[test]
     fn folders_have_their_modes() {
         let dir = tempfile::tempdir().unwrap();

@@ -130,7 +130,6 @@ mod tests {
         Exclusion::new(&patterns.iter().map(ToString::to_string).collect::<Vec<_>>())
     }
 
-    // docs: VERSIONS#exclusions
     #[test]
     fn the_rules_are_those_of_git() {
         let exclusion = of(&["node_modules", "*.iso", "!keep.iso", "/build", "cache/", "vm/**/*.img"]).unwrap();

@@ -58,7 +58,6 @@ mod tests {
     use std::fs::File;
     use std::io::Read;
 
-    // docs: SEMANTICS#limits
     #[test]
     fn reading_does_not_change_access_times() {
         let dir = tempfile::tempdir().unwrap();

@@ -325,7 +325,6 @@ fn press(disk: &Path, left: u64) {
     }
 }
 
-// docs: OPERATIONS#repair
 #[test]
 fn campaign_a_check_that_has_no_room_accuses_nobody_and_nothing_is_forgotten_meanwhile() {
     let Some(disk) = Tmpfs::new("200m") else { return };
@@ -419,7 +418,6 @@ fn holding(dir: &Path) -> usize {
     names(dir).into_iter().filter(holds).count()
 }
 
-// docs: SECURITY#erasure
 #[test]
 fn what_is_forgotten_is_in_no_file_of_the_ledger() {
     let dir = tempfile::tempdir().unwrap();
@@ -433,7 +431,6 @@ fn what_is_forgotten_is_in_no_file_of_the_ledger() {
     assert_eq!(holding(dir.path()), 0);
 }
 
-// docs: SECURITY#erasure
 #[test]
 fn what_a_full_disk_kept_from_being_forgotten_is_when_there_is_room() {
     // Too small for a reserve.

@@ -153,7 +153,6 @@ fn put_back(dir: &Path, files: &BTreeMap<String, Vec<u8>>) {
     files.iter().for_each(|(name, bytes)| fs::write(dir.join(name), bytes).unwrap());
 }
 
-// docs: OPERATIONS#repair
 #[test]
 fn nothing_is_touched_of_a_store_that_lacks_the_file_that_names_the_others() {
     let dir = tempfile::tempdir().unwrap();

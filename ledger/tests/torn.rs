@@ -153,7 +153,6 @@ fn a_torn_tail_of_the_write_ahead_log_loses_only_what_was_not_synced() {
     }
 }
 
-// docs: OPERATIONS#repair
 #[test]
 fn rot_in_the_write_ahead_log_is_a_torn_tail_or_is_noticed() {
     let left = leave();
@@ -186,7 +185,6 @@ fn rot_in_the_write_ahead_log_is_a_torn_tail_or_is_noticed() {
     }
 }
 
-// docs: OPERATIONS#repair
 #[test]
 fn a_damaged_tip_file_is_reported_and_made_again_from_a_whole_ledger_only() {
     let left = leave();

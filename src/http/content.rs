@@ -286,7 +286,6 @@ fn several(content: Verified, parts: Vec<(u64, u64)>, size: u64, media: String) 
 mod tests {
     use super::*;
 
-    // docs: SECURITY#web-pages
     #[test]
     fn a_name_cannot_write_its_own_header() {
         fn check(path: &str, expect: &str) {

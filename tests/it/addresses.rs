@@ -31,7 +31,6 @@ fn stop(root: &TestRoot) -> u16 {
     port
 }
 
-// docs: CLUSTER#addresses
 #[test]
 fn machines_join_by_ipv6_and_by_ipv4_as_root() {
     let Ok(network) = Command::new("ip").arg("-V").output().and_then(|_| Network::new()) else {

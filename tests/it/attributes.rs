@@ -80,7 +80,6 @@ view[800000:800005] = b'again'
 expect_same('written by another name')
 "#;
 
-// docs: SEMANTICS#direct-reads-and-writes
 #[test]
 fn a_file_that_is_written_through_a_mapping_is_shown_as_the_disk_has_it_as_root() {
     let Some((root, mount)) = created_and_mounted("--versions off", "") else { return };
@@ -99,7 +98,6 @@ fn a_file_that_is_written_through_a_mapping_is_shown_as_the_disk_has_it_as_root(
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#compared-with-the-backing
 #[test]
 fn an_append_goes_behind_what_another_program_appended_outside() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -129,7 +127,6 @@ fn an_append_goes_behind_what_another_program_appended_outside() {
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#direct-reads-and-writes
 #[test]
 fn set_id_bits_go_and_stay_as_on_the_plain_disk_as_root() {
     let Some((root, mount)) = mounted("--allow-other") else { return };
@@ -214,7 +211,6 @@ fn a_new_file_has_the_capabilities_that_it_was_given_until_it_is_written_as_root
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#limits
 #[test]
 fn reading_does_not_change_access_times_as_root() {
     let Some((root, mount)) = mounted("") else { return };
@@ -242,7 +238,6 @@ fn reading_does_not_change_access_times_as_root() {
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#compared-with-the-backing
 #[test]
 fn the_birth_of_a_file_is_shown_as_root() {
     let Some((root, mount)) = mounted("") else { return };
@@ -270,7 +265,6 @@ else:
     print(os.read(fd, 100).decode() if what == 'read' else ' '.join(os.listdir(fd)))
 "#;
 
-// docs: SEMANTICS#compared-with-the-backing
 #[test]
 fn a_file_handle_opens_its_file_after_a_remount_as_root() {
     let Some((root, mount)) = mounted("") else { return };
@@ -312,7 +306,6 @@ fn who_has_a_file_from_another_user_closes_it_without_an_error_as_root() {
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#compared-with-the-backing
 #[test]
 fn programs_that_watch_a_folder_notice_a_put_as_root() {
     let Some((root, mount)) = mounted("") else { return };

@@ -41,7 +41,6 @@ fn files(machine: &Service, bucket: &str) -> Vec<String> {
     files
 }
 
-// docs: CLUSTER#what-is-shared
 #[test]
 fn the_routes_of_the_predecessor_reach_the_home() {
     let (home, lab) = home_and_lab();
@@ -76,7 +75,6 @@ fn a_client_that_still_sends_learns_that_the_home_is_away() {
     assert!(String::from_utf8(reply).unwrap().contains("docs is changed on"));
 }
 
-// docs: CLUSTER#when-machines-are-away
 #[test]
 fn a_change_whose_answer_is_lost_has_an_unknown_result() {
     let (home, lab) = home_and_lab();

@@ -68,7 +68,6 @@ fn kill_at_each_step(choose: fn(&Three) -> (&TestRoot, String)) {
     }
 }
 
-// docs: MESSAGES#what-is-stored
 #[test]
 fn the_writer_is_killed_at_each_step() {
     kill_at_each_step(|three| (&three.ann, "node".to_owned()));

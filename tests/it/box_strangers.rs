@@ -25,7 +25,6 @@ fn stamped(host: &Service, path: &str, number: u8, size: usize) -> String {
     format!("{path}?letter={letter}&size={size}&stamp={}", (0..u64::MAX).find(fits).unwrap())
 }
 
-// docs: SECURITY#boxes-on-the-port-for-everybody
 #[test]
 fn a_box_takes_only_stamped_sealed_letters_and_shows_them_only_to_its_owner() {
     let three = Three::new();

@@ -86,7 +86,6 @@ pub(crate) fn later(root: &TestRoot, days: u32, line: &str) -> Ran {
     finish(command.spawn().unwrap())
 }
 
-// docs: MESSAGES#chat, SECURITY#who-sees-what-of-messages
 #[test]
 fn campaign_a_letter_waits_for_a_node_that_is_off_and_its_host_reads_nothing() {
     let three = Three::new();
@@ -121,7 +120,6 @@ fn campaign_a_letter_waits_for_a_node_that_is_off_and_its_host_reads_nothing() {
     following.wait_with_output().unwrap();
 }
 
-// docs: MESSAGES#the-end-of-a-share
 #[test]
 fn campaign_an_end_removes_the_copies_that_wizefs_keeps() {
     let three = Three::new();
@@ -151,7 +149,6 @@ fn campaign_an_end_removes_the_copies_that_wizefs_keeps() {
     }
 }
 
-// docs: MESSAGES#boxes, MESSAGES#limits
 #[test]
 fn campaign_letters_wait_in_order_while_the_box_is_away_or_full() {
     let three = Three::new();
@@ -181,7 +178,6 @@ fn campaign_letters_wait_in_order_while_the_box_is_away_or_full() {
     assert_eq!(bob.run("chat").expect(0).stderr, "");
 }
 
-// docs: MESSAGES#strangers
 #[test]
 fn a_stranger_gets_no_receipt_and_little_room_until_accepted() {
     let (host, eve) = (host(), with_plan(TestRoot::new()));
@@ -214,7 +210,6 @@ fn a_removed_stranger_leaves_nothing_in_the_box() {
     assert_eq!(host.root.run("box list --json").expect(0).json()["hosted"][0]["letters"], 0);
 }
 
-// docs: MESSAGES#for-programs
 #[test]
 fn programs_send_and_read_but_add_no_contacts() {
     let (ann, _bob) = crate::share::pair();

@@ -94,7 +94,6 @@ fn join_until(relay: &Relay, root: &TestRoot, line: &str, bytes: usize, is_kille
     finish_within(Duration::from_secs(180), joining).code == 0
 }
 
-// docs: CLUSTER#three-machines
 #[test]
 fn joining_may_be_interrupted_anywhere_and_continues_with_the_same_line() {
     let (office, lab, vault) = (TestRoot::new(), TestRoot::new(), TestRoot::new());

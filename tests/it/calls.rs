@@ -38,7 +38,6 @@ fn wait_for_state(root: &TestRoot, id: &str, state: &str) -> Value {
     find().unwrap()
 }
 
-// docs: MESSAGES#calls, SECURITY#who-learns-what-of-a-call
 #[test]
 fn campaign_an_offer_takes_one_answer_and_only_from_the_called_contact() {
     let Three { ann, bob, host } = &Three::new();
@@ -178,7 +177,6 @@ fn campaign_a_call_overtakes_a_large_file_in_both_directions_and_a_text_does_not
     assert_eq!(each(bob, "ann", "text")[2..], ["large", "behind"]);
 }
 
-// docs: MESSAGES#a-relay
 #[test]
 fn the_page_gets_a_login_for_the_relay_and_never_its_secret() {
     let root = &TestRoot::new();

@@ -36,7 +36,6 @@ impl TestRoot {
     }
 }
 
-// docs: MONITORING#scheduled-checks
 #[test]
 fn work_is_done_when_its_time_has_come_and_not_before() {
     TestRoot::new().with_clock().shell(
@@ -47,7 +46,6 @@ fn work_is_done_when_its_time_has_come_and_not_before() {
     );
 }
 
-// docs: VERSIONS#snapshots
 #[test]
 fn the_snapshot_schedule_follows_the_same_clock() {
     let Some(root) = TestRoot::with_fuse() else { return };

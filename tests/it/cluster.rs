@@ -124,7 +124,6 @@ fn campaign_without_a_majority_nothing_is_lost_and_nothing_is_called_final() {
     expect_one_history(&[&roots[0], &roots[1]]);
 }
 
-// docs: SECURITY#the-port-between-machines
 #[test]
 fn a_machine_joins_by_one_line_that_is_good_once() {
     let (office, lab, late) = (TestRoot::new(), TestRoot::new(), TestRoot::new());

@@ -35,7 +35,6 @@ pub(crate) fn count(folder: &Path) -> usize {
     found.stdout.iter().filter(|byte| **byte == b'\n').count()
 }
 
-// docs: CLUSTER#when-machines-are-away
 #[test]
 fn each_node_is_killed_in_turn_while_folders_are_copied_to_all() {
     let Some(office) = TestRoot::with_fuse() else { return };

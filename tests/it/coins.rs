@@ -64,7 +64,6 @@ fn coins_go_from_wallet_to_wallet() {
     root.run("integrity").expect(0);
 }
 
-// docs: SECURITY#keys
 #[test]
 fn campaign_keys_are_protected_and_can_be_moved() {
     let root = TestRoot::new();
@@ -222,7 +221,6 @@ fn a_block_is_mined_with_or_without_work() {
     root.run("block 2").expect(0);
 }
 
-// docs: OPERATIONS#the-root-folder
 #[test]
 fn the_stamp_is_chosen_before_the_chain_is_made() {
     for (conf, variable, expected) in [

@@ -13,7 +13,6 @@ fn with_containers(script: &str) {
     root.shell(&format!("top='{}'; chmod 755 .\n{}\n{script}", top().display(), include_str!("container.sh")));
 }
 
-// docs: OPERATIONS#container
 #[test]
 fn mounts_serve_the_accounts_of_the_host_and_always_return_as_root() {
     with_containers(

@@ -12,7 +12,6 @@ fn expect_copied(root: &TestRoot, path: &str, content: &str) {
     root.wait_for("the copy", || root.run(&format!("get {name} {bucket} -")).stdout == content);
 }
 
-// docs: CLUSTER#what-is-shared
 #[test]
 fn files_of_a_machine_that_is_gone_are_read_on_the_others() {
     let roots = machines(&["office", "lab", "vault"]);
@@ -69,7 +68,6 @@ fn flip(root: &TestRoot, path: &str, at: usize) {
     fs::write(&file, bytes).unwrap();
 }
 
-// docs: CLUSTER#damaged-files
 #[test]
 fn damaged_files_get_their_recorded_content_from_another_machine() {
     let roots = machines(&["office", "lab"]);
@@ -152,7 +150,6 @@ fn a_bucket_is_kept_on_as_many_machines_as_its_owner_wants() {
     assert_eq!(roots[0].run_long("sync docs --copies 2 --json").expect(62).error().1, "not-final");
 }
 
-// docs: CLUSTER#what-is-shared
 #[test]
 fn a_file_is_stored_and_removed_through_any_machine() {
     let roots = machines(&["office", "lab", "vault"]);

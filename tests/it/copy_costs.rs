@@ -30,7 +30,6 @@ fn cost(roots: &[TestRoot], script: &str) -> u64 {
     received(&roots[1]) - before
 }
 
-// docs: CLUSTER#what-a-copy-fetches
 #[test]
 fn campaign_only_changed_parts_and_new_contents_are_sent() {
     let Some(roots) = mounted_on(&["office", "lab"]) else { return };
@@ -76,7 +75,6 @@ fn folders_that_were_swapped_or_replaced_are_right_without_their_home() {
     });
 }
 
-// docs: CLUSTER#what-a-copy-fetches
 #[test]
 fn a_file_that_is_too_large_for_a_copy_stops_nothing_else_as_root() {
     let roots = vec![TestRoot::new(), TestRoot::new(), TestRoot::new()];
@@ -99,7 +97,6 @@ fn a_file_that_is_too_large_for_a_copy_stops_nothing_else_as_root() {
     roots[0].shell("wizefs remove film docs; wizefs sync docs --copies 3");
 }
 
-// docs: CLUSTER#damaged-files
 #[test]
 fn damage_that_the_home_records_as_foreign_does_not_destroy_the_good_copy() {
     let Some(roots) = mounted_on(&["office", "lab"]) else { return };

@@ -40,7 +40,6 @@ fn get_does_not_give_the_mask_of_an_acl_to_the_group() {
     );
 }
 
-// docs: CLUSTER#a-new-home
 #[test]
 fn a_planned_hand_loses_nothing() {
     let Some(roots) = mounted_on(&["office", "lab"]).filter(|roots| has_lists(&roots[0])) else { return };
@@ -60,7 +59,6 @@ fn a_planned_hand_loses_nothing() {
     roots[0].shell("wizefs verify docs; wizefs unmount docs");
 }
 
-// docs: CLUSTER#a-new-home
 #[test]
 fn after_a_forced_hand_no_file_is_open_to_more_people() {
     let Some(roots) = mounted_on(&["office", "lab", "vault"]).filter(|roots| has_lists(&roots[0])) else { return };
@@ -78,7 +76,6 @@ fn after_a_forced_hand_no_file_is_open_to_more_people() {
     roots[1].run("unmount docs").expect(0);
 }
 
-// docs: CLUSTER#a-new-home
 #[test]
 fn a_hand_that_would_lose_attributes_is_refused_as_root() {
     let roots = vec![TestRoot::new(), TestRoot::new()];

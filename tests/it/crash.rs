@@ -27,7 +27,6 @@ pub(crate) fn parameter(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|value| value.parse().unwrap())
 }
 
-// docs: SEMANTICS#crashes
 #[test]
 fn kills_under_load_lose_nothing_and_invent_nothing_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -177,7 +176,6 @@ fn put_from_pipe(root: &TestRoot, target: &str) -> Child {
     child
 }
 
-// docs: SEMANTICS#crashes
 #[test]
 fn a_node_killed_during_put_leaves_the_old_file_and_no_trace_of_the_new() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -196,7 +194,6 @@ fn a_node_killed_during_put_leaves_the_old_file_and_no_trace_of_the_new() {
     assert_eq!(fs::read(root.mnt("docs", "kept")).unwrap(), b"old");
 }
 
-// docs: SEMANTICS#put-get-remove
 #[test]
 fn puts_that_were_answered_survive_a_kill() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -244,7 +241,6 @@ fn a_folder_that_is_gone_with_its_disk_keeps_nobody_else_from_the_ledger() {
     root.run("verify").expect(0);
 }
 
-// docs: SEMANTICS#crashes
 #[test]
 fn an_import_that_is_killed_continues_where_it_was() {
     let Some(root) = TestRoot::with_fuse() else { return };

@@ -66,7 +66,6 @@ fn model_of_an_archive_as_root() {
     model("lz", LZ);
 }
 
-// docs: SEMANTICS#damage
 #[test]
 fn opening_touching_and_moving_a_damaged_file_sign_nothing_as_root() {
     for kind in [PLAIN, ADOPTED, UNVERSIONED] {
@@ -141,7 +140,6 @@ fn an_orderly_restart_beside_a_busy_writer_marks_nothing() {
     );
 }
 
-// docs: SEMANTICS#marks
 #[test]
 fn a_mark_stays_with_its_content() {
     run(
@@ -159,7 +157,6 @@ fn a_mark_stays_with_its_content() {
     );
 }
 
-// docs: SEMANTICS#files-that-are-replaced-behind-the-mount
 #[test]
 fn a_file_that_is_replaced_behind_the_mount_swallows_no_save() {
     run(
@@ -393,7 +390,6 @@ fn a_damaged_database_does_not_go_back_beside_its_newer_journal_as_root() {
     );
 }
 
-// docs: SEMANTICS#marks
 #[test]
 fn a_damaged_file_stays_damaged_through_a_hand_as_root() {
     let Some(office) = TestRoot::with_fuse() else { return };

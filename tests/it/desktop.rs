@@ -18,14 +18,12 @@ fn run(script: &str) {
     }
 }
 
-// docs: OPERATIONS#logout-and-shutdown
 #[test]
 fn a_mount_outlives_its_programs() {
     run("wizefs create docs --from m --at-start; log_out m; never 1 is_mounted m
         wizefs node; wizefs verify docs; wizefs get state docs - --at now | says 'last work'; wizefs problems");
 }
 
-// docs: OPERATIONS#logout-and-shutdown
 #[test]
 fn stop_ends_the_wait_for_a_program_that_stays() {
     run("wizefs create docs; wizefs mount docs m; exec 7> m/log; kill -TERM $(cat root/node.lock)
@@ -42,7 +40,6 @@ fn a_unit_that_stops_waits_for_its_programs_and_leaves_no_dead_mount() {
         wizefs unmount docs --lazy --for-unit; wizefs node; is_mounted m; wizefs stop; never 1 is_mounted m");
 }
 
-// docs: OPERATIONS#logout-and-shutdown
 #[test]
 fn campaign_a_week_with_a_browser_git_and_builds_raises_no_problem_and_loses_no_save() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -52,7 +49,6 @@ fn campaign_a_week_with_a_browser_git_and_builds_raises_no_problem_and_loses_no_
     root.with_clock().try_shell(3, include_str!("desktop_week.sh")).expect(0);
 }
 
-// docs: OPERATIONS#the-bare-mountpoint
 #[test]
 fn a_mountpoint_is_guarded_until_the_user_unmounts_it() {
     run("wizefs create docs --mount; log_out root/mnt/docs; [ $(mode root/mnt/docs) = 500 ]
@@ -65,7 +61,6 @@ fn a_mountpoint_is_guarded_until_the_user_unmounts_it() {
         wizefs mount docs m; log_out m; [ $(mode m) = 500 ]; never 7 wizefs unmount docs; [ $(mode m) = 755 ]");
 }
 
-// docs: OPERATIONS#the-bare-mountpoint
 #[test]
 fn the_mountpoints_of_a_locked_bucket_stay_guarded() {
     run("mkdir other; wizefs create safe --encrypt --passfile pass; up() { wizefs mount safe --passfile pass \"$@\"; }
@@ -76,7 +71,6 @@ fn the_mountpoints_of_a_locked_bucket_stay_guarded() {
         up m; wizefs unmount safe; wizefs create docs; wizefs mount docs m; wizefs unmount docs; [ $(mode m) = 755 ]");
 }
 
-// docs: SEMANTICS#mounting-over-the-folder-itself
 #[test]
 fn work_in_the_own_path_of_a_folder_that_is_mounted_elsewhere_is_a_problem() {
     run(
@@ -96,7 +90,6 @@ fn a_shell_that_was_in_the_folder_before_its_mount_is_a_problem() {
         echo two > /proc/self/fd/7/a; never 14 wizefs sync --strict"#);
 }
 
-// docs: OPERATIONS#moved-folders-and-replaced-disks
 #[test]
 fn one_command_follows_a_folder_that_was_renamed_or_copied() {
     run(
@@ -135,7 +128,6 @@ fn a_mount_that_a_security_module_refuses_names_it() {
     );
 }
 
-// docs: OPERATIONS#ports
 #[test]
 fn a_default_port_of_another_account_is_left_to_it_as_root() {
     if !rustix::process::geteuid().is_root() {

@@ -154,7 +154,6 @@ fn a_full_ledger_refuses_writes_lets_remove_and_continues_with_space_as_root() {
     root.run("unmount docs").expect(0);
 }
 
-// docs: ARCHIVES#an-lz-bucket-on-a-full-disk
 #[test]
 fn a_full_disk_of_an_archive_is_reported_at_the_write_and_leaves_the_archive_whole_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -267,7 +266,6 @@ fn remount(folder: &Path, flags: MountFlags) {
     rustix::mount::mount_remount(folder, flags, c"").unwrap();
 }
 
-// docs: OPERATIONS#backup
 #[test]
 fn a_root_on_a_read_only_disk_is_checked_and_nothing_is_signed_as_root() {
     let root = TestRoot::new();
@@ -303,7 +301,6 @@ z.writestr('large', random.randbytes(5 << 20)); z.writestr('larger', random.rand
     Some(small)
 }
 
-// docs: ARCHIVES#an-lz-bucket-on-a-full-disk
 #[test]
 fn an_archive_without_room_for_a_copy_is_changed_where_it_is_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -321,7 +318,6 @@ fn an_archive_without_room_for_a_copy_is_changed_where_it_is_as_root() {
     root.run("verify docs").expect(0);
 }
 
-// docs: ARCHIVES#an-lz-bucket-on-a-full-disk
 #[test]
 fn a_full_disk_keeps_nobody_from_reading_an_archive_or_removing_from_it_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -345,7 +341,6 @@ fn a_full_disk_keeps_nobody_from_reading_an_archive_or_removing_from_it_as_root(
     assert!(!small.join("a.zip.lzfs").exists(), "the archive has everything");
 }
 
-// docs: ARCHIVES#an-lz-bucket-on-a-full-disk
 #[test]
 fn a_disk_without_a_byte_left_keeps_nobody_from_removing_from_an_archive_or_reading_it_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -372,7 +367,6 @@ fn a_disk_without_a_byte_left_keeps_nobody_from_removing_from_an_archive_or_read
     assert!(!small.join("a.zip.lzfs").exists());
 }
 
-// docs: ARCHIVES#an-lz-bucket-on-a-full-disk
 #[test]
 fn an_archive_on_a_disk_that_cannot_be_written_is_read_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -414,7 +408,6 @@ fn a_time_stamp_that_cannot_be_stored_is_not_called_a_success_as_root() {
     assert!(witness(&root)["unconfirmed"] == 0 && witness(&root)["problem"].is_null());
 }
 
-// docs: OPERATIONS#monitoring
 #[test]
 fn a_node_on_a_full_disk_says_that_it_is_not_ready_as_root() {
     let root = TestRoot::new();

@@ -31,7 +31,6 @@ fn a_place_where_nothing_is_yet_stays_so() {
     assert!(said.lines().last().unwrap().contains(" ok"), "{said}");
 }
 
-// docs: SECURITY#keys
 #[test]
 fn open_keys_are_closed() {
     let root = TestRoot::new();
@@ -94,7 +93,6 @@ fn damage_is_named_not_hidden() {
     assert!(check(&report(&root, "", 1), "config").1.contains("node.conf"));
 }
 
-// docs: OPERATIONS#repair
 #[test]
 fn doctor_and_status_say_what_the_last_check_found() {
     let root = TestRoot::new();

@@ -70,7 +70,6 @@ fn what_was_done_in_the_mount_is_reported_at_once() {
     rest.root.run("unmount docs").expect(0);
 }
 
-// docs: SECURITY#web-pages
 #[test]
 fn content_comes_with_its_tag_type_name_and_block() {
     let rest = with_bucket();
@@ -139,7 +138,6 @@ fn any_part_of_a_small_and_of_a_large_file_can_be_had() {
     }
 }
 
-// docs: SECURITY#downloads-and-uploads
 #[test]
 fn a_damaged_file_is_answered_with_a_failure_or_a_broken_connection_and_never_with_wrong_bytes() {
     let rest = with_bucket();

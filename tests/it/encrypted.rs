@@ -65,7 +65,6 @@ fn what_cannot_be_encrypted_is_refused_and_leaves_nothing() {
     root.run("bucket passwd docs --passfile pass --new-passfile pass").expect(9);
 }
 
-// docs: SECURITY#encrypted-buckets
 #[test]
 fn a_person_with_the_disk_finds_no_word_of_it() {
     let Some(root) = root_with_safe() else { return };
@@ -91,7 +90,6 @@ fn a_person_with_the_disk_finds_no_word_of_it() {
     assert_eq!(found(), "", "unmounted");
 }
 
-// docs: SEMANTICS#encrypted-buckets
 #[test]
 fn files_of_an_unlocked_bucket_are_reached_by_path_and_proven() {
     let Some(root) = root_with_safe() else { return };

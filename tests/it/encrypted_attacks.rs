@@ -120,7 +120,6 @@ fn copy(from: &Path, to: &Path) {
     assert!(Command::new("cp").arg("-a").args([from, to]).status().unwrap().success());
 }
 
-// docs: SECURITY#encrypted-buckets
 #[test]
 fn campaign_changed_and_exchanged_records_are_found() {
     check(|safe| safe.write("a", 5000, b"changed"), &[("a", Read::Refused)], &[("damaged", "a")]);

@@ -39,7 +39,6 @@ fn largest(folder: &Path) -> std::path::PathBuf {
     String::from_utf8(found).unwrap().trim_end().into()
 }
 
-// docs: CLUSTER#encrypted-buckets
 #[test]
 fn campaign_another_machine_keeps_and_checks_what_it_cannot_read() {
     let film: Vec<u8> = (0..1_000_000_u32).map(|at| (at % 251) as u8).collect();

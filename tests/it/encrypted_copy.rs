@@ -24,7 +24,6 @@ fn differences(old: &Path, copy: &Path) -> String {
     ran.expect(0).stdout
 }
 
-// docs: SEMANTICS#encrypted-buckets
 #[test]
 fn a_copy_of_a_folder_has_everything_that_is_in_it_and_the_folder_stays() {
     let Some(root) = root_with_folder() else { return };

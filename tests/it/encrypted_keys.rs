@@ -4,7 +4,6 @@ use crate::root::TestRoot;
 use std::fs;
 use wizefs_ledger::BucketKey;
 
-// docs: SECURITY#new-passphrases
 #[test]
 fn campaign_a_doubtful_new_passphrase_is_refused_or_named_by_each_command() {
     let root = TestRoot::new();
@@ -50,7 +49,6 @@ fn what_an_earlier_version_has_protected_opens_as_before() {
     );
 }
 
-// docs: SECURITY#the-recovery-key
 #[test]
 fn the_recovery_key_is_printed_and_typed_back() {
     let root = TestRoot::new();

@@ -22,7 +22,6 @@ fn check(script: &str) {
     }
 }
 
-// docs: SEMANTICS#encrypted-buckets
 #[test]
 fn campaign_a_restored_root_is_read_and_changed_without_verify() {
     for restore in [
@@ -49,7 +48,6 @@ fn a_restored_link_with_another_target_is_refused() {
     );
 }
 
-// docs: SEMANTICS#damage-in-an-encrypted-bucket
 #[test]
 fn damage_is_neither_passed_nor_served_before_it_is_accepted() {
     check(
@@ -75,7 +73,6 @@ fn an_older_version_is_neither_passed_nor_served_before_it_is_accepted() {
     );
 }
 
-// docs: SEMANTICS#foreign-content
 #[test]
 fn campaign_verify_passes_no_plain_file_that_was_changed_behind_the_mount() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -110,7 +107,6 @@ fn what_verify_suggests_for_a_stray_works() {
     );
 }
 
-// docs: OPERATIONS#repair
 #[test]
 fn campaign_the_passphrase_or_the_recovery_key_rescues_all_files_without_the_ledger() {
     check(
@@ -151,7 +147,6 @@ fn a_key_file_among_ordinary_files_is_an_ordinary_file() {
     );
 }
 
-// docs: OPERATIONS#encrypted-files-without-their-ledger
 #[test]
 fn campaign_stored_files_are_decrypted_or_refused_and_never_copied_as_they_are() {
     check(
@@ -180,7 +175,6 @@ fn names_in_base64_are_ordinary_names() {
     );
 }
 
-// docs: OPERATIONS#restoring-a-file
 #[test]
 fn a_stored_file_from_a_backup_repairs_its_file() {
     check(

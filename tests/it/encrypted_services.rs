@@ -26,7 +26,6 @@ fn film() -> Vec<u8> {
     (0..3_000_000_u32).map(|at| (at / 3 % 251) as u8).collect()
 }
 
-// docs: SEMANTICS#encrypted-buckets
 #[test]
 fn a_locked_bucket_is_refused_by_each_route() {
     let Some(rest) = service("") else { return };

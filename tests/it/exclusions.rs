@@ -11,7 +11,6 @@ fn run_plain_and_encrypted(script: &str) {
     }
 }
 
-// docs: VERSIONS#exclusions
 #[test]
 fn excluded_changes_are_recorded_but_neither_kept_nor_restored() {
     run_plain_and_encrypted(
@@ -26,7 +25,6 @@ fn excluded_changes_are_recorded_but_neither_kept_nor_restored() {
     );
 }
 
-// docs: VERSIONS#exclusions
 #[test]
 fn a_move_to_an_excluded_path_is_a_deletion_and_a_move_back_is_protected() {
     run_plain_and_encrypted(
@@ -37,7 +35,6 @@ fn a_move_to_an_excluded_path_is_a_deletion_and_a_move_back_is_protected() {
     );
 }
 
-// docs: VERSIONS#exclusions
 #[test]
 fn excluding_recorded_files_erases_nothing_is_reported_and_is_refused_under_a_hold() {
     run_plain_and_encrypted(
@@ -59,7 +56,6 @@ fn a_restore_of_an_excluded_path_can_be_undone() {
     );
 }
 
-// docs: VERSIONS#exclusions
 #[test]
 fn a_package_lists_present_and_past_patterns() {
     run_plain_and_encrypted(
@@ -69,7 +65,6 @@ fn a_package_lists_present_and_past_patterns() {
     );
 }
 
-// docs: VERSIONS#exclusions
 #[test]
 fn an_import_skips_excluded_paths_which_are_foreign_when_the_exclusion_ends() {
     TestRoot::new().shell(
@@ -114,7 +109,6 @@ fn a_copy_lacks_excluded_files_and_is_complete() {
     roots[1].shell("[ $(ls root/buckets/s/data) = note ]; wizefs verify s; never 1 wizefs bucket exclude s note");
 }
 
-// docs: VERSIONS#exclusions
 #[test]
 fn adopting_excludes_a_vault_inside_and_no_mount_covers_it() {
     let Some(root) = TestRoot::with_fuse() else { return };

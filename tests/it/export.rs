@@ -145,7 +145,6 @@ fn an_archive_with_a_second_member_of_one_name_or_one_beside_the_package_is_refu
     );
 }
 
-// docs: EVIDENCE#what-a-package-has
 #[test]
 fn a_part_has_the_changes_that_lead_to_it_and_no_other_names() {
     let Some(root) = mounted("") else { return };
@@ -334,7 +333,6 @@ fn the_owner_hears_of_known_differences_and_the_auditor_of_a_new_beginning() {
     assert!(root.run("export docs late").expect(0).stderr.contains("for example at late:"));
 }
 
-// docs: EVIDENCE#what-a-package-has
 #[test]
 fn the_owner_hears_of_changes_that_no_check_has_seen() {
     for (change, path) in

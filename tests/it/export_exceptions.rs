@@ -29,7 +29,6 @@ fn exceptions(root: &TestRoot, what: &str, exit: i32) -> Value {
     found
 }
 
-// docs: EVIDENCE#checking-a-package
 #[test]
 fn an_earlier_moment_says_what_has_happened_since_but_names_no_later_file() {
     let root = TestRoot::new();

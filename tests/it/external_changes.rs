@@ -24,7 +24,6 @@ fn append(path: &Path, text: &str) {
     fs::File::options().append(true).open(path).unwrap().write_all(text.as_bytes()).unwrap();
 }
 
-// docs: SEMANTICS#foreign-content
 #[test]
 fn what_came_or_went_behind_the_bucket_is_accepted_whatever_it_is() {
     let root = TestRoot::new();
@@ -102,7 +101,6 @@ fn what_was_in_a_folder_that_was_made_again_is_missing_until_it_is_accepted() {
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#foreign-content
 #[test]
 fn a_folder_restored_from_a_copy_is_known_again_once_it_was_verified() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -152,7 +150,6 @@ fn a_folder_restored_from_a_copy_is_known_again_once_it_was_verified() {
     root.run("unmount work").expect(0);
 }
 
-// docs: SEMANTICS#adopted-folders
 #[test]
 fn a_folder_that_is_mounted_in_itself_is_not_entered_again_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -186,7 +183,6 @@ fn a_folder_that_is_mounted_in_itself_is_not_entered_again_as_root() {
     root.run("verify work").expect(0);
 }
 
-// docs: SEMANTICS#adopted-folders
 #[test]
 fn disks_in_an_adopted_folder_are_known_again_in_whatever_order_they_are_met_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -219,7 +215,6 @@ fn disks_in_an_adopted_folder_are_known_again_in_whatever_order_they_are_met_as_
     root.run("unmount work").expect(0);
 }
 
-// docs: SEMANTICS#adopted-folders
 #[test]
 fn the_disk_of_an_adopted_folder_can_be_taken_away_when_nobody_uses_it_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -243,7 +238,6 @@ fn the_disk_of_an_adopted_folder_can_be_taken_away_when_nobody_uses_it_as_root()
     root.run("unmount other").expect(0);
 }
 
-// docs: SEMANTICS#put-get-remove
 #[test]
 fn a_put_keeps_what_it_does_not_say() {
     let root = TestRoot::new();
@@ -291,7 +285,6 @@ fn names(folder: &Path) -> Vec<String> {
     names
 }
 
-// docs: SEMANTICS#adopted-folders
 #[test]
 fn what_cannot_be_looked_at_keeps_nobody_from_the_rest_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -338,7 +331,6 @@ fn what_cannot_be_looked_at_keeps_nobody_from_the_rest_as_root() {
     root.run("verify docs").expect(0);
 }
 
-// docs: VERSIONS#exclusions
 #[test]
 fn what_an_ordinary_user_cannot_read_is_excluded_and_the_rest_is_mounted_as_root() {
     let Some(root) = TestRoot::with_fuse().filter(|_| rustix::process::geteuid().is_root()) else { return };
@@ -372,7 +364,6 @@ fn campaign_a_very_deep_folder_is_adopted_listed_and_verified() {
     assert_eq!(root.run(&format!("list {deepest} --json")).expect(0).json()["entries"][0]["size"], 4);
 }
 
-// docs: SEMANTICS#foreign-content
 #[test]
 fn foreign_content_keeps_its_mark_through_a_durable_close_new_links_and_an_exchange() {
     let Some(root) = TestRoot::with_fuse() else { return };

@@ -91,7 +91,6 @@ fn a_new_home_with_a_slow_disk_takes_changes_as_soon_as_hand_ends() {
     put(&roots[1], "office", "first").expect(0);
 }
 
-// docs: CLUSTER#what-to-know
 #[test]
 fn a_clock_that_is_ten_seconds_ahead_is_reported_and_stops_nobody() {
     let office = TestRoot::new();
@@ -162,7 +161,6 @@ fn problem(root: &TestRoot) -> String {
     status(root)["node"]["problem"].as_str().unwrap_or_default().to_owned()
 }
 
-// docs: CLUSTER#when-a-disk-fails
 #[test]
 fn campaign_a_master_whose_disk_hangs_or_fails_says_so_and_returns_by_itself() {
     let office = TestRoot::new();
@@ -190,7 +188,6 @@ fn campaign_a_master_whose_disk_hangs_or_fails_says_so_and_returns_by_itself() {
     expect_agreement(&all, &finals);
 }
 
-// docs: OPERATIONS#monitoring
 #[test]
 fn a_master_that_has_lost_the_others_says_so() {
     let office = Service::start(TestRoot::new());

@@ -72,7 +72,6 @@ fn work_in(mount: &Path, sources: &Path) {
     fs::rename(temporary, mount.join("saved")).unwrap();
 }
 
-// docs: SECURITY#what-a-transaction-says, SEMANTICS#causes
 #[test]
 fn the_first_day() {
     let Some(root) = TestRoot::with_fuse() else { return };

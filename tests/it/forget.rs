@@ -11,7 +11,6 @@ fn holding(root: &TestRoot, secret: &[u8]) -> Vec<std::path::PathBuf> {
     files.filter(|path| path.is_file()).filter(holds).collect()
 }
 
-// docs: SECURITY#secrecy
 #[test]
 fn campaign_the_ledger_holds_the_hash_of_a_content_and_not_the_content() {
     let root = TestRoot::new();
@@ -24,7 +23,6 @@ fn campaign_the_ledger_holds_the_hash_of_a_content_and_not_the_content() {
     assert_ne!(holding(&root, blake3::hash(content.as_bytes()).as_bytes()), Vec::<std::path::PathBuf>::new());
 }
 
-// docs: SECURITY#erasure
 #[test]
 fn campaign_what_a_deleted_bucket_held_can_be_erased() {
     let root = TestRoot::new();
@@ -49,7 +47,6 @@ fn campaign_what_a_deleted_bucket_held_can_be_erased() {
     root.run("verify docs").expect(0);
 }
 
-// docs: SECURITY#erasure
 #[test]
 fn what_a_transaction_said_is_gone_and_the_rest_holds() {
     let rest = Service::start(TestRoot::new());

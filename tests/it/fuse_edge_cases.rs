@@ -17,7 +17,6 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::Instant;
 
-// docs: SEMANTICS#unmounting
 #[test]
 fn a_mapping_alone_keeps_a_mount_busy_and_is_named() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -39,7 +38,6 @@ fn a_mapping_alone_keeps_a_mount_busy_and_is_named() {
     root.expect_log_is_backing("docs");
 }
 
-// docs: SEMANTICS#when-a-change-is-recorded
 #[test]
 fn a_thousand_opens_of_a_file_are_few_changes() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -64,7 +62,6 @@ fn bytes_read(root: &TestRoot) -> u64 {
     counts.lines().find_map(|line| line.strip_prefix("rchar: ")).unwrap().parse().unwrap()
 }
 
-// docs: SEMANTICS#when-a-change-is-recorded
 #[test]
 fn campaign_who_writes_a_file_that_is_being_hashed_does_not_wait_for_the_hash() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -103,7 +100,6 @@ fn campaign_who_writes_a_file_that_is_being_hashed_does_not_wait_for_the_hash() 
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#unmounting
 #[test]
 fn signals_that_nobody_meant_do_not_end_a_node() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -134,7 +130,6 @@ fn overlay(root: &TestRoot) -> Option<PathBuf> {
     mounted.inspect_err(|e| eprintln!("SKIPPED, no overlay here: {e}")).ok().map(|()| tree)
 }
 
-// docs: SEMANTICS#backing-file-systems
 #[test]
 fn a_mount_can_be_the_upper_layer_of_an_overlay_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -167,7 +162,6 @@ fn a_mount_can_be_the_upper_layer_of_an_overlay_as_root() {
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#evidence, SEMANTICS#backing-file-systems
 #[test]
 fn a_stacked_backing_is_served_and_its_evidence_is_weaker_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -187,7 +181,6 @@ fn a_stacked_backing_is_served_and_its_evidence_is_weaker_as_root() {
     root.run("verify docs").expect(0);
 }
 
-// docs: SEMANTICS#backing-file-systems
 #[test]
 fn what_a_lease_proves_depends_on_the_disk_of_each_file_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -255,7 +248,6 @@ for i in range(60):
     os.unlink("temporary")
 "#;
 
-// docs: SEMANTICS#backing-file-systems
 #[test]
 fn a_backing_that_knows_no_birth_and_forgets_what_is_removed_is_served() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -279,7 +271,6 @@ fn a_backing_that_knows_no_birth_and_forgets_what_is_removed_is_served() {
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#backing-file-systems
 #[test]
 fn a_disk_that_does_not_tell_case_apart_is_not_adopted_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -325,7 +316,6 @@ os.pwrite(fd, b"start", 0)
 os.close(fd)
 "#;
 
-// docs: SEMANTICS#opening-files
 #[test]
 fn what_is_mapped_while_it_is_open_to_append_is_not_appended() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -364,7 +354,6 @@ for _ in range(30):
 os.close(fd)
 "#;
 
-// docs: SEMANTICS#durability
 #[test]
 fn who_shares_a_descriptor_writes_on_while_the_other_closes_it() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -431,7 +420,6 @@ fn by_an_ordinary_user(root: &TestRoot, script: &str) -> Option<Ran> {
     Some(ran)
 }
 
-// docs: SEMANTICS#users
 #[test]
 fn a_node_without_privilege_does_it_all_itself_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -463,7 +451,6 @@ chmod 755 0600 0000 0555; chmod 600 secret; [ "$(cat secret 0000/sub/more 0600/f
 cd /; "$W" unmount docs; "$W" verify docs; unzip -tqq "$archive"; [ ! -e "$archive.lzfs" ]
 "#;
 
-// docs: ARCHIVES#permissions-in-the-stage
 #[test]
 fn what_an_ordinary_user_closes_to_itself_does_not_close_an_archive_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };

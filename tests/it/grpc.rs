@@ -18,7 +18,6 @@ pub(crate) fn python() -> Option<PathBuf> {
     found
 }
 
-// docs: OPERATIONS#grpc
 #[test]
 fn campaign_a_stock_client_learns_and_uses_every_call() {
     let Some(python) = python() else { return };
@@ -38,7 +37,6 @@ fn campaign_a_stock_client_learns_and_uses_every_call() {
     assert!(root.mounts().is_empty());
 }
 
-// docs: OPERATIONS#ports
 #[test]
 fn a_taken_grpc_port_is_said_with_its_flag() {
     let root = TestRoot::new();
@@ -84,7 +82,6 @@ pub(crate) fn run_python(python: &Path, args: &[&str]) -> Ran {
     finish_within(PATIENCE * 15, client.spawn().unwrap())
 }
 
-// docs: SECURITY#token-and-tls
 #[test]
 fn grpc_asks_for_the_token() {
     let Some(python) = python() else { return };
@@ -96,7 +93,6 @@ fn grpc_asks_for_the_token() {
     root.expect_no_node();
 }
 
-// docs: SECURITY#token-and-tls
 #[test]
 fn campaign_a_stock_client_speaks_tls_and_brings_the_token() {
     let Some(python) = python() else { return };
@@ -125,7 +121,6 @@ fn campaign_a_stock_client_speaks_tls_and_brings_the_token() {
     assert!(root.mounts().is_empty());
 }
 
-// docs: SECURITY#limits-of-the-services
 #[test]
 fn campaign_a_connection_that_does_not_begin_is_hung_up_on() {
     let root = TestRoot::new();
@@ -165,7 +160,6 @@ os._exit(0)
 ";
 
 /// A stalled upload must not occupy its place forever.
-// docs: SECURITY#limits-of-the-services
 #[test]
 fn campaign_a_stream_that_stands_still_is_cut_off() {
     let Some(python) = python() else { return };

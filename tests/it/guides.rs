@@ -10,7 +10,6 @@ pub(crate) fn example(guide: &str, heading: &str) -> String {
     section.split_once("```sh\n").unwrap().1.split("```").next().unwrap().to_owned()
 }
 
-// docs: OPERATIONS#backup
 #[test]
 fn a_server_is_backed_up_lost_and_restored() {
     let root = TestRoot::new();

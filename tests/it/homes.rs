@@ -10,7 +10,6 @@ fn expect_there(root: &TestRoot, bucket: &str, name: &str) {
     root.wait_for(name, || root.run(&format!("get {name} {bucket} -")).stdout == name);
 }
 
-// docs: CLUSTER#when-machines-are-lost
 #[test]
 fn two_of_three_machines_burn_down_and_the_history_continues() {
     let roots = machines(&["office", "lab", "vault"]);
@@ -33,7 +32,6 @@ fn two_of_three_machines_burn_down_and_the_history_continues() {
     assert_eq!(roots[1].run_long("integrity --json").expect(0).json()["ok"], true);
 }
 
-// docs: CLUSTER#when-machines-are-lost
 #[test]
 fn a_machine_that_was_given_up_returns_with_what_only_it_has() {
     let roots = machines(&["office", "lab", "vault"]);
@@ -152,7 +150,6 @@ fn a_new_home_without_a_copy_fetches_the_files_first() {
     }
 }
 
-// docs: CLUSTER#proofs-of-several-machines
 #[test]
 fn a_proof_needs_a_majority_of_the_machines() {
     let roots = machines(&["office", "lab", "vault"]);

@@ -60,7 +60,6 @@ pub(crate) fn flood_with_heads(rest: &Service, path: &str) {
     }
 }
 
-// docs: SECURITY#limits-of-the-services
 #[test]
 fn slow_bodies_header_floods_and_half_closed_connections_leave_the_node_serving() {
     let rest = Service::start(TestRoot::new());
@@ -96,7 +95,6 @@ fn slow_bodies_header_floods_and_half_closed_connections_leave_the_node_serving(
     rest.root.run("verify docs").expect(0);
 }
 
-// docs: SECURITY#limits-of-the-services
 #[test]
 fn a_client_that_does_not_say_what_it_wants_is_hung_up_on() {
     let rest = Service::start(TestRoot::new());
@@ -108,7 +106,6 @@ fn a_client_that_does_not_say_what_it_wants_is_hung_up_on() {
     stream.read_to_end(&mut Vec::new()).expect("the connection is closed");
 }
 
-// docs: SECURITY#paths
 #[test]
 fn no_path_leads_out_of_a_bucket_in_any_encoding() {
     let rest = Service::start(TestRoot::new());
@@ -167,7 +164,6 @@ fn no_path_leads_out_of_a_bucket_in_any_encoding() {
     assert_eq!(std::fs::read_dir(rest.root.outside()).unwrap().count(), before);
 }
 
-// docs: SECURITY#limits-of-the-services
 #[test]
 fn bodies_have_limits() {
     let rest = Service::start(TestRoot::new());
@@ -178,7 +174,6 @@ fn bodies_have_limits() {
     assert_eq!((status, body.contains("\"kind\":\"too-large\"")), (413, true), "{body}");
 }
 
-// docs: SECURITY#token-and-tls, SECURITY#a-login-for-the-ports
 #[test]
 fn a_token_is_asked_for_where_there_is_one_and_tls_is_spoken() {
     let root = TestRoot::new();
@@ -220,7 +215,6 @@ fn a_token_is_asked_for_where_there_is_one_and_tls_is_spoken() {
     assert_eq!(status(&mut stream), None);
 }
 
-// docs: SECURITY#addresses
 #[test]
 fn an_address_for_others_is_refused_without_protection() {
     let root = TestRoot::new();

@@ -6,7 +6,6 @@ use std::fs;
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 
-// docs: SEMANTICS#failing-disk
 #[test]
 fn a_request_that_is_not_answered_is_reported_and_answered_in_the_end() {
     let Some(below) = TestRoot::with_fuse() else { return };

@@ -27,7 +27,6 @@ fn log(root: &TestRoot, path: &str) -> (String, String) {
     (text("cause"), text("op"))
 }
 
-// docs: SEMANTICS#mounting-over-the-folder-itself
 #[test]
 fn what_programs_do_at_the_folders_own_path_is_recorded() {
     let Some((root, tree)) = adopted() else { return };
@@ -77,7 +76,6 @@ fn every_command_reaches_what_is_beneath_the_mount() {
     assert_eq!(fs::read_to_string(tree.join("sub/b")).unwrap(), "b");
 }
 
-// docs: SEMANTICS#mounting-over-the-folder-itself
 #[test]
 fn only_an_adopted_folder_is_mounted_over_itself_and_only_there() {
     let Some((root, tree)) = adopted() else { return };
@@ -114,7 +112,6 @@ fn expect_cleared(ran: &Ran, tree: &Path) {
     assert!(matches!(lines[..], [line] if line.contains("work") && line.contains("killed")), "{tree:?}: {ran:?}");
 }
 
-// docs: SEMANTICS#mounting-over-the-folder-itself
 #[test]
 fn after_a_kill_the_next_command_clears_the_mount_and_the_files_are_there() {
     let Some((root, tree)) = adopted() else { return };
@@ -167,7 +164,6 @@ fn kills_while_programs_write_lose_nothing_beneath() {
     root.run("verify work").expect(0);
 }
 
-// docs: SEMANTICS#mounting-over-the-folder-itself
 #[test]
 fn a_disk_of_its_own_stays_mounted_beneath_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -212,7 +208,6 @@ fn a_program_that_was_in_the_folder_before_is_named() {
     before.wait().unwrap();
 }
 
-// docs: SEMANTICS#mounting-over-the-folder-itself
 #[test]
 fn a_file_that_is_copied_or_moved_onto_itself_by_its_other_path_stays() {
     let Some((root, tree)) = adopted() else { return };

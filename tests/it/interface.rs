@@ -27,7 +27,6 @@ fn status_for_other(rest: &Service, path: &str, head: &str) -> Option<String> {
     Some(finish(curl.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()).stdout)
 }
 
-// docs: SECURITY#a-login-for-the-ports
 #[test]
 fn other_users_of_the_machine_are_refused_unless_they_are_named_as_root() {
     let rest = Service::start(TestRoot::new());
@@ -65,7 +64,6 @@ fn other_users_of_the_machine_are_refused_unless_they_are_named_as_root() {
     assert!(rest.root.path("users").exists());
 }
 
-// docs: SECURITY#the-interface
 #[test]
 fn a_ticket_opens_one_session_and_who_comes_second_can_end_it() {
     let root = TestRoot::new();
@@ -89,7 +87,6 @@ fn a_ticket_opens_one_session_and_who_comes_second_can_end_it() {
     assert_eq!(rest.ask("GET", "/v1/buckets", &bearer, "").0, 401);
 }
 
-// docs: SECURITY#web-pages
 #[test]
 fn a_link_on_a_foreign_page_opens_the_interface_and_nothing_else() {
     let rest = Service::start(TestRoot::new());
@@ -181,7 +178,6 @@ fn findings_are_kept_and_go_when_a_path_is_right_again() {
     assert_eq!(rest.ask("POST", "/v1/buckets/nobody/verify", "", "").0, 404);
 }
 
-// docs: OPERATIONS#the-root-folder
 #[test]
 fn settings_are_kept_in_node_conf_beside_others() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -200,7 +196,6 @@ fn settings_are_kept_in_node_conf_beside_others() {
     rest.root.wait_for("the mount at the start", || rest.root.mounts().len() == 1);
 }
 
-// docs: OPERATIONS#starting-at-boot
 #[test]
 fn the_node_can_be_started_at_login() {
     let root = TestRoot::new();

@@ -65,7 +65,6 @@ fn on_disk(path: &Path) -> Option<Vec<u8>> {
     }
 }
 
-// docs: SEMANTICS#failing-disk
 #[test]
 fn campaign_what_the_disk_did_not_take_is_reported_and_is_not_the_last_word_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -134,7 +133,6 @@ fn what_is_sealed_is_on_the_disk_also_where_another_one_is_mounted_in_the_folder
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#failing-disk
 #[test]
 fn what_cannot_be_read_is_an_error_and_gets_no_hash_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -200,7 +198,6 @@ fn mount_with_limit(root: &TestRoot, bucket: &str, files: u32) {
     Ran::from(limited.output().unwrap()).expect(0);
 }
 
-// docs: SEMANTICS#failing-disk
 #[test]
 fn campaign_closed_files_of_several_buckets_never_use_up_the_descriptors() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -226,7 +223,6 @@ fn campaign_closed_files_of_several_buckets_never_use_up_the_descriptors() {
     }
 }
 
-// docs: SEMANTICS#failing-disk
 #[test]
 fn a_node_that_may_not_open_more_says_so_and_continues() {
     let Some(root) = TestRoot::with_fuse() else { return };

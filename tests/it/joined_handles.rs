@@ -18,7 +18,6 @@ fn run(mount: &str, script: &str) {
     root.shell(&in_bucket((PLAIN.0, mount), &format!("{PYTHON}{script}")));
 }
 
-// docs: SEMANTICS#direct-reads-and-writes
 #[test]
 fn a_mapping_that_joins_a_writer_and_a_reader_is_seen_as_root() {
     run(
@@ -63,7 +62,6 @@ assert open('m/f', 'rb').read() == b''.join(parts)""#,
     );
 }
 
-// docs: SEMANTICS#durability
 #[test]
 fn a_synchronous_write_beside_a_reader_is_an_fsync_as_root() {
     run(

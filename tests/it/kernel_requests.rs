@@ -18,7 +18,6 @@ fn walk(folder: &Path) -> usize {
     entries.map(|entry| if entry.metadata().unwrap().is_dir() { walk(&entry.path()) } else { 1 }).sum()
 }
 
-// docs: SEMANTICS#caches
 #[test]
 fn what_the_kernel_has_seen_it_does_not_ask_for_again() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -63,7 +62,6 @@ fn a_walk_through_an_archive_needs_no_request_for_each_member() {
     root.run("unmount docs").expect(0);
 }
 
-// docs: PERFORMANCE#why-creating-files-is-slow
 #[test]
 fn a_file_is_made_written_and_closed_in_four_requests_as_root() {
     expect_requests("off", 0);
@@ -100,7 +98,6 @@ fn expect_requests(versions: &str, writes: u64) {
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#caches
 #[test]
 fn the_kernel_keeps_what_was_written_into_an_encrypted_bucket() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -127,7 +124,6 @@ fn the_kernel_keeps_what_was_written_into_an_encrypted_bucket() {
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#caches
 #[test]
 fn without_passthrough_a_content_is_read_again_only_after_a_change() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -149,7 +145,6 @@ fn without_passthrough_a_content_is_read_again_only_after_a_change() {
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#caches
 #[test]
 fn a_change_through_a_mapping_behind_the_mount_is_read_although_no_time_shows_it() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -175,7 +170,6 @@ with open(sys.argv[1], 'r+b') as file, mmap.mmap(file.fileno(), 0) as view:
     }
 }
 
-// docs: SEMANTICS#direct-reads-and-writes
 #[test]
 fn data_passes_through_the_node_on_request() {
     let Some(root) = TestRoot::with_fuse() else { return };

@@ -116,7 +116,6 @@ fn request(address: &str, key: u64, new: Option<u64>, begun: Instant) -> Option<
     Some(Event { begin, end, did })
 }
 
-// docs: CLUSTER#keys-and-values
 #[test]
 fn values_are_linearizable_while_masters_are_killed() {
     let roots = machines(&["office", "lab", "vault"]);

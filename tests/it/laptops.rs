@@ -18,7 +18,6 @@ fn expect_master(root: &TestRoot, name: &str) {
     root.wait_for("the master", || nodes(root).iter().any(|node| node["name"] == name && node["role"] == "master"));
 }
 
-// docs: CLUSTER#a-server-and-a-laptop
 #[test]
 fn a_server_works_and_is_quiet_while_its_laptops_sleep_for_less_than_two_weeks() {
     let (office, laptop, tablet) = (TestRoot::new().with_clock(), TestRoot::new(), TestRoot::new());
@@ -45,7 +44,6 @@ fn a_server_works_and_is_quiet_while_its_laptops_sleep_for_less_than_two_weeks()
     );
 }
 
-// docs: CLUSTER#a-server-and-a-laptop
 #[test]
 fn the_recipe_for_a_server_and_a_laptop_works_through_a_failure() {
     let (office, laptop) = (TestRoot::new(), TestRoot::new());

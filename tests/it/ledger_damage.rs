@@ -107,7 +107,6 @@ fn campaign_every_file_of_the_ledger_may_be_damaged_and_it_is_noticed_or_does_no
     assert!(matches!(restored.code, 0 | 26), "{restored:#?}");
 }
 
-// docs: OPERATIONS#repair
 #[test]
 fn a_flipped_bit_of_the_write_ahead_log_takes_no_block_with_it() {
     let root = TestRoot::new();

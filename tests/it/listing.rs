@@ -47,7 +47,6 @@ fn expected(count: usize) -> BTreeSet<String> {
     (0..count).map(name).chain([".".to_owned(), "..".to_owned()]).collect()
 }
 
-// docs: SEMANTICS#listings-and-inode-numbers
 #[test]
 fn a_large_directory_is_complete_and_can_be_read_from_any_position() {
     // The node opens the directory in the first case, and the kernel itself in the second.
@@ -83,7 +82,6 @@ fn expect_complete(root: &TestRoot, mount: &str) {
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#listings-and-inode-numbers
 #[test]
 fn campaign_names_that_come_and_go_do_not_disturb_who_lists() {
     for mount in ["mount docs", "mount docs --exclusive"] {
@@ -129,7 +127,6 @@ fn expect_undisturbed(root: &TestRoot, mount: &str) {
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#listings-and-inode-numbers
 #[test]
 fn inode_numbers_are_the_same_in_every_listing_and_after_a_remount() {
     let Some(root) = TestRoot::with_fuse() else { return };

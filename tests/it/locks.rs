@@ -65,7 +65,6 @@ impl Program {
     }
 }
 
-// docs: SEMANTICS#locks
 #[test]
 fn locks_hold_between_processes_and_end_with_them() {
     let Some(root) = TestRoot::with_fuse() else { return };

@@ -149,7 +149,6 @@ pub(crate) fn place(root: &TestRoot) -> (SocketAddr, [u8; 32]) {
     (conf["peer-listen"].as_str().unwrap().parse().unwrap(), key)
 }
 
-// docs: SECURITY#the-port-between-machines
 #[test]
 fn campaign_a_node_that_sends_wrong_blocks_wrong_bytes_or_nothing_harms_nobody() {
     let roots = machines(&["office", "lab", "vault"]);
@@ -189,7 +188,6 @@ fn campaign_a_node_that_sends_wrong_blocks_wrong_bytes_or_nothing_harms_nobody()
     expect_agreement(&all, &finals);
 }
 
-// docs: PROTOCOL#messages
 #[test]
 fn a_node_lists_its_blocks_and_sends_each_block_and_transaction() {
     let roots = machines(&["office", "lab"]);

@@ -72,7 +72,6 @@ fn archive(root: &TestRoot) -> PathBuf {
     root.path("buckets/docs/docs.zip")
 }
 
-// docs: ARCHIVES#lz-buckets
 #[test]
 fn campaign_what_is_copied_in_is_in_the_archive() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -101,7 +100,6 @@ fn campaign_what_is_copied_in_is_in_the_archive() {
     assert!(!root.path("buckets/docs").exists());
 }
 
-// docs: ARCHIVES#which-archives-can-be-written
 #[test]
 fn campaign_an_adopted_archive_is_changed_where_it_is_and_given_back() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -141,7 +139,6 @@ fn campaign_an_adopted_archive_is_changed_where_it_is_and_given_back() {
     assert!(!root.outside().join("foreign.zip.lzfs").exists());
 }
 
-// docs: ARCHIVES#lz-buckets
 #[test]
 fn files_go_in_and_out_mounted_or_not() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -170,7 +167,6 @@ fn files_go_in_and_out_mounted_or_not() {
     root.run("check docs.zip").expect(0);
 }
 
-// docs: ARCHIVES#what-an-archive-cannot-hold
 #[test]
 fn what_an_archive_cannot_hold_is_refused() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -186,7 +182,6 @@ fn what_an_archive_cannot_hold_is_refused() {
     root.expect_clean("unmounted");
 }
 
-// docs: ARCHIVES#lz-buckets
 #[test]
 fn a_member_is_read_and_written_in_the_middle_while_others_read_it() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -255,7 +250,6 @@ fn campaign_programs_work_in_it() {
     expect_whole(&archive(&root), "unmounted again");
 }
 
-// docs: ARCHIVES#other-programs-and-the-archive
 #[test]
 fn campaign_who_else_changes_the_archive_is_found_out() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -297,7 +291,6 @@ fn campaign_who_else_changes_the_archive_is_found_out() {
     root.run("verify docs").expect(0);
 }
 
-// docs: ARCHIVES#other-programs-and-the-archive
 #[test]
 fn others_may_change_an_archive_that_is_not_mounted_while_the_node_runs() {
     let root = TestRoot::new();
@@ -323,7 +316,6 @@ fn others_may_change_an_archive_that_is_not_mounted_while_the_node_runs() {
     expect_whole(&root.outside().join("p.zip"), "in the end");
 }
 
-// docs: ARCHIVES#crashes-of-an-lz-bucket
 #[test]
 fn an_archive_that_is_given_back_has_what_was_synced() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -340,7 +332,6 @@ fn an_archive_that_is_given_back_has_what_was_synced() {
     assert_eq!(fs::read_to_string(out.join("synced")).unwrap(), "synced");
 }
 
-// docs: ARCHIVES#which-archives-can-be-written
 #[test]
 fn archives_in_another_form_are_whole_and_those_that_cannot_be_written_are_refused() {
     let root = TestRoot::new();
@@ -385,7 +376,6 @@ fn an_archive_beside_which_nothing_can_be_written_becomes_no_bucket() {
     root.run("verify").expect(0);
 }
 
-// docs: ARCHIVES#other-programs-and-the-archive
 #[test]
 fn archives_of_one_name_do_not_mix() {
     let root = TestRoot::new();
@@ -409,7 +399,6 @@ fn archives_of_one_name_do_not_mix() {
     assert_eq!(root.run("compact five --json").expect(9).error().1, "unsupported");
 }
 
-// docs: ARCHIVES#crashes-of-an-lz-bucket
 #[test]
 fn campaign_kills_under_load_lose_nothing_and_leave_whole_archives() {
     let Some(root) = TestRoot::with_fuse() else { return };

@@ -5,7 +5,6 @@ use crate::cluster::{expect_one_history, machines};
 use crate::root::TestRoot;
 use crate::share::{give, plan, shell};
 
-// docs: MESSAGES#keys
 #[test]
 fn campaign_contacts_and_conversations_survive_new_wallet_keys() {
     let Three { ann, bob, host: _host } = &Three::new();
@@ -45,7 +44,6 @@ fn a_recorded_letter_cannot_be_opened_after_three_months() {
     bob.run("contact card").expect(20);
 }
 
-// docs: MESSAGES#encrypted-messages
 #[test]
 fn campaign_from_an_encrypted_bucket_into_encrypted_messages() {
     let Some(bob) = TestRoot::with_fuse() else { return };
@@ -79,7 +77,6 @@ fn campaign_from_an_encrypted_bucket_into_encrypted_messages() {
     assert_eq!(shown(), "encrypted-1");
 }
 
-// docs: MESSAGES#on-several-machines
 #[test]
 fn the_other_machines_of_a_chain_do_not_get_the_messages() {
     let mut roots = machines(&["office", "lab"]);

@@ -25,7 +25,6 @@ fn samples(rest: &Service) -> BTreeMap<String, f64> {
     lines.map(sample).collect()
 }
 
-// docs: OPERATIONS#monitoring
 #[test]
 fn metrics_count_what_happens() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -74,7 +73,6 @@ fn every_name_is_documented<'a>(names: impl Iterator<Item = &'a String>) {
     }
 }
 
-// docs: OPERATIONS#log
 #[test]
 fn the_file_of_tracing_is_put_aside_opened_again_and_filled_more() {
     let root = TestRoot::new();
@@ -108,7 +106,6 @@ fn the_file_of_tracing_is_put_aside_opened_again_and_filled_more() {
     assert!(!root.path("node.log.4").exists(), "three are kept");
 }
 
-// docs: OPERATIONS#signals
 #[test]
 fn a_node_that_is_asked_how_it_is_says_so_and_continues() {
     let root = TestRoot::new();
@@ -164,7 +161,6 @@ fn a_node_that_has_lost_its_socket_is_ended_by_the_signal_that_is_named() {
     root.run("stop").expect(60);
 }
 
-// docs: OPERATIONS#log
 #[test]
 fn the_level_is_asked_and_set_by_a_route() {
     let rest = Service::start(TestRoot::new());
@@ -182,7 +178,6 @@ fn the_level_is_asked_and_set_by_a_route() {
     rest.root.run("stop").expect(0);
 }
 
-// docs: OPERATIONS#systemd
 #[test]
 fn a_service_manager_hears_when_the_node_is_ready_lives_and_ends() {
     let root = TestRoot::new();

@@ -8,7 +8,6 @@ use std::os::unix::fs::PermissionsExt;
 use std::os::unix::net::UnixListener;
 use std::process::{Command, Stdio};
 
-// docs: SEMANTICS#wizefs-sync
 #[test]
 fn the_folder_is_there_while_it_is_mounted() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -62,7 +61,6 @@ fn places_that_must_not_be_mounted_on_are_refused() {
     assert!(root.outside().join("free").is_dir(), "the user's own folder stays");
 }
 
-// docs: SEMANTICS#unmounting
 #[test]
 fn a_busy_folder_is_named_refused_and_can_be_detached() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -143,7 +141,6 @@ fn somebody_else_may_unmount_it() {
     assert_eq!(root.run("get a docs -").expect(0).stdout, "a");
 }
 
-// docs: OPERATIONS#signals
 #[test]
 fn signals_end_the_node_also_with_a_shell_in_the_mount() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -165,7 +162,6 @@ fn signals_end_the_node_also_with_a_shell_in_the_mount() {
     root.run("verify docs").expect(0);
 }
 
-// docs: SEMANTICS#crashes
 #[test]
 fn a_killed_node_leaves_a_stale_mount_that_the_next_one_clears() {
     let Some(root) = TestRoot::with_fuse() else { return };

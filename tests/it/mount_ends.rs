@@ -43,7 +43,6 @@ fn end_each_kind(end: &str) {
     }
 }
 
-// docs: SEMANTICS#unmounting
 #[test]
 fn unmount() {
     end_each_kind("up; begin; finish; wizefs unmount s; is_locked");
@@ -89,7 +88,6 @@ const SCANNER: &str = "number=0; refused=0; touch saved
         sleep 0.01
     done";
 
-// docs: CLUSTER#when-machines-are-lost
 #[test]
 fn campaign_a_takeover_and_its_return_switch_the_running_mount() {
     for (kind, create) in KINDS {
@@ -131,7 +129,6 @@ fn stop_completes_an_archive_inside_another_bucket() {
     );
 }
 
-// docs: SEMANTICS#locks
 #[test]
 fn campaign_a_file_has_writers_in_only_one_mount() {
     end_each_kind(

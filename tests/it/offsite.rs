@@ -67,7 +67,6 @@ const RECORD: &str = "record() {
     done
 }";
 
-// docs: OFFSITE#rescue, OFFSITE#what-the-store-has, OFFSITE#erasing
 #[test]
 fn campaign_a_root_with_all_kinds_of_buckets_an_erasure_and_a_rotation_burns_and_comes_back() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -108,7 +107,6 @@ fn campaign_a_root_with_all_kinds_of_buckets_an_erasure_and_a_rotation_burns_and
     assert!(again.path("buckets/adopted/data/new").exists(), "its path is taken");
 }
 
-// docs: OFFSITE#adding-a-store
 #[test]
 fn a_store_that_would_be_useless_or_is_in_use_is_refused() {
     let (root, other) = (with_store(), TestRoot::new());
@@ -139,7 +137,6 @@ fn a_store_that_would_be_useless_or_is_in_use_is_refused() {
     assert!(!other.outside().join("new").exists());
 }
 
-// docs: OFFSITE#adding-a-store
 #[test]
 fn status_and_doctor_say_that_there_is_no_independent_backup() {
     TestRoot::new().shell(
@@ -151,7 +148,6 @@ fn status_and_doctor_say_that_there_is_no_independent_backup() {
     );
 }
 
-// docs: OFFSITE#when-it-is-sent
 #[test]
 fn a_node_sends_by_itself_and_says_when_it_cannot() {
     let root = with_store();
@@ -179,7 +175,6 @@ fn a_node_sends_by_itself_and_says_when_it_cannot() {
     assert!(is_sent(), "a proof is never ahead of the store");
 }
 
-// docs: OFFSITE#what-the-store-has
 #[test]
 fn what_the_store_lacks_is_named_and_does_not_pass_for_rescued() {
     let root = with_store();
@@ -195,7 +190,6 @@ fn what_the_store_lacks_is_named_and_does_not_pass_for_rescued() {
     new.run("verify scratch").expect(26);
 }
 
-// docs: OFFSITE#erasing
 #[test]
 fn erased_contents_leave_the_store_or_the_command_says_that_they_stay() {
     let root = with_store();
@@ -210,7 +204,6 @@ fn erased_contents_leave_the_store_or_the_command_says_that_they_stay() {
     assert_eq!(drill(&root, 0).0.run("get c now -").expect(0).stdout, "later\n");
 }
 
-// docs: OFFSITE#one-writer
 #[test]
 fn the_old_machine_and_a_root_from_a_backup_stop_and_delete_nothing() {
     let old = with_store();
@@ -287,7 +280,6 @@ fn many_files_with_shared_contents_come_back_into_a_write_protected_folder() {
     ));
 }
 
-// docs: OFFSITE#when-it-is-sent
 #[test]
 fn campaign_a_kill_at_each_step_of_a_round_leaves_a_store_that_can_be_rescued() {
     kill_each_round("");
@@ -298,7 +290,6 @@ fn campaign_a_kill_at_each_step_of_a_base_that_drops_packs_leaves_a_store_that_c
     kill_each_round("wizefs wallet new w$n; wizefs bucket versions docs present --yes");
 }
 
-// docs: OFFSITE#rescue
 #[test]
 fn campaign_a_rescue_continues_after_a_kill_at_any_step_and_nothing_else_opens_its_root() {
     let old = with_store();

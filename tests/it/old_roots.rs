@@ -44,7 +44,6 @@ fn shell(root: &TestRoot, bucket: &str, script: &str) -> String {
     Ran::from(output.unwrap()).expect(0).stdout
 }
 
-// docs: CLUSTER#old-copies-of-a-root
 #[test]
 fn campaign_machines_that_are_set_back_one_after_the_other_get_what_they_lack() {
     let roots = machines(&NAMES);

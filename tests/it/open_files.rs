@@ -33,7 +33,6 @@ fn a_machine_that_has_not_heard_of_a_bucket_yet_is_not_called_unreachable() {
     }
 }
 
-// docs: CLUSTER#files-that-stay-open
 #[test]
 fn campaign_an_idle_open_database_comes_back_from_a_copy() {
     let Some(roots) = machines(&["office", "lab"]) else { return };
@@ -65,7 +64,6 @@ print(flush=True); sys.stdin.read()";
     assert!(database.wait().unwrap().success());
 }
 
-// docs: CLUSTER#files-that-stay-open
 #[test]
 fn campaign_a_log_that_has_grown_is_copied_up_to_its_recorded_length() {
     let Some(roots) = machines(&["office", "lab"]) else { return };
@@ -93,7 +91,6 @@ fn campaign_a_log_that_has_grown_is_copied_up_to_its_recorded_length() {
     assert!(!fs::read_to_string(office.path("node.log")).unwrap().contains("differs"));
 }
 
-// docs: CLUSTER#what-a-copy-lacks
 #[test]
 fn a_file_that_no_machine_has_is_named_and_not_waited_for() {
     let roots = crate::cluster::machines(&["office", "lab"]);
@@ -112,7 +109,6 @@ fn a_file_that_no_machine_has_is_named_and_not_waited_for() {
     assert_eq!((&forced["missing"], &forced["lacking"][0]["path"]), (&json!(1), &json!("docs/lost")));
 }
 
-// docs: CLUSTER#when-machines-are-lost
 #[test]
 fn a_former_home_keeps_later_writes_and_the_files_of_a_deleted_bucket() {
     let Some(roots) = machines(&["office", "lab", "vault"]) else { return };
@@ -139,7 +135,6 @@ fn a_former_home_keeps_later_writes_and_the_files_of_a_deleted_bucket() {
     lab.run_long("sync docs --copies 3").expect(0);
 }
 
-// docs: OPERATIONS#many-buckets
 #[test]
 fn idle_buckets_are_closed_and_opened_again() {
     let root = TestRoot::new();

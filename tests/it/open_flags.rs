@@ -12,7 +12,6 @@ use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-// docs: SEMANTICS#limits
 #[test]
 fn a_file_without_a_name_is_recorded_when_it_gets_one() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -42,7 +41,6 @@ fn a_file_without_a_name_is_recorded_when_it_gets_one() {
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#opening-files
 #[test]
 fn a_file_without_a_name_cannot_be_made_and_the_answer_says_so() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -86,7 +84,6 @@ fn direct_reads_and_writes_go_past_the_cache_and_are_recorded() {
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#opening-files
 #[test]
 fn a_program_that_runs_is_not_emptied() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -159,7 +156,6 @@ fn now() -> Timestamps {
     Timestamps { last_access: time, last_modification: time }
 }
 
-// docs: SEMANTICS#compared-with-the-backing
 #[test]
 fn a_read_only_mount_reads_and_refuses_every_change() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -183,7 +179,6 @@ fn a_read_only_mount_reads_and_refuses_every_change() {
     root.expect_log_is_backing("docs");
 }
 
-// docs: SEMANTICS#users
 #[test]
 fn root_may_all_but_run_what_is_no_program_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -212,7 +207,6 @@ fn root_may_all_but_run_what_is_no_program_as_root() {
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#limits
 #[test]
 fn times_before_1970_are_kept_and_those_that_cannot_be_are_refused() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -238,7 +232,6 @@ fn times_before_1970_are_kept_and_those_that_cannot_be_are_refused() {
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#limits
 #[test]
 fn nothing_is_run_from_a_mount_that_forbids_it() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -276,7 +269,6 @@ impl Drop for Fixed {
     }
 }
 
-// docs: SEMANTICS#opening-files
 #[test]
 fn what_may_only_be_appended_to_or_not_be_changed_is_so_in_the_mount_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };

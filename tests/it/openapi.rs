@@ -8,7 +8,6 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-// docs: OPERATIONS#rest
 #[test]
 fn every_route_is_in_the_document_and_every_operation_is_served() {
     let rest = Service::start(TestRoot::new());
@@ -118,7 +117,6 @@ fn schemathesis() -> Option<PathBuf> {
 /// Number of examples for each operation. `start.sh soak` uses more.
 const EXAMPLES: u64 = 5;
 
-// docs: SECURITY#limits-of-the-services
 #[test]
 fn campaign_schemathesis_finds_no_failure_of_the_server() {
     let Some(program) = schemathesis() else { return };

@@ -26,7 +26,6 @@ fn in_each_kind(script: &str) {
     }
 }
 
-// docs: SEMANTICS#permission-bits-of-the-owner
 #[test]
 fn campaign_a_write_protected_bucket_is_mounted_again_and_deleted_whole() {
     in_each_kind(

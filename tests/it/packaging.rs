@@ -31,7 +31,6 @@ fn helper(root: &TestRoot) -> PathBuf {
     link
 }
 
-// docs: OPERATIONS#fstab
 #[test]
 fn the_helper_of_mount_mounts_as_fstab_says() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -66,7 +65,6 @@ fn the_helper_of_mount_mounts_as_fstab_says() {
 }
 
 /// mount(8) searches only /sbin for helpers, so this test gives it a view of the machine with one there.
-// docs: OPERATIONS#fstab
 #[test]
 fn mount_finds_the_helper_for_a_line_of_fstab_as_root() {
     if !rustix::process::geteuid().is_root() {
@@ -107,7 +105,6 @@ fn mount_finds_the_helper_for_a_line_of_fstab_as_root() {
     root.run("verify docs").expect(0);
 }
 
-// docs: OPERATIONS#systemd
 #[test]
 fn units_are_as_systemd_wants_them() {
     let root = tempfile::tempdir().unwrap();
@@ -139,7 +136,6 @@ fn the_program_needs_only_glibc() {
     assert!(text.contains("libc.so") && text.lines().all(is_of_glibc), "{text}");
 }
 
-// docs: OPERATIONS#installing
 #[test]
 fn the_archive_has_all_that_is_installed_and_builds_an_image() {
     TestRoot::new().shell(&format!(
@@ -156,7 +152,6 @@ fn the_archive_has_all_that_is_installed_and_builds_an_image() {
     ));
 }
 
-// docs: OPERATIONS#installing
 #[test]
 fn campaign_the_package_holds_a_program_that_works_as_both() {
     if Command::new("dpkg-shlibdeps").arg("--version").output().is_err() {

@@ -11,7 +11,6 @@ pub(crate) fn keys(root: TestRoot) -> Service {
     Service { address: status["node"]["keys"].as_str().unwrap().to_owned(), ..rest }
 }
 
-// docs: CLUSTER#keys-and-values
 #[test]
 fn the_requests_of_hraftd_work_on_a_single_machine() {
     let keys = keys(TestRoot::new());

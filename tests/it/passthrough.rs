@@ -33,7 +33,6 @@ fn recorded(root: &TestRoot, path: &str) -> serde_json::Value {
     root.run(&format!("log docs/{path} -n 1 --json")).expect(0).json_lines().remove(0)
 }
 
-// docs: SEMANTICS#direct-reads-and-writes
 #[test]
 fn an_open_file_is_read_and_written_while_the_node_stands_still_as_root() {
     let Some((root, mount)) = mounted("") else { return };
@@ -169,7 +168,6 @@ fn a_writer_that_outlives_the_node_is_waited_for_and_recorded_as_root() {
     root.expect_clean("recovered");
 }
 
-// docs: SEMANTICS#caches
 #[test]
 fn what_comes_by_other_ways_is_seen_in_the_mount_at_once_as_root() {
     let Some((root, mount)) = mounted("") else { return };
@@ -200,7 +198,6 @@ fn what_comes_by_other_ways_is_seen_in_the_mount_at_once_as_root() {
     }
 }
 
-// docs: SEMANTICS#direct-reads-and-writes
 #[test]
 fn times_of_a_file_written_through_a_mapping_are_true_once_it_is_recorded_as_root() {
     let Some((root, mount)) = mounted("") else { return };
@@ -224,7 +221,6 @@ fn times_of_a_file_written_through_a_mapping_are_true_once_it_is_recorded_as_roo
     root.expect_clean("mapped");
 }
 
-// docs: SEMANTICS#direct-reads-and-writes
 #[test]
 fn a_writer_without_privilege_takes_the_set_id_bits_away_as_root() {
     let Some((root, mount)) = mounted("--allow-other") else { return };
@@ -246,7 +242,6 @@ fn a_writer_without_privilege_takes_the_set_id_bits_away_as_root() {
     root.expect_clean("changed by another user");
 }
 
-// docs: SEMANTICS#direct-reads-and-writes
 #[test]
 fn set_id_bits_that_a_writer_took_away_are_not_shown_once_it_is_recorded_as_root() {
     let Some((root, _)) = mounted("") else { return };
@@ -267,7 +262,6 @@ fn set_id_bits_that_a_writer_took_away_are_not_shown_once_it_is_recorded_as_root
     root.run("unmount shared").expect(0);
 }
 
-// docs: SEMANTICS#opening-files
 #[test]
 fn who_opened_past_the_cache_may_go_on_through_it_as_root() {
     let Some((root, mount)) = mounted("") else { return };

@@ -35,7 +35,6 @@ fn open_to_others(top: &Path) -> Vec<PathBuf> {
     found
 }
 
-// docs: SECURITY#who-can-do-what
 #[test]
 fn nothing_of_a_node_can_be_written_by_others() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -102,7 +101,6 @@ fn root_is_told_whose_root_folder_it_works_in_as_root() {
     root.run("stop").expect(0);
 }
 
-// docs: SEMANTICS#users
 #[test]
 fn others_are_kept_out_unless_they_are_let_in_as_root() {
     let Some((root, mount)) = root_for_all() else { return };
@@ -120,7 +118,6 @@ fn others_are_kept_out_unless_they_are_let_in_as_root() {
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#users
 #[test]
 fn permission_bits_are_kept_by_the_kernel_for_every_user_as_root() {
     let Some((root, mount)) = root_for_all() else { return };
@@ -163,7 +160,6 @@ fn permission_bits_are_kept_by_the_kernel_for_every_user_as_root() {
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#users
 #[test]
 fn access_control_lists_are_kept_inherited_and_obeyed_as_root() {
     let Some((root, mount)) = root_for_all() else { return };

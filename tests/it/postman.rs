@@ -60,7 +60,6 @@ fn body(request: &Value, variables: &Variables) -> (String, String) {
     }
 }
 
-// docs: OPERATIONS#rest
 #[test]
 fn every_request_of_the_collection_works() {
     let Some(root) = TestRoot::with_fuse() else { return };

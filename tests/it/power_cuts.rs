@@ -36,7 +36,6 @@ fn on_a_disk(script: &str) {
     root.with_clock().shell(&format!("{ON_A_DISK}{script}\nwizefs stop"));
 }
 
-// docs: SEMANTICS#crashes
 #[test]
 fn an_overwrite_that_reaches_the_disk_without_its_time_is_recovered_as_root() {
     on_a_disk(
@@ -47,7 +46,6 @@ fn an_overwrite_that_reaches_the_disk_without_its_time_is_recovered_as_root() {
     );
 }
 
-// docs: SEMANTICS#crashes
 #[test]
 fn an_append_needs_no_intent_on_the_disk_as_root() {
     on_a_disk(
@@ -58,7 +56,6 @@ append('b'); all_of('b'); append('a'); data_first('a'); os.open('m/c', os.O_RDWR
     );
 }
 
-// docs: SEMANTICS#crashes
 #[test]
 fn an_unplugged_disk_has_the_intents_of_open_files_as_root() {
     on_a_disk(
@@ -71,7 +68,6 @@ all_of('a'); all_of('new')"
     );
 }
 
-// docs: SEMANTICS#marks
 #[test]
 fn an_append_leaves_a_foreign_file_marked_as_root() {
     on_a_disk(

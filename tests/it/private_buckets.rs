@@ -5,7 +5,6 @@ use crate::role_changes::named;
 use crate::root::TestRoot;
 use crate::stake::Consortium;
 
-// docs: CLUSTER#private-buckets
 #[test]
 fn only_a_reader_gets_the_files_and_only_a_new_home_gets_the_past() {
     let [office, lab, vault] = &named(["office", "lab", "vault"]);

@@ -26,7 +26,6 @@ fn elsewhere(root: &TestRoot, line: &str) -> Ran {
     command.env("WIZEFS_ROOT", root.outside().join("no/root")).output().unwrap().into()
 }
 
-// docs: SECURITY#what-a-proof-shows
 #[test]
 fn a_file_is_proven_to_a_stranger() {
     let root = recorded();
@@ -61,7 +60,6 @@ fn a_file_is_proven_to_a_stranger() {
     root.run("proof docs/a.bin -o a.p").expect(0);
 }
 
-// docs: SECURITY#what-a-proof-shows
 #[test]
 fn proofs_and_keys_may_have_been_saved_by_any_editor() {
     let root = recorded();
@@ -191,7 +189,6 @@ fn folders_and_what_moved_are_proven_as_what_they_are() {
     root.run("unmount docs").expect(0);
 }
 
-// docs: SECURITY#what-a-proof-shows
 #[test]
 fn a_part_of_a_file_is_proven() {
     let root = recorded();
@@ -249,7 +246,6 @@ fn nothing_is_read_from_a_pipe_that_a_proof_or_a_checkpoint_is_to_be_written_to(
     root.run("proof docs/a.bin -o /dev/stdout").expect(11);
 }
 
-// docs: SECURITY#what-is-not-proven
 #[test]
 fn a_rewritten_history_is_refused() {
     let root = recorded();
@@ -306,7 +302,6 @@ pub(crate) fn python() -> Option<&'static str> {
     None
 }
 
-// docs: SECURITY#what-a-proof-shows
 #[test]
 fn an_independent_checker_agrees() {
     let Some(python) = python() else { return };
@@ -369,7 +364,6 @@ fn a_stranger_with_the_format_page_agrees() {
     }
 }
 
-// docs: SECURITY#what-a-proof-shows
 #[test]
 fn a_policy_asks_for_witnesses_that_others_wrote() {
     let Some(python) = python() else { return };

@@ -40,7 +40,6 @@ fn a_bucket_that_is_deleted_while_it_is_read_does_not_come_back() {
 }
 
 /// A copied root has separate files, and a moved one keeps its own.
-// docs: OPERATIONS#backup
 #[test]
 fn a_copied_root_leaves_its_original_alone() {
     let root = TestRoot::new();
@@ -97,7 +96,6 @@ fn a_pipe_is_removed_and_nothing_is_said_of_it() {
     root.run("remove p docs").expect(11);
 }
 
-// docs: SEMANTICS#put-get-remove
 #[test]
 fn a_file_goes_in_and_comes_out() {
     let root = TestRoot::new();
@@ -181,7 +179,6 @@ fn standard_input_and_empty_files_are_files() {
     root.run("list docs/nosuch").expect(11);
 }
 
-// docs: SEMANTICS#operations
 #[test]
 fn names_that_are_not_text_keep_their_bytes() {
     let root = TestRoot::new();
@@ -198,7 +195,6 @@ fn names_that_are_not_text_keep_their_bytes() {
     assert_eq!(got.stdout, "x");
 }
 
-// docs: SEMANTICS#foreign-content
 #[test]
 fn damage_behind_the_bucket_is_found_and_not_handed_out() {
     let root = TestRoot::new();
@@ -267,7 +263,6 @@ fn a_deleted_bucket_is_gone_and_its_name_is_free() {
     assert!(ops.iter().any(|line| line["op"] == "delete" && line["bucket"] == "docs"));
 }
 
-// docs: ARCHIVES#kinds
 #[test]
 fn the_name_or_the_user_decides_the_kind() {
     let root = TestRoot::new();

@@ -21,7 +21,6 @@ const GET_MORE_ON_ALL: [&str; 3] = [
     "curl -XGET localhost:11002/key/user2",
 ];
 
-// docs: CLUSTER#keys-and-values
 #[test]
 fn the_lines_about_raft_work_as_written() {
     let roots = machines(&["node0", "node1", "node2"]);

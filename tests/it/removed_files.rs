@@ -3,7 +3,6 @@
 use crate::root::TestRoot;
 use std::fs;
 
-// docs: SEMANTICS#operations
 #[test]
 fn the_node_keeps_no_removed_file_open() {
     let Some(root) = TestRoot::with_fuse() else { return };

@@ -12,7 +12,6 @@ fn saved(reply: &Value, path: &str) -> String {
     fs::read_to_string(Path::new(reply["saved"].as_str().unwrap()).join(path)).unwrap()
 }
 
-// docs: OPERATIONS#restoring-a-file
 #[test]
 fn an_edit_that_is_repaired_is_saved_and_what_is_left_is_named() {
     let roots = machines(&["office", "lab"]);
@@ -45,7 +44,6 @@ fn an_edit_that_is_repaired_is_saved_and_what_is_left_is_named() {
     assert_eq!(fs::read_to_string(tree.join("report")).unwrap(), "more work");
 }
 
-// docs: OPERATIONS#restoring-a-file
 #[test]
 fn only_the_right_copy_is_restored_in_each_kind_of_bucket() {
     let Some(root) = TestRoot::with_fuse() else { return };

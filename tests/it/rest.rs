@@ -119,7 +119,6 @@ fn the_predecessors_clients_still_work() {
     assert_eq!(rest.ask("POST", "/buckets", "", r#"{"data":{"origin":"../x"}}"#).0, 400);
 }
 
-// docs: SECURITY#web-pages
 #[test]
 fn foreign_pages_are_refused() {
     let rest = Service::start(TestRoot::new());

@@ -38,7 +38,6 @@ fn expect_recording(root: &TestRoot, bucket: &str, place: &Path, name: &str) {
     assert_eq!(last_change(root, &format!("{bucket}/{name}")), "put mount");
 }
 
-// docs: OPERATIONS#mounting-at-each-start
 #[test]
 fn buckets_are_mounted_again_as_they_were_also_after_a_kill() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -91,7 +90,6 @@ fn a_bucket_leaves_the_list_when_it_is_asked_to_or_deleted() {
     assert!(!root.is_node_alive());
 }
 
-// docs: OPERATIONS#mounting-at-each-start
 #[test]
 fn a_bucket_that_cannot_be_mounted_says_why_and_keeps_no_other_from_it() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -141,7 +139,6 @@ fn a_folder_that_the_interface_adds_is_mounted_again() {
     rest.root.run("stop").expect(0);
 }
 
-// docs: SEMANTICS#mounting-over-the-folder-itself
 #[test]
 fn a_mount_is_found_after_a_folder_above_it_was_renamed() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -202,7 +199,6 @@ fn damage_in_an_encrypted_bucket_is_not_forgotten_when_it_is_locked() {
     root.run("stop").expect(0);
 }
 
-// docs: SEMANTICS#foreign-content
 #[test]
 fn changes_of_the_meantime_are_found_and_accepted_together_but_damage_is_not() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -238,7 +234,6 @@ fn changes_of_the_meantime_are_found_and_accepted_together_but_damage_is_not() {
     root.run("stop").expect(0);
 }
 
-// docs: SEMANTICS#foreign-content
 #[test]
 fn only_what_was_reviewed_is_accepted() {
     let root = TestRoot::new();
@@ -294,7 +289,6 @@ fn a_moved_folder_whose_name_was_used_again_is_recorded_after_it_is_accepted() {
     root.run("unmount work").expect(0);
 }
 
-// docs: OPERATIONS#mounting-at-each-start
 #[test]
 fn a_detached_mount_returns_and_an_unmounted_one_is_not_recording() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -327,7 +321,6 @@ fn a_detached_mount_returns_and_an_unmounted_one_is_not_recording() {
     root.run("unmount work").expect(0);
 }
 
-// docs: SEMANTICS#crashes
 #[test]
 fn what_is_written_while_the_node_is_dead_is_foreign_also_in_a_file_that_was_open() {
     let Some(root) = TestRoot::with_fuse() else { return };

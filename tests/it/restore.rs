@@ -33,7 +33,6 @@ fn mounted(flags: &str) -> Option<TestRoot> {
     Some(root)
 }
 
-// docs: VERSIONS#restoring-files
 #[test]
 fn a_file_gets_its_last_other_content_without_a_node_and_with_its_attributes() {
     script(
@@ -114,7 +113,6 @@ for f in glob.glob("m/*/*"): open(f, "w").write("locked " + f); os.rename(f, f +
     assert_eq!([&result["restored"], &result["removed"], &result["folders"]], [600, 601, 0]);
 }
 
-// docs: VERSIONS#what-restore-refuses
 #[test]
 fn bytes_that_did_not_come_through_wizefs_are_kept_before_they_are_replaced() {
     let Some(root) = mounted("--from tree") else { return };
@@ -353,7 +351,6 @@ fn a_foreign_version_comes_back_as_foreign() {
     );
 }
 
-// docs: VERSIONS#restoring-into-another-folder
 #[test]
 fn another_folder_loses_nothing_and_no_link_in_it_is_followed() {
     let Some(root) = mounted("--encrypt") else { return };
@@ -449,7 +446,6 @@ fn a_copy_passes_a_restore_to_the_home_and_writes_a_folder_itself() {
     assert_eq!(roots[0].run("get a docs -").expect(0).stdout, "one\n");
 }
 
-// docs: VERSIONS#copies
 #[test]
 fn a_version_that_cannot_be_fetched_is_not_called_lost() {
     let roots = machines(&["office", "lab"]);
@@ -464,7 +460,6 @@ fn a_version_that_cannot_be_fetched_is_not_called_lost() {
     }
 }
 
-// docs: VERSIONS#restoring-into-another-folder
 #[test]
 fn decrypted_files_are_private_in_any_folder() {
     let Some(root) = mounted("--encrypt") else { return };
@@ -476,7 +471,6 @@ fn decrypted_files_are_private_in_any_folder() {
     );
 }
 
-// docs: VERSIONS#restoring-into-another-folder
 #[test]
 fn an_entry_that_exfat_cannot_hold_ends_nothing_and_replaces_nothing_as_root() {
     let Some(root) = mounted("").filter(|_| rustix::process::geteuid().is_root()) else { return };

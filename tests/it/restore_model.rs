@@ -57,7 +57,6 @@ fn restores_and_undoes_each_moment(name: &str, case: u64, begin: &str) {
     root.run_long(&format!("unmount {name}")).expect(0);
 }
 
-// docs: VERSIONS#restoring-files
 #[test]
 fn in_a_plain_bucket() {
     restores_and_undoes_each_moment("docs", 1, "wizefs create docs; wizefs mount docs place");

@@ -15,7 +15,6 @@ pub(crate) fn expect_aside(root: &TestRoot, bucket: &str, files: &[(&str, &str)]
     eventually(&wanted, || root.try_shell(1, &script).stdout == wanted);
 }
 
-// docs: CLUSTER#when-a-machine-returns
 #[test]
 fn a_former_home_sets_aside_only_its_own_work_and_publishes_nothing() {
     let Some(_) = TestRoot::with_fuse() else { return };
@@ -107,7 +106,6 @@ fn a_restored_home_does_not_recover_and_gets_the_newer_files_when_it_joins_again
     office.shell("eventually grep new root/buckets/docs/data/a; test ! -e root/replaced");
 }
 
-// docs: CLUSTER#old-copies-of-a-root
 #[test]
 fn campaign_a_restored_home_repeats_its_deletions_erasures_and_settings() {
     let [office, _lab, _vault] = &named(["office", "lab", "vault"]);

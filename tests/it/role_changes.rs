@@ -49,7 +49,6 @@ pub(crate) fn follow_example(page: &str, (heading, number): (&str, usize), machi
     }
 }
 
-// docs: CLUSTER#retiring-a-machine, CLUSTER#checks-before-a-change-of-role
 #[test]
 fn a_machine_is_retired_only_after_its_files_versions_and_settings_have_moved() {
     let [office, lab, vault] = &named(["office", "lab", "vault"]);
@@ -72,7 +71,6 @@ fn a_machine_is_retired_only_after_its_files_versions_and_settings_have_moved() 
     assert_eq!(lab.run("bucket versions docs --json").expect(0).json()["days"], 3650);
 }
 
-// docs: CLUSTER#when-machines-are-lost
 #[test]
 fn a_lost_machine_is_replaced_and_nobody_ends_the_majority_meanwhile() {
     let [office, lab, vault] = &named(["office", "lab", "vault"]);
@@ -91,7 +89,6 @@ fn a_lost_machine_is_replaced_and_nobody_ends_the_majority_meanwhile() {
     assert_eq!((&versions["mode"], &versions["days"]), (&json!("on"), &json!(99)));
 }
 
-// docs: STAKE#replacing-a-lost-voter
 #[test]
 fn a_lost_voter_is_replaced_and_a_key_without_its_journal_abstains() {
     let [office, lab, vault, court] = &Consortium::new().roots;
@@ -173,7 +170,6 @@ fn a_former_reader_drops_its_copy_unless_it_has_the_last_one_of_a_version() {
     office.shell("grep -r lost-one root/versions");
 }
 
-// docs: VERSIONS#copies
 #[test]
 fn a_new_copy_fetches_the_old_versions_after_a_restart() {
     let [office, lab] = &named(["office", "lab"]);
@@ -221,7 +217,6 @@ fn campaign_nothing_is_erased_while_a_hold_may_be_unknown_and_a_held_bucket_surv
     lab.shell("eventually grep evidence root/buckets/docs/data/a");
 }
 
-// docs: VERSIONS#copies
 #[test]
 fn erasures_and_old_permissions_move_with_the_bucket() {
     let Some(_) = TestRoot::with_fuse() else { return };

@@ -12,7 +12,6 @@ fn wallet(root: &TestRoot, name: &str) -> Value {
     root.run(&format!("wallet show {name} --json")).expect(0).json()
 }
 
-// docs: SECURITY#a-new-key-for-a-wallet
 #[test]
 fn campaign_a_wallet_keeps_its_address_passphrase_coins_and_tokens_and_the_old_key_has_none() {
     let root = TestRoot::new();

@@ -59,7 +59,6 @@ fn add_silent_node(root: &TestRoot) {
     ledger.seal(u64::MAX).unwrap();
 }
 
-// docs: CLUSTER#updates
 #[test]
 fn the_rules_are_raised_when_all_machines_have_reported_them() {
     let office = TestRoot::new();
@@ -145,7 +144,6 @@ fn a_wrong_clock_dates_only_the_blocks_of_its_time() {
     expect_agreement(&[office, lab], &Finals::default());
 }
 
-// docs: CLUSTER#proofs-of-several-machines
 #[test]
 fn the_state_is_proven_while_others_write_and_a_proof_with_too_few_signatures_says_so() {
     let roots = machines(&NAMES[..2]);

@@ -4,7 +4,6 @@ use crate::agreement::{Finals, expect_agreement, put_finally};
 use crate::cluster::{expect_votes, machines};
 use crate::root::{TestRoot, finish};
 
-// docs: CLUSTER#what-is-shared
 #[test]
 fn of_two_machines_that_want_one_name_at_once_one_gets_it() {
     let roots = machines(&["office", "lab", "vault"]);

@@ -67,7 +67,6 @@ fn coins(root: &TestRoot, wallet: &str) -> Value {
     list["wallets"].as_array().unwrap().iter().find(|one| one["name"] == wallet).unwrap()["balance"].clone()
 }
 
-// docs: SHARDS#joining, SHARDS#what-an-anchor-proves
 #[test]
 fn a_released_root_joins_while_it_is_mounted_and_nothing_of_its_files_leaves_it() {
     let Some(lab) = unpacked() else { return };
@@ -101,7 +100,6 @@ fn a_released_root_joins_while_it_is_mounted_and_nothing_of_its_files_leaves_it(
     main.shell(&format!("wizefs integrity; wizefs stop; never 1 env {search} root"));
 }
 
-// docs: SHARDS#joining
 #[test]
 fn an_invitation_serves_one_history_and_a_name_stays_taken() {
     let main = main_chain();
@@ -132,7 +130,6 @@ fn an_invitation_serves_one_history_and_a_name_stays_taken() {
     lab.run_long("sync --main").expect(0);
 }
 
-// docs: SHARDS#proofs
 #[test]
 fn one_policy_checks_every_kind_of_proof_of_shards_that_join_later() {
     let main = main_chain();
@@ -170,7 +167,6 @@ fn one_policy_checks_every_kind_of_proof_of_shards_that_join_later() {
     alone.run("verify b --proof moved.proof --policy keys").expect(26);
 }
 
-// docs: SHARDS#when-one-side-is-away
 #[test]
 fn nobody_waits_for_a_main_chain_that_is_away_and_the_next_anchor_covers_the_gap() {
     let main = main_chain();
@@ -198,7 +194,6 @@ fn nobody_waits_for_a_main_chain_that_is_away_and_the_next_anchor_covers_the_gap
     assert_eq!(status(&main)["ledger"]["height"], height, "an idle shard gets no anchor");
 }
 
-// docs: SHARDS#when-it-is-anchored
 #[test]
 fn a_node_anchors_by_itself_after_a_minute_and_when_it_stops() {
     let main = main_chain();
@@ -212,7 +207,6 @@ fn a_node_anchors_by_itself_after_a_minute_and_when_it_stops() {
     eventually("the anchor", is_anchored);
 }
 
-// docs: SHARDS#after-a-restore
 #[test]
 fn of_two_copies_only_one_is_anchored_and_the_other_is_told_why() {
     let main = main_chain();
@@ -246,7 +240,6 @@ fn of_two_copies_only_one_is_anchored_and_the_other_is_told_why() {
     assert_eq!(proven(&copy, "last", 0)["anchor"]["restarts"], 1, "a history that continues is no restart");
 }
 
-// docs: SHARDS#leaving
 #[test]
 fn either_side_ends_the_anchoring_and_the_proofs_stay_valid() {
     let main = main_chain();
@@ -269,7 +262,6 @@ fn either_side_ends_the_anchoring_and_the_proofs_stay_valid() {
     assert_eq!(proven(&lab, "b", 0)["anchor"]["shard"], "lab");
 }
 
-// docs: SHARDS#finding-a-bucket
 #[test]
 fn a_shown_bucket_is_followed_by_its_name_and_no_other_takes_its_place() {
     let main = main_chain();
@@ -298,7 +290,6 @@ fn a_shown_bucket_is_followed_by_its_name_and_no_other_takes_its_place() {
     vault.run_long("shards --show nothing").expect(6);
 }
 
-// docs: SHARDS#coins
 #[test]
 fn of_two_spends_of_one_coin_through_two_shards_one_is_final() {
     let main = machines(&["office", "second", "third"]);
@@ -328,7 +319,6 @@ fn of_two_spends_of_one_coin_through_two_shards_one_is_final() {
     assert!(lab.run("send both vault 1").expect(1).stderr.contains("--main"));
 }
 
-// docs: SHARDS#under-stake
 #[test]
 fn under_stake_the_voters_admit_a_shard_and_confirm_its_time() {
     let main = Consortium::under_raft();
@@ -353,7 +343,6 @@ fn under_stake_the_voters_admit_a_shard_and_confirm_its_time() {
     eventually("the end", || lab.run_long("sync --main").code == 1);
 }
 
-// docs: SHARDS#under-stake
 #[test]
 fn a_shard_under_stake_joins_by_a_request_and_each_member_anchors() {
     let (main, shard) = (main_chain(), Consortium::new());
@@ -377,7 +366,6 @@ fn a_shard_under_stake_joins_by_a_request_and_each_member_anchors() {
     office.run_long("sync --main").expect(0);
 }
 
-// docs: SHARDS#when-one-side-is-away
 #[test]
 fn kills_on_both_sides_need_no_repair() {
     let (main, mut random) = (main_chain(), Random::new(seed()));
@@ -400,7 +388,6 @@ fn kills_on_both_sides_need_no_repair() {
     [&main, &lab].iter().for_each(|root| drop(root.run_long("integrity").expect(0)));
 }
 
-// docs: SHARDS#proofs, SHARDS#after-a-restore
 #[test]
 fn a_proof_has_its_stamp_and_its_anchor_also_after_the_main_chain_was_restored() {
     let (main, (lab, _authority)) = (main_chain(), with_authority());
@@ -417,7 +404,6 @@ fn a_proof_has_its_stamp_and_its_anchor_also_after_the_main_chain_was_restored()
     assert_eq!(status(&lab)["shard"]["unanchored"], 0);
 }
 
-// docs: SHARDS#after-a-restore, SHARDS#coins
 #[test]
 fn a_restored_main_chain_learns_the_names_of_its_shards_and_their_new_keys_again() {
     let main = main_chain();
@@ -438,7 +424,6 @@ fn a_restored_main_chain_learns_the_names_of_its_shards_and_their_new_keys_again
     assert_eq!(listed(&main, "late")["ended"], false);
 }
 
-// docs: SECURITY#who-can-do-what
 #[test]
 fn the_key_of_a_shard_opens_no_other_route_and_speaks_for_no_other_shard() {
     let (main, liar) = (main_chain(), TestRoot::new());

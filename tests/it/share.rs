@@ -54,7 +54,6 @@ fn text(root: &TestRoot, name: &str) -> String {
     fs::read_to_string(root.outside().join(name)).unwrap()
 }
 
-// docs: MESSAGES#people-without-wizefs
 #[test]
 fn age_opens_what_is_shared_and_the_other_way() {
     let root = with_plan(TestRoot::new());
@@ -88,7 +87,6 @@ fn campaign_a_passphrase_works_with_age_in_both_directions() {
     assert_eq!(text(&root, "back"), plan());
 }
 
-// docs: MESSAGES#people-without-wizefs, MESSAGES#limits
 #[test]
 fn campaign_a_folder_for_a_passphrase_is_one_archive_and_needs_few_descriptors() {
     TestRoot::new().shell(
@@ -102,7 +100,6 @@ fn campaign_a_folder_for_a_passphrase_is_one_archive_and_needs_few_descriptors()
     );
 }
 
-// docs: MESSAGES#people-without-wizefs
 #[test]
 fn keys_of_ssh_are_recipients_and_unusable_keys_are_named() {
     with_plan(TestRoot::new()).shell(
@@ -178,7 +175,6 @@ fn campaign_the_vectors_of_age_open_or_fail_as_they_should() {
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
-// docs: MESSAGES#give-a-file, SECURITY#what-is-enforced-and-what-is-only-recorded
 #[test]
 fn only_the_recipient_opens_a_letter_and_only_if_it_is_intact() {
     let (ann, bob) = pair();
@@ -245,7 +241,6 @@ fn parts_and_folders_arrive_and_nothing_else() {
     assert_eq!((text(&bob, "_.d/empty"), text(&bob, "_.d/ü b/plan.pdf")), (String::new(), plan()));
 }
 
-// docs: MESSAGES#contacts
 #[test]
 fn cards_are_read_as_people_save_them_and_forged_ones_are_refused() {
     let (ann, bob, eve) = (with_plan(TestRoot::new()), TestRoot::new(), TestRoot::new());

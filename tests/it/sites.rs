@@ -196,7 +196,6 @@ fn pages_are_found_as_on_github() {
     assert_eq!((status, part.as_str(), field(&head, "content-range").as_str()), (206, "bo", "bytes 1-2/5"));
 }
 
-// docs: SECURITY#published-sites
 #[test]
 fn strangers_get_sites_and_nothing_else() {
     let root = TestRoot::new();

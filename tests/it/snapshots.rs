@@ -36,7 +36,6 @@ fn run(kind: (&str, &str), script: &str) {
     }
 }
 
-// docs: VERSIONS#snapshots
 #[test]
 fn a_time_means_the_snapshot_before_only_if_a_file_was_being_written() {
     run(

@@ -108,7 +108,6 @@ pub(crate) fn expect_final(root: &TestRoot, bucket: &str, name: &str) {
     assert_eq!(put(root, bucket, name).expect(0).json()["status"], "final");
 }
 
-// docs: STAKE#when-the-chain-stands-still
 #[test]
 fn any_one_voter_may_fail_and_two_stop_the_chain_until_one_returns() {
     let all = Consortium::new();
@@ -150,7 +149,6 @@ fn run_line(root: &TestRoot, folder: &std::path::Path, command: &str, expected: 
     assert!(found.is_some(), "{command}\nprints {printed}\nand not {expected}");
 }
 
-// docs: STAKE#the-switch
 #[test]
 fn campaign_the_switch_of_the_manual_runs_while_folders_are_copied_into_a_mount() {
     let Some(auditor) = TestRoot::with_fuse() else { return };

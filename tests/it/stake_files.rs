@@ -10,7 +10,6 @@ fn stored(root: &TestRoot, file: &str) -> Option<String> {
     fs::read_to_string(root.path("buckets/docs/data").join(file)).ok()
 }
 
-// docs: STAKE#files, SECURITY#who-can-do-what
 #[test]
 fn only_the_home_changes_a_bucket_and_only_its_readers_get_the_files() {
     let Some(_) = TestRoot::with_fuse() else { return };
@@ -76,7 +75,6 @@ fn only_the_home_changes_a_bucket_and_only_its_readers_get_the_files() {
     office.run_long("verify docs").expect(0);
 }
 
-// docs: STAKE#requests
 #[test]
 fn a_bucket_moves_when_its_new_home_agrees_and_by_force_only_from_a_removed_machine() {
     let all = Consortium::new();

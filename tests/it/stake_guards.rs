@@ -10,7 +10,6 @@ use std::net::TcpListener;
 use wizefs::peer::PeerKeys;
 use wizefs::root::Root;
 
-// docs: SECURITY#the-port-between-machines
 #[test]
 fn neither_strangers_nor_a_member_can_take_the_places_of_others() {
     let roots = machines(&["office", "lab", "vault"]);
@@ -69,7 +68,6 @@ for path in ["shared", "shared/tool"]:
     found = os.stat(path)
     print(oct(found.st_mode)[-4:], (found.st_uid, found.st_gid) == (os.getuid(), os.getgid()), os.listxattr(path))') }"#;
 
-// docs: CLUSTER#a-new-home
 #[test]
 fn a_home_gives_no_rights_on_another_machine() {
     let Some(_) = TestRoot::with_fuse() else { return };

@@ -39,7 +39,6 @@ fn switch_with_kills(all: &Consortium, random: &mut Random) {
     });
 }
 
-// docs: STAKE#weights
 #[test]
 fn campaign_voters_are_killed_during_the_switch_in_turn_and_all_at_once_while_folders_are_copied() {
     let Some(outside) = TestRoot::with_fuse() else { return };
@@ -91,7 +90,6 @@ fn abstains(root: &TestRoot) -> bool {
     root.run("stake --json").expect(0).json()["abstains"] == true
 }
 
-// docs: STAKE#when-the-chain-stands-still
 #[test]
 fn campaign_a_restored_root_abstains_until_a_newer_block_and_gets_its_files_from_a_reader() {
     let Some(_) = TestRoot::with_fuse() else { return };
@@ -129,7 +127,6 @@ fn campaign_a_restored_root_abstains_until_a_newer_block_and_gets_its_files_from
     assert_eq!(office.shell("cd root/buckets/docs/data; stat -c %a team team/tool").stdout, "2770\n2770\n");
 }
 
-// docs: STAKE#when-the-chain-stands-still
 #[test]
 fn campaign_a_copy_from_before_a_new_key_returns_with_the_newer_wallets() {
     let all = Consortium::new();
@@ -150,7 +147,6 @@ fn campaign_a_copy_from_before_a_new_key_returns_with_the_newer_wallets() {
     assert_eq!(stakes(lab, "locked"), json!([1000, 1000, 1000, 1000]));
 }
 
-// docs: STAKE#when-the-chain-stands-still
 #[test]
 fn recovering_is_a_fork_that_the_others_do_not_follow() {
     let all = Consortium::new();
@@ -171,7 +167,6 @@ fn recovering_is_a_fork_that_the_others_do_not_follow() {
     office.run_long("integrity").expect(0);
 }
 
-// docs: CLUSTER#damaged-files
 #[test]
 fn campaign_a_restored_home_that_lacks_files_does_not_count_as_complete() {
     let all = Consortium::new();

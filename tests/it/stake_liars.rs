@@ -70,7 +70,6 @@ fn value(key: &str, text: &str) -> Body {
     Body::KeyValue(Pair::setting(key.as_bytes(), Some(text.as_bytes())).unwrap().remove(0))
 }
 
-// docs: STAKE#files
 #[test]
 fn the_routes_that_trust_a_member_are_closed_to_it() {
     let all = Consortium::new();
@@ -117,7 +116,6 @@ fn the_routes_that_trust_a_member_are_closed_to_it() {
     expect_final(office, "docs", "b");
 }
 
-// docs: STAKE#requests
 #[test]
 fn no_block_takes_what_a_member_may_not_state() {
     let all = Consortium::new();
@@ -150,7 +148,6 @@ fn no_block_takes_what_a_member_may_not_state() {
     }
 }
 
-// docs: STAKE#weights
 #[test]
 fn a_voter_that_signs_twice_loses_its_coins_and_keeps_its_place() {
     let all = Consortium::new();
@@ -171,7 +168,6 @@ fn a_voter_that_signs_twice_loses_its_coins_and_keeps_its_place() {
     root.run_long("integrity").expect(0);
 }
 
-// docs: STAKE#the-allowance
 #[test]
 fn the_changes_of_the_others_become_final_while_a_member_floods_them() {
     let all = Consortium::new();
@@ -197,7 +193,6 @@ fn the_changes_of_the_others_become_final_while_a_member_floods_them() {
     assert!(stakes(honest[1], "today")[3].as_u64().unwrap() > 900_000, "its lane has had its share too");
 }
 
-// docs: STAKE#when-the-chain-stands-still
 #[test]
 fn a_voter_whose_clock_is_a_year_ahead_dates_no_block() {
     let all = Consortium::new();

@@ -29,7 +29,6 @@ fn checked(root: &TestRoot, checker: &str, words: &str) -> Option<Value> {
     Some(root.shell(&format!("{} -B {} --json keys {words}", python()?, checker.display())).json())
 }
 
-// docs: STAKE#proofs
 #[test]
 fn campaign_the_first_key_checks_a_proof_that_is_made_alone_after_all_voters_were_replaced() {
     let all = Consortium::new();

@@ -10,7 +10,6 @@ use serde_json::json;
 use wizefs_ledger::store::rocks::RocksStore;
 use wizefs_ledger::store::{Batch, Column, Store, SyncMode};
 
-// docs: STAKE#the-switch
 #[test]
 fn the_switch_needs_every_machine_and_can_be_given_up_before() {
     let lone = TestRoot::new();
@@ -35,7 +34,6 @@ fn the_switch_needs_every_machine_and_can_be_given_up_before() {
     office.run("agree --allowance 2G").expect(1);
 }
 
-// docs: STAKE#requests, STAKE#weights
 #[test]
 fn machines_come_and_go_only_as_the_voters_agree() {
     let all = Consortium::new();
@@ -78,7 +76,6 @@ fn machines_come_and_go_only_as_the_voters_agree() {
     office.run_long("integrity").expect(0);
 }
 
-// docs: STAKE#requests
 #[test]
 fn a_machine_that_joins_refuses_a_chain_whose_rows_are_false() {
     let all = Consortium::new();
@@ -96,7 +93,6 @@ fn a_machine_that_joins_refuses_a_chain_whose_rows_are_false() {
     assert_eq!(joined.stdout, lab.run("nodes --policy").stdout);
 }
 
-// docs: STAKE#requests, STAKE#the-allowance
 #[test]
 fn campaign_a_machine_writes_its_own_keys_within_its_allowance() {
     let [office, lab, vault, court] = Consortium::new().roots;
@@ -133,7 +129,6 @@ fn campaign_a_machine_writes_its_own_keys_within_its_allowance() {
     assert_eq!(service.ask("GET", "/key/office/long", "", "").1.len(), long.len() - 1);
 }
 
-// docs: STAKE#weights
 #[test]
 fn campaign_a_node_fetches_its_coins_after_21_days() {
     let all = Consortium::new();

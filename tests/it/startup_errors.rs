@@ -33,7 +33,6 @@ fn a_corrupted_configuration_is_named_and_left_alone() {
     root.run("verify docs").expect(0);
 }
 
-// docs: OPERATIONS#the-root-folder
 #[test]
 fn a_bucket_whose_configuration_is_damaged_keeps_nobody_from_the_others() {
     let root = TestRoot::new();
@@ -147,7 +146,6 @@ fn commands_at_the_same_time_wait_for_each_other() {
     root.run("verify docs").expect(0);
 }
 
-// docs: OPERATIONS#ports
 #[test]
 fn a_taken_port_is_said_by_the_background_node_too() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -185,7 +183,6 @@ fn a_missing_key_is_not_replaced() {
     root.run("list").expect(0);
 }
 
-// docs: OPERATIONS#repair
 #[test]
 fn a_ledger_that_does_not_open_is_not_written_and_is_checked() {
     let root = TestRoot::new();
@@ -215,7 +212,6 @@ fn a_root_with_a_long_path_works() {
     root.run_args(&["stop", &flag]).expect(0);
 }
 
-// docs: OPERATIONS#repair
 #[test]
 fn a_ledger_that_vanished_is_not_made_again() {
     let root = TestRoot::new();
@@ -236,7 +232,6 @@ fn a_ledger_that_vanished_is_not_made_again() {
     root.run("put - docs/a").expect(0);
 }
 
-// docs: OPERATIONS#repair
 #[test]
 fn a_ledger_from_before_the_bucket_takes_no_change_of_it_and_says_so() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -269,7 +264,6 @@ fn a_ledger_from_before_the_bucket_takes_no_change_of_it_and_says_so() {
 
 /// An interrupted start may leave only the folders, or the wallet too, or also the key of a log that does not exist yet, with or
 /// without a store.
-// docs: OPERATIONS#repair
 #[test]
 fn a_first_start_that_was_broken_off_is_gone_on_with() {
     let root = TestRoot::new();

@@ -59,7 +59,6 @@ fn pjdfstest(program: &Path, root: &TestRoot, folder: &Path) -> (BTreeMap<String
 /// The C library knows the maximum number of hard links on a plain ext4, but not in a mount.
 pub(crate) const NOT_ASKED: [&str; 1] = ["link::link_count_max"];
 
-// docs: SEMANTICS#compared-with-the-backing
 #[test]
 fn campaign_pjdfstest_passes_in_the_mount_what_it_passes_on_the_plain_disk_as_root() {
     passes_as_on_the_plain_disk("", "", &NOT_ASKED);
@@ -136,7 +135,6 @@ pub(crate) fn fsx(program: &Path, root: &TestRoot, file: &Path, operations: u64,
     }
 }
 
-// docs: SEMANTICS#compared-with-the-backing
 #[test]
 fn campaign_fsx_finds_no_difference() {
     let Some(root) = TestRoot::with_fuse() else { return };

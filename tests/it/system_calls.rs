@@ -85,7 +85,6 @@ const OPERATIONS: [Operation; 8] = [
     ("rmdir", 9, |dir, n| fs::remove_dir(dir.join(format!("d{n}"))).unwrap()),
 ];
 
-// docs: PERFORMANCE#why-creating-files-is-slow
 #[test]
 fn an_operation_costs_the_node_few_system_calls_as_root() {
     expect_few_calls("off", &[]);
@@ -143,7 +142,6 @@ fn expect_few_calls(versions: &str, added: &[(&str, usize)]) {
     root.run("unmount docs").expect(0);
 }
 
-// docs: SEMANTICS#when-a-change-is-recorded
 #[test]
 fn only_an_overwrite_waits_for_the_disk_and_touch_reads_nothing_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -171,7 +169,6 @@ fn only_an_overwrite_waits_for_the_disk_and_touch_reads_nothing_as_root() {
 }
 
 /// A node that read the directory again for each request of the kernel would need quadratic time.
-// docs: SEMANTICS#listings-and-inode-numbers
 #[test]
 fn a_listing_reads_each_name_of_the_backing_once_as_root() {
     const NAMES: usize = 5_000;

@@ -243,7 +243,6 @@ fn hostile_names_do_not_reach_the_terminal() {
     }
 }
 
-// docs: SEMANTICS#operations
 #[test]
 fn names_that_are_not_text_keep_their_bytes() {
     use std::os::unix::ffi::OsStrExt;

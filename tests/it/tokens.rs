@@ -25,7 +25,6 @@ pub(crate) fn refused(root: &TestRoot, line: &str, code: i32, why: &str) {
     assert!(ran.stderr.contains(why), "{ran:#?}");
 }
 
-// docs: SECURITY#tokens
 #[test]
 fn a_token_is_minted_lent_given_and_burnt() {
     let root = TestRoot::new();

@@ -32,7 +32,6 @@ fn cosignatures(root: &TestRoot) -> usize {
     proof.lines().filter(|line| line.starts_with("\u{2014} wizefs.invalid/")).count() - 1
 }
 
-// docs: CLUSTER#three-machines
 #[test]
 fn three_machines_share_a_history_and_one_burns_down() {
     let Some(office) = TestRoot::with_fuse() else { return };

@@ -132,7 +132,6 @@ fn check_one_path(create: &str, url: &str) {
     rest.root.run("verify docs").expect(0);
 }
 
-// docs: SEMANTICS#put-get-remove
 #[test]
 fn forty_puts_of_one_path_at_once_are_all_on_the_ledger() {
     check_one_path("create docs", "/v1/buckets/docs/files");
@@ -173,7 +172,6 @@ pub(crate) fn most_memory(root: &TestRoot) -> u64 {
     line.trim().trim_end_matches(" kB").parse::<u64>().unwrap() << 10
 }
 
-// docs: SECURITY#limits-of-the-services
 #[test]
 fn campaign_long_texts_in_json_stream_in_little_memory() {
     let rest = Service::start(TestRoot::new());
@@ -202,7 +200,6 @@ fn campaign_long_texts_in_json_stream_in_little_memory() {
     rest.root.run_long("verify docs").expect(0);
 }
 
-// docs: SECURITY#downloads-and-uploads
 #[test]
 fn an_upload_that_breaks_off_changes_nothing() {
     let rest = Service::start(TestRoot::new());
@@ -228,7 +225,6 @@ fn an_upload_that_breaks_off_changes_nothing() {
     rest.root.run("verify docs").expect(0);
 }
 
-// docs: SECURITY#limits-of-the-services
 #[test]
 fn a_form_whose_parts_do_not_begin_is_not_held_in_memory() {
     let rest = Service::start(TestRoot::new());
@@ -291,7 +287,6 @@ fn a_client_that_waits_to_be_asked_is_refused_without_sending_anything() {
 }
 
 /// An example is a client that sends a file for hours, such as `tail -f FILE | wizefs put - docs/FILE`.
-// docs: SECURITY#downloads-and-uploads
 #[test]
 fn campaign_an_upload_that_does_not_end_keeps_nobody_from_the_node() {
     let Some(root) = TestRoot::with_fuse() else { return };

@@ -29,7 +29,6 @@ fn first(root: &TestRoot, path: &str) -> Value {
     root.run(&format!("proof docs/{path} --first --json")).expect(0).json()["txid"].take()
 }
 
-// docs: SECURITY#what-a-proof-shows
 #[test]
 fn the_first_put_begins_an_unbroken_run_of_the_same_content() {
     for options in ["", "--encrypt --passfile pass"] {
@@ -94,7 +93,6 @@ fn campaign_an_open_file_has_no_proof_and_is_not_said_to_match() {
     root.wait_for("the proof of the closed file", || root.run("proof docs/run.csv").code == 0);
 }
 
-// docs: SECURITY#what-is-not-proven
 #[test]
 fn foreign_content_is_named_in_json_and_in_a_letter() {
     let Some(root) = mounted("") else { return };

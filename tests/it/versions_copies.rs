@@ -22,7 +22,6 @@ fn complete_since(home: &TestRoot, copy: &TestRoot, bucket: &str) -> u64 {
     since.unwrap()
 }
 
-// docs: VERSIONS#copies
 #[test]
 fn a_copy_begins_with_the_mode_of_its_home_and_then_has_its_own_settings() {
     let roots = machines(&["office", "lab"]);
@@ -45,7 +44,6 @@ fn a_copy_begins_with_the_mode_of_its_home_and_then_has_its_own_settings() {
     assert_eq!((&state(office, "off")["mode"], &state(lab, "on")["mode"]), (&json!("off"), &json!("on")));
 }
 
-// docs: VERSIONS#copies
 #[test]
 fn sync_names_a_copy_without_room_for_the_last_snapshot() {
     let roots = joined(vec![with_docs(""), TestRoot::new()], &["office", "lab"]);
@@ -79,7 +77,6 @@ fn sync_names_a_copy_without_room_for_the_last_snapshot() {
     }
 }
 
-// docs: VERSIONS#copies
 #[test]
 fn a_copy_fetches_the_versions_that_it_has_missed() {
     let office = with_docs("");
@@ -133,7 +130,6 @@ fn a_copy_gives_up_no_version_while_its_home_is_away() {
     assert_eq!(complete_since(office, lab, "docs"), since);
 }
 
-// docs: VERSIONS#holds
 #[test]
 fn a_hold_from_another_machine_binds_the_home() {
     let roots = joined(vec![with_docs(""), TestRoot::new()], &["office", "lab"]);
@@ -153,7 +149,6 @@ fn a_hold_from_another_machine_binds_the_home() {
     assert_eq!((old.get(lab), old.get(office)), (14, 0));
 }
 
-// docs: VERSIONS#copies
 #[test]
 fn a_copy_keeps_its_versions_for_its_days_after_the_home_has_deleted_the_bucket() {
     let roots = machines(&["office", "lab"]);
@@ -203,7 +198,6 @@ fn versions_of_deleted_buckets_are_named_beside_a_new_one_and_erased_only_on_req
     lab.run("bucket versions docs off --deleted -y").expect(6);
 }
 
-// docs: VERSIONS#copies
 #[test]
 fn after_overwriting_and_deleting_at_the_home_a_copy_gives_everything_back_also_an_open_database() {
     let Some(office) = TestRoot::with_fuse().map(|_| with_docs("--mount")) else { return };
@@ -246,7 +240,6 @@ fn a_copy_gives_its_files_time_to_arrive_before_it_misses_their_versions() {
     assert!(problems.contains("problems") && !problems.contains("versions-missing"), "{problems}");
 }
 
-// docs: VERSIONS#copies
 #[test]
 fn campaign_concurrent_readers_all_get_a_version_that_must_be_fetched() {
     let roots = machines(&["office", "lab"]);

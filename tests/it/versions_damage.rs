@@ -34,7 +34,6 @@ fn roots() -> [TestRoot; 2] {
     [with_docs(""), running]
 }
 
-// docs: VERSIONS#damage
 #[test]
 fn a_machine_that_is_alone_repairs_its_files() {
     for flags in ["", "--kind lz", "--encrypt --passfile pass"] {
@@ -54,7 +53,6 @@ fn a_machine_that_is_alone_repairs_its_files() {
     }
 }
 
-// docs: VERSIONS#damage
 #[test]
 fn a_missing_file_comes_back_and_a_check_stores_no_damaged_byte() {
     let root = with_docs("");
@@ -70,7 +68,6 @@ fn a_missing_file_comes_back_and_a_check_stores_no_damaged_byte() {
     }
 }
 
-// docs: VERSIONS#damage
 #[test]
 fn damage_that_a_reader_has_found_gets_no_tick_afterwards() {
     for root in roots() {
@@ -87,7 +84,6 @@ fn damage_that_a_reader_has_found_gets_no_tick_afterwards() {
     }
 }
 
-// docs: VERSIONS#damage
 #[test]
 fn a_flipped_bit_in_a_pack_heals_from_the_present_file() {
     for root in roots() {
@@ -108,7 +104,6 @@ fn a_flipped_bit_in_a_pack_heals_from_the_present_file() {
     }
 }
 
-// docs: VERSIONS#damage
 #[test]
 fn a_damaged_old_version_gives_no_byte_and_comes_back_with_its_pack() {
     for root in roots() {
@@ -132,7 +127,6 @@ fn a_damaged_old_version_gives_no_byte_and_comes_back_with_its_pack() {
     }
 }
 
-// docs: VERSIONS#damage
 #[test]
 fn a_removed_pack_is_noticed_and_can_be_put_back() {
     for root in roots() {
@@ -149,7 +143,6 @@ fn a_removed_pack_is_noticed_and_can_be_put_back() {
     }
 }
 
-// docs: VERSIONS#damage
 #[test]
 fn a_bucket_goes_on_keeping_versions_when_their_folder_is_removed() {
     let root = with_docs("");

@@ -26,7 +26,6 @@ fn encrypted_bytes(root: &TestRoot) -> Vec<u8> {
     fs::read(found.trim_end()).unwrap().split_off(1000)
 }
 
-// docs: VERSIONS#erasing
 #[test]
 fn campaign_no_file_of_the_root_has_an_erased_content() {
     for flags in ["", "--mount --kind lz", "--mount --encrypt --passfile pass"] {
@@ -50,7 +49,6 @@ fn campaign_no_file_of_the_root_has_an_erased_content() {
     }
 }
 
-// docs: VERSIONS#erasing
 #[test]
 fn campaign_an_erasure_that_is_killed_at_any_step_has_not_begun_or_is_finished_by_the_next_command() {
     for (line, leaves_others) in ERASURES {
@@ -82,7 +80,6 @@ fn campaign_an_erasure_that_is_killed_at_any_step_has_not_begun_or_is_finished_b
     }
 }
 
-// docs: VERSIONS#erasing
 #[test]
 fn a_content_stays_until_the_last_version_that_has_it_is_erased() {
     let root = with_docs("");
@@ -103,7 +100,6 @@ fn a_content_stays_until_the_last_version_that_has_it_is_erased() {
     root.run("sync --strict").expect(0);
 }
 
-// docs: VERSIONS#erasing
 #[test]
 fn the_contents_of_a_file_are_erased_under_its_earlier_names_and_an_erased_move_takes_no_other() {
     let Some(root) = mounted_docs("") else { return };
@@ -121,7 +117,6 @@ fn the_contents_of_a_file_are_erased_under_its_earlier_names_and_an_erased_move_
     root.run("sync --strict").expect(0);
 }
 
-// docs: VERSIONS#settings
 #[test]
 fn the_mode_present_erases_a_content_when_it_is_replaced() {
     let root = with_docs("--versions present");
@@ -136,7 +131,6 @@ fn the_mode_present_erases_a_content_when_it_is_replaced() {
     assert_eq!(state(&root, "docs")["complete_since"], 4);
 }
 
-// docs: VERSIONS#settings
 #[test]
 fn a_replaced_key_file_is_erased_even_under_a_hold() {
     let Some(root) = mounted_docs("--encrypt --passfile pass") else { return };
@@ -157,7 +151,6 @@ fn a_replaced_key_file_is_erased_even_under_a_hold() {
     assert_eq!((old.get(&root), &state(&root, "docs")["complete_since"]), (0, &json!(1)));
 }
 
-// docs: VERSIONS#holds
 #[test]
 fn under_a_hold_nothing_is_erased_or_dropped() {
     let keys = keys(with_docs(""));
@@ -184,7 +177,6 @@ fn under_a_hold_nothing_is_erased_or_dropped() {
     assert!(log.contains("hold-end") && log.contains("docs") && log.contains("Case 17"), "{log}");
 }
 
-// docs: VERSIONS#erasing
 #[test]
 fn since_erases_only_what_an_attack_has_written_and_spares_what_has_no_kept_original() {
     TestRoot::new().shell(

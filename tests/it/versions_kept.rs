@@ -105,7 +105,6 @@ pub(crate) fn files_with(root: &TestRoot, folder: &str, content: &[u8]) -> Strin
     root.shell(&format!("{search}; cat found")).stdout
 }
 
-// docs: FORMAT#12-packs
 #[test]
 fn a_reader_that_follows_only_the_format_extracts_contents_of_each_shape() {
     let root = with_docs("");
@@ -130,7 +129,6 @@ fn a_reader_that_follows_only_the_format_extracts_contents_of_each_shape() {
     assert_eq!((extract(&contents[1]), extract(&contents[2]).as_ref()), (None, Some(&contents[2])));
 }
 
-// docs: VERSIONS#what-is-kept
 #[test]
 fn a_rename_a_copy_and_a_small_change_cost_almost_nothing() {
     let Some(root) = mounted_docs("") else { return };
@@ -152,7 +150,6 @@ fn a_rename_a_copy_and_a_small_change_cost_almost_nothing() {
     assert_eq!((&state["complete_since"], &state["problem"]), (&json!(1), &Value::Null), "{state}");
 }
 
-// docs: VERSIONS#what-is-kept
 #[test]
 fn campaign_a_file_that_stays_open_gets_a_version_at_each_sync() {
     for flags in ["", "--kind lz", "--encrypt --passfile pass"] {
@@ -170,7 +167,6 @@ fn campaign_a_file_that_stays_open_gets_a_version_at_each_sync() {
     }
 }
 
-// docs: VERSIONS#settings
 #[test]
 fn each_kind_of_bucket_has_its_default() {
     let root = with_docs("");
@@ -198,7 +194,6 @@ fn each_kind_of_bucket_has_its_default() {
     assert!(!root.run("status").expect(0).stderr.contains("to choose"));
 }
 
-// docs: VERSIONS#settings
 #[test]
 fn messages_and_boxes_keep_no_versions() {
     let three = Three::new();
@@ -211,7 +206,6 @@ fn messages_and_boxes_keep_no_versions() {
     }
 }
 
-// docs: VERSIONS#settings
 #[test]
 fn an_encrypted_bucket_that_is_prepared_for_messages_stops_keeping_versions() {
     let Some(root) = mounted_docs("") else { return };
@@ -233,7 +227,6 @@ fn an_encrypted_bucket_for_messages_is_backed_up() {
     );
 }
 
-// docs: VERSIONS#settings
 #[test]
 fn the_buckets_of_an_earlier_version_keep_nothing_until_their_owner_says_so() {
     let Some(root) = crashed("078c19e") else { return };
@@ -258,7 +251,6 @@ fn the_buckets_of_an_earlier_version_keep_nothing_until_their_owner_says_so() {
     root.run("verify --versions docs").expect(0);
 }
 
-// docs: VERSIONS#settings
 #[test]
 fn damaged_settings_drop_nothing_and_are_named() {
     let root = with_docs("");

@@ -174,7 +174,6 @@ fn campaign(create: &str, mountpoint: &str, mount: &str) {
     assert!(verified.code == 0 || is_explained, "{verified:?}, and the power cuts took {:?}", campaign.lost);
 }
 
-// docs: VERSIONS#what-is-kept
 #[test]
 fn in_an_own_folder() {
     campaign("", "place", "place");
@@ -200,7 +199,6 @@ fn in_an_encrypted_bucket() {
     campaign("--encrypt --passfile pass", "place", "place --passfile pass");
 }
 
-// docs: VERSIONS#space
 #[test]
 fn campaign_a_sweep_that_is_killed_at_any_step_loses_nothing_that_stays() {
     let root = with_docs("");

@@ -14,7 +14,6 @@ fn mount_at(root: &TestRoot, block: u64, flags: &str) -> PathBuf {
     reply["mountpoint"].as_str().unwrap().into()
 }
 
-// docs: VERSIONS#mounting-the-past
 #[test]
 fn the_mount_equals_a_copy_that_was_saved_then() {
     for kind in KINDS {

@@ -46,7 +46,6 @@ fn diff(root: &TestRoot, arguments: &str) -> Vec<String> {
     ran.stdout.replace(&"n".repeat(200), "LONG").lines().map(str::to_owned).collect()
 }
 
-// docs: VERSIONS#the-versions-of-a-file
 #[test]
 fn each_version_comes_back_through_renames_and_after_removal() {
     for kind in KINDS {
@@ -82,7 +81,6 @@ fn each_version_comes_back_through_renames_and_after_removal() {
     }
 }
 
-// docs: VERSIONS#naming-a-moment
 #[test]
 fn blocks_transactions_and_times_name_moments_without_a_node() {
     let root = TestRoot::new();
@@ -137,7 +135,6 @@ fn a_name_means_the_bucket_that_had_it_then() {
     assert!(root.run(&format!("diff docs {then}")).expect(2).stderr.contains("created again"));
 }
 
-// docs: VERSIONS#what-has-changed
 #[test]
 fn diff_names_each_change_once() {
     for kind in KINDS {
@@ -195,7 +192,6 @@ fn a_folder_of_several_pages_is_listed_and_compared_whole() {
     root.run("unmount docs").expect(0);
 }
 
-// docs: VERSIONS#reading-the-past
 #[test]
 fn without_versions_only_contents_that_are_still_there_come_back() {
     let Some(root) = mounted(("--versions off", "")) else { return };

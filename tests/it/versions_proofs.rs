@@ -17,7 +17,6 @@ fn verify(root: &TestRoot, text: &str, code: i32) -> Value {
     if code == 0 { ran.json() } else { Value::Null }
 }
 
-// docs: VERSIONS#proving-the-past
 #[test]
 fn an_overwritten_content_is_proven_in_each_kind_of_bucket() {
     for kind in KINDS {
@@ -44,7 +43,6 @@ fn an_overwritten_content_is_proven_in_each_kind_of_bucket() {
     }
 }
 
-// docs: VERSIONS#proving-the-past
 #[test]
 fn a_range_needs_the_bytes_and_a_whole_file_does_not() {
     let root = recorded();
@@ -62,7 +60,6 @@ fn a_range_needs_the_bytes_and_a_whole_file_does_not() {
     root.run("verify a.bin --proof q --policy keys").expect(0);
 }
 
-// docs: VERSIONS#proving-the-past
 #[test]
 fn removals_and_absence_are_proven_and_an_erasure_prevents_only_later_states() {
     let root = TestRoot::new();
@@ -91,7 +88,6 @@ fn removals_and_absence_are_proven_and_an_erasure_prevents_only_later_states() {
     verify(&root, "four", 0);
 }
 
-// docs: VERSIONS#proving-the-past
 #[test]
 fn the_proof_of_a_file_that_was_being_written_says_so() {
     let Some(root) = mounted(KINDS[0]) else { return };

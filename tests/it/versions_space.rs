@@ -20,7 +20,6 @@ fn gauge(root: &TestRoot) -> String {
     value.unwrap().to_owned()
 }
 
-// docs: VERSIONS#space
 #[test]
 fn each_command_says_what_does_not_fit_into_a_limit() {
     let Some(root) = mounted_docs("") else { return };
@@ -54,7 +53,6 @@ fn each_command_says_what_does_not_fit_into_a_limit() {
     root.run("sync --strict").expect(0);
 }
 
-// docs: VERSIONS#space
 #[test]
 fn without_protection_the_contents_that_were_replaced_longest_ago_go_first() {
     let root = with_docs("");
@@ -78,7 +76,6 @@ fn without_protection_the_contents_that_were_replaced_longest_ago_go_first() {
     assert!(large.is_kept(&root));
 }
 
-// docs: VERSIONS#space
 #[test]
 fn age_drops_nothing_until_a_version_needs_the_room() {
     let root = with_docs("");
@@ -96,7 +93,6 @@ fn age_drops_nothing_until_a_version_needs_the_room() {
     assert_eq!((old.get(&root), new.get(&root)), (14, 0));
 }
 
-// docs: VERSIONS#space
 #[test]
 fn repair_copies_fill_a_limit_and_give_way_to_a_version() {
     let root = with_docs("--versions off");
@@ -111,7 +107,6 @@ fn repair_copies_fill_a_limit_and_give_way_to_a_version() {
     assert!(first.iter().all(|version| version.is_kept(&root)));
 }
 
-// docs: VERSIONS#space
 #[test]
 fn a_first_file_that_is_too_large_takes_no_room_from_the_others_as_root() {
     let root = TestRoot::new();
@@ -127,7 +122,6 @@ fn a_first_file_that_is_too_large_takes_no_room_from_the_others_as_root() {
     assert!(state(&root, "docs")["not_kept"] == 1 && bytes_of_packs(&root) < 2 * MIB);
 }
 
-// docs: VERSIONS#space
 #[test]
 fn overwriting_more_than_a_small_disk_has_fails_no_write_and_leaves_the_margin_free_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };

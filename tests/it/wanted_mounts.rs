@@ -25,7 +25,6 @@ fn run_with_disk(script: &str) {
     ));
 }
 
-// docs: OPERATIONS#mounting-at-each-start
 #[test]
 fn a_mount_that_disappears_returns() {
     for source in ["--at-start", "--wanted-by unit"] {
@@ -36,7 +35,6 @@ fn a_mount_that_disappears_returns() {
     }
 }
 
-// docs: OPERATIONS#fstab
 #[test]
 fn a_line_of_fstab_outlasts_the_node_until_umount_or_a_reboot() {
     run(r#"echo 'four words are enough' > pass; wizefs create docs --encrypt --passfile pass
@@ -56,7 +54,6 @@ fn a_mistyped_mountpoint_is_left_alone() {
         [ $(ls m) = mine ]; [ $(stat -c %a m) = 755 ]");
 }
 
-// docs: OPERATIONS#the-bare-mountpoint
 #[test]
 fn a_bare_mountpoint_is_write_protected_until_it_is_no_longer_wanted() {
     run("chmod 775 m; wizefs create docs; wizefs mount docs m; wizefs mount docs --at-start
@@ -74,7 +71,6 @@ fn stray_files_are_named_and_keep_later_writes() {
         chmod u+w /proc/self/fd/8/.; touch /proc/self/fd/8/late; says 'late. (hidden below'");
 }
 
-// docs: OPERATIONS#moved-folders-and-replaced-disks
 #[test]
 fn a_late_disk_is_awaited_although_an_old_copy_is_below_it_as_root() {
     run_with_disk(

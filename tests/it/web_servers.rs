@@ -89,7 +89,6 @@ fn a_proxy_is_used_and_a_lost_host_name_is_named() {
     ));
 }
 
-// docs: MESSAGES#boxes
 #[test]
 fn a_large_letter_passes_a_web_server_with_its_defaults() {
     let (host, ann, bob) = (host(), TestRoot::new(), TestRoot::new());

@@ -36,7 +36,6 @@ fn ops(rest: &Service) -> Vec<String> {
     told.collect()
 }
 
-// docs: OPERATIONS#rest
 #[test]
 fn a_stock_client_works_in_an_unmounted_and_in_a_mounted_bucket() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -108,7 +107,6 @@ fn folders_of_buckets_are_reported_and_foreign_requests_refused() {
     assert_eq!(rest.ask("PROPFIND", "/dav/", "Origin: http://evil.example\r\n", "").0, 403);
 }
 
-// docs: SECURITY#limits-of-the-services
 #[test]
 fn xml_of_any_depth_is_answered() {
     let rest = Service::start(TestRoot::new());
@@ -136,7 +134,6 @@ fn lock(rest: &Service, path: &str, head: &str) -> (u16, String) {
     (status, token.unwrap_or_default().to_owned())
 }
 
-// docs: SECURITY#limits-of-the-services
 #[test]
 fn a_lock_keeps_others_away_until_it_ends() {
     let rest = Service::start(TestRoot::new());
@@ -154,7 +151,6 @@ fn a_lock_keeps_others_away_until_it_ends() {
     assert_eq!((status, put("")), (200, 204), "its client went away");
 }
 
-// docs: SECURITY#limits-of-the-services
 #[test]
 fn conditions_are_kept_or_refused_and_never_passed_over() {
     let rest = Service::start(TestRoot::new());
@@ -182,7 +178,6 @@ fn conditions_are_kept_or_refused_and_never_passed_over() {
     check("PUT", &format!("If: </dav/docs/a> ([\"{tag}\"])"), 204);
 }
 
-// docs: SECURITY#limits-of-the-services
 #[test]
 fn folders_in_folders_do_not_take_the_stack() {
     let rest = Service::start(TestRoot::new());

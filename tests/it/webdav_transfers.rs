@@ -73,7 +73,6 @@ impl Service {
     }
 }
 
-// docs: SECURITY#paths
 #[test]
 fn what_is_refused_or_fails_leaves_everything_as_it_was() {
     let rest = with_files();
@@ -133,7 +132,6 @@ fn what_is_refused_or_fails_leaves_everything_as_it_was() {
     assert!(!log.contains("panic"), "{log}");
 }
 
-// docs: SECURITY#paths
 #[test]
 fn a_file_is_replaced_in_one_step_and_only_where_that_is_wanted() {
     let rest = with_files();
@@ -193,7 +191,6 @@ fn a_lock_holds_also_where_nothing_was() {
     rest.root.run("verify docs").expect(0);
 }
 
-// docs: SECURITY#downloads-and-uploads
 #[test]
 fn what_is_not_as_long_as_was_said_is_not_stored() {
     let rest = with_files();
@@ -211,7 +208,6 @@ fn what_is_not_as_long_as_was_said_is_not_stored() {
     assert_eq!(rest.bytes("/dav/docs/keep").2, b"abcdefg");
 }
 
-// docs: SECURITY#paths
 #[test]
 fn a_folder_is_not_copied_replaced_or_deleted_in_part() {
     let cases = [
@@ -252,7 +248,6 @@ fn a_lock_in_a_folder_holds_for_the_whole_folder() {
     assert_eq!(state(&rest), before);
 }
 
-// docs: SECURITY#paths
 #[test]
 fn write_protection_is_forbidden_and_loses_nothing() {
     if rustix::process::geteuid().is_root() {

@@ -26,7 +26,6 @@ fn mounted(flags: &str) -> Option<TestRoot> {
     Some(root)
 }
 
-// docs: EVIDENCE#who
 #[test]
 fn a_change_in_a_mount_names_its_account_and_program_and_a_foreign_one_nobody() {
     let Some(root) = mounted("") else { return };
@@ -112,7 +111,6 @@ fn an_older_root_records_names_only_when_its_owner_says_so() {
     assert_eq!(fs::read_to_string(root.path("node.conf")).unwrap().trim(), "{}");
 }
 
-// docs: EVIDENCE#tokens-with-names
 #[test]
 fn a_token_names_its_user_on_each_way_and_cannot_make_another_name() {
     let root = TestRoot::new();
@@ -157,7 +155,6 @@ fn a_put_that_is_passed_on_names_its_client_and_that_machine() {
     }
 }
 
-// docs: EVIDENCE#notes
 #[test]
 fn notes_stand_at_their_places_in_a_history_and_follow_renames() {
     let Some(root) = mounted("") else { return };
@@ -185,7 +182,6 @@ fn notes_stand_at_their_places_in_a_history_and_follow_renames() {
     assert_eq!(followed.iter().map(|line| line["target"].clone()).take(2).collect::<Value>(), json!([null, "other"]));
 }
 
-// docs: EVIDENCE#erasing-names-and-notes
 #[test]
 fn notes_and_names_are_erased_from_the_disk_unless_a_hold_protects_them() {
     let root = TestRoot::new();

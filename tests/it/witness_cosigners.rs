@@ -52,7 +52,6 @@ fn fork(ann: &TestRoot) -> TestRoot {
     other
 }
 
-// docs: WITNESSES#a-friend-as-cosigner
 #[test]
 fn a_contact_cosigns_and_dates_proofs_for_those_whose_policy_names_him() {
     let (ann, bob) = (TestRoot::new(), host());
@@ -145,7 +144,6 @@ fn of_two_histories_at_once_one_is_cosigned_also_across_a_kill() {
     );
 }
 
-// docs: WITNESSES#a-second-history
 #[test]
 fn a_restored_root_is_told_so_and_continues_only_under_a_new_key() {
     let (ann, bob) = ann_and_bob();

@@ -88,7 +88,6 @@ fn with_openssl() -> String {
     page.split("```sh\n").nth(1).unwrap().split("```").next().unwrap().to_owned()
 }
 
-// docs: WITNESSES#checking-a-time
 #[test]
 fn a_proof_carries_the_first_stamp_after_its_entry_and_no_earlier_one_fits() {
     let (root, authority) = with_authority();
@@ -150,7 +149,6 @@ fn proofs_of_the_state_the_past_and_a_token_are_confirmed_too() {
     root.run("verify a --proof state").expect(26);
 }
 
-// docs: WITNESSES#when-a-witness-fails
 #[test]
 fn a_wrong_answer_stores_nothing_and_is_reported_until_a_right_one() {
     let (root, authority) = with_authority();
@@ -193,7 +191,6 @@ fn campaign_writes_and_the_end_of_the_node_do_not_wait_for_a_silent_authority() 
     assert_eq!(confirmed_sizes(&root).len(), 1);
 }
 
-// docs: WITNESSES#when-a-witness-is-asked
 #[test]
 fn a_node_asks_after_a_change_and_when_it_stops_but_not_while_it_is_idle() {
     let (root, authority) = with_authority();
@@ -210,7 +207,6 @@ fn a_node_asks_after_a_change_and_when_it_stops_but_not_while_it_is_idle() {
     root.run("integrity").expect(0);
 }
 
-// docs: WITNESSES#adding-an-authority
 #[test]
 fn settings_are_checked_and_a_removed_witness_still_confirms() {
     let root = TestRoot::new();

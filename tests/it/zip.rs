@@ -65,7 +65,6 @@ fn modes(place: &Path) -> Vec<String> {
     lines
 }
 
-// docs: ARCHIVES#zip-buckets
 #[test]
 fn an_archive_is_a_folder_with_the_same_tree() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -107,7 +106,6 @@ fn an_archive_is_a_folder_with_the_same_tree() {
     root.run("integrity").expect(0);
 }
 
-// docs: ARCHIVES#zip-buckets
 #[test]
 fn every_member_is_on_the_ledger() {
     let root = TestRoot::new();
@@ -141,7 +139,6 @@ fn every_member_is_on_the_ledger() {
     root.run("create again --kind zip --from photos.zip").expect(0);
 }
 
-// docs: ARCHIVES#zip-buckets
 #[test]
 fn nothing_in_an_archive_can_be_changed() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -170,7 +167,6 @@ fn nothing_in_an_archive_can_be_changed() {
     root.run("verify photos").expect(0);
 }
 
-// docs: ARCHIVES#zip-buckets
 #[test]
 fn a_changed_archive_is_found_and_its_members_are_not_handed_out() {
     let root = TestRoot::new();
@@ -193,7 +189,6 @@ fn a_changed_archive_is_found_and_its_members_are_not_handed_out() {
     assert!(root.run("check photos").expect(1).stdout.contains("is missing"));
 }
 
-// docs: ARCHIVES#supported-formats
 #[test]
 fn encrypted_members_are_read_with_a_passphrase_from_a_file() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -217,7 +212,6 @@ fn encrypted_members_are_read_with_a_passphrase_from_a_file() {
     root.run("get tree/hello.txt s -").expect(12);
 }
 
-// docs: ARCHIVES#supported-formats
 #[test]
 fn members_that_have_another_passphrase_keep_nobody_from_the_rest() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -232,7 +226,6 @@ fn members_that_have_another_passphrase_keep_nobody_from_the_rest() {
     root.run("verify s").expect(26);
 }
 
-// docs: ARCHIVES#hostile-archives
 #[test]
 fn what_is_no_archive_becomes_no_bucket() {
     let root = TestRoot::new();
@@ -248,7 +241,6 @@ fn what_is_no_archive_becomes_no_bucket() {
     root.run("create z").expect(0);
 }
 
-// docs: ARCHIVES#zip-buckets
 #[test]
 fn an_archive_that_is_replaced_while_the_node_runs_is_noticed() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -276,7 +268,6 @@ fn an_archive_that_is_replaced_while_the_node_runs_is_noticed() {
     root.run("stop").expect(0);
 }
 
-// docs: ARCHIVES#importing-an-archive
 #[test]
 fn a_member_that_cannot_be_read_is_damaged_and_nothing_to_accept() {
     let root = TestRoot::new();

@@ -64,7 +64,6 @@ pub(super) fn remove(folder: &Path) -> FsResult<()> {
 mod tests {
     use super::*;
 
-    // docs: ARCHIVES#files-beside-an-archive
     #[test]
     fn an_archive_that_somebody_wrote_is_not_as_it_was_left() {
         let dir = tempfile::tempdir().unwrap();

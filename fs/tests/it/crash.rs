@@ -7,7 +7,6 @@ use std::os::unix::fs::MetadataExt;
 use wizefs_fs::Durability;
 use wizefs_fs::vfs::{SetAttr, SetTime};
 
-// docs: SEMANTICS#crashes
 #[test]
 fn a_killed_node_loses_nothing() {
     let driver = Driver::new();
@@ -58,7 +57,6 @@ fn what_has_come_too_deep_to_be_recorded_keeps_nobody_from_the_rest() {
     assert_eq!(driver.reported().last().unwrap(), "recovered put new");
 }
 
-// docs: SEMANTICS#crashes
 #[test]
 fn what_the_sink_had_not_taken_is_reported_again() {
     let driver = Driver::new();
@@ -78,7 +76,6 @@ fn what_the_sink_had_not_taken_is_reported_again() {
     assert_eq!(&reported[before..], ["recovered remove c", "recovered remove d/a"]);
 }
 
-// docs: SEMANTICS#crashes
 #[test]
 fn a_clean_file_edited_while_the_node_was_dead_stays_foreign() {
     let driver = Driver::new();
@@ -94,7 +91,6 @@ fn a_clean_file_edited_while_the_node_was_dead_stays_foreign() {
     assert_eq!(reported, ["put a", "recovered put busy"]);
 }
 
-// docs: SEMANTICS#crashes
 #[test]
 fn a_new_name_before_a_kill_does_not_make_foreign_content_recovered() {
     for (is_link, is_delivered) in [(false, false), (false, true), (Driver::LINKS, false), (Driver::LINKS, true)] {
@@ -115,7 +111,6 @@ fn a_new_name_before_a_kill_does_not_make_foreign_content_recovered() {
     }
 }
 
-// docs: SEMANTICS#crashes
 #[test]
 fn a_change_that_reports_nothing_answers_for_nothing_that_comes_later() {
     let driver = Driver::new();
@@ -149,7 +144,6 @@ fn a_change_that_reports_nothing_is_known_also_when_it_did_not_arrive() {
     assert_eq!(driver.reported(), ["put a", "put a"]);
 }
 
-// docs: SEMANTICS#crashes
 #[test]
 fn after_a_power_cut_the_tree_is_compared_even_when_the_intents_are_lost() {
     let driver = Driver::new();
@@ -164,7 +158,6 @@ fn after_a_power_cut_the_tree_is_compared_even_when_the_intents_are_lost() {
     driver.assert_recorded_is_there();
 }
 
-// docs: SEMANTICS#crashes
 #[test]
 fn a_put_that_did_not_come_to_its_end_leaves_no_temporary_file() {
     let driver = Driver::new();
@@ -183,7 +176,6 @@ fn a_put_that_did_not_come_to_its_end_leaves_no_temporary_file() {
     assert!(driver.reported().is_empty());
 }
 
-// docs: SEMANTICS#crashes
 #[test]
 fn names_that_went_in_circles_are_reported_so_that_they_end_right() {
     let driver = Driver::new();
@@ -331,7 +323,6 @@ fn what_went_with_a_directory_behind_the_mount_stays_foreign() {
     assert_eq!(driver.reported(), ["mkdir d", "put d/x", "recovered put busy"]);
 }
 
-// docs: SEMANTICS#crashes
 #[test]
 fn a_file_recorded_while_it_was_open_gets_its_content_after_a_kill() {
     let driver = Driver::with(Durability::Strict);
@@ -373,7 +364,6 @@ fn a_name_that_comes_back_before_its_file_is_looked_at_again_is_reported() {
 
 /// A change of a page that is already dirty does not change the times of the file. Neither does a change whose new time was lost
 /// in the power cut.
-// docs: SEMANTICS#crashes
 #[test]
 fn what_was_not_sealed_is_read_from_the_disk_again_after_a_power_cut() {
     let times = |driver: &Driver| std::fs::metadata(driver.backing("a")).unwrap().ctime_nsec();
@@ -400,7 +390,6 @@ fn what_was_not_sealed_is_read_from_the_disk_again_after_a_power_cut() {
 }
 
 /// `fdatasync` writes the new content to the disk, but not the change time.
-// docs: SEMANTICS#crashes
 #[test]
 fn what_was_written_over_is_read_again_after_a_power_cut_that_lost_its_time() {
     let driver = Driver::with(Durability::Close);

@@ -7,7 +7,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use wizefs_fs::vfs::Ino;
 use wizefs_fs::{BucketPath, Change, Content, Durability, Evidence, FsError, Op, Put, SinkError};
 
-// docs: SEMANTICS#files-that-stay-open, SEMANTICS#wizefs-sync
 #[test]
 fn an_open_file_is_hashed_and_named_by_the_barrier() {
     let driver = Driver::new();
@@ -35,7 +34,6 @@ fn puts(driver: &Driver) -> Vec<Put> {
     driver.sink.changes().into_iter().filter_map(put).collect()
 }
 
-// docs: SEMANTICS#files-that-stay-open
 #[test]
 fn the_recorded_beginnings_of_a_growing_file_can_be_read() {
     let driver = Driver::new();
@@ -62,7 +60,6 @@ fn the_recorded_beginnings_of_a_growing_file_can_be_read() {
     driver.close(fh);
 }
 
-// docs: SEMANTICS#crashes
 #[test]
 fn what_is_written_after_an_open_file_was_hashed_is_recovered() {
     for boot in ["boot", "another boot"] {
@@ -109,7 +106,6 @@ fn a_program_that_briefly_holds_a_descriptor_does_not_keep_a_file_from_being_rec
     }
 }
 
-// docs: SEMANTICS#durability
 #[test]
 fn close_waits_for_the_transaction_under_durability_close() {
     let driver = Driver::with(Durability::Close);
@@ -123,7 +119,6 @@ fn close_waits_for_the_transaction_under_durability_close() {
     assert_eq!(driver.sink.changes().len(), 2);
 }
 
-// docs: SEMANTICS#durability
 #[test]
 fn fsync_waits_too_under_durability_strict() {
     let driver = Driver::with(Durability::Strict);
@@ -137,7 +132,6 @@ fn fsync_waits_too_under_durability_strict() {
     driver.assert_recorded_is_there();
 }
 
-// docs: SEMANTICS#durability
 #[test]
 fn every_fsync_of_an_overwrite_is_a_transaction_under_durability_strict() {
     let driver = Driver::with(Durability::Strict);
@@ -159,7 +153,6 @@ fn every_fsync_of_an_overwrite_is_a_transaction_under_durability_strict() {
     driver.assert_recorded_is_there();
 }
 
-// docs: SEMANTICS#durability
 #[test]
 fn an_fsync_of_a_directory_waits_for_its_names_under_durability_strict() {
     let driver = Driver::with(Durability::Strict);
@@ -174,7 +167,6 @@ fn an_fsync_of_a_directory_waits_for_its_names_under_durability_strict() {
     driver.vfs.releasedir(top);
 }
 
-// docs: SEMANTICS#durability
 #[test]
 fn who_makes_or_empties_a_file_without_writing_it_has_the_promises_too() {
     for durability in [Durability::Close, Durability::Strict] {
@@ -216,7 +208,6 @@ fn a_barrier_does_not_settle_what_is_just_being_created() {
     driver.assert_recorded_is_there();
 }
 
-// docs: SEMANTICS#when-a-change-is-recorded
 #[test]
 fn a_duplicate_that_writes_after_close_is_recorded() {
     let driver = Driver::with(Durability::Close);
@@ -229,7 +220,6 @@ fn a_duplicate_that_writes_after_close_is_recorded() {
     assert_eq!(driver.reported(), ["put a", "put a"]);
 }
 
-// docs: SEMANTICS#full-disk
 #[test]
 fn a_full_ledger_refuses_new_work_lets_removes_through_and_loses_nothing() {
     let driver = Driver::new();
@@ -247,7 +237,6 @@ fn a_full_ledger_refuses_new_work_lets_removes_through_and_loses_nothing() {
     driver.assert_recorded_is_there();
 }
 
-// docs: SEMANTICS#failing-disk
 #[test]
 fn a_ledger_whose_disk_failed_takes_the_next_change_when_the_disk_works() {
     let driver = Driver::new();

@@ -10,7 +10,6 @@ use wizefs_fs::{BucketOptions, BucketPath, Content, Durability, Evidence, Hashes
 /// Size of a file whose hash takes minutes.
 const HOLLOW: u64 = 1 << 39;
 
-// docs: SEMANTICS#large-sparse-files
 #[test]
 fn nobody_waits_until_large_holes_are_hashed() {
     for durability in [Durability::Relaxed, Durability::Close] {
@@ -25,7 +24,6 @@ fn nobody_waits_until_large_holes_are_hashed() {
     }
 }
 
-// docs: SEMANTICS#large-sparse-files
 #[test]
 fn holes_that_would_keep_a_processor_busy_for_long_are_recorded_by_their_size() {
     let driver = Driver::new();
@@ -53,7 +51,6 @@ fn holes_are_hashed_as_zeros_and_keep_no_more_inner_hashes_than_they_have_conten
     assert_eq!(driver.inner_hashes(), 1);
 }
 
-// docs: SEMANTICS#evidence
 #[test]
 fn who_works_in_an_adopted_folder_is_not_refused_a_file_that_is_being_hashed() {
     let folder = tempfile::tempdir().unwrap();

@@ -42,7 +42,6 @@ fn loose_path(driver: &Driver) -> PathBuf {
     driver.packs_folder().join(format!("loose/{}-{}", blake3::hash(OLD), OLD.len()))
 }
 
-// docs: VERSIONS#what-is-kept
 #[test]
 fn every_operation_that_destroys_a_content_keeps_it() {
     let destroyers: [fn(&Driver); 9] = [
@@ -64,7 +63,6 @@ fn every_operation_that_destroys_a_content_keeps_it() {
     }
 }
 
-// docs: VERSIONS#what-is-kept
 #[test]
 fn a_removed_file_is_moved_and_nobody_can_change_it_through_an_open_handle() {
     let driver = with_file(OLD);
@@ -142,7 +140,6 @@ fn a_link_that_a_crash_has_left_is_not_taken_for_a_copy() {
     assert!(has(&driver, OLD));
 }
 
-// docs: VERSIONS#what-is-kept
 #[test]
 fn a_large_content_is_copied_from_a_view_while_its_file_changes() {
     let mut large = vec![0; 65 << 20];
@@ -157,7 +154,6 @@ fn a_large_content_is_copied_from_a_view_while_its_file_changes() {
     assert!(has(&driver, &large));
 }
 
-// docs: VERSIONS#space
 #[test]
 fn without_room_a_file_can_still_be_changed_and_removed() {
     let driver = with_file(OLD);

@@ -27,7 +27,6 @@ fn a_put_comes_after_the_last_close() {
     );
 }
 
-// docs: SEMANTICS#when-a-change-is-recorded
 #[test]
 fn many_writes_of_a_file_at_rest_are_one_put() {
     let driver = Driver::new();
@@ -43,7 +42,6 @@ fn many_writes_of_a_file_at_rest_are_one_put() {
     driver.assert_recorded_is_there();
 }
 
-// docs: SEMANTICS#rename
 #[test]
 fn write_temporary_then_rename_is_one_put_of_the_final_name() {
     check(
@@ -57,7 +55,6 @@ fn write_temporary_then_rename_is_one_put_of_the_final_name() {
     );
 }
 
-// docs: SEMANTICS#rename
 #[test]
 fn a_recorded_name_moves_and_its_dirty_content_follows() {
     check(
@@ -71,7 +68,6 @@ fn a_recorded_name_moves_and_its_dirty_content_follows() {
     );
 }
 
-// docs: SEMANTICS#operations
 #[test]
 fn renaming_a_directory_is_one_change_whatever_is_in_it() {
     check(
@@ -87,7 +83,6 @@ fn renaming_a_directory_is_one_change_whatever_is_in_it() {
     );
 }
 
-// docs: SEMANTICS#operations
 #[test]
 fn exchange_is_one_change() {
     check(
@@ -102,7 +97,6 @@ fn exchange_is_one_change() {
     );
 }
 
-// docs: SEMANTICS#operations
 #[test]
 fn a_whiteout_is_left_behind_and_is_a_rename() {
     let whiteout = |d: &Driver| d.rename("a", "b", RenameFlags::WHITEOUT);
@@ -130,7 +124,6 @@ fn a_whiteout_is_left_behind_and_is_a_rename() {
     );
 }
 
-// docs: SEMANTICS#operations
 #[test]
 fn names_of_one_inode_are_put_together() {
     if !Driver::LINKS {
@@ -169,7 +162,6 @@ fn renaming_one_name_of_an_inode_over_another_changes_nothing() {
     );
 }
 
-// docs: SEMANTICS#what-is-not-recorded
 #[test]
 fn a_file_gone_before_it_was_hashed_leaves_its_remove() {
     check(
@@ -181,7 +173,6 @@ fn a_file_gone_before_it_was_hashed_leaves_its_remove() {
     );
 }
 
-// docs: SEMANTICS#operations
 #[test]
 fn new_permission_bits_repeat_the_content() {
     check(
@@ -197,7 +188,6 @@ fn new_permission_bits_repeat_the_content() {
     );
 }
 
-// docs: SEMANTICS#what-is-not-recorded
 #[test]
 fn opening_for_writing_without_writing_is_no_change() {
     check(
@@ -211,7 +201,6 @@ fn opening_for_writing_without_writing_is_no_change() {
     );
 }
 
-// docs: SEMANTICS#operations
 #[test]
 fn truncate_and_symlinks_and_directories() {
     check(
@@ -250,7 +239,6 @@ fn handle_in_every_way(driver: &Driver, mode: u32, after_each: impl Fn()) {
     }
 }
 
-// docs: SEMANTICS#foreign-content
 #[test]
 fn foreign_content_stays_foreign_until_it_is_accepted_or_replaced() {
     for is_accepted in [true, false] {
@@ -279,7 +267,6 @@ fn foreign_content_stays_foreign_until_it_is_accepted_or_replaced() {
     }
 }
 
-// docs: SEMANTICS#foreign-content, SEMANTICS#causes
 #[test]
 fn a_foreign_change_is_never_signed_as_a_programs() {
     if !Driver::OPENS_FOREIGN {
@@ -325,7 +312,6 @@ fn our_own_metadata_changes_are_not_taken_for_foreign_ones() {
     assert_eq!(driver.reported().last().unwrap(), "put d/a");
 }
 
-// docs: SEMANTICS#put-get-remove
 #[test]
 fn what_is_being_received_is_in_no_listing() {
     let driver = Driver::new();
@@ -364,7 +350,6 @@ fn put_replaces_atomically_and_remove_removes() {
     assert_eq!(std::fs::read_dir(driver.backing("d/e")).unwrap().count(), 0, "nothing temporary stays");
 }
 
-// docs: SEMANTICS#put-get-remove
 #[test]
 fn puts_of_one_path_at_once_are_all_reported_and_the_last_one_is_there() {
     const PUTS: u64 = 40;
@@ -394,7 +379,6 @@ fn puts_of_one_path_at_once_are_all_reported_and_the_last_one_is_there() {
     driver.assert_recorded_is_there();
 }
 
-// docs: SEMANTICS#foreign-content
 #[test]
 fn what_a_program_still_writes_is_not_accepted() {
     if !Driver::OPENS_FOREIGN {
@@ -442,7 +426,6 @@ fn a_write_goes_where_the_kernel_says_also_into_a_file_opened_to_append() {
     );
 }
 
-// docs: SEMANTICS#what-is-not-recorded
 #[test]
 fn what_is_removed_while_it_is_open_leaves_nothing() {
     let driver = Driver::new();
@@ -479,7 +462,6 @@ fn what_is_removed_while_it_is_hashed_leaves_nothing() {
     assert_eq!(driver.inner_hashes(), 0);
 }
 
-// docs: SEMANTICS#limits
 #[test]
 fn what_lies_too_deep_to_be_recorded_is_renamed_and_removed() {
     if !Driver::IS_PLAIN {

@@ -160,7 +160,6 @@ pub(super) fn begin() -> Driver {
 proptest! {
     #![proptest_config(crate::config())]
 
-    // docs: SEMANTICS#operations
     #[test]
     fn what_was_reported_is_what_is_there(steps in prop::collection::vec(step(), 1..40)) {
         let mut boots = 0;

@@ -87,7 +87,6 @@ pub(crate) fn walk(fs: &ZipFs) -> BTreeMap<String, Attr> {
     found
 }
 
-// docs: ARCHIVES#zip-buckets
 #[test]
 fn members_are_served_with_the_attributes_they_were_packed_with() {
     let fs = open("infozip.zip", None);
@@ -141,7 +140,6 @@ fn path(text: &str) -> BucketPath {
     BucketPath::new(text).unwrap()
 }
 
-// docs: ARCHIVES#importing-an-archive, SEMANTICS#causes
 #[test]
 fn an_import_reports_every_member_once() {
     let opened = bucket(&data("infozip.zip"), Arc::default());
@@ -189,7 +187,6 @@ fn an_import_reports_every_member_once() {
     opened.bucket.close().unwrap();
 }
 
-// docs: ARCHIVES#importing-an-archive
 #[test]
 fn an_import_continues_only_with_the_archive_it_began_with() {
     let dir = tempfile::tempdir().unwrap();
@@ -206,7 +203,6 @@ fn an_import_continues_only_with_the_archive_it_began_with() {
     opened.bucket.close().unwrap();
 }
 
-// docs: ARCHIVES#importing-an-archive
 #[test]
 fn an_import_is_broken_off_within_a_member() {
     let archive = handmade::archive(&[Member::new("large", vec![b'x'; 5_000_000])]);
@@ -223,7 +219,6 @@ fn an_import_is_broken_off_within_a_member() {
     opened.bucket.close().unwrap();
 }
 
-// docs: ARCHIVES#zip-buckets
 #[test]
 fn a_pipe_in_the_place_of_an_archive_keeps_nobody_waiting() {
     let dir = tempfile::tempdir().unwrap();
@@ -240,7 +235,6 @@ fn a_pipe_in_the_place_of_an_archive_keeps_nobody_waiting() {
     assert!(matches!(ZipBucket::open(options, Arc::<MemorySink>::default()), Err(FsError::Archive(_))));
 }
 
-// docs: ARCHIVES#importing-an-archive
 #[test]
 fn members_that_cannot_be_read_are_named_and_not_recorded() {
     let opened = bucket(&data("mismatch.zip"), Arc::default());
@@ -254,7 +248,6 @@ fn members_that_cannot_be_read_are_named_and_not_recorded() {
     opened.bucket.close().unwrap();
 }
 
-// docs: ARCHIVES#zip-buckets
 #[test]
 fn an_archive_written_while_it_is_open_is_not_read_any_more() {
     let dir = tempfile::tempdir().unwrap();

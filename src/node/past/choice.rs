@@ -174,7 +174,6 @@ impl PastTree {
 mod tests {
     use super::*;
 
-    // docs: VERSIONS#snapshots
     #[test]
     fn a_position_is_never_moved_and_a_time_prefers_a_complete_snapshot() {
         for mode in [VersionsMode::On, VersionsMode::Present, VersionsMode::Off] {

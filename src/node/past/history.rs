@@ -99,7 +99,6 @@ impl<'a> Dates<'a> {
 mod tests {
     use super::*;
 
-    // docs: VERSIONS#previous-versions
     #[test]
     fn the_last_hour_has_each_second_the_last_week_each_hour_and_the_rest_each_day() {
         let now_us = time_of(b"@GMT-2026.03.31-14.05.09").unwrap();

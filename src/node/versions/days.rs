@@ -90,7 +90,6 @@ mod tests {
         days
     }
 
-    // docs: VERSIONS#space
     #[test]
     fn a_jump_of_the_clock_costs_one_day() {
         let age = |numbers: &[u64]| days(numbers).age(10, 100 * DAY_US, numbers.last().unwrap() * DAY_US + DAY_US / 2);

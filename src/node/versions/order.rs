@@ -98,7 +98,6 @@ mod tests {
         Version { size, life: Life { length, ..Life::default() }, age, is_deleted: false, backup: Backup::None }
     }
 
-    // docs: VERSIONS#space
     #[test]
     fn large_old_and_short_lived_versions_go_first() {
         let usual = version(1000, 2 * HOUR, DAY);

@@ -9,7 +9,6 @@ const ARCHIVE: (&str, &str) = (
     "",
 );
 
-// docs: ARCHIVES#damaged-members
 #[test]
 fn a_damaged_member_blocks_nothing_else() {
     run(

@@ -2,7 +2,6 @@
 
 use super::{ADOPTED, ENCRYPTED, PLAIN, UNVERSIONED, run};
 
-// docs: SEMANTICS#foreign-content
 #[test]
 fn work_in_an_unmounted_folder_is_kept_backed_up_and_stays_foreign() {
     run(
@@ -78,7 +77,6 @@ fn an_outside_change_that_is_taken_back_leaves_only_a_version() {
     );
 }
 
-// docs: SEMANTICS#put-get-remove
 #[test]
 fn campaign_whatever_replaces_unrecorded_bytes_keeps_them_first() {
     for kind in [PLAIN, ADOPTED] {

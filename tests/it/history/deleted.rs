@@ -2,7 +2,6 @@
 
 use super::*;
 
-// docs: VERSIONS#deleted-files
 #[test]
 fn deleted_and_trashed_files_of_a_tree_are_listed_and_restored_together() {
     run_plain_and_encrypted(
@@ -18,7 +17,6 @@ fn deleted_and_trashed_files_of_a_tree_are_listed_and_restored_together() {
     );
 }
 
-// docs: VERSIONS#deleted-files
 #[test]
 fn a_deleted_folder_comes_back_whole_without_a_moment() {
     run_plain_and_encrypted(
@@ -37,7 +35,6 @@ fn a_package_has_trashed_contents_only_on_request() {
     );
 }
 
-// docs: VERSIONS#deleted-files
 #[test]
 fn a_trashed_folder_is_listed_at_its_place_also_after_the_trash_was_emptied() {
     run_plain_and_encrypted(
@@ -55,7 +52,6 @@ fn a_trashed_folder_is_listed_at_its_place_also_after_the_trash_was_emptied() {
     );
 }
 
-// docs: VERSIONS#deleted-files
 #[test]
 fn restoring_all_deleted_files_revives_no_litter_and_skips_what_is_erased() {
     run(
@@ -67,7 +63,6 @@ fn restoring_all_deleted_files_revives_no_litter_and_skips_what_is_erased() {
     );
 }
 
-// docs: VERSIONS#deleted-files
 #[test]
 fn a_name_alone_makes_no_document_temporary_and_a_folder_comes_back_with_all_that_it_needs() {
     run_plain_and_encrypted(
@@ -77,7 +72,6 @@ fn a_name_alone_makes_no_document_temporary_and_a_folder_comes_back_with_all_tha
     );
 }
 
-// docs: VERSIONS#deleted-files
 #[test]
 fn a_file_or_folder_comes_back_from_the_trash_with_its_history() {
     run_plain_and_encrypted(
@@ -105,7 +99,6 @@ fn a_deleted_folder_comes_back_whole_or_says_what_it_lacks() {
     );
 }
 
-// docs: VERSIONS#deleted-files
 #[test]
 fn one_command_restores_what_one_program_has_deleted_at_one_time() {
     run(
@@ -121,7 +114,6 @@ fn one_command_restores_what_one_program_has_deleted_at_one_time() {
     );
 }
 
-// docs: VERSIONS#deleted-files
 #[test]
 fn a_document_whose_name_is_in_use_is_listed_and_comes_back_beside_the_present_one() {
     run_plain_and_encrypted(
@@ -137,7 +129,6 @@ fn a_document_whose_name_is_in_use_is_listed_and_comes_back_beside_the_present_o
     );
 }
 
-// docs: VERSIONS#deleted-files
 #[test]
 fn files_that_went_while_the_node_was_off_are_a_group() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -152,7 +143,6 @@ fn files_that_went_while_the_node_was_off_are_a_group() {
     );
 }
 
-// docs: VERSIONS#deleted-files
 #[test]
 fn a_journal_follows_its_database_beside_a_new_one() {
     run_plain_and_encrypted(
@@ -162,7 +152,6 @@ fn a_journal_follows_its_database_beside_a_new_one() {
     );
 }
 
-// docs: VERSIONS#deleted-files
 #[test]
 fn what_another_program_has_removed_from_a_repository_comes_back_with_its_group() {
     run(

@@ -2,7 +2,6 @@
 
 use super::*;
 
-// docs: VERSIONS#documents
 #[test]
 fn a_document_keeps_its_versions_through_all_ways_of_saving_and_a_rename() {
     run_plain_and_encrypted(
@@ -20,7 +19,6 @@ fn a_document_keeps_its_versions_through_all_ways_of_saving_and_a_rename() {
     );
 }
 
-// docs: VERSIONS#documents
 #[test]
 fn the_log_has_every_transaction_and_one_save_among_them() {
     run_plain_and_encrypted(
@@ -31,7 +29,6 @@ fn the_log_has_every_transaction_and_one_save_among_them() {
     );
 }
 
-// docs: VERSIONS#erasing
 #[test]
 fn forget_names_what_goes_and_spares_a_document_that_only_had_the_name() {
     run_plain_and_encrypted(
@@ -45,7 +42,6 @@ fn forget_names_what_goes_and_spares_a_document_that_only_had_the_name() {
     );
 }
 
-// docs: VERSIONS#erasing
 #[test]
 fn forget_of_a_folder_takes_the_versions_that_its_documents_had_elsewhere() {
     run_plain_and_encrypted(
@@ -70,7 +66,6 @@ fn a_package_of_a_folder_has_the_notes_and_saves_from_before_a_rename() {
     );
 }
 
-// docs: VERSIONS#erasing
 #[test]
 fn forget_takes_the_swap_file_along_and_spares_the_deleted_files_of_a_renamed_folder() {
     run_plain_and_encrypted(
@@ -112,7 +107,6 @@ fn a_package_of_one_file_says_nothing_of_another_that_had_its_name() {
     );
 }
 
-// docs: VERSIONS#erasing
 #[test]
 fn a_restored_file_or_folder_takes_its_history_back_from_where_it_was_misfiled() {
     run_plain_and_encrypted(
@@ -128,7 +122,6 @@ fn a_restored_file_or_folder_takes_its_history_back_from_where_it_was_misfiled()
     );
 }
 
-// docs: VERSIONS#erasing
 #[test]
 fn forget_takes_the_swap_file_of_an_earlier_name_only_from_the_time_of_its_document() {
     run_plain_and_encrypted(
@@ -157,7 +150,6 @@ fn a_folder_has_nothing_of_another_that_had_its_name_or_has_passed_through() {
     );
 }
 
-// docs: VERSIONS#deleted-files
 #[test]
 fn a_folder_that_is_moved_into_the_place_of_another_gets_nothing_of_it() {
     run_plain_and_encrypted(
@@ -175,7 +167,6 @@ fn a_folder_that_is_moved_into_the_place_of_another_gets_nothing_of_it() {
     );
 }
 
-// docs: VERSIONS#erasing
 #[test]
 fn a_restored_folder_has_the_versions_and_the_deleted_files_of_the_lost_one() {
     run_plain_and_encrypted(

@@ -51,7 +51,6 @@ fn remove_all(account: &str, kind: &str, mishap: &str) {
     on_a_disk(&format!("{account}; begin ext4 {kind} 102; note_pid; me rm -r m/photos; {mishap}; come_back"));
 }
 
-// docs: VERSIONS#what-is-kept
 #[test]
 fn all_photos_of_a_full_disk_come_back_after_a_removal_as_root() {
     remove_all("none", "adopted", "none");
@@ -68,7 +67,6 @@ fn campaign_all_photos_come_back_in_each_kind_of_bucket_and_after_each_mishap_as
     }
 }
 
-// docs: VERSIONS#space
 #[test]
 fn campaign_established_photos_come_back_after_overwriting_as_root() {
     for (account, kind, mishap) in
@@ -82,7 +80,6 @@ fn campaign_established_photos_come_back_after_overwriting_as_root() {
     }
 }
 
-// docs: VERSIONS#space
 #[test]
 fn campaign_a_restore_undoes_ransomware_that_has_filled_the_disk_as_root() {
     on_a_disk(
@@ -94,7 +91,6 @@ fn campaign_a_restore_undoes_ransomware_that_has_filled_the_disk_as_root() {
     );
 }
 
-// docs: VERSIONS#erasing
 #[test]
 fn an_erasure_includes_a_large_copy_that_is_running_and_names_a_twin_without_a_copy_as_root() {
     on_a_disk(
@@ -107,7 +103,6 @@ fn an_erasure_includes_a_large_copy_that_is_running_and_names_a_twin_without_a_c
     );
 }
 
-// docs: VERSIONS#space
 #[test]
 fn a_full_disk_skips_only_the_files_that_need_room_and_changes_no_passphrase_as_root() {
     on_a_disk(
@@ -121,7 +116,6 @@ fn a_full_disk_skips_only_the_files_that_need_room_and_changes_no_passphrase_as_
     );
 }
 
-// docs: VERSIONS#space
 #[test]
 fn campaign_a_full_btrfs_lets_remove_and_erase_as_root() {
     on_a_disk(
@@ -130,7 +124,6 @@ fn campaign_a_full_btrfs_lets_remove_and_erase_as_root() {
     );
 }
 
-// docs: VERSIONS#what-is-kept
 #[test]
 fn campaign_a_file_system_with_reflinks_keeps_an_overwritten_content_without_room_as_root() {
     on_a_disk(
@@ -139,7 +132,6 @@ fn campaign_a_file_system_with_reflinks_keeps_an_overwritten_content_without_roo
     );
 }
 
-// docs: VERSIONS#space
 #[test]
 fn a_full_disk_refuses_to_overwrite_an_established_file_and_says_what_frees_room_as_root() {
     on_a_disk(
@@ -152,7 +144,6 @@ fn a_full_disk_refuses_to_overwrite_an_established_file_and_says_what_frees_room
     );
 }
 
-// docs: VERSIONS#space
 #[test]
 fn an_established_content_that_cannot_be_kept_is_named_and_fails_a_strict_sync() {
     let Some(root) = TestRoot::with_fuse() else { return };

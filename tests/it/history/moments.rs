@@ -2,7 +2,6 @@
 
 use super::*;
 
-// docs: VERSIONS#paths
 #[test]
 fn commands_take_real_paths_inside_a_mount() {
     run_plain_and_encrypted(
@@ -17,7 +16,6 @@ fn commands_take_real_paths_inside_a_mount() {
     );
 }
 
-// docs: VERSIONS#naming-a-moment
 #[test]
 fn each_printed_moment_reads_back_as_itself() {
     run(
@@ -32,7 +30,6 @@ fn each_printed_moment_reads_back_as_itself() {
     );
 }
 
-// docs: VERSIONS#snapshots
 #[test]
 fn each_quiet_moment_of_a_seeded_working_day_comes_back_exactly() {
     let day = include_str!("working_day.py");
@@ -48,7 +45,6 @@ END
     ));
 }
 
-// docs: VERSIONS#snapshots
 #[test]
 fn a_snapshot_that_stands_in_names_the_saves_that_it_lacks() {
     run_plain_and_encrypted(
@@ -63,7 +59,6 @@ fn a_snapshot_that_stands_in_names_the_saves_that_it_lacks() {
     );
 }
 
-// docs: VERSIONS#restoring-files
 #[test]
 fn a_path_without_a_moment_gets_what_it_had_before_its_folder_was_swapped() {
     run_plain_and_encrypted(
@@ -75,7 +70,6 @@ fn a_path_without_a_moment_gets_what_it_had_before_its_folder_was_swapped() {
     );
 }
 
-// docs: VERSIONS#saves
 #[test]
 fn a_question_about_one_path_starts_no_snapshot() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -95,7 +89,6 @@ fn a_question_about_one_path_starts_no_snapshot() {
     ));
 }
 
-// docs: VERSIONS#snapshots
 #[test]
 fn a_quiet_folder_has_neither_a_later_save_nor_an_older_tree_while_another_is_written() {
     run_plain_and_encrypted(

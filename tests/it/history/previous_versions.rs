@@ -10,7 +10,6 @@ const HISTORY: &str = r#"mkdir h
     next_second() { local second=$(date +%s); is_later() { [ $(date +%s) -gt $second ]; }; eventually is_later; }
 "#;
 
-// docs: VERSIONS#previous-versions
 #[test]
 fn new_snapshots_appear_and_erased_contents_go_while_it_stays_mounted() {
     let script = r#"wizefs mount s --history h; never 7 wizefs mount s --history h; mkdir m/d
@@ -24,7 +23,6 @@ fn new_snapshots_appear_and_erased_contents_go_while_it_stays_mounted() {
     run_plain_and_encrypted(&format!("{HISTORY}{script}"));
 }
 
-// docs: VERSIONS#previous-versions
 #[test]
 fn it_returns_at_each_start_and_ends_with_the_lock() {
     let script = r#"is_mounted() { grep " $PWD/h " /proc/self/mounts; }
@@ -37,7 +35,6 @@ fn it_returns_at_each_start_and_ends_with_the_lock() {
     run(ENCRYPTED, &format!("{HISTORY}{script}"));
 }
 
-// docs: VERSIONS#previous-versions
 #[test]
 fn an_account_must_pass_the_old_and_the_present_permissions_as_root() {
     if !rustix::process::geteuid().is_root() {

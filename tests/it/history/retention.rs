@@ -18,7 +18,6 @@ fn run(script: &str) {
     }
 }
 
-// docs: VERSIONS#space
 #[test]
 fn campaign_three_years_on_a_small_disk_with_a_wrong_date_leave_each_month_and_the_last_save_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -42,7 +41,6 @@ fn campaign_three_years_on_a_small_disk_with_a_wrong_date_leave_each_month_and_t
     );
 }
 
-// docs: VERSIONS#space
 #[test]
 fn campaign_second_copies_of_photos_give_way_before_the_history_of_a_document() {
     run(r#"wizefs bucket versions s --space 16M
@@ -55,7 +53,6 @@ fn campaign_second_copies_of_photos_give_way_before_the_history_of_a_document() 
         for n in $(seq 12); do wizefs get photo$n s - --at $at | cmp - <(noise 2M photo $n); done"#);
 }
 
-// docs: VERSIONS#space
 #[test]
 fn a_database_loses_its_own_versions_first_and_its_folder_comes_back_from_a_complete_snapshot() {
     run(r#"wizefs bucket versions s --space 8M; mkdir past
@@ -72,7 +69,6 @@ fn a_database_loses_its_own_versions_first_and_its_folder_comes_back_from_a_comp
         wizefs mount s --at ${at[3]} $PWD/past; is_from past overnight"#);
 }
 
-// docs: VERSIONS#space
 #[test]
 fn campaign_an_attack_that_writes_much_does_not_push_out_the_state_before_it() {
     run(r#"wizefs bucket versions s --space 8M
@@ -82,7 +78,6 @@ fn campaign_an_attack_that_writes_much_does_not_push_out_the_state_before_it() {
         day 125; wizefs sync; wizefs restore s --at $good --to back; diff -r expected back"#);
 }
 
-// docs: VERSIONS#space
 #[test]
 fn a_brief_shortage_of_the_disk_costs_no_version_and_a_lasting_one_does_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -98,7 +93,6 @@ fn a_brief_shortage_of_the_disk_costs_no_version_and_a_lasting_one_does_as_root(
     );
 }
 
-// docs: VERSIONS#space
 #[test]
 fn campaign_an_attack_pushes_out_no_photo_also_if_the_clock_is_wrong_afterwards() {
     for attack in ["noise 1M bad $n > m/$n", "noise 1M bad $n > m/$n.locked; rm m/$n"] {
@@ -112,7 +106,6 @@ fn campaign_an_attack_pushes_out_no_photo_also_if_the_clock_is_wrong_afterwards(
     }
 }
 
-// docs: VERSIONS#space
 #[test]
 fn a_heavy_month_costs_no_older_one_and_an_erasure_shows_in_the_list() {
     run(r#"wizefs bucket versions s --space 4M --days 1; months=
@@ -125,7 +118,6 @@ fn a_heavy_month_costs_no_older_one_and_an_erasure_shows_in_the_list() {
         wizefs forget --content s/note -y; wizefs bucket versions s 2>&1 | says 'files are missing in'"#);
 }
 
-// docs: VERSIONS#holds
 #[test]
 fn a_hold_warns_if_it_leaves_no_room() {
     run(r#"noise 1M > m/f; wizefs sync; wizefs bucket hold s case > said 2>&1; never 1 grep full said
@@ -133,7 +125,6 @@ fn a_hold_warns_if_it_leaves_no_room() {
         wizefs stop; wizefs bucket hold s --end; wizefs bucket hold s again 2>&1 | says 'nearly full'"#);
 }
 
-// docs: VERSIONS#space
 #[test]
 fn a_resting_document_and_the_pack_of_a_repository_keep_their_copies_before_untouched_files() {
     run(r#"wizefs bucket versions s --space 16M; mkdir m/.git; noise 2M pack > m/.git/pack
@@ -144,7 +135,6 @@ fn a_resting_document_and_the_pack_of_a_repository_keep_their_copies_before_unto
         wizefs get thesis s - --at $good | cmp - <(noise 400K thesis 2); wizefs get .git/pack s - --at $good | cmp - <(noise 2M pack)"#);
 }
 
-// docs: VERSIONS#space
 #[test]
 fn short_lived_files_of_changing_names_leave_room_for_saves_in_their_folder() {
     run(r#"wizefs bucket versions s --space 8M; noise 300K 0 > m/thesis
@@ -153,7 +143,6 @@ fn short_lived_files_of_changing_names_leave_room_for_saves_in_their_folder() {
         echo lost > m/thesis; wizefs restore s/thesis; noise 300K 4 | cmp - m/thesis; wizefs versions s/step40 | says yes"#);
 }
 
-// docs: VERSIONS#space
 #[test]
 fn campaign_a_nearly_full_space_drops_nothing_for_a_wrong_year_or_a_file_that_cannot_fit() {
     run(r#"wizefs bucket versions s --space 8M; noise 250K > m/0; first=$(take)
@@ -164,7 +153,6 @@ fn campaign_a_nearly_full_space_drops_nothing_for_a_wrong_year_or_a_file_that_ca
         day 365; noise 500K late > m/1; wizefs sync; day 0 1; wizefs get 0 s - --at $first | cmp - <(noise 250K)"#);
 }
 
-// docs: VERSIONS#space
 #[test]
 fn a_tight_disk_takes_no_month_while_no_save_waits_as_root() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -178,7 +166,6 @@ fn a_tight_disk_takes_no_month_while_no_save_waits_as_root() {
     );
 }
 
-// docs: VERSIONS#reading-the-past
 #[test]
 fn a_content_without_a_copy_is_read_from_any_present_file_that_has_it() {
     run(
@@ -188,7 +175,6 @@ fn a_content_without_a_copy_is_read_from_any_present_file_that_has_it() {
     );
 }
 
-// docs: VERSIONS#space
 #[test]
 fn small_files_get_copies_and_versions_beside_photos_also_under_a_hold() {
     run(r#"wizefs bucket versions s --space 16M

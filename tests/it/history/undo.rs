@@ -5,7 +5,6 @@ use super::*;
 const UNDO: &str = r#"undo() { eval "$(sed -n 's/.*to undo this: //p' said)" 2>&1 | tee undone >&2; }
 "#;
 
-// docs: VERSIONS#restoring-files
 #[test]
 fn what_has_changed_since_the_restore_stays() {
     let script = r#"mkdir m/d; for name in offer saved removed plain d/deep; do echo old > m/$name; done; first=$(take)

@@ -43,7 +43,6 @@ fn take_over_and_hand_back(create: &str, mount: &str) {
     assert_eq!(office.shell(RIGHTS).stdout, before);
 }
 
-// docs: CLUSTER#a-new-home
 #[test]
 fn a_laptop_of_an_ordinary_user_passes_owners_and_modes_on_as_root() {
     take_over_and_hand_back("", "");

@@ -39,7 +39,6 @@ fn damage_each_object(damage: &str) {
     }
 }
 
-// docs: OFFSITE#checking
 #[test]
 fn campaign_each_removed_object_is_named_and_costs_only_its_own_files() {
     damage_each_object("rm $object");
@@ -101,7 +100,6 @@ fn a_check_refills_an_emptied_store() {
     assert!(offsite(&root)["problem"].is_null());
 }
 
-// docs: OFFSITE#checking
 #[test]
 fn a_damaged_pack_gives_its_other_files_and_stays_until_it_can_be_read_again() {
     let root = with_store();
@@ -117,7 +115,6 @@ fn a_damaged_pack_gives_its_other_files_and_stays_until_it_can_be_read_again() {
     );
 }
 
-// docs: OFFSITE#checking
 #[test]
 fn a_node_checks_once_a_week_and_writes_nothing_into_the_store_of_another_root() {
     let (root, other) = (with_store(), with_store());
@@ -136,7 +133,6 @@ fn a_node_checks_once_a_week_and_writes_nothing_into_the_store_of_another_root()
     drill(&root, 0);
 }
 
-// docs: OFFSITE#rescue
 #[test]
 fn a_rescue_gives_the_state_before_a_gap_and_names_the_files_of_a_lost_pack() {
     let root = with_store();
@@ -173,7 +169,6 @@ fn a_rescue_gives_the_state_before_a_gap_and_names_the_files_of_a_lost_pack() {
     drill(&root, 12);
 }
 
-// docs: OFFSITE#without-wizefs
 #[test]
 fn age_and_the_reader_of_packs_get_a_content_back() {
     let root = with_store();

@@ -10,7 +10,6 @@ fn sync_on_days(root: &TestRoot, days: &[i64]) {
     }
 }
 
-// docs: OFFSITE#erasing
 #[test]
 fn campaign_an_only_copy_waits_30_days_through_a_rescue_and_a_wrong_clock() {
     let root = with_store();
@@ -33,7 +32,6 @@ fn campaign_an_only_copy_waits_30_days_through_a_rescue_and_a_wrong_clock() {
     drill(&root, 0);
 }
 
-// docs: OFFSITE#erasing
 #[test]
 fn small_packs_are_merged_and_an_erasure_takes_the_old_ones_along() {
     let root = with_store();
@@ -48,7 +46,6 @@ fn small_packs_are_merged_and_an_erasure_takes_the_old_ones_along() {
     ));
 }
 
-// docs: OFFSITE#erasing
 #[test]
 fn an_erasure_that_waits_for_the_store_does_not_take_the_backup_of_a_deleted_bucket() {
     with_store().shell(

@@ -4,7 +4,6 @@ use super::with_store;
 use crate::shards::{main_chain, shard_of};
 use crate::witnesses::Authority;
 
-// docs: OFFSITE#when-it-is-sent
 #[test]
 fn each_route_that_hands_out_evidence_uploads_first() {
     let root = with_store();
@@ -32,7 +31,6 @@ fn each_route_that_hands_out_evidence_uploads_first() {
     }
 }
 
-// docs: OFFSITE#what-the-store-has
 #[test]
 fn a_rescued_shard_proves_its_anchors_without_the_main_chain() {
     let main = main_chain();
@@ -49,7 +47,6 @@ fn a_rescued_shard_proves_its_anchors_without_the_main_chain() {
     );
 }
 
-// docs: OFFSITE#when-it-is-sent
 #[test]
 fn stop_says_if_the_last_upload_has_failed() {
     let root = with_store();
@@ -61,7 +58,6 @@ fn stop_says_if_the_last_upload_has_failed() {
     assert!(super::offsite(&root)["lacks"][0].is_null());
 }
 
-// docs: OFFSITE#one-writer
 #[test]
 fn a_replaced_shard_leaves_the_main_chain_to_its_successor() {
     let main = main_chain();

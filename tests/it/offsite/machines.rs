@@ -14,7 +14,6 @@ fn burn_and_rescue(root: &TestRoot) {
     root.shell("rm -r root; wizefs offsite rescue rescue");
 }
 
-// docs: OFFSITE#several-machines
 #[test]
 fn campaign_a_rescued_node_returns_to_its_cluster_or_continues_alone() {
     let roots = machines(&["office", "lab", "vault"]);
@@ -59,7 +58,6 @@ fn campaign_the_rescued_master_of_two_machines_continues_with_the_later_files_of
     lab.shell("wizefs create own; wizefs get b docs -; wizefs integrity; [ $(stat -c %a root/ledger) = 700 ]");
 }
 
-// docs: OFFSITE#several-machines
 #[test]
 fn campaign_a_rescued_voter_abstains_until_it_has_seen_a_new_block() {
     let chain = Consortium::new();
@@ -83,7 +81,6 @@ fn campaign_a_rescued_voter_abstains_until_it_has_seen_a_new_block() {
     assert_eq!(stakes(lab, "stake"), before);
 }
 
-// docs: OFFSITE#several-machines
 #[test]
 fn a_rescued_shard_continues_its_anchors() {
     let main = main_chain();
@@ -147,7 +144,6 @@ fn campaign_after_a_recovery_both_machines_say_what_is_left_to_do() {
     says(office, "continued without this one");
 }
 
-// docs: OFFSITE#several-machines
 #[test]
 fn campaign_a_master_that_was_only_cut_off_during_its_rescue_cannot_fork_unnoticed() {
     let roots = machines(&["office", "lab"]);

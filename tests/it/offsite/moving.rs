@@ -3,7 +3,6 @@
 use super::{drill, with_store};
 use crate::root::TestRoot;
 
-// docs: OFFSITE#moving-a-store, OFFSITE#one-writer
 #[test]
 fn a_store_is_continued_after_a_move_from_an_old_copy_and_after_another_writer() {
     let root = with_store();
@@ -19,7 +18,6 @@ fn a_store_is_continued_after_a_move_from_an_old_copy_and_after_another_writer()
     assert_eq!(drill(&root, 0).0.run("status --json").json()["buckets"][0]["files"], 7);
 }
 
-// docs: OFFSITE#moving-a-store
 #[test]
 fn versions_that_only_the_store_has_are_not_lost_by_a_change_of_the_store() {
     with_store().shell(
@@ -32,7 +30,6 @@ fn versions_that_only_the_store_has_are_not_lost_by_a_change_of_the_store() {
     );
 }
 
-// docs: OFFSITE#rescue
 #[test]
 fn a_surviving_folder_is_used_again_and_an_outdated_copy_is_not() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -91,7 +88,6 @@ fn an_acl_from_outside_wizefs_is_backed_up_and_a_copy_without_it_is_named() {
     );
 }
 
-// docs: OFFSITE#rescue
 #[test]
 fn a_resumed_rescue_notices_what_has_happened_in_its_folders_as_root() {
     let root = with_store();
@@ -107,7 +103,6 @@ fn a_resumed_rescue_notices_what_has_happened_in_its_folders_as_root() {
     );
 }
 
-// docs: OFFSITE#one-writer
 #[test]
 fn an_old_copy_of_the_root_discards_the_newer_backup_only_by_force() {
     with_store().shell(

@@ -9,7 +9,6 @@ fn is_root() -> bool {
     rustix::process::geteuid().is_root()
 }
 
-// docs: OFFSITE#rescue
 #[test]
 fn a_root_without_buckets_is_set_aside_once_the_store_is_found() {
     with_store().shell(
@@ -23,7 +22,6 @@ fn a_root_without_buckets_is_set_aside_once_the_store_is_found() {
     );
 }
 
-// docs: OFFSITE#rescue
 #[test]
 fn a_damaged_ledger_is_replaced_and_the_files_stay() {
     let root = with_store();
@@ -61,7 +59,6 @@ fn the_newer_saves_in_an_encrypted_bucket_with_a_damaged_ledger_are_named_and_ca
     );
 }
 
-// docs: OFFSITE#rescue, OFFSITE#rehearsing
 #[test]
 fn a_bucket_that_does_not_fit_is_refused_before_its_first_file_and_the_others_come_back_as_root() {
     let root = with_store();
@@ -82,7 +79,6 @@ fn a_bucket_that_does_not_fit_is_refused_before_its_first_file_and_the_others_co
     );
 }
 
-// docs: OFFSITE#rescue
 #[test]
 fn no_file_goes_to_another_account_as_root() {
     let root = TestRoot::new();

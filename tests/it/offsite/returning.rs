@@ -8,7 +8,6 @@ const OLD_VERSION: &str = "noise 20M > big; wizefs put big docs; wizefs sync --o
     wizefs put a docs/big; wizefs sync --offsite; mkdir away
     rm root/versions/*/0*";
 
-// docs: OFFSITE#checking
 #[test]
 fn a_version_in_several_packs_survives_their_return_one_by_one_and_the_erasure_of_another_file() {
     with_store().shell(&format!(

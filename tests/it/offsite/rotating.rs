@@ -24,7 +24,6 @@ fn run(root: &TestRoot, script: &str) {
     root.shell(&format!("{HELPERS}; {DECRYPTED}\n{script}"));
 }
 
-// docs: OFFSITE#several-stores
 #[test]
 fn each_disk_is_a_complete_backup_and_a_swap_sends_only_the_changes() {
     let root = with_two_disks();

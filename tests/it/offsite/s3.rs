@@ -57,7 +57,6 @@ impl Drop for Server {
     }
 }
 
-// docs: OFFSITE#s3, OFFSITE#one-writer
 #[test]
 fn campaign_everything_comes_back_through_lost_answers_refusals_and_odd_listings() {
     let root = TestRoot::new();
@@ -81,7 +80,6 @@ fn campaign_everything_comes_back_through_lost_answers_refusals_and_odd_listings
     }
 }
 
-// docs: OFFSITE#s3, OFFSITE#adding-a-store
 #[test]
 fn campaign_both_styles_of_address_work_and_each_refusal_names_its_cause() {
     let root = TestRoot::new();
@@ -111,7 +109,6 @@ fn campaign_both_styles_of_address_work_and_each_refusal_names_its_cause() {
     ));
 }
 
-// docs: OFFSITE#when-it-is-sent
 #[test]
 fn campaign_an_idle_node_makes_no_request_and_nobody_waits_for_a_store_that_stalls() {
     let Some(root) = TestRoot::with_fuse().map(TestRoot::with_clock) else { return };
@@ -164,7 +161,6 @@ fn campaign_a_kill_at_each_answer_needs_no_repair() {
     root.shell("wizefs list docs > before; rm -r root; wizefs offsite rescue a.rescue --keyfile s3.key; wizefs verify; wizefs list docs | wc -l | cmp - <(wc -l < before)");
 }
 
-// docs: OFFSITE#s3, OFFSITE#a-full-store, OFFSITE#rescue
 #[test]
 fn campaign_stores_that_are_full_locked_cold_or_private_work_or_are_named() {
     let root = TestRoot::new();
@@ -242,7 +238,6 @@ fn the_two_disks_and_s3_of_the_guide_work() {
     ));
 }
 
-// docs: OFFSITE#a-history-that-outgrows-the-disk
 #[test]
 fn campaign_each_kind_of_restore_reads_a_pack_once_through_a_small_space() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -275,7 +270,6 @@ fn campaign_each_kind_of_restore_reads_a_pack_once_through_a_small_space() {
     assert_eq!(most_reads(rescue), Some(1));
 }
 
-// docs: OFFSITE#against-ransomware
 #[test]
 fn campaign_a_provider_that_only_hides_deleted_objects_is_named() {
     let root = TestRoot::new();

@@ -39,7 +39,6 @@ fn outgrown(count: u64) -> TestRoot {
     root
 }
 
-// docs: OFFSITE#a-history-that-outgrows-the-disk
 #[test]
 fn campaign_all_versions_come_back_through_a_small_space_also_after_a_rescue() {
     let root = outgrown(version_count());
@@ -69,7 +68,6 @@ fn campaign_all_versions_come_back_through_a_small_space_also_after_a_rescue() {
     );
 }
 
-// docs: OFFSITE#a-history-that-outgrows-the-disk, OFFSITE#checking, OFFSITE#erasing
 #[test]
 fn campaign_packs_that_only_the_store_has_are_erased_or_reported_as_lost() {
     let root = outgrown(9);
@@ -92,7 +90,6 @@ fn campaign_packs_that_only_the_store_has_are_erased_or_reported_as_lost() {
     drill(&root, 0).0.shell(&format!("wizefs get big docs - | cmp - {}/big", root.outside().display()));
 }
 
-// docs: OFFSITE#a-history-that-outgrows-the-disk
 #[test]
 fn campaign_a_file_that_is_larger_than_the_space_is_sent_in_turns() {
     let root = with_store();
@@ -134,7 +131,6 @@ fn a_rescued_root_keeps_each_version_of_a_busy_file() {
     );
 }
 
-// docs: OFFSITE#what-the-store-has
 #[test]
 fn a_snapshot_keeps_its_permissions_when_the_space_is_full() {
     let Some(root) = TestRoot::with_fuse() else { return };

@@ -6,7 +6,6 @@ use crate::shards::{main_chain, shard_of};
 
 const LIST: &str = "list() { find store -printf '%p %s %T@\\n' | sort; }";
 
-// docs: OFFSITE#rehearsing
 #[test]
 fn a_trial_changes_nothing_outside_its_root_and_cannot_act_as_the_original() {
     let main = main_chain();
@@ -27,7 +26,6 @@ fn a_trial_changes_nothing_outside_its_root_and_cannot_act_as_the_original() {
     ));
 }
 
-// docs: OFFSITE#restoring-single-files
 #[test]
 fn campaign_one_path_of_any_time_is_restored_into_a_folder_also_if_it_is_encrypted() {
     let Some(root) = TestRoot::with_fuse() else { return };
@@ -48,7 +46,6 @@ fn campaign_one_path_of_any_time_is_restored_into_a_folder_also_if_it_is_encrypt
     ));
 }
 
-// docs: OFFSITE#what-the-store-has
 #[test]
 fn a_protected_archive_comes_back_as_it_was() {
     with_store().shell(

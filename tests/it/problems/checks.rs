@@ -8,7 +8,6 @@ fn a_new_root_is_checked_every_30_days() {
     TestRoot::new().shell("wizefs create docs; wizefs problems; wizefs doctor > found; grep 'every 30 days' found");
 }
 
-// docs: MONITORING#scheduled-checks
 #[test]
 fn a_missing_disk_stops_no_other_check() {
     let office = Office::new();

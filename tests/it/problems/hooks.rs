@@ -7,7 +7,6 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
 use std::sync::mpsc::{Receiver, channel};
 
-// docs: MONITORING#notify
 #[test]
 fn a_problem_keeps_its_start_over_a_restart_and_is_repeated_weekly() {
     let office = Office::new();
@@ -65,7 +64,6 @@ fn monitor() -> (String, Receiver<String>) {
     (address, requests)
 }
 
-// docs: MONITORING#heartbeat
 #[test]
 fn the_heartbeat_is_sent_only_while_all_is_well() {
     let office = Office::new();

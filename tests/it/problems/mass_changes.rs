@@ -29,7 +29,6 @@ fn only_the_deletion_counts(create: &str) {
     office.shell("follow 'wizefs restore [^(]*'; diff -r before root/mnt/work");
 }
 
-// docs: MONITORING#mass-changes
 #[test]
 fn campaign_a_deletion_counts_and_builds_checkouts_and_moves_do_not() {
     only_the_deletion_counts("wizefs create work --mount");
@@ -94,7 +93,6 @@ fn chores_and_attack(create: &str, attack: &str) {
     office.shell("sed -i 's/ (/ --delete (/' remedy; follow 'wizefs restore [^(]*'; diff -r before root/mnt/work");
 }
 
-// docs: MONITORING#mass-changes
 #[test]
 fn campaign_chores_that_lose_no_old_content_are_quiet_and_ransomware_is_not() {
     for create in ["", "--encrypt --passfile pass"] {

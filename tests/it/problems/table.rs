@@ -110,7 +110,6 @@ impl Row {
     }
 }
 
-// docs: MONITORING#the-list-of-problems, MONITORING#codes
 #[test]
 fn each_code_has_a_row_a_line_in_the_manual_and_a_title_in_the_interface() {
     let read = |path: &str| fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap();

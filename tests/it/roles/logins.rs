@@ -6,7 +6,6 @@ use crate::root::TestRoot;
 use serde_json::{Value, json};
 use std::fs;
 
-// docs: SECURITY#behind-a-proxy
 #[test]
 fn a_proxied_request_is_asked_for_a_token_and_a_wrong_one_is_logged() {
     let rest = office();

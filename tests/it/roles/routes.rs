@@ -60,7 +60,6 @@ fn is_refusal((status, body): &(u16, String)) -> bool {
     *status == 403 && body.contains("may not do this")
 }
 
-// docs: SECURITY#roles
 #[test]
 fn each_role_can_use_exactly_its_routes() {
     let rest = office();

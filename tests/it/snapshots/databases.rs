@@ -12,7 +12,6 @@ while True: os.pwrite(7, b"later", 0); open("begun", "w")' & writer=$!; exec 7>&
     are_alike() { cmp m/app/db m/app/db-wal; }
 "#;
 
-// docs: VERSIONS#snapshots
 #[test]
 fn campaign_a_busy_database_that_was_deleted_comes_back_from_one_moment() {
     for kind in [PLAIN, ENCRYPTED] {

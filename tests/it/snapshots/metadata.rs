@@ -24,7 +24,6 @@ const TREE: &str = r#"describe() (
     )
     at=$(take); describe m > wanted"#;
 
-// docs: VERSIONS#owners-and-permissions
 #[test]
 fn a_restore_brings_back_all_metadata() {
     let script = r#"wizefs restore s --at $at --to out; same_copy out; chmod o-x,g-rx out

@@ -30,7 +30,6 @@ END
     )
 }
 
-// docs: SEMANTICS#when-a-change-is-recorded
 #[test]
 fn campaign_removed_saves_become_final_although_nobody_asks() {
     let python = "for name in names: os.unlink(name)\nwhile transactions() < before + 400: time.sleep(.2)";
@@ -126,7 +125,6 @@ fn an_erasure_sees_a_save_that_waits_behind_a_large_file() {
     );
 }
 
-// docs: SEMANTICS#when-a-change-is-recorded
 #[test]
 fn a_query_behind_a_large_hash_says_so_and_one_about_a_file_takes_no_snapshot() {
     run(
@@ -142,7 +140,6 @@ fn a_query_behind_a_large_hash_says_so_and_one_about_a_file_takes_no_snapshot() 
     );
 }
 
-// docs: SEMANTICS#when-a-change-is-recorded
 #[test]
 fn an_unclean_stop_names_the_files_that_were_being_written() {
     run(

@@ -9,7 +9,6 @@ fn with_acls(script: &str) {
     run(PLAIN, &format!("{HAS_ACL}\n{script}"));
 }
 
-// docs: VERSIONS#owners-and-permissions
 #[test]
 fn an_acl_holds_from_its_own_moment_between_two_snapshots() {
     with_acls(
@@ -125,7 +124,6 @@ fn a_bucket_that_is_not_mounted_gets_its_first_snapshot_from_the_node() {
     ));
 }
 
-// docs: VERSIONS#restoring-into-another-folder
 #[test]
 fn a_copy_of_what_a_parent_folder_protected_is_private() {
     with_acls(

@@ -32,7 +32,6 @@ END
         [ $(uniq saves | paste -sd,) = ruined,2,1,0 ]
     done"#;
 
-// docs: VERSIONS#saves
 #[test]
 fn campaign_no_save_is_lost_beside_a_busy_program() {
     for kind in [PLAIN, ENCRYPTED, LZ] {

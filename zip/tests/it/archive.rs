@@ -181,7 +181,6 @@ pub(crate) fn sequences(lists: std::ops::Range<usize>) -> impl Strategy<Value = 
 proptest! {
     #![proptest_config(ProptestConfig { cases: 24, failure_persistence: None, ..ProptestConfig::default() })]
 
-    // docs: ARCHIVES#which-archives-can-be-written
     #[test]
     fn edits_do_what_a_model_says(lists in sequences(1..10), whole: bool) {
         let dir = in_memory();

@@ -65,7 +65,6 @@ fn share(names_each: usize) -> usize {
     right * 1000 / all
 }
 
-// docs: ARCHIVES#supported-formats
 #[test]
 fn names_are_read_in_the_code_page_that_all_of_them_suggest() {
     assert_eq!(share(usize::MAX), 1000);
@@ -73,7 +72,6 @@ fn names_are_read_in_the_code_page_that_all_of_them_suggest() {
     assert!(share(1) >= 980);
 }
 
-// docs: ARCHIVES#supported-formats
 #[test]
 fn names_in_utf_8_are_taken_for_nothing_else() {
     for Case { language, names, .. } in cases() {

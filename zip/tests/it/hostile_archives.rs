@@ -24,7 +24,6 @@ fn shown(name: &str) -> Vec<String> {
     walk(&open(&bytes(name)).unwrap()).into_keys().collect()
 }
 
-// docs: ARCHIVES#hostile-archives
 #[test]
 fn names_cannot_leave_the_bucket() {
     let long = format!("{}~{:08x}", "x".repeat(246), crc32fast::hash(&[b'x'; 300]));
@@ -52,7 +51,6 @@ fn names_cannot_leave_the_bucket() {
     assert_eq!(shown("names.zip"), expect);
 }
 
-// docs: ARCHIVES#hostile-archives
 #[test]
 fn bytes_that_belong_to_two_members_are_given_to_none() {
     let fs = open(&bytes("overlap.zip")).unwrap();
@@ -63,7 +61,6 @@ fn bytes_that_belong_to_two_members_are_given_to_none() {
     }
 }
 
-// docs: ARCHIVES#hostile-archives
 #[test]
 fn a_member_that_claims_more_than_it_can_hold_is_not_unpacked() {
     let fs = open(&bytes("claims.zip")).unwrap();
@@ -85,7 +82,6 @@ fn a_link_that_points_nowhere_is_shown_and_cannot_be_followed() {
     assert_eq!(content(&fs, &shown["somewhere"]).unwrap(), b"there");
 }
 
-// docs: ARCHIVES#hostile-archives
 #[test]
 fn damage_is_an_error_where_it_is() {
     let fs = open(&bytes("damaged.zip")).unwrap();
@@ -96,7 +92,6 @@ fn damage_is_an_error_where_it_is() {
     assert_eq!(content(&fs, &shown["good"]).unwrap(), b"x");
 }
 
-// docs: ARCHIVES#hostile-archives
 #[test]
 fn what_is_no_archive_is_refused_with_a_reason() {
     for (name, bytes) in [
@@ -147,13 +142,11 @@ fn expect_told_apart(names: &[String], expected: &str) {
     assert!(shown.contains_key(expected));
 }
 
-// docs: ARCHIVES#hostile-archives
 #[test]
 fn many_members_of_one_name_are_told_apart_in_time() {
     expect_told_apart(&vec!["same".to_owned(); 20_000], "same (19999)");
 }
 
-// docs: ARCHIVES#hostile-archives
 #[test]
 fn many_long_names_that_are_the_same_when_cut_are_told_apart_in_time() {
     let names: Vec<String> = (0..40_000).map(|number| format!("{:x<249}{:06}", "", number / 2)).collect();
@@ -196,7 +189,6 @@ fn cases() -> u32 {
 proptest! {
     #![proptest_config(ProptestConfig { cases: cases(), failure_persistence: None, ..ProptestConfig::default() })]
 
-    // docs: ARCHIVES#hostile-archives
     #[test]
     fn any_damage_ends_in_a_listing_or_an_error(
         which in 0..ARCHIVES.len(),
@@ -217,7 +209,6 @@ proptest! {
         exhaust(&archive);
     }
 
-    // docs: ARCHIVES#hostile-archives
     #[test]
     fn any_bytes_behind_an_end_record_end_in_a_listing_or_an_error(
         directory in prop::collection::vec(any::<u8>(), 0..300),
@@ -234,7 +225,6 @@ proptest! {
     }
 }
 
-// docs: ARCHIVES#supported-formats
 #[test]
 fn a_part_of_a_split_archive_is_called_so() {
     let mut part = bytes("infozip.zip");

@@ -30,7 +30,6 @@ fn check(name: &str, expect: &[(&str, u16, Option<&str>)]) {
     assert_eq!(found, expect, "{name}");
 }
 
-// docs: ARCHIVES#zip-buckets
 #[test]
 fn members_have_the_names_modes_and_contents_they_were_packed_with() {
     let tree = [
@@ -59,7 +58,6 @@ fn members_have_the_names_modes_and_contents_they_were_packed_with() {
     check("special.zip", &shown);
 }
 
-// docs: ARCHIVES#supported-formats
 #[test]
 fn times_come_from_the_best_field_there_is() {
     for name in ["infozip.zip", "infozip-extra.zip"] {
@@ -69,7 +67,6 @@ fn times_come_from_the_best_field_there_is() {
     }
 }
 
-// docs: ARCHIVES#supported-formats
 #[test]
 fn names_are_read_in_the_encoding_they_were_written_in() {
     let x = Some("x");
@@ -81,7 +78,6 @@ fn names_are_read_in_the_encoding_they_were_written_in() {
     check("unicode-path.zip", &[("ü", 0o644, x)]);
 }
 
-// docs: ARCHIVES#supported-formats
 #[test]
 fn every_method_gives_the_same_content() {
     for name in ["seven-Deflate.zip", "seven-Deflate64.zip", "seven-BZip2.zip"] {
@@ -94,7 +90,6 @@ fn every_method_gives_the_same_content() {
     assert!(error.to_string().contains("method 14"), "{error}");
 }
 
-// docs: ARCHIVES#supported-formats
 #[test]
 fn encrypted_members_need_the_right_passphrase() {
     for (archive, member) in [
@@ -205,7 +200,6 @@ fn check_places(file: &Path, passphrase: Option<&str>, member: &str, expect: &[u
     assert!(whole == expect, "{member} in order");
 }
 
-// docs: ARCHIVES#reading-members
 #[test]
 fn a_member_is_read_from_any_place() {
     let text = prose(9_000_000);
@@ -225,7 +219,6 @@ fn a_member_is_read_from_any_place() {
     }
 }
 
-// docs: ARCHIVES#reading-members
 #[test]
 fn a_damaged_byte_of_a_member_that_is_not_packed_is_an_error() {
     for size in [1000, 300_000, 2_000_000] {

@@ -27,7 +27,6 @@ fn on_windows(name: &[u8], content: &str) -> Member {
     Member { made_by: (0, 20), ..Member::new(name, content) }
 }
 
-// docs: ARCHIVES#supported-formats
 #[test]
 fn half_a_character_separates_nothing() {
     let japanese = |name: &str| encoding_rs::SHIFT_JIS.encode(name).0.into_owned();
@@ -39,7 +38,6 @@ fn half_a_character_separates_nothing() {
     check(&members, &[&[("一覧表", 0o644, x)][..], &folders].concat());
 }
 
-// docs: ARCHIVES#hostile-archives
 #[test]
 fn of_two_members_with_one_name_the_last_one_has_it() {
     let members = ["first", "second", "third"].map(|text| Member::new("settings.json", text));
@@ -51,7 +49,6 @@ fn of_two_members_with_one_name_the_last_one_has_it() {
     check(&members, &expect);
 }
 
-// docs: ARCHIVES#supported-formats
 #[test]
 fn attributes_that_no_file_has_hide_nothing() {
     let with = |name: &str, content: &str, mode: u32| Member { attributes: mode << 16, ..Member::new(name, content) };
@@ -86,7 +83,6 @@ fn a_name_in_a_field_of_the_directory_alone_is_shown() {
     check(&[Member { extra, ..on_windows(b"\x81", "x") }], &[("ü", 0o644, Some("x"))]);
 }
 
-// docs: ARCHIVES#supported-formats
 #[test]
 fn archives_of_the_finder_beyond_4_gib_are_whole() {
     let finders = |name: &str, content: &str, zeros: u64| Member {

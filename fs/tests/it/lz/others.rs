@@ -48,7 +48,6 @@ fn killed(driver: Driver, act: impl FnOnce(&Path)) -> Driver {
     driver.crash("boot", Lost::default())
 }
 
-// docs: ARCHIVES#other-programs-and-the-archive
 #[test]
 fn a_folder_that_nobody_looked_into_is_whole_after_another_program_wrote() {
     let driver = Driver::new();
@@ -65,7 +64,6 @@ fn a_folder_that_nobody_looked_into_is_whole_after_another_program_wrote() {
     assert!(names.iter().all(|name| driver.lookup(name).is_ok()));
 }
 
-// docs: ARCHIVES#other-programs-and-the-archive
 #[test]
 fn places_that_another_program_uses_again_name_nothing() {
     let with = |names: &str| {
@@ -95,7 +93,6 @@ fn places_that_another_program_uses_again_name_nothing() {
     }
 }
 
-// docs: ARCHIVES#other-programs-and-the-archive
 #[test]
 fn what_others_add_stays_whatever_was_noted() {
     for note in [None, Some("writing\n"), Some("")] {
@@ -115,7 +112,6 @@ fn what_others_add_stays_whatever_was_noted() {
     }
 }
 
-// docs: ARCHIVES#other-programs-and-the-archive
 #[test]
 fn an_archive_put_in_the_place_of_ours_is_not_taken_for_it() {
     let driver = Driver::new();
@@ -132,7 +128,6 @@ fn an_archive_put_in_the_place_of_ours_is_not_taken_for_it() {
     driver.sync();
 }
 
-// docs: ARCHIVES#what-an-archive-cannot-hold
 #[test]
 fn one_member_that_cannot_be_shown_hides_no_other() {
     let driver = Driver::on(|archive| {
@@ -166,7 +161,6 @@ z.writestr('d/vast', 'x'); z.infolist()[-1].file_size = 1 << 62",
     assert_eq!(members(&driver.archive()), ["e", "e/link", "e/vast"].map(String::from).into());
 }
 
-// docs: ARCHIVES#reading-members
 #[test]
 fn a_damaged_byte_of_a_member_that_is_not_packed_is_an_error() {
     let driver = Driver::on(|archive| {
@@ -192,7 +186,6 @@ fn adopted(folder: &Path) -> Result<(Arc<LzBucket>, Arc<MemorySink>), FsError> {
     Ok((LzBucket::open(options, sink.clone())?.0, sink))
 }
 
-// docs: SECURITY#who-can-do-what
 #[test]
 fn nothing_is_done_in_a_folder_that_others_could_prepare() {
     let dir = tempfile::tempdir().unwrap();
@@ -210,7 +203,6 @@ fn nothing_is_done_in_a_folder_that_others_could_prepare() {
     assert!(at("folder/inside").is_dir());
 }
 
-// docs: ARCHIVES#crashes-of-an-lz-bucket
 #[test]
 fn what_nobody_reported_in_a_stage_comes_into_the_archive() {
     let dir = tempfile::tempdir().unwrap();
@@ -231,7 +223,6 @@ fn what_nobody_reported_in_a_stage_comes_into_the_archive() {
     assert!(sink.changes().iter().all(|change| change.op.paths().all(|path| path.to_string() != "d/f")));
 }
 
-// docs: ARCHIVES#other-programs-and-the-archive
 #[test]
 fn what_an_archive_of_others_could_not_take_is_not_recorded() {
     let driver = Driver::new();

@@ -117,7 +117,6 @@ fn what_is_copied_from_a_file_whose_content_comes_is_its_content() {
     driver.assert_recorded_is_there();
 }
 
-// docs: ARCHIVES#lz-buckets
 #[test]
 fn a_file_without_a_name_that_is_known_keeps_its_content() {
     let driver = Driver::new();
@@ -156,7 +155,6 @@ fn names_that_look_like_those_of_the_node_are_the_users() {
     assert_eq!(read(&driver, ".wizefs-put-mine").unwrap(), b".wizefs-put-mine");
 }
 
-// docs: ARCHIVES#what-an-archive-cannot-hold
 #[test]
 fn what_is_too_deep_is_refused_and_the_archive_continues() {
     let driver = Driver::new();
@@ -236,7 +234,6 @@ fn large(place: &Path) {
     Archive::open(place).unwrap().commit(&Edits(edits)).unwrap();
 }
 
-// docs: ARCHIVES#an-lz-bucket-on-a-full-disk
 #[test]
 fn what_moved_over_another_stays_where_the_disk_does_not_take_a_note() {
     let driver = Driver::on(large);
@@ -253,7 +250,6 @@ fn what_moved_over_another_stays_where_the_disk_does_not_take_a_note() {
     assert_eq!((read(&driver, "b").unwrap(), read(&driver, "c").unwrap()), (b"a".to_vec(), b"c".to_vec()));
 }
 
-// docs: ARCHIVES#other-programs-and-the-archive
 #[test]
 fn an_archive_is_one_buckets_alone_by_whichever_name() {
     let driver = Driver::on(large);

@@ -127,7 +127,6 @@ fn with_disk(kind: &str, options: &str, check: impl FnOnce(&Disk)) {
     }
 }
 
-// docs: ARCHIVES#crashes-of-an-lz-bucket
 #[test]
 fn what_is_written_over_and_synced_survives_a_power_cut() {
     with_disk("ext4", "loop,commit=300", |disk| {
@@ -139,7 +138,6 @@ fn what_is_written_over_and_synced_survives_a_power_cut() {
     });
 }
 
-// docs: ARCHIVES#crashes-of-an-lz-bucket
 #[test]
 fn a_folder_in_which_something_is_synced_survives_a_power_cut() {
     let sync = |bucket: &LzBucket, fh: Fh| bucket.vfs().fsync(fh, false).unwrap();

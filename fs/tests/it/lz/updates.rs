@@ -414,7 +414,6 @@ fn seconds(mut extra: &[u8]) -> i64 {
 proptest! {
     #![proptest_config(crate::config())]
 
-    // docs: ARCHIVES#lz-buckets
     #[test]
     fn the_archive_has_what_the_mount_shows(steps in prop::collection::vec(step(), 1..60)) {
         let mut world = World::new();
@@ -427,7 +426,6 @@ proptest! {
     }
 }
 
-// docs: ARCHIVES#lz-buckets
 #[test]
 fn what_was_changed_before_its_folder_moved_stays() {
     let change = [Step::Chmod("a/b/a".into(), 0o600), Step::Write("a/a".into(), 9), Step::Date("a/c/a".into(), 1)];
@@ -445,7 +443,6 @@ fn what_was_changed_before_its_folder_moved_stays() {
     }
 }
 
-// docs: ARCHIVES#lz-buckets
 #[test]
 fn a_folder_has_its_time_when_put_creates_a_folder_in_it() {
     let world = World::new().run(&Step::Put("b/new/a".into(), 1)).run(&Step::Update);

@@ -30,7 +30,6 @@ fn damaged(size: usize, damage: impl Fn(&mut Vec<u8>)) -> Driver {
     driver
 }
 
-// docs: SEMANTICS#damage-in-an-encrypted-bucket
 #[test]
 fn one_bad_byte_anywhere_loses_nothing() {
     for (size, at) in [(9000, 0), (9000, 20), (9000, 5000), (9000, 3 * RECORD - 1), (9000, 3 * RECORD + 9), (5, 42)] {
@@ -121,7 +120,6 @@ fn a_restored_file_with_too_many_holes_is_known_by_its_data() {
     }
 }
 
-// docs: SEMANTICS#damage-in-an-encrypted-bucket
 #[test]
 fn strays_are_encrypted_when_they_are_accepted() {
     let driver = Driver::new();

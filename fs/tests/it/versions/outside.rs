@@ -110,7 +110,6 @@ fn damage(mut driver: Driver, marker: &[u8], steps: &[Step], boots: &mut u32) ->
 proptest! {
     #![proptest_config(crate::config())]
 
-    // docs: SEMANTICS#foreign-content, SEMANTICS#damage
     #[test]
     fn outside_bytes_are_marked_and_damage_alone_gets_no_put(events in prop::collection::vec(event(), 1..40)) {
         let mut boots = 0;

@@ -153,7 +153,6 @@ fn damage_is_found_beside_an_erased_transaction() {
     }
 }
 
-// docs: SECURITY#erasure
 #[test]
 fn an_erasure_that_is_broken_off_is_ended_by_the_next_one() {
     let mut fixture = Fixture::new();

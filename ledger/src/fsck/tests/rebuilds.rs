@@ -62,7 +62,6 @@ fn survives_any_end(sound: &Stored, damaged: &Stored) {
     }
 }
 
-// docs: OPERATIONS#repair
 #[test]
 fn a_rebuild_may_be_broken_off_anywhere() {
     for holes in [&[][..], &[0, 7, 8, 9]] {
@@ -76,7 +75,6 @@ fn a_rebuild_may_be_broken_off_anywhere() {
     }
 }
 
-// docs: OPERATIONS#repair
 #[test]
 fn a_state_that_cannot_be_made_again_beside_what_is_erased_is_not_said_to_be() {
     for (holes, is_curable) in [(&[][..], true), (&[0][..], false)] {
@@ -93,7 +91,6 @@ fn a_state_that_cannot_be_made_again_beside_what_is_erased_is_not_said_to_be() {
     }
 }
 
-// docs: OPERATIONS#repair
 #[test]
 fn the_hash_of_an_erased_transaction_is_damage_only_where_its_own_tile_is_lost() {
     let sound = holed(&[0, 7]);

@@ -99,7 +99,6 @@ impl Group {
 mod tests {
     use super::*;
 
-    // docs: VERSIONS#deleted-files
     #[test]
     fn a_group_ends_with_a_pause_of_its_own_program_and_not_with_another_one() {
         let seconds = [("rm", 60), ("git", 59), ("rm", 58), ("rm", 57), ("git", 50), ("rm", 54), ("git", 49)];

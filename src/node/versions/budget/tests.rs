@@ -179,7 +179,6 @@ fn work(bucket: &mut Bucket, now: u32) {
     }
 }
 
-// docs: VERSIONS#space
 #[test]
 fn three_years_of_a_letter_slides_a_database_and_downloads() {
     let mut bucket = Bucket { used: 50 * GIB, copies: 10 * GIB, ..Bucket::default() };
@@ -211,7 +210,6 @@ fn three_years_of_a_letter_slides_a_database_and_downloads() {
     assert!(bucket.sweeps < hours / 3, "{} sweeps", bucket.sweeps);
 }
 
-// docs: VERSIONS#space
 #[test]
 fn established_contents_fill_the_disk_for_their_days_and_then_go() {
     let mut bucket = Bucket { used: 70 * GIB, copies: 5 * GIB, ..Bucket::default() };
@@ -226,7 +224,6 @@ fn established_contents_fill_the_disk_for_their_days_and_then_go() {
     assert!(bucket.version_bytes() <= DISK / 4);
 }
 
-// docs: VERSIONS#space
 #[test]
 fn an_explicit_space_limits_all_and_established_contents_go_last() {
     let mut bucket = Bucket { cap: Some(10 * GIB), used: 50 * GIB, copies: 5 * GIB, ..Bucket::default() };
@@ -239,7 +236,6 @@ fn an_explicit_space_limits_all_and_established_contents_go_last() {
     assert!(bucket.budget().bytes <= 10 * GIB);
 }
 
-// docs: VERSIONS#space
 #[test]
 fn a_new_import_survives_a_wrong_click_unless_the_disk_fills_up() {
     let deleted_import = || {
@@ -261,7 +257,6 @@ fn a_new_import_survives_a_wrong_click_unless_the_disk_fills_up() {
     assert!((disk.margin() * 3 / 4..=disk.margin()).contains(&disk.free), "{disk:?}");
 }
 
-// docs: VERSIONS#space
 #[test]
 fn repair_copies_give_way_to_other_programs_at_once_and_cost_no_version() {
     let mut bucket = Bucket { used: 40 * GIB, copies: 15 * GIB, ..Bucket::default() };
@@ -275,7 +270,6 @@ fn repair_copies_give_way_to_other_programs_at_once_and_cost_no_version() {
     assert!(bucket.copies <= (disk.free - disk.margin()) && bucket.dropped.is_empty(), "{disk:?}");
 }
 
-// docs: VERSIONS#space
 #[test]
 fn old_dumps_leave_room_for_the_next_one_on_a_tight_disk() {
     let size = 5 * GIB;

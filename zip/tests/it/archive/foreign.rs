@@ -79,7 +79,6 @@ fn streamed(place: &Path) {
     writer.finish().unwrap();
 }
 
-// docs: ARCHIVES#what-wizefs-writes-into-an-archive
 #[test]
 fn members_with_sizes_behind_them_are_moved_without() {
     let dir = tempfile::tempdir().unwrap();
@@ -117,7 +116,6 @@ fn records(place: &Path) -> BTreeMap<Vec<u8>, (u16, Vec<Vec<u8>>)> {
     records.collect()
 }
 
-// docs: ARCHIVES#what-wizefs-writes-into-an-archive
 #[test]
 fn a_name_that_nobody_touched_keeps_its_bytes_and_its_meaning() {
     let polish = |name: &str| oem_cp::encode_string_lossy(name, &oem_cp::code_table::ENCODING_TABLE_CP852);
@@ -154,7 +152,6 @@ fn a_name_that_nobody_touched_keeps_its_bytes_and_its_meaning() {
     }
 }
 
-// docs: ARCHIVES#the-extra-field-0x7a57
 #[test]
 fn a_field_that_leaves_no_room_for_ours_goes() {
     let dir = tempfile::tempdir().unwrap();
@@ -176,7 +173,6 @@ i.extra = b'\\x42\\x42' + (65490).to_bytes(2, 'little') + bytes(65490); z.writes
     }
 }
 
-// docs: ARCHIVES#other-programs-and-the-archive
 #[test]
 fn a_time_that_is_set_is_the_one_that_others_see() {
     let dir = tempfile::tempdir().unwrap();
@@ -203,7 +199,6 @@ z.close()";
     }
 }
 
-// docs: ARCHIVES#other-programs-and-the-archive, ARCHIVES#the-extra-field-0x7a57
 #[test]
 fn what_others_write_with_our_fields_is_what_they_wrote() {
     let dir = tempfile::tempdir().unwrap();

@@ -56,7 +56,6 @@ fn last_commit(bytes: &[u8]) -> Option<u64> {
     Some(last)
 }
 
-// docs: ARCHIVES#files-beside-an-archive
 #[test]
 fn a_kill_leaves_a_whole_archive_with_every_commit_that_returned() {
     if let Ok(place) = std::env::var(ARCHIVE) {

@@ -42,7 +42,6 @@ fn expect_mimetype(place: &Path, text: &[u8]) {
 
 const EPUB: &[u8] = b"application/epub+zip";
 
-// docs: ARCHIVES#which-archives-can-be-written, ARCHIVES#what-wizefs-writes-into-an-archive
 #[test]
 fn the_mimetype_of_a_document_is_first_stored_and_bare() {
     let folder = tempfile::tempdir().unwrap();
@@ -79,7 +78,6 @@ fn the_mimetype_of_a_document_is_first_stored_and_bare() {
     }
 }
 
-// docs: ARCHIVES#which-archives-can-be-written
 #[test]
 fn what_replaces_a_member_has_its_place() {
     let folder = tempfile::tempdir().unwrap();
@@ -108,7 +106,6 @@ fn what_replaces_a_member_has_its_place() {
     assert_eq!(in_file(&place), ["d", "d/a"]);
 }
 
-// docs: ARCHIVES#which-archives-can-be-written
 #[test]
 fn what_is_in_front_of_an_archive_stays_there() {
     let folder = tempfile::tempdir().unwrap();
