@@ -3,6 +3,9 @@
 //! The exporter and the verifier derive the tables with the same code: `excerpt` has the entries of the log, `trail` turns them into
 //! rows, `tree` into the folder, and `summary` into facts and `exceptions`.
 //! `sink` writes a package, `source` reads one, and `check` judges it. None of them knows a node.
+//!
+//! Exporter and verifier share code: `trail` turns the entries of the log into rows, and `summary` turns the rows into
+//! exceptions. Archives are read by `zip/src/reader/strict.rs`, because the reader of mounts repairs names.
 
 mod check;
 pub(crate) mod exceptions;

@@ -2,6 +2,9 @@
 //!
 //! A [`Worker`] says which subjects are due, and works on one of them. Each worker has a thread that asks it, and each run of a
 //! named subject has its own thread. So a subject that fails or hangs starves no other.
+//!
+//! The sealer, consensus and mail have their own loops, and only report here. The runner, the snapshot schedule and the list of
+//! problems follow the wall clock. A test moves that clock from outside the process, and then calls `run_due` over `node.sock`.
 
 mod schedule;
 #[cfg(test)]

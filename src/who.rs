@@ -1,4 +1,6 @@
 //! Records who makes a change. A record on the chain lists the actors once, and the salt of each of their transactions names it.
+//!
+//! The salt ends with the id of that record, so naming the actors adds no byte to a change.
 
 mod accounts;
 mod users;

@@ -1,4 +1,7 @@
 //! Runs raft's work on the ledger, and notices when the disk is full, fails or hangs.
+//!
+//! openraft ends at any error of its storage, so the work is repeated until the disk takes it. Meanwhile `leadership` keeps the
+//! node silent, so that the others elect a master among themselves.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,6 +1,10 @@
 //! The one signal that programs are busy, and the rule by which recording waits for them.
 //!
 //! Every request to a mount sets it. It belongs to the process, because all buckets share the same processors.
+//!
+//! Hashing, delivery and the index of the past check it between small batches, and wait until a pause or their deadline. Freezing
+//! and snapshots never wait, so a delayed save keeps its content and its time. Hashing also has a lower priority, and delivery
+//! does not.
 
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};

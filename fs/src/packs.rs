@@ -3,6 +3,8 @@
 //! A pass appends records while it hashes a file. Their places stay in memory until [`Packs::sync`] has brought them to the disk,
 //! so no row of the index points to bytes that a power cut could take. A pack that is longer than its row says is read when it is
 //! opened.
+//!
+//! Later versions build on old pieces, so they would share such a loss. The sealer syncs the packs before it writes a block.
 
 mod allowance;
 mod census;

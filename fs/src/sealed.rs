@@ -1,5 +1,9 @@
 //! Encrypted buckets: a layer between the kernel and the loopback file system, which sees only what is stored. So intents, tables,
 //! inner hashes, the ledger and temporary files hold nothing that is not encrypted.
+//!
+//! Recovery works as for every bucket. A record is exactly one page of the disk, so a crash leaves an old record or a new one,
+//! never half of one. The mount opens a file only if the table vouches for it. `accept` and a rescue get the rest of a damaged
+//! file through `damage`.
 
 mod accept;
 mod attributes;

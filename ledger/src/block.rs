@@ -1,4 +1,8 @@
 //! Blocks, and the parameters of a chain. FORMAT.md sections 3 and 4 describe their bytes.
+//!
+//! The nonce is the last field of a header, so that the search for a stamp hashes all but the last 47 bytes only once. A coinbase
+//! repeats the hash and the state root of the previous block, so that one checkpoint authenticates every earlier header and
+//! state.
 
 use std::io::{self, Read, Write};
 

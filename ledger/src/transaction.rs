@@ -1,4 +1,7 @@
 //! Transactions and their bytes. FORMAT.md section 2 describes them, with vectors.
+//!
+//! A transfer has no sequence number, because spent outputs prevent its replay. The body tags 19, 20, 22 and 24 are reserved for
+//! a grant, a name, a message and the rotation of the log key.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 

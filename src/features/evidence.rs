@@ -2,6 +2,8 @@
 //!
 //! The offsite store gets the log before anybody else sees it, or a rescued root would contradict them. Each part has its time limit,
 //! and its failure is a warning.
+//!
+//! A trial root is refused here, and at the two places that open connections.
 
 pub(super) mod dates;
 

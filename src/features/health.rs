@@ -2,6 +2,10 @@
 //!
 //! Each part of the node finds its own problems. The `book` gives them a start, an end and an acknowledgement, and remembers what was
 //! announced. `notify` and `heartbeat` are the hooks, and `settings` configures them.
+//!
+//! `inspect` collects the last errors of the runner, and the lasting conditions of each part. A problem ends when an inspection
+//! does not find it, so no code has to clear it. Commands, the interface, the gauge and the hooks only show the list, and never
+//! judge health.
 
 mod book;
 pub(crate) mod failed_start;

@@ -2,6 +2,15 @@
 //!
 //! The files are the only state. Each step is final before the next one begins, and does no harm if it is repeated. So a killed node
 //! loses and doubles nothing.
+//!
+//! A letter travels in three steps:
+//!
+//! 1. `send` seals it into `messages/.outbox`, and then stores its note.
+//! 2. `outbox` posts it to the recipient's box, stores the postmark, and then removes it from the outbox.
+//! 3. `receive` stores the files, the note and a receipt. Only then is the letter deleted from the box.
+//!
+//! The box and the recipient know a repeated letter by its id. Note and files are one sealed file, so that they arrive and are
+//! taken back together.
 
 mod attachments;
 mod box_client;

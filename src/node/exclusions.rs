@@ -2,6 +2,8 @@
 //!
 //! An encrypted bucket has encrypted patterns. So its home also marks each excluded put, and that decides where the key is lacking.
 //! A put without a valid mark is protected.
+//!
+//! Every walk over a bucket asks this module. The recorder has only the present patterns.
 
 mod adoption;
 mod setting;

@@ -1,4 +1,10 @@
 //! Makes the mounts of buckets, says which there are, and clears dead ones.
+//!
+//! After SIGTERM, `leaving` waits for the programs. `ending` removes a mount, drops the bucket's key, records and closes. It does
+//! the last two again when the last user of a detached mount is gone. `remounting` plans the next attempt, and `guard` protects
+//! the bare mountpoint meanwhile.
+//!
+//! A change of home ends no mount: `switching` replaces the bucket's sink, and the sink of a copy refuses programs.
 
 pub(super) mod attempts;
 mod bare;

@@ -1,4 +1,6 @@
 //! The snapshots of a bucket, as the log has them. Its recorder takes them.
+//!
+//! `position` says whether a tree has existed, and `rights` which metadata each entry gets when it is restored.
 
 mod first;
 mod position;

@@ -1,4 +1,7 @@
 //! A store in an S3 bucket. The signature is in the query of each address, so no message has an address of a request.
+//!
+//! The crate `rusty-s3` only signs requests, so retries and timeouts are ours. Its parser of listings accepts only the namespace
+//! of AWS. The crate `object_store` does not fit, because it would ask a cloud's metadata service for keys.
 
 pub(crate) mod listing;
 pub(crate) mod refusal;

@@ -5,6 +5,10 @@
 //!
 //! A commit begins in `commit`. `plan` turns the edits into members that leave, move or are new, `writer` puts content into the
 //! file, and `assemble` builds the new directory. `table` is the parsed directory, and `format` its bytes. Only `disk` writes.
+//!
+//! New members are deflated on all cores, large ones in pieces of 128 KiB. We write the headers ourselves, because the crate
+//! `zip` overwrites the directory in place, never syncs, and supports neither holes nor moving packed members. docs/FORMAT.md
+//! section 20 describes the bytes.
 
 mod assemble;
 mod check;

@@ -3,6 +3,14 @@
 //! The central directory becomes an index in memory. `directory` reads it, `entry` interprets a record, `charset` finds the
 //! encoding of its name, `names` decides the path, and `build` makes a tree from them ([`Index`]). Content is unpacked when it is
 //! read: `member` finds its bytes, `decrypt` and `decoder` unpack them, and `contents` keeps some of it in limited memory.
+//!
+//! The index takes one pass, or two if names have to be guessed. A member opens only if its local header agrees with the index. A
+//! read takes its blocks from the cache, or else from a decoder that stands before them, from the nearest noted place, or from
+//! the beginning. Places lie between two blocks of deflate, where its state is a few bits and 32 KiB of content.
+//!
+//! The crate `rawzip` reads the central directory. We read local headers ourselves, because we compare them field by field. The
+//! crate `zip` needs 289 bytes for each member, and cannot continue in the middle of one. `miniz_oxide` inflates, because it is
+//! the only decoder that can stop between blocks without unsafe code.
 
 pub(crate) mod build;
 pub(crate) mod charset;

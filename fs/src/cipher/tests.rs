@@ -51,7 +51,7 @@ fn vectors() -> String {
 }
 
 #[test]
-fn committed_vectors_hold_and_the_documentation_shows_them() {
+fn committed_vectors_hold_and_the_documentation_links_them() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let (file, vectors) = (root.join("testdata/sealed.txt"), vectors());
     if std::env::var_os("WIZEFS_BLESS").is_some() {
@@ -59,9 +59,7 @@ fn committed_vectors_hold_and_the_documentation_shows_them() {
     }
     assert_eq!(std::fs::read_to_string(&file).unwrap(), vectors);
     let documentation = std::fs::read_to_string(root.join("../docs/FORMAT.md")).unwrap();
-    for line in vectors.lines() {
-        assert!(documentation.contains(line), "FORMAT.md does not show {line}");
-    }
+    assert!(documentation.contains("](../fs/testdata/sealed.txt)"), "FORMAT.md does not link the vectors");
 }
 
 /// The vector of C2SP's XAES-256-GCM: the key of a write and the nonces of its records.

@@ -1,6 +1,7 @@
 //! Counts how often each record is wanted, so that the next erasure looks only at what has changed.
 //!
 //! A full erasure takes the census. It lives in memory, and ends with anything that it cannot follow, such as damage.
+//! So a wrong count is never stored.
 
 use super::check::{MAX_PACK_BYTES, intact_records, read_lossy};
 use super::index::{Location, PackKey};

@@ -1,4 +1,9 @@
 //! Cuts a content into pieces while it is hashed, and stores those that the packs lack, with the lists above them.
+//!
+//! A writer's `open` may wait for this pass. So it never syncs, sweeps or uses the network, and its errors never fail the hash.
+//!
+//! The cuts depend on the content, because with pieces of a fixed size an insertion would cost the rest of the file. The crate
+//! `rustic_core` does not fit, because it writes only whole snapshots.
 
 use super::allowance::{Need, SMALL_BYTES};
 use super::earlier::Earlier;

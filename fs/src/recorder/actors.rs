@@ -1,4 +1,6 @@
 //! Collects who has taken part in a content until it is reported.
+//!
+//! A change of names needs no collection, because it takes the actors of its thread.
 
 use super::Recorder;
 use crate::actor::Actors;

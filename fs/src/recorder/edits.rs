@@ -1,4 +1,6 @@
 //! Tracks each change of a file's content, so that the file can be frozen between two of them.
+//!
+//! Each change goes through `apply`, which updates the file's baseline, and notes the overwritten groups for a recovery.
 
 use super::{Recorder, Secured};
 use crate::baseline::{Edges, groups_of, partial_groups};

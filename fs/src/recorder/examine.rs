@@ -1,6 +1,10 @@
 //! Compares a file with its record before it is used, if anything has touched it behind the mount.
 //!
 //! Only the content decides. The same content is recognised, whatever its inode and times are. Another one goes to `found`.
+//!
+//! A file is read if its times or its inode have changed. Reading every file at each `open` would stall databases, and would miss
+//! what happens while it is open. The baseline covers that time: `edits` updates it with each change, and the pass that hashes
+//! the file compares the two.
 
 use super::{Namespace, Recorder, at_of};
 use crate::baseline::are_sound;

@@ -2,6 +2,9 @@
 //!
 //! An edit becomes a foreign version at once. Damage is only noted, so the ledger, copies and backups keep the good content as the
 //! present one. It becomes a version when its bytes are about to be changed or removed.
+//!
+//! A write or a removal waits until the ledger has the foreign version, unless the ledger refuses changes: a full disk must not
+//! block a removal.
 
 use super::examine::{Link, Purpose, Suspect};
 use super::puts::Puts;

@@ -2,6 +2,9 @@
 //!
 //! A file that loses its last name is linked, which costs no room. Any other shares its blocks if the file system can, or is copied.
 //! A content that cannot be kept needs no notice, because whoever follows the log finds that it is missing.
+//!
+//! A hard link changes with its file, so the mount refuses writes to a removed file that is kept as a loose file. A crash may
+//! leave a link to a present file, and each claim removes such a link.
 
 use super::Recorder;
 use crate::error::{FsError, FsResult};

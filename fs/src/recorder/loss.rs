@@ -1,6 +1,8 @@
 //! The hook before bytes are destroyed. A change of a content and the removal of a name both need its [`Secured`].
 //!
 //! Outside bytes become a foreign version, the recorded content is kept, and a finished save is frozen.
+//!
+//! The hook also claims the recorded content, so that a running sweep leaves it.
 
 use super::keeping::Refusal;
 use super::{Namespace, Purpose, Recorder};

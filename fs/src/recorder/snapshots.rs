@@ -2,6 +2,11 @@
 //!
 //! Every change of the backing holds the gate or the namespace lock. A snapshot takes both, freezes each file whose content is not in
 //! the log, and reserves the place of its record. Hashes and the manifest follow while programs continue.
+//!
+//! The changed rows of the table lead to the entries whose metadata is read, and `builder` writes their pages into the packs.
+//!
+//! Views need no recovery: after a crash, the intents record the files again. Reflinks or freezing the disk would need another
+//! file system, or root. Holding back `fsync` would stall programs for a whole copy, and miss those that never sync.
 
 mod builder;
 mod gaps;

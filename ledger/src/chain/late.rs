@@ -1,6 +1,12 @@
 //! Pending transactions that came too late, because other nodes have changed the state since they were accepted.
 //!
 //! A node must use each of its sequence numbers, so it replaces its own late statements by skips. All others are dropped.
+//!
+//! A bucket is changed on one node only. So a transaction is late only if two nodes want the same name, token or wallet at once,
+//! or if its bucket was handed over.
+//!
+//! Under stake, a proposer may pick from a lane. So a node drops a pending transaction only when all before it are final, or can
+//! never be.
 
 use std::collections::HashSet;
 

@@ -1,4 +1,6 @@
 //! Signs a package: by a record in the log, or without the other members by the wallet alone.
+//!
+//! The second way makes no checkpoint, because one with an additional entry would be a signed fork of the log.
 
 use super::{Export, is_agreed};
 use crate::api::{self, EXPORT_KEY, ExportRecord};

@@ -1,4 +1,8 @@
 //! Calls. Each step is a message, so the card binds the keys of the browsers. What rings follows from the stored notes.
+//!
+//! So all tabs and the window agree, and one answer counts. While a large letter is fetched, the courier takes the steps of calls
+//! from the box. Other small letters wait, because the end of a share must not overtake its message. Hanging up needs no letter,
+//! because the browsers see their data channel close.
 
 use super::Mail;
 use super::contacts::Person;

@@ -1,6 +1,13 @@
 //! One round: finds what the store lacks, and sends the packs before the blocks that need them.
 //!
 //! The changes go into steps, each as soon as it is full. If a new base is due, they go into its parts instead, and one step commits all.
+//!
+//! A round notes the last block first. The sender then adds the contents that the store lacks, and pauses for an upload whenever
+//! the outbox is full. A new base is due after an erasure, a change of a key, `recover` or a very large block, for a store of
+//! version 1, and when the steps since the last base are larger than it.
+//!
+//! Each step and each part of a base is written twice. Keeping the previous base instead would protect neither the first base nor
+//! a step, and would keep what an erasure must remove.
 
 use super::journal::{Batch, Journal, Position};
 use super::retention::Now;

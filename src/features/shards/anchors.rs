@@ -1,4 +1,7 @@
 //! Has the main chain record the growth of this log, and keeps the proofs of that.
+//!
+//! `extend` asks the main chain where the shard stands, and offers the consistency proof from there. The shard checks the proof
+//! of its anchor, and keeps it in a private row, because in the log each proof would cause the next anchor.
 
 use super::uplink::{LastAnchor, Session, TIMEOUT, Uplink, passed_on};
 use super::wire::{Position, Proven, Question};

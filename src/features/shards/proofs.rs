@@ -1,4 +1,6 @@
 //! Moves the proofs of a shard to an anchored checkpoint, which then carries the proof of its anchor.
+//!
+//! This happens to finished proofs, so the core knows no shards.
 
 use super::Shards;
 use super::anchors::{Goal, ROWS};

@@ -1,4 +1,6 @@
 //! What a shard asks a node of its main chain, and the answers. PROTOCOL.md describes them.
+//!
+//! A shard under stake adds a new anchor to a show or an end, because a removed member cannot make one.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,7 @@
 //! The marks of recorded contents: the ledger says what is accepted, recovered or foreign, and the bucket's table which of that is damage.
+//!
+//! For sweeps and repairs, `last_good` follows a file back through the log. The hash of damage cannot identify a file, because a
+//! disk may zero several.
 
 use super::first_put::last_put;
 use crate::error::Result;

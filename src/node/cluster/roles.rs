@@ -1,5 +1,8 @@
 //! The check before a machine changes its role or gives up data. It refuses with the safe next step, and with `force` it says what is
 //! lost.
+//!
+//! `check` runs before each step that could lose a quorum or a last copy. It asks the others through `copies::holdings` which
+//! versions they have. `join` has no node, and checks in `src/peer/join.rs`.
 
 mod aftermath;
 mod quorum;

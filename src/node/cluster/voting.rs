@@ -1,4 +1,6 @@
 //! This node in a chain under stake: the thread that owns the engine, and what others ask of it.
+//!
+//! The engine runs in place of raft. `src/peer/votes.rs` carries its packets, and `src/node/stake/` has its commands.
 
 mod driver;
 pub(super) mod seat;

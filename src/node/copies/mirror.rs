@@ -3,6 +3,9 @@
 //! One pass has three steps. `replay` marks the paths of new transactions, and repeats their moves. `batch` makes each marked path
 //! what the chain says, with contents that are here before those of other nodes. What either step removes or replaces goes to the
 //! spare folder, which is emptied last.
+//!
+//! Metadata comes from the home, because it is not on the chain. A mark ends when its data is on the disk, and a copy without
+//! marks is complete.
 
 mod batch;
 mod files;

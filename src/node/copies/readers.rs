@@ -1,4 +1,6 @@
 //! The readers of a private bucket: the only machines besides its home that get its files.
+//!
+//! `is_private` decides who may have a bucket. Ask `is_staked` only about the engine, and `has_strangers` about trust.
 
 use crate::api;
 use crate::error::{Error, Kind, Result};

@@ -1,6 +1,8 @@
 //! What one store has of one bucket. It has its own packs and its own index, and its folder on this machine is only an outbox.
 //!
 //! The `sender` adds contents, `store_sweep` removes them, and readers come here for what the local packs lack.
+//!
+//! No store depends on another one, or on the local packs.
 
 use super::Versions;
 use super::fetcher::Fetcher;

@@ -1,4 +1,8 @@
 //! What every sweep keeps, and where the days of a bucket begin.
+//!
+//! A sweep needs no reference counts. It marks what passes use, and then what is pending, present or wanted from the past. It
+//! removes the other rows, and only then rewrites packs. If room is short, the pure functions `order::rank` and `budget::choose`
+//! decide what stays.
 
 use super::days::{Beginning, days_before};
 use super::job::{Job, Present};

@@ -3,6 +3,13 @@
 //! In place, nothing overwrites what the current directory refers to. New members go into holes. The new directory goes before
 //! the current one, which is then cut off. If there is no room, it goes after the current one in one direct write. For the file
 //! system, each of these is a single step, so that the file ends with a directory at every moment.
+//!
+//! The write must be direct: of 150 killed appends of 12 MiB of each kind on ext4, all buffered ones were torn, and none of the
+//! direct ones.
+//!
+//! A small archive is written to a new file instead, which is renamed over the old one. If the file system can share blocks, a
+//! shared copy is changed and renamed. A note beside the archive says what is unused before and after a commit, and those bytes
+//! become zeros when the commit is durable.
 
 use super::assemble;
 use super::disk::Output;

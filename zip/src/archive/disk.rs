@@ -1,4 +1,7 @@
 //! Makes all file changes of a commit, so that tests can replay what a power cut would leave.
+//!
+//! They replay every prefix of the writes, and random subsets of what was not synced. They open each result with the crate `zip`,
+//! with wizefs and with four other programs.
 
 use crate::error::{ZipError, ZipResult};
 use rustix::fs::{FallocateFlags, Mode, OFlags};

@@ -1,4 +1,4 @@
-//! The extra field 0x7A57, which wizefs adds to members (docs/ARCHIVES.md).
+//! The extra field 0x7A57, which wizefs adds to members (docs/FORMAT.md section 20).
 
 use super::MemberId;
 use super::field::{EXTRA_MAX, field, u16_at, u32_at};

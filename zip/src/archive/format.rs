@@ -1,7 +1,7 @@
 //! Reads and writes headers and the directory.
 //!
 //! Source: APPNOTE 4.3 and 4.5.3 (zip64), Info-ZIP's `extrafld.txt` for 0x5455 and 0x7875. The field 0x7A57 is ours
-//! (docs/ARCHIVES.md), see `extra_field`.
+//! (docs/FORMAT.md section 20), see `extra_field`.
 
 pub(super) use super::extra_field::{Of, Ours};
 use super::field::{EXTRA_MAX, field, u16_at, u32_at};
