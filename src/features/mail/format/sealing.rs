@@ -23,6 +23,7 @@ const WORK: u8 = 18;
 /// The highest accepted cost: 1 GiB.
 const MOST_WORK: u8 = 20;
 /// The crate parses a header again after each line. This is the most bytes that it may go through in all.
+/// It allows 80 recipients of any kind, or 500 with `age1` keys that are not post-quantum.
 const PARSED_BYTES: usize = 32 << 20;
 /// How the public keys of SSH begin, also those that age cannot use.
 const SSH_TYPES: [&str; 4] = ["ssh-", "ecdsa-sha2-", "sk-ssh-", "sk-ecdsa-"];
