@@ -1,6 +1,6 @@
 //! Metrics for Prometheus: counters that the services and `verify` increase, and values that are read on request.
 //!
-//! docs/OPERATIONS.md lists the names.
+//! docs/MONITORING.md lists the names.
 
 use crate::api::{MountState, OffsiteStatus, StatusReply, VersionsState, Witness};
 use crate::error::{Error, Kind, Result};

@@ -1,4 +1,4 @@
-// Measures the figures of docs/INTERFACE.md: WIZEFS=PROGRAM node ui/figures.mjs [load] [first] [large] [hidden]
+// Measures the figures of the interface in docs/PERFORMANCE.md: WIZEFS=PROGRAM node ui/figures.mjs [load] [first] [large] [hidden]
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';

@@ -90,6 +90,7 @@ impl Plan {
         !self.is_locked && (self.is_unfinished || is_time)
     }
 
+    /// A check is overdue a week after it was due, or after twice the interval if that is sooner.
     fn overdue(&self, now_us: u64) -> Option<Problem> {
         if self.interval.is_zero() || age(now_us, self.since_us) <= self.interval + self.interval.min(WEEK) {
             return None;

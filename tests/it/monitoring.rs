@@ -63,13 +63,13 @@ fn metrics_count_what_happens() {
     every_name_is_documented(after.keys());
 }
 
-/// Check that docs/OPERATIONS.md lists each metric.
+/// Check that docs/MONITORING.md lists each metric.
 fn every_name_is_documented<'a>(names: impl Iterator<Item = &'a String>) {
-    let text = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/OPERATIONS.md")).unwrap();
+    let text = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/MONITORING.md")).unwrap();
     for name in names {
         let name = name.split('{').next().unwrap();
         let family = ["_bucket", "_count", "_sum"].iter().find_map(|end| name.strip_suffix(end)).unwrap_or(name);
-        assert!(text.contains(&format!("`{family}`")), "{family} is not in docs/OPERATIONS.md");
+        assert!(text.contains(&format!("`{family}`")), "{family} is not in docs/MONITORING.md");
     }
 }
 

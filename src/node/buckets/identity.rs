@@ -26,7 +26,7 @@ use wizefs_fs::AnyBucket;
 use wizefs_fs::vfs::{Ino, ReadFs};
 use wizefs_ledger::TreePath;
 
-/// How many recorded files are looked for in a folder that may be a restored copy.
+/// How many recorded files are looked for in a folder that may be a restored copy. Half of them must be there.
 const SAMPLE: usize = 64;
 
 /// The content of `buckets/ORIGIN/backing.json`. It has no device number, because that changes at a reboot.
