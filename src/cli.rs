@@ -32,14 +32,14 @@ Help for a command: wizefs COMMAND --help. Help with a problem: wizefs doctor.";
 pub(crate) const FILES: [(&str, &str); 6] = [
     (
         "~/.local/share/wize/fs",
-        "The root folder: buckets, ledger and wallets. Choose another one with --root or WIZEFS_ROOT.",
+        "The data directory, ROOT: buckets, ledger and wallets. Choose another one with --root or WIZEFS_ROOT.",
     ),
     (
         "ROOT/node.conf",
         "Optional settings as JSON: where the node listens, and the stamp of a new chain. Flags and variables override them.",
     ),
-    ("ROOT/wizedb.conf, ROOT/buckets/ORIGIN/wizefs.conf", "Which buckets exist, and what each one is."),
-    ("ROOT/mnt/ORIGIN", "The default mountpoint of a bucket. It exists only while the bucket is mounted."),
+    ("ROOT/wizedb.conf, ROOT/buckets/BUCKET/wizefs.conf", "Which buckets exist, and what each one is."),
+    ("ROOT/mnt/BUCKET", "The default mountpoint of a bucket. It exists only while the bucket is mounted."),
     ("ROOT/wallets", "Keys, which only their owner can read. A person who has them can sign in your name."),
     ("ROOT/node.log", "Messages of a node in the background."),
 ];
@@ -86,7 +86,7 @@ pub struct Cli {
 /// Flags that stand before or after the command.
 #[derive(Debug, Clone, Args)]
 pub struct Global {
-    /// Folder with buckets, ledger and wallets [default: ~/.local/share/wize/fs]
+    /// The data directory (ROOT), with buckets, ledger and wallets [default: ~/.local/share/wize/fs]
     #[arg(
         long,
         global = true,
@@ -231,11 +231,11 @@ pub enum Command {
     Sync(cmd::sync::Args),
     /// Write a proof of what a file contains, and since when
     Proof(cmd::proof::Args),
-    /// Erase a transaction and its content, or old contents alone
+    /// Erase a transaction and its version, or only old versions
     Forget(cmd::forget::Args),
     /// Get trusted timestamps for the ledger, or save a checkpoint
     Witness(cmd::witness::Args),
-    /// Check the whole chain, from its first block
+    /// Check the whole ledger, from its first block
     Integrity(cmd::integrity::Args),
     /// Manage the contacts for sharing and messages
     Contact(cmd::contact::Args),
@@ -255,11 +255,11 @@ pub enum Command {
     Wallet(cmd::wallet::Args),
     /// Send coins
     Send(cmd::send::Args),
-    /// Record who owns a content, and who may use it
+    /// Manage ownership tokens: who owns a file, and who may use it
     Token(cmd::token::Args),
     /// Print a block
     Block(cmd::block::Args),
-    /// Seal a block now
+    /// Commit a block now
     Mine(cmd::block::MineArgs),
     /// Show the node, the ledger and the buckets
     Status(cmd::status::Args),
@@ -277,7 +277,7 @@ pub enum Command {
     Invite(cmd::invite::Args),
     /// Join the cluster of the machine that invited this one
     Join(cmd::join::Args),
-    /// Remove this machine, or another one, from the chain
+    /// Remove this machine, or another one, from the cluster
     Leave(cmd::leave::Args),
     /// List the machines of the cluster
     Nodes(cmd::nodes::Args),

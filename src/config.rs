@@ -82,13 +82,13 @@ pub struct ListenArgs {
     /// Additional address for keys and values only: ADDRESS:PORT, or off [default: off]
     #[arg(long, value_name = "ADDR", env = "WIZEFS_KEY_LISTEN", hide_env = true)]
     pub key_listen: Option<Listen>,
-    /// Where the other nodes of the chain reach this one: ADDRESS:PORT, port 0 for any free one [default: off]
+    /// Where the other nodes of the cluster reach this one: ADDRESS:PORT, port 0 for any free one [default: off]
     #[arg(long, value_name = "ADDR", env = "WIZEFS_PEER_LISTEN", hide_env = true)]
     pub peer_listen: Option<Listen>,
-    /// Where everybody reaches published sites, tokens, your card and boxes: ADDRESS:PORT, or off [default: off]
+    /// Where everybody reaches your sites, ownership tokens, card and mailboxes: ADDRESS:PORT, or off [default: off]
     #[arg(long, value_name = "ADDR", env = "WIZEFS_SITE_LISTEN", hide_env = true)]
     pub site_listen: Option<Listen>,
-    /// Require the token in this file from clients on TCP; created if it is missing
+    /// Require the access token in this file from clients on TCP; created if it is missing
     #[arg(long, value_name = "FILE", env = "WIZEFS_TOKEN_FILE", hide_env = true)]
     pub token_file: Option<PathBuf>,
     /// Use TLS on TCP, with the certificate in ROOT/tls; created if it is missing
@@ -100,7 +100,7 @@ pub struct ListenArgs {
     /// Another user of this machine who may use the ports, by name or number; * for everybody
     #[arg(long = "user", value_name = "NAME", env = "WIZEFS_USERS", hide_env = true, value_delimiter = ',')]
     pub users: Vec<String>,
-    /// Allow addresses that other machines can reach without token and TLS: anybody there can then act as the owner
+    /// Allow addresses that other machines can reach without an access token and TLS: anybody there can act as owner
     #[arg(long, env = "WIZEFS_INSECURE", hide_env = true, action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub insecure: bool,
 }

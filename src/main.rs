@@ -169,8 +169,8 @@ mod tests {
             let error = CommandLine::try_parse_from(["wizefs"].iter().chain(given)).err().unwrap();
             assert_eq!(message(&error.to_string()), expect, "{given:?}");
         }
-        check(&["create"], "the following required arguments were not provided: <ORIGIN>");
-        check(&["hand"], "the following required arguments were not provided: <ORIGIN>, <NODE>");
+        check(&["create"], "the following required arguments were not provided: <BUCKET>");
+        check(&["hand"], "the following required arguments were not provided: <BUCKET>, <NODE>");
         check(&["nosuch"], "unrecognized subcommand 'nosuch'");
     }
 }

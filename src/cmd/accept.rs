@@ -20,17 +20,17 @@ const ENTRY_BYTES: usize = 32;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:
-  wizefs verify docs                      shows foreign files
+  wizefs verify docs                      lists files that were changed outside wizefs
   wizefs accept docs/a.txt                a.txt is as it should be: sign it
   wizefs accept docs --all --dry-run      what changed while docs was not mounted
   wizefs accept docs --all                sign all of that; on a terminal, it asks first
 
 Without --all, a folder is signed without its contents. If something is missing, its removal is signed; for a folder, with \
-everything in it. --all leaves files that look damaged and not edited, and then exits with 26. The history marks all that is \
-accepted as foreign.")]
+everything in it. --all leaves files that look damaged and not edited, and then exits with code 26. The ledger marks \
+everything that you accept as changed outside wizefs.")]
 pub struct Args {
     /// The file, folder or link: its bucket and its path. With --all, also a whole bucket
-    #[arg(value_name = "ORIGIN[/PATH]", add = ArgValueCompleter::new(complete::targets))]
+    #[arg(value_name = "BUCKET[/PATH]", add = ArgValueCompleter::new(complete::targets))]
     target: OsString,
     /// List everything there that is new, changed or removed, and accept it together
     #[arg(long)]

@@ -10,14 +10,14 @@ use axum::http::Method;
 /// List the open requests, or agree to one.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Under stake, no machine decides alone who belongs to the chain, or who votes. A request takes effect when more than two thirds of \
+Under stake, no machine decides alone who belongs to the cluster, or who votes. A request takes effect when more than two thirds of \
 the stake agree. Read what it says, and compare its id with the others, for example by telephone.
 
 Examples:
   wizefs agree
   wizefs agree 7f3a91c2
   wizefs agree 7f3a91c2 --undo            while the request is open
-  wizefs agree --allowance 4G             what each machine may add to the history in a day")]
+  wizefs agree --allowance 4G             what each machine may add to the ledger in a day")]
 pub struct Args {
     /// The id of a request, or its first eight digits
     #[arg(value_name = "ID")]

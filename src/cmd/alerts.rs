@@ -20,7 +20,7 @@ Examples:
   wizefs notify 'curl -fsS --data-binary @- https://ntfy.example.org/office'
   wizefs notify --test")]
 pub struct NotifyArgs {
-    /// The shell command [default: show the present one]
+    /// The shell command [default: show the current one]
     #[arg(value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
     command: Option<String>,
     /// Run the command now, with a test message
@@ -41,7 +41,7 @@ Examples:
   wizefs heartbeat https://monitor.example.org/ping/office
   wizefs heartbeat --every 5m")]
 pub struct HeartbeatArgs {
-    /// The address [default: show the present one]
+    /// The address [default: show the current one]
     #[arg(value_name = "URL", value_parser = NonEmptyStringValueParser::new())]
     url: Option<String>,
     /// The time between two requests, such as 30s, 5m or 1h [default: 1h]

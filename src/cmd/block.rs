@@ -20,7 +20,7 @@ pub struct Args {
     which: Option<String>,
 }
 
-/// Seal a block now.
+/// Commit a block now.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The block contains the pending transactions; if there are none, it is empty. The hash of the block is printed on standard output.

@@ -7,15 +7,15 @@ use crate::error::Result;
 use crate::terminal::{Table, Terminal, short, size};
 use axum::http::Method;
 
-/// Manage the mailboxes for encrypted messages for their recipient.
+/// Manage the mailboxes for encrypted messages.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-A box is on a node that others can reach: your own, or that of a friend. Its host cannot read the letters.
+A mailbox is on a node that others can reach: your own, or that of a friend. Its host cannot read the messages.
 
 Examples:
   wizefs node --site-listen 0.0.0.0:8080              on the host
   wizefs box add bob --at http://example.org:8080     prints a line for Bob alone
-  wizefs box use LINE                                 Bob: fetch from this box, and put it on the card")]
+  wizefs box use LINE                                 Bob: fetch from this mailbox, and put it on the card")]
 pub struct Args {
     #[command(subcommand)]
     what: What,
@@ -23,9 +23,9 @@ pub struct Args {
 
 #[derive(Debug, clap::Subcommand)]
 enum What {
-    /// Let somebody's letters wait on this node
+    /// Keep a mailbox for somebody on this node
     Add {
-        /// What you call the owner of the box
+        /// What you call the owner of the mailbox
         #[arg(value_name = "NAME")]
         name: String,
         /// How much may wait, such as 500M [default: 1G]
@@ -35,17 +35,17 @@ enum What {
         #[arg(long, value_name = "URL")]
         at: Option<String>,
     },
-    /// Use a box that somebody keeps for you
+    /// Use a mailbox that somebody keeps for you
     Use {
         /// What box add has printed
         #[arg(value_name = "LINE", required = true)]
         line: Vec<String>,
     },
-    /// List the boxes that you keep, and those that you use
+    /// List the mailboxes that you keep, and those that you use
     List,
-    /// Remove a box with the letters in it, or stop using one
+    /// Remove a mailbox with the messages in it, or stop using one
     Remove {
-        /// The name of a box that you keep, or the id of one that you use
+        /// The name of a mailbox that you keep, or the id of one that you use
         #[arg(value_name = "NAME")]
         name: String,
     },

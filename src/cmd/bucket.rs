@@ -27,7 +27,7 @@ Examples:
   wizefs bucket copies docs               the machines that have the files
   wizefs bucket copies docs 2             from now on, two machines must have them
   wizefs bucket readers docs lab vault    only these two get the files
-  wizefs bucket versions docs             the old contents that this machine keeps
+  wizefs bucket versions docs             the versions that this machine stores
   wizefs bucket exclude docs '*.iso'      these files get no versions and no backup
   wizefs bucket hold docs \"Case 17\"       nothing may be dropped or erased
   wizefs bucket passwd safe               change the passphrase of the bucket safe
@@ -44,7 +44,7 @@ enum What {
     /// Show which machines have the files, or choose how many must have them
     Copies {
         /// The bucket
-        #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+        #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
         origin: String,
         /// Number of machines, with the one where the bucket is changed
         #[arg(value_name = "N", value_parser = clap::value_parser!(u8).range(1..))]
@@ -53,25 +53,25 @@ enum What {
     /// Show or name the other machines that may have the files
     Readers {
         /// The bucket
-        #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+        #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
         origin: String,
-        /// Names of nodes. They replace the present readers
+        /// Names of nodes. They replace the current readers
         #[arg(value_name = "NODE")]
         readers: Vec<String>,
         /// No other machine gets further files
         #[arg(long, conflicts_with = "readers")]
         none: bool,
     },
-    /// Show or choose which contents this machine keeps
+    /// Show or choose which versions this machine stores
     Versions(versions::VersionsArgs),
-    /// Show or choose the paths that are not kept, copied or backed up
+    /// Show or choose the paths that get no versions, copies or backup
     Exclude(exclude::ExcludeArgs),
     /// Show, begin or end a legal hold
     Hold(versions::HoldArgs),
     /// Change the passphrase
     Passwd {
         /// The bucket
-        #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+        #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
         origin: String,
         #[command(flatten)]
         old: PassArgs,
@@ -85,7 +85,7 @@ enum What {
     /// Print the recovery key, which opens the bucket without the passphrase
     Recovery {
         /// The bucket
-        #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+        #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
         origin: String,
         #[command(flatten)]
         pass: PassArgs,

@@ -38,7 +38,7 @@ pub struct Args {
     #[arg(value_name = "TEXT")]
     text: Option<String>,
     /// Send this file or folder with it; may be repeated
-    #[arg(long, value_name = "ORIGIN/PATH", requires = "who", add = ArgValueCompleter::new(complete::targets))]
+    #[arg(long, value_name = "BUCKET/PATH", requires = "who", add = ArgValueCompleter::new(complete::targets))]
     with: Vec<OsString>,
     /// Also print new messages as they come; starts the node if none is running
     #[arg(short, long, requires = "who", conflicts_with_all = ["text", "with"])]

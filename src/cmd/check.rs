@@ -12,14 +12,14 @@ use clap_complete::engine::ArgValueCompleter;
 /// Check the structure and mount state of a bucket.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Does not read the contents: wizefs verify does that. Exit code 1 means that something is wrong, or that the last verify has \
+Does not read the contents: wizefs verify does that. Exits with code 1 if something is wrong, or if the last verify has \
 found a difference.
 
 Examples:
   wizefs check docs")]
 pub struct Args {
     /// The bucket
-    #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+    #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
     origin: String,
 }
 

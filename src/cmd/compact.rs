@@ -12,13 +12,13 @@ use clap_complete::engine::ArgValueCompleter;
 /// Rewrite the archive of an lz bucket without holes.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The files and their history do not change. Other kinds of buckets are refused with exit code 9.
+The files and their history do not change. For other kinds of buckets, the command exits with code 9.
 
 Examples:
   wizefs compact work.zip                 prints the size before and after")]
 pub struct Args {
     /// The bucket
-    #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+    #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
     origin: String,
 }
 

@@ -34,12 +34,12 @@ Examples:
   wizefs create safe --encrypt --from ~/letters
                                           the same with a copy of a folder, which stays as it is
   wizefs create safe --encrypt --from OLD/buckets/safe/data
-                                          rescue the files of an encrypted bucket whose ledger is lost
-A copy is compared with its folder. What is not copied or not recorded is named, and the exit code is 1.
+                                          restore the files of an encrypted bucket whose ledger is lost
+A copy is compared with its folder. What is not copied or not recorded is listed, and the command exits with code 1.
 Ctrl-C interrupts an adoption, and the same command continues it. SIGUSR1 makes it print a line of progress.")]
 pub struct Args {
     /// Name of the bucket: A-Z a-z 0-9 . _ -
-    #[arg(value_name = "ORIGIN")]
+    #[arg(value_name = "BUCKET")]
     origin: String,
     /// loopback, zip or lz [default: by name: NAME.zip is lz, _NAME.zip is zip, else loopback]
     #[arg(long, value_name = "KIND")]
@@ -53,7 +53,7 @@ pub struct Args {
     /// Number of machines that must have the files, with this one [default: 3]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..))]
     copies: Option<u8>,
-    /// Which contents to keep, so that they can be brought back [default: on; off for a read-only archive]
+    /// Which versions to store, so that they can be restored [default: on; off for a read-only archive]
     #[arg(long, value_name = "MODE", value_enum, ignore_case = true)]
     versions: Option<VersionsMode>,
     /// Neither import nor keep the paths that match, as in gitignore; may be repeated
@@ -68,7 +68,7 @@ pub struct Args {
     /// Write the recovery key to a new FILE; for encrypted files in --from, read theirs from FILE
     #[arg(long, value_name = "FILE", requires = "encrypt")]
     recovery: Option<PathBuf>,
-    /// Also mount the bucket at ROOT/mnt/ORIGIN; for an adopted folder, use --at-start
+    /// Also mount the bucket at ROOT/mnt/BUCKET; for an adopted folder, use --at-start
     #[arg(long)]
     mount: bool,
     /// Mount it now and whenever the node starts, an adopted folder over itself

@@ -19,11 +19,11 @@ Examples:
   wizefs delete docs --dry-run            what would be deleted, and what would stay
   wizefs delete docs --yes                do not ask
   wizefs delete docs --unmount            unmount it first
-The ledger keeps its history. Its old versions are erased on this machine, also those of an adopted folder. An offsite \
-store keeps them for 30 days.")]
+The ledger keeps its history. Its old versions are erased on this machine, also those of an adopted folder. A backup \
+keeps them for 30 days.")]
 pub struct Args {
     /// The bucket
-    #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+    #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
     origin: String,
     /// Unmount it first if it is mounted
     #[arg(long)]

@@ -16,7 +16,7 @@ use std::ffi::OsString;
 #[command(after_help = format!("\
 {}
 
-Only the ledger is read, so this also works for contents that are not kept. The exit code is 0 whether or not something differs.
+Only the ledger is read, so this also works for versions that are not stored. Exits with code 0 even if something differs.
 
 Examples:
   wizefs diff docs 1h                     what has changed in the last hour
@@ -24,7 +24,7 @@ Examples:
   wizefs diff docs 815 840                between two blocks", moment::HELP))]
 pub struct Args {
     /// A bucket, or a folder or file in it
-    #[arg(value_name = "ORIGIN[/PATH]", add = ArgValueCompleter::new(complete::targets))]
+    #[arg(value_name = "BUCKET[/PATH]", add = ArgValueCompleter::new(complete::targets))]
     target: OsString,
     /// The first moment
     #[arg(value_name = "WHEN")]

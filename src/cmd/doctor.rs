@@ -19,9 +19,10 @@ use serde::Serialize;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Checks the FUSE device and its helper, the folders and their permissions, free space, dead mounts, ports, the clock, the node, the \
-ledger and every bucket. Exit code 1 means that something prevents wizefs from working. Warnings count only with --strict.
+ledger and every bucket. Exits with code 1 if something prevents wizefs from working. Warnings count only with --strict.
 
---fix makes keys private, detaches dead mounts, rebuilds the index of the kept contents, and loads the FUSE module, if it is allowed to. The rest is up to you.
+--fix makes keys private, detaches dead mounts, rebuilds the index of the stored versions, and loads the FUSE module, if it is \
+allowed to. The rest is up to you.
 
 Examples:
   wizefs doctor

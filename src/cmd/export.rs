@@ -20,7 +20,7 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, clap::Args)]
 #[command(after_help = format!("\
 The package has the files, a table of all changes with who and why, the proofs, and a report to print. The recipient needs the key of \
-your log by another way: wizefs witness list --policy prints it.
+your ledger by another way: wizefs witness list --policy prints it.
 
 {}
 
@@ -31,7 +31,7 @@ Examples:
   wizefs verify case.zip --export --policy KEYS     what the recipient runs", moment::HELP))]
 pub struct Args {
     /// The bucket, or a folder or file in it
-    #[arg(value_name = "ORIGIN[/PATH]", add = ArgValueCompleter::new(complete::targets))]
+    #[arg(value_name = "BUCKET[/PATH]", add = ArgValueCompleter::new(complete::targets))]
     target: OsString,
     /// The package to write: an archive if its name ends with .zip, and else a folder
     #[arg(value_name = "FILE")]
@@ -39,7 +39,7 @@ pub struct Args {
     /// The folder as it was at that moment
     #[arg(long, value_name = "WHEN")]
     at: Option<String>,
-    /// Leave out contents that are damaged, not kept or still being written, and name them
+    /// Leave out versions that are damaged, not stored or still being written, and list them
     #[arg(long)]
     partial: bool,
     /// Also export the contents of the files in the trash

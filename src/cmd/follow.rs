@@ -32,8 +32,8 @@ const MOST_PROOF: usize = 1 << 20;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Everything is fetched and checked before the copy changes. The first key of a site is kept, and later versions must be signed with \
-it. Exit code 26 means that the site is damaged, or older than the copy; 27 that another key has signed it, or that it comes \
-from another bucket.
+it. Exits with code 26 if the site is damaged, or older than the copy, and with code 27 if another key has signed it, or if it \
+comes from another bucket.
 
 Examples:
   wizefs follow https://blog.example.org/          a copy in the bucket blog
@@ -48,7 +48,7 @@ pub struct Args {
     /// The name of the copy [default: the first part of the host name]
     #[arg(value_name = "NAME", add = ArgValueCompleter::new(complete::buckets))]
     name: Option<String>,
-    /// The verifier key or stake key of the site's log, if its owner gave it to you
+    /// The verifier key or stake key of the site's ledger, if its owner gave it to you
     #[arg(long, value_name = "VKEY", requires = "url")]
     key: Option<String>,
     /// From now on, keep what the site said before, as versions of the copy

@@ -16,31 +16,31 @@ use std::ffi::{OsStr, OsString};
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Erases the path, sizes and hashes in the transaction, and the version that it has put. Its own hash, author and time stay, so that \
-all other proofs and the checks of the log remain valid. Proofs and copies made earlier are not affected. The transaction for the \
-present content of a path cannot be erased: remove or replace the file first. This takes as long as wizefs integrity.
+all other proofs and the checks of the ledger remain valid. Proofs and copies made earlier are not affected. The transaction for \
+the current version of a path cannot be erased: remove or replace the file first. This takes as long as wizefs integrity.
 
 The notes about a change are erased with it. TXID may also be a note, or a line `who` of wizefs log.
 
-With --content, the transactions stay, and only replaced contents are erased. That works on one machine of several, too.
+With --content, the transactions stay, and only replaced versions are erased. That works on one machine of several, too.
 
 Examples:
   wizefs log docs --json                  shows transaction ids
   wizefs forget TXID --dry-run            check whether it can be erased
   wizefs forget TXID --yes                without a terminal, --yes is required
-  wizefs forget --content docs/a.txt      all earlier contents of a file
+  wizefs forget --content docs/a.txt      all earlier versions of a file
   wizefs forget --content docs --before 2025-12   all that were replaced until the end of 2025
   wizefs forget --content docs --since 3h --by bob   what ransomware has written, after you have restored the files")]
 pub struct Args {
     /// The id of the transaction, from wizefs versions or wizefs log --json
     #[arg(value_name = "TXID", required_unless_present = "content")]
     txid: Option<String>,
-    /// Erase the replaced contents of this bucket, folder or file on this machine
-    #[arg(long, value_name = "ORIGIN[/PATH]", conflicts_with = "txid", add = ArgValueCompleter::new(complete::targets))]
+    /// Erase the replaced versions of this bucket, folder or file on this machine
+    #[arg(long, value_name = "BUCKET[/PATH]", conflicts_with = "txid", add = ArgValueCompleter::new(complete::targets))]
     content: Option<OsString>,
     /// With --content: only those that were replaced until WHEN
     #[arg(long, value_name = "WHEN", requires = "content", conflicts_with = "txid")]
     before: Option<String>,
-    /// With --content: only those that were first written after WHEN, and whose predecessors are kept
+    /// With --content: only those that were first written after WHEN, and whose predecessors are stored
     #[arg(long, value_name = "WHEN", requires = "content", conflicts_with = "txid")]
     since: Option<String>,
     /// With --since: only those that this account has written; commas separate several

@@ -28,11 +28,11 @@ Examples:
   wizefs get docs/notes.txt - | less           to standard output
   wizefs get docs/report.pdf old.pdf --at 3d   as it was three days ago", moment::HELP))]
 pub struct Args {
-    /// ORIGIN/PATH, a real path in a mount, or the file's path in ORIGIN
+    /// BUCKET/PATH, a real path in a mount, or the file's path in BUCKET
     #[arg(value_name = "FILE", add = ArgValueCompleter::new(complete::files))]
     file: OsString,
     /// The bucket, if FILE does not name it; a second word that is a bucket's name is never DEST
-    #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+    #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
     origin: Option<OsString>,
     /// A file, a folder, or - for standard output [default: the current folder]
     #[arg(value_name = "DEST")]
@@ -40,7 +40,7 @@ pub struct Args {
     /// Overwrite an existing file
     #[arg(long)]
     force: bool,
-    /// Fetch the file as it was at WHEN; exit code 14 if that content is not kept
+    /// Fetch the file as it was at WHEN; exits with code 14 if that version is not stored
     #[arg(long, value_name = "WHEN")]
     at: Option<String>,
 }

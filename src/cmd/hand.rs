@@ -13,19 +13,19 @@ use clap_complete::engine::ArgValueCompleter;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Run this on the machine where the bucket is changed now. If that machine is gone for good, run this on another one \
-with --force. Files that were never copied are named, and make the command exit with 26.
+with --force. Files that were never copied are listed, and the command then exits with code 26.
 
 Examples:
   wizefs hand docs lab                    waits until lab has all files
   wizefs hand docs lab --force            its machine is gone")]
 pub struct Args {
     /// The bucket
-    #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+    #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
     origin: String,
     /// Name of a node, as wizefs nodes shows it
     #[arg(value_name = "NODE")]
     node: String,
-    /// The present home is gone for good: do not ask it
+    /// The current home is gone for good: do not ask it
     #[arg(long)]
     force: bool,
 }

@@ -10,17 +10,17 @@ use crate::root::{Root, RootLock, container};
 use crate::terminal::{Measure, Progress, count};
 use axum::http::Method;
 
-/// Check the whole chain, from its first block.
+/// Check the whole ledger, from its first block.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Checks every block again: signatures, sequences, stamps, roots, previous hashes, the state, and everything derived from it. Exit code \
-26 means damage, and the output names the first bad block and transaction. To compare files with the ledger, use wizefs verify.
+Checks every block again: signatures, sequences, stamps, roots, previous hashes, the state, and everything derived from it. On \
+damage, it names the first bad block and transaction, and exits with code 26. To compare files with the ledger, use wizefs verify.
 
 Examples:
   wizefs integrity
   wizefs stop; wizefs integrity --rebuild")]
 pub struct Args {
-    /// Rebuild damaged tiles, state and index from the chain. Stop the node first
+    /// Rebuild damaged tiles, state and index from the blocks. Stop the node first
     #[arg(long)]
     rebuild: bool,
 }

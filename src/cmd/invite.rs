@@ -16,13 +16,13 @@ listens for other nodes, by default on port 12000, and continues to run without 
 Examples:
   wizefs invite
   wizefs invite --roaming                 for a laptop
-  wizefs invite --shard                   the other machine keeps its own history, and this one vouches for it
+  wizefs invite --shard                   the other machine keeps its own ledger, and this one vouches for it
   wizefs invite --at office.example       how the other machine reaches this one, when wizefs cannot know")]
 pub struct Args {
     /// How the other machine reaches this one: HOST or HOST:PORT
     #[arg(long, value_name = "HOST")]
     at: Option<String>,
-    /// Name of this machine on the chain [default: its host name]
+    /// Name of this machine in the cluster [default: its host name]
     #[arg(long = "as", value_name = "NAME", value_parser = super::join::label)]
     name: Option<Label>,
     /// The other machine sleeps or travels: it keeps copies, but nothing waits for it
@@ -31,7 +31,7 @@ pub struct Args {
     /// The other machine never gets a vote, and keeps no copies
     #[arg(long)]
     wallet: bool,
-    /// The other machine keeps its buckets and its own history, and this chain records only how far that has grown
+    /// The other machine keeps its buckets and its own ledger, and this one records only how far that has grown
     #[arg(long, conflicts_with = "wallet")]
     shard: bool,
     #[command(flatten)]

@@ -19,10 +19,10 @@ use wizefs_ledger::stake::StakeKey;
 /// Join the cluster of the machine that invited this one.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-INVITATION is what wizefs invite prints on the other machine; the whole line may be pasted. When this returns, all of the history \
+INVITATION is what wizefs invite prints on the other machine; the whole line may be pasted. When this returns, the whole ledger \
 is here, and the node of this machine continues to run. If this is interrupted, run the same line again.
 
-With the line of wizefs invite --shard, this machine keeps its own history, buckets and mounts, and becomes a shard.
+With the line of wizefs invite --shard, this machine keeps its own ledger, buckets and mounts, and becomes a shard.
 
 Examples:
   wizefs join 203.0.113.7:12000/3yZe7dQv...
@@ -32,14 +32,14 @@ pub struct Args {
     /// HOST:PORT/TOKEN
     #[arg(value_name = "INVITATION")]
     invitation: Invitation,
-    /// Name of this machine on the chain [default: the one given with --name, with --again its former one, or its host name]
+    /// Name of this machine in the cluster [default: the one given with --name, with --again its former one, or its host name]
     #[arg(long = "as", value_name = "NAME", value_parser = label)]
     name: Option<Label>,
-    /// This machine was a node of the same chain, and the others continued without it. Files that only it has are moved to
-    /// ROOT/replaced. For a shard: this history takes the place of the anchored one
+    /// This machine was a node of the same cluster, and the others continued without it. Files that only it has are moved to
+    /// ROOT/replaced. For a shard: this ledger takes the place of the anchored one
     #[arg(long)]
     again: bool,
-    /// Join although this root is still a node of another chain. With --again: join as a new machine, with a new wallet
+    /// Join although this data directory is in another cluster. With --again: join as a new machine, with a new wallet
     #[arg(long)]
     force: bool,
     #[command(flatten)]

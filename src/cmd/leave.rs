@@ -6,7 +6,7 @@ use crate::client::segment;
 use crate::error::{Error, Kind, Result};
 use axum::http::Method;
 
-/// Remove this machine, or another one, from the chain.
+/// Remove this machine, or another one, from the cluster.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The others continue without it. On a machine that left, buckets and history can be read, but not changed.
@@ -14,13 +14,13 @@ The others continue without it. On a machine that left, buckets and history can 
 Examples:
   wizefs leave                            this machine
   wizefs leave lab --yes                  a machine that is gone, without a question
-  wizefs leave --shard                    this history is anchored no more
+  wizefs leave --shard                    this ledger is anchored no more
   wizefs leave --shard lab                the same for a shard of this main chain")]
 pub struct Args {
     /// Name of a node, as wizefs nodes shows it [default: this one]
     #[arg(value_name = "NODE")]
     node: Option<String>,
-    /// End the anchoring of this shard, or of the shard NODE. Its history and its proofs stay valid
+    /// End the anchoring of this shard, or of the shard NODE. Its ledger and its proofs stay valid
     #[arg(long)]
     shard: bool,
     /// Do not ask for confirmation (without a terminal, wizefs never asks)

@@ -28,7 +28,7 @@ Examples:
   wizefs list docs --json                 for programs", moment::HELP))]
 pub struct Args {
     /// A bucket, or a folder or file in it [default: list the buckets]
-    #[arg(value_name = "ORIGIN[/PATH]", add = ArgValueCompleter::new(complete::targets))]
+    #[arg(value_name = "BUCKET[/PATH]", add = ArgValueCompleter::new(complete::targets))]
     target: Option<OsString>,
     /// List the folder as it was at WHEN
     #[arg(long, value_name = "WHEN", requires = "target")]

@@ -20,8 +20,8 @@ Examples:
   wizefs log docs/src                     a folder or a file, including its earlier names
   wizefs log --follow --json              every transaction as it becomes final, as JSON")]
 pub struct Args {
-    /// A bucket, or a path in it [default: the whole chain]
-    #[arg(value_name = "ORIGIN[/PATH]", add = ArgValueCompleter::new(complete::targets))]
+    /// A bucket, or a path in it [default: the whole ledger]
+    #[arg(value_name = "BUCKET[/PATH]", add = ArgValueCompleter::new(complete::targets))]
     target: Option<OsString>,
     /// Print only the newest N
     #[arg(short = 'n', value_name = "N")]

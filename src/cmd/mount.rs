@@ -45,9 +45,9 @@ Examples:
   wizefs mount docs --history ~/old       its snapshots, as read-only folders by date", moment::HELP))]
 pub struct Args {
     /// The bucket
-    #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+    #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
     origin: String,
-    /// An empty folder, or with --in-place the adopted one [default: ROOT/mnt/ORIGIN]
+    /// An empty folder, or with --in-place the adopted one [default: ROOT/mnt/BUCKET]
     #[arg(value_name = "MOUNTPOINT")]
     mountpoint: Option<PathBuf>,
     /// Mount an adopted folder over itself, so that programs find the bucket at the folder's own path

@@ -20,7 +20,7 @@ Examples:
   wizefs put a.csv docs -m \"Unit corrected\"       together with the change; also for remove and accept")]
 pub struct Args {
     /// A bucket, or a path in it
-    #[arg(value_name = "ORIGIN[/PATH]", add = ArgValueCompleter::new(complete::targets))]
+    #[arg(value_name = "BUCKET[/PATH]", add = ArgValueCompleter::new(complete::targets))]
     target: OsString,
     /// One line of at most 1,024 bytes
     #[arg(value_name = "TEXT")]

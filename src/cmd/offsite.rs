@@ -26,16 +26,16 @@ use std::path::{Path, PathBuf};
 #[command(
     args_conflicts_with_subcommands = true,
     after_help = "\
-A store is an S3 bucket or a folder. It gets the ledger, the keys, all files and their versions, encrypted, a minute after each change. \
-Each store is a complete backup. Without a command, this shows what the stores have.
+A backup is in an S3 bucket or a folder. It gets the ledger, the keys, all files and their versions, encrypted, a minute after each \
+change. Each backup is complete. Without a command, this shows what the backups have.
 
 Examples:
   wizefs offsite add https://s3.example/archive/office --keyfile s3.key --recovery office.rescue
   wizefs offsite add /mnt/usb/office --recovery office.rescue
   wizefs offsite add /mnt/usb/office --as disk-b --away 14d   a second disk, which takes turns with the first
-  wizefs sync --offsite                   wait until the store has everything
-  wizefs offsite check --read             read all of it, as a rescue would
-  wizefs --root /tmp/trial offsite rescue office.rescue --trial    rehearse a rescue
+  wizefs sync --offsite                   wait until the backup has everything
+  wizefs offsite check --read             read all of it, as a restore would
+  wizefs --root /tmp/trial offsite rescue office.rescue --trial    rehearse a restore
   wizefs offsite rescue office.rescue --keyfile s3.key       on a new machine"
 )]
 pub struct Args {
@@ -45,25 +45,25 @@ pub struct Args {
 
 #[derive(Debug, clap::Subcommand)]
 enum What {
-    /// Send everything to a store from now on, or change the address, the key or the rules of one
+    /// Back up everything from now on, or change the address, the key or the rules of a backup
     Add(add::Args),
-    /// Rebuild the ledger from the store, read a share of the packs, and repair damage
-    #[command(after_help = "Ends with 26 if it finds damage, also if it has repaired all of it.")]
+    /// Rebuild the ledger from the backup, read a share of the packs, and repair damage
+    #[command(after_help = "Exits with code 26 if it finds damage, also if it has repaired all of it.")]
     Check {
         /// Read every pack
         #[arg(long)]
         read: bool,
     },
-    /// Get the buckets, versions, ledger and keys of a lost machine back
+    /// Restore the buckets, versions, ledger and keys of a lost machine from the backup
     Rescue(rescue::Args),
     /// Delete the backup of deleted or erased data now, instead of after its waiting time
     Prune(prune::Args),
-    /// Fetch what only the store has, and send no more. Nothing is deleted there
+    /// Fetch what only the backup has, and send no more. Nothing is deleted there
     Remove {
-        /// Which store, if there are several
+        /// Which backup, if there are several
         #[arg(value_name = "NAME")]
         name: Option<String>,
-        /// Fetch nothing, and give up the versions that only the store has
+        /// Fetch nothing, and give up the versions that only the backup has
         #[arg(long)]
         force: bool,
     },
@@ -72,11 +72,11 @@ enum What {
 /// How an S3 bucket is reached.
 #[derive(Debug, clap::Args)]
 struct Access {
-    /// The key of the bucket: its id and its secret in two lines, an AWS credentials file, an .s3cfg, or a CSV or JSON file [default:
-    /// AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY]
+    /// The key of the S3 bucket: its id and its secret in two lines, an AWS credentials file, an .s3cfg, or a CSV or JSON file
+    /// [default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY]
     #[arg(long, value_name = "FILE")]
     keyfile: Option<PathBuf>,
-    /// The region of the bucket [default: the saved one, AWS_REGION, or us-east-1]
+    /// The region of the S3 bucket [default: the saved one, AWS_REGION, or us-east-1]
     #[arg(long, value_name = "REGION")]
     region: Option<String>,
     /// Trust this certificate of the server or of its CA [default: the saved one]

@@ -24,20 +24,20 @@ const TEXT_BYTES: u64 = 64 << 20;
 /// Decrypt a shared file that came by e-mail or on a USB drive.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-A letter from wizefs says who signed it, and goes into the conversation. A file from the program age does not say who sealed it.
+A message from wizefs says who signed it, and goes into the conversation. A file from the program age does not name its sender.
 
 Examples:
   wizefs open plan.pdf.age                into the current folder
   wizefs open plan.pdf.age /tmp/          into another one
   wizefs open notes.age - -i key.txt      to standard output, with a key of age-keygen")]
 pub struct Args {
-    /// The sealed file
+    /// The encrypted file
     #[arg(value_name = "FILE")]
     file: PathBuf,
     /// A file, a folder, or - for standard output [default: the current folder]
     #[arg(value_name = "DEST")]
     dest: Option<PathBuf>,
-    /// Use the age keys in KEYS instead of those of the root folder
+    /// Use the age keys in KEYS instead of those of the data directory
     #[arg(short, long, value_name = "KEYS")]
     identity: Option<PathBuf>,
     #[command(flatten)]

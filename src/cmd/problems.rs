@@ -10,7 +10,7 @@ use axum::http::Method;
 /// List what needs attention, or acknowledge a problem.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-status, doctor, the interface, the log and the metrics show the same list. Exit code 1 means that it is not empty. \
+status, doctor, the interface, the log and the metrics show the same list. Exits with code 1 if it is not empty. \
 An acknowledged problem returns if its message changes.
 
 Examples:

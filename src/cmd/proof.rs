@@ -19,8 +19,8 @@ use wizefs_ledger::{ProofFile, StateProof, Transaction};
 /// Write a proof of what a file contains, and since when.
 #[derive(Debug, clap::Args)]
 #[command(after_help = format!("\
-A proof is a C2SP tlog-proof: the signed transaction, its place in the log, and a signed checkpoint. To check it, somebody needs the \
-file, the proof and the verifier key of the log (wizefs status --json): wizefs verify FILE --proof PROOF --policy KEYS
+A proof is a C2SP tlog-proof: the signed transaction, its place in the ledger, and a signed checkpoint. To check it, somebody needs \
+the file, the proof and the verifier key of the ledger (wizefs status --json): wizefs verify FILE --proof PROOF --policy KEYS
 Under stake, KEYS must have the stake key instead (wizefs nodes --policy). For a shard, the key of its main chain will do, too \
 (wizefs shards --policy).
 
@@ -32,10 +32,10 @@ Examples:
   wizefs proof docs/a.txt -o a.tlog-proof --first     the date since which it is unchanged
   wizefs proof docs/a.txt -o a.tlog-proof --at 3d     the content that it had three days ago
   wizefs proof docs/film -o f.tlog-proof --range 0-999   only the first 1000 bytes
-  wizefs proof --since 120                            the log has only grown since it had 120 entries", moment::HELP))]
+  wizefs proof --since 120                            the ledger has only grown since it had 120 entries", moment::HELP))]
 pub struct Args {
     /// A path in a bucket; for a removed file, the proof shows the removal
-    #[arg(value_name = "ORIGIN/PATH", required_unless_present = "since", add = ArgValueCompleter::new(complete::targets))]
+    #[arg(value_name = "BUCKET/PATH", required_unless_present = "since", add = ArgValueCompleter::new(complete::targets))]
     target: Option<OsString>,
     /// Write the proof to FILE instead of standard output
     #[arg(short, long, value_name = "FILE")]
@@ -55,7 +55,7 @@ pub struct Args {
     /// Prove the record of the content that was there at WHEN; only --state shows that it was still there
     #[arg(long, value_name = "WHEN", conflicts_with = "since")]
     at: Option<String>,
-    /// Prove that the log has only grown since it had SIZE entries
+    /// Prove that the ledger has only grown since it had SIZE entries
     #[arg(long, value_name = "SIZE", conflicts_with = "target")]
     since: Option<u64>,
 }

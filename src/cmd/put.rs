@@ -27,7 +27,7 @@ pub struct Args {
     #[arg(value_name = "FILE")]
     file: PathBuf,
     /// The bucket, optionally with a path, or with a folder that ends with /
-    #[arg(value_name = "ORIGIN[/PATH]", add = ArgValueCompleter::new(complete::targets))]
+    #[arg(value_name = "BUCKET[/PATH]", add = ArgValueCompleter::new(complete::targets))]
     target: OsString,
     #[command(flatten)]
     message: super::note::Message,

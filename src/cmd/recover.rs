@@ -9,7 +9,7 @@ use axum::http::Method;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Nothing becomes final while a majority of the machines is away. If they never come back, choose the remaining machine \
-with the highest block, and run this there. The others are then no longer nodes of the chain, and the history shows \
+with the highest block, and run this there. The others are then no longer nodes of the cluster, and the ledger shows \
 this step forever. Invite new ones afterwards.
 
 Examples:
@@ -22,8 +22,8 @@ pub struct Args {
     /// Go on although a reachable machine has later blocks
     #[arg(long, conflicts_with = "vote")]
     force: bool,
-    /// Under stake: give up nobody, but let this machine vote although its root folder is a copy. If it has forgotten a vote, it
-    /// may lose its stake
+    /// Under stake: give up nobody, but let this machine vote although its data directory is a copy. If it has forgotten a vote,
+    /// it may lose its stake
     #[arg(long)]
     vote: bool,
 }

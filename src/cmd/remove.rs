@@ -21,11 +21,11 @@ Examples:
   wizefs remove ./report.pdf --dry-run
 The transaction id is printed on standard output. The ledger keeps the history of the file.")]
 pub struct Args {
-    /// ORIGIN/PATH, a real path in a mount, or the file's path in ORIGIN
+    /// BUCKET/PATH, a real path in a mount, or the file's path in BUCKET
     #[arg(value_name = "FILE", add = ArgValueCompleter::new(complete::files))]
     file: OsString,
     /// The bucket, if FILE does not name it
-    #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+    #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
     origin: Option<String>,
     /// Say what would be removed, and remove nothing
     #[arg(long)]

@@ -14,8 +14,9 @@ use std::path::PathBuf;
 /// Replace damaged files with the recorded content.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Compares the files with the ledger, and takes the content of damaged and missing ones from the kept versions, or else from the other \
-machines of the chain. For a whole bucket, it then heals the kept versions from the files. Files that did not come through wizefs stay as they are, and make the command exit with 26. The bytes that are replaced are saved below \
+Compares the files with the ledger, and takes the content of damaged and missing ones from the stored versions, or else from the \
+other machines of the cluster. For a whole bucket, it then heals the stored versions from the files. Other files that were changed \
+outside wizefs stay as they are, and the command then exits with code 26. The bytes that are replaced are saved below \
 ROOT/replaced first.
 
 Examples:
@@ -24,7 +25,7 @@ Examples:
   wizefs repair docs/a.txt --from a.bak   from your own copy, if it has the recorded content")]
 pub struct Args {
     /// A bucket, or a file or folder in it
-    #[arg(value_name = "ORIGIN[/PATH]", add = ArgValueCompleter::new(complete::targets))]
+    #[arg(value_name = "BUCKET[/PATH]", add = ArgValueCompleter::new(complete::targets))]
     target: OsString,
     /// Take the content of one file from this copy; another content is refused
     #[arg(long, value_name = "COPY")]

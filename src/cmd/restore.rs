@@ -26,13 +26,13 @@ const LONG: Duration = Duration::from_secs(2);
 /// Restore a file or folder to an earlier state.
 #[derive(Debug, Default, clap::Args)]
 #[command(after_help = format!("\
-A restore makes ordinary changes, so it can be repeated and undone. It changes nothing if a content is not kept (exit code 14), if a \
-file is being written (13), or if it would replace bytes that are not kept (11). On a terminal, it asks first.
+A restore makes ordinary changes, so it can be repeated and undone. On a terminal, it asks first. It changes nothing and exits \
+with code 14 if a version is not stored, with 13 if a file is being written, or with 11 if it would replace bytes that are not stored.
 
 {}
 
 Examples:
-  wizefs restore docs/report.txt          the content before the present one
+  wizefs restore docs/report.txt          the version before the current one
   wizefs restore ./report.txt --at 'yesterday 14:00'
   wizefs restore docs --deleted --last    what was deleted last
   wizefs restore docs/2026 --deleted      all files that were deleted from it
@@ -40,7 +40,7 @@ Examples:
   wizefs restore docs --at 3d --to old    write the files of three days ago into the folder old", moment::HELP))]
 pub struct Args {
     /// A bucket, a file or folder in it, or a real path in a mount
-    #[arg(value_name = "ORIGIN[/PATH]", add = ArgValueCompleter::new(complete::targets))]
+    #[arg(value_name = "BUCKET[/PATH]", add = ArgValueCompleter::new(complete::targets))]
     target: OsString,
     /// A time, a span such as 2h, a block or a version [default for a file: its last other save]
     #[arg(long, value_name = "WHEN")]
@@ -60,7 +60,7 @@ pub struct Args {
     /// Restore only the deleted files, each as it was last; with --at, those that were deleted since
     #[arg(long, conflicts_with_all = ["to", "delete", "by", "exact"])]
     deleted: bool,
-    /// With --deleted: only the newest group of wizefs list --deleted; a file whose name is in use comes back beside the present one
+    /// With --deleted: only the newest group of wizefs list --deleted; a file whose name is in use comes back beside the current one
     #[arg(long, requires = "deleted")]
     last: bool,
     /// As --last, for the group with this id
@@ -69,7 +69,7 @@ pub struct Args {
     /// Revert what the restore after this block has written, except the paths that have changed since
     #[arg(long, value_name = "BLOCK", conflicts_with_all = ["at", "to", "delete", "deleted"])]
     undo: Option<u64>,
-    /// Replace bytes that are not kept, and skip what cannot be brought back
+    /// Replace bytes that are not stored, and skip what cannot be restored
     #[arg(long)]
     force: bool,
     /// Say what would happen, and change nothing

@@ -26,7 +26,7 @@ pub struct Args {
     #[arg(value_name = "PATTERN")]
     pattern: String,
     /// Search only this bucket [default: all buckets]
-    #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+    #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
     origin: Option<String>,
     /// Find all these words in any case, with or without accents, and also in the names of deleted files
     #[arg(short = 'i', long)]

@@ -21,7 +21,7 @@ use wizefs_ledger::{AddressHash, Envelope, Transaction, Wallet};
 Examples:
   wizefs send default savings 5           between wallets here
   wizefs send default lab 1000            to another machine, which can then lock them
-  wizefs send default ADDRESS 5 --minenow sealed in a block when this returns
+  wizefs send default ADDRESS 5 --minenow committed in a block when this returns
   wizefs send default vault 5 --main      coins on the main chain, to another shard
 The transaction id is printed on standard output.")]
 pub struct Args {
@@ -34,7 +34,7 @@ pub struct Args {
     /// Coins
     #[arg(value_name = "AMOUNT", value_parser = clap::value_parser!(u64).range(1..))]
     amount: u64,
-    /// Seal a block immediately, instead of within a second
+    /// Commit a block immediately, instead of within a second
     #[arg(long, alias = "mineNow")]
     minenow: bool,
     /// On a shard, send the coins that the wallet has on the main chain. The transfer is final when this returns

@@ -12,7 +12,7 @@ use clap_complete::engine::ArgValueCompleter;
 /// List the histories that one main chain vouches for.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-A shard keeps its own history, and its main chain records from time to time how far that has grown. Such a record is an anchor. \
+A shard keeps its own ledger, and its main chain records from time to time how far that has grown. Such a record is an anchor. \
 wizefs invite --shard adds a shard. No name of a bucket leaves a shard unless --show names it.
 
 Examples:
@@ -29,7 +29,7 @@ pub struct Args {
     #[arg(long, conflicts_with = "show")]
     policy: bool,
     /// Put the names of these buckets into the list, in place of those before. The main chain keeps them for ever
-    #[arg(long, value_name = "ORIGIN", num_args = 0.., add = ArgValueCompleter::new(complete::buckets))]
+    #[arg(long, value_name = "BUCKET", num_args = 0.., add = ArgValueCompleter::new(complete::buckets))]
     show: Option<Vec<String>>,
     /// Where these buckets are published
     #[arg(long, value_name = "URL", requires = "show")]

@@ -20,7 +20,7 @@ use std::path::{Path, PathBuf};
 Nobody else can open it. But what was read cannot be unread: an end removes only the copies that wizefs keeps.
 
 Examples:
-  wizefs share docs/plan.pdf bob eve --until 30d    through their boxes; or as sealed files, if they have none
+  wizefs share docs/plan.pdf bob eve --until 30d    through their mailboxes; without one, as encrypted files
   wizefs share docs/plan.pdf age1... -o plan.age    for somebody who has only age
   wizefs share docs/plan.pdf eve.pub                for somebody who has age and a key of SSH
   wizefs share docs/plans --passphrase              one archive, for everybody who knows a passphrase
@@ -28,7 +28,7 @@ Examples:
   wizefs share --end ID                             take it back")]
 pub struct Args {
     /// A file or folder in a bucket
-    #[arg(value_name = "ORIGIN/PATH", add = ArgValueCompleter::new(complete::targets))]
+    #[arg(value_name = "BUCKET/PATH", add = ArgValueCompleter::new(complete::targets))]
     target: Option<OsString>,
     /// Contacts, age recipients, or public keys of SSH and their .pub files
     #[arg(value_name = "TO", add = ArgValueCompleter::new(complete::contacts))]
@@ -42,10 +42,10 @@ pub struct Args {
     /// Send this text with it
     #[arg(short, long, value_name = "TEXT", requires = "target")]
     message: Option<String>,
-    /// Write the sealed file to FILE instead of a box; several go into a folder of this name
+    /// Write the encrypted file to FILE instead of a mailbox; several go into a folder of this name
     #[arg(short, long, value_name = "FILE", requires = "target")]
     output: Option<PathBuf>,
-    /// Seal it with a passphrase
+    /// Encrypt it with a passphrase
     #[arg(long, requires = "target", conflicts_with = "to")]
     passphrase: bool,
     #[command(flatten)]

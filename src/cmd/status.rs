@@ -15,7 +15,7 @@ use crate::terminal::{Table, Terminal, count, short, size};
 #[command(after_help = "\
 Examples:
   wizefs status
-  wizefs status --json                    also the verifier key of the log, as vkey")]
+  wizefs status --json                    also the verifier key of the ledger, as vkey")]
 pub struct Args {}
 
 /// Ask and print.

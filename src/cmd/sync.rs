@@ -17,24 +17,24 @@ and of large sparse files that are still being hashed.
 
 Examples:
   wizefs sync                             all buckets
-  wizefs sync docs --strict               fail with exit code 13 if a file is still being written
+  wizefs sync docs --strict               exits with code 13 if a file is still being written
   wizefs sync docs --copies 2             wait until two machines have all files
   wizefs sync --main                      on a shard: wait until the main chain has anchored everything
-  wizefs sync --offsite                   wait until the offsite store has everything")]
+  wizefs sync --offsite                   wait until the backup has everything")]
 pub struct Args {
     /// Wait only for this bucket [default: all buckets]
-    #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+    #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
     origin: Option<String>,
-    /// Fail with exit code 13 if a file is still being written, and with 14 if a content is not kept
+    /// Exit with code 13 if a file is still being written, and with code 14 if a version is not stored
     #[arg(long)]
     strict: bool,
     /// Also wait until this number of machines have all files
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..))]
     copies: Option<u8>,
-    /// On a shard, also wait for an anchor; exit code 62 if the main chain is away
+    /// On a shard, also wait for an anchor; exits with code 62 if the main chain is away
     #[arg(long)]
     main: bool,
-    /// Also wait until the offsite store has everything; exit code 14 if it lacks a content, and 60 if it is away
+    /// Also wait until the backup has everything; exits with code 14 if it lacks a version, and with 60 if it is away
     #[arg(long)]
     offsite: bool,
 }

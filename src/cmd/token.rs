@@ -15,10 +15,10 @@ use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use wizefs_ledger::{MAX_SEATS, MAX_TITLE};
 
-/// Record who owns a content, and who may use it.
+/// Manage ownership tokens: who owns a file, and who may use it.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The id of a token is the SHA-256 of its content, so every copy of the file finds it, and no changed file does.
+The id of an ownership token is the SHA-256 of its content, so every copy of the file finds it, and no changed file does.
 
 Examples:
   wizefs token mint photo.jpg --title Harbour           the content is yours
@@ -32,21 +32,21 @@ pub struct Args {
 
 #[derive(Debug, clap::Args)]
 struct Which {
-    /// A file with the content, ORIGIN/PATH, or the token's id (at least 8 digits)
+    /// A file with the content, BUCKET/PATH, or the token's id (at least 8 digits)
     #[arg(value_name = "TOKEN", value_hint = clap::ValueHint::FilePath)]
     token: OsString,
 }
 
 #[derive(Debug, clap::Args)]
 struct Receiver {
-    /// A contact, a wallet here, a machine of the chain, a public key or an address
+    /// A contact, a wallet here, a machine of the cluster, a public key or an address
     #[arg(value_name = "TO", add = ArgValueCompleter::new(complete::wallets))]
     to: String,
 }
 
 #[derive(Debug, clap::Args)]
 struct MintArgs {
-    /// A file, or ORIGIN/PATH. If no bucket has the content, it is stored in the bucket tokens
+    /// A file, or BUCKET/PATH. If no bucket has the content, it is stored in the bucket tokens
     #[arg(value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
     file: OsString,
     /// The name of the work, which everybody with the file can see [default: the name of the file]
@@ -62,17 +62,17 @@ struct MintArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum What {
-    /// Register a content as yours
+    /// Register the content of a file as yours
     Mint(MintArgs),
-    /// Show who owns a content, and who may use it
+    /// Show who owns a file, and who may use it
     Show(Which),
-    /// List the tokens
+    /// List the ownership tokens
     List {
         /// Only the tokens of this contact, wallet, machine or address
         #[arg(value_name = "OWNER", add = ArgValueCompleter::new(complete::wallets))]
         owner: Option<String>,
     },
-    /// Give a token to another owner
+    /// Give an ownership token to another owner
     Give {
         #[command(flatten)]
         which: Which,
@@ -84,7 +84,7 @@ enum What {
         #[command(flatten)]
         pass: PassArgs,
     },
-    /// Let somebody use a content for a time
+    /// Let somebody use a file for a time
     Lend {
         #[command(flatten)]
         which: Which,
@@ -99,7 +99,7 @@ enum What {
         #[command(flatten)]
         pass: PassArgs,
     },
-    /// End a token and its loans. The file stays, and can be minted again
+    /// End an ownership token and its loans. The file stays, and can be minted again
     Burn {
         #[command(flatten)]
         which: Which,
@@ -109,7 +109,7 @@ enum What {
         #[command(flatten)]
         pass: PassArgs,
     },
-    /// Write a proof of who owns a content
+    /// Write a proof of who owns a file
     Proof {
         #[command(flatten)]
         which: Which,

@@ -37,7 +37,7 @@ pub struct Args {
     /// Save the page that checks proofs to a new FILE, and open nothing
     #[arg(long, value_name = "FILE")]
     save_checker: Option<PathBuf>,
-    /// Save the page that opens files sealed with a passphrase to a new FILE, and open nothing
+    /// Save the page that opens files encrypted with a passphrase to a new FILE, and open nothing
     #[arg(long, value_name = "FILE", conflicts_with = "save_checker")]
     save_opener: Option<PathBuf>,
     #[command(flatten)]

@@ -14,7 +14,7 @@ use clap_complete::engine::ArgValueCompleter;
 /// Unmount a bucket, and wait until everything is recorded.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-If programs use the folder, the command fails with exit code 13 and names them.
+If programs use the folder, the command lists them and exits with code 13.
 
 Examples:
   wizefs unmount docs
@@ -23,8 +23,8 @@ Examples:
   wizefs unmount docs --lazy              detach it now; it ends when its last program ends
   wizefs unmount docs --not-at-start      and do not mount it when the node starts")]
 pub struct Args {
-    /// The bucket, or ORIGIN@BLOCK or ORIGIN@history for a mount of its past
-    #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+    /// The bucket, or BUCKET@BLOCK or BUCKET@history for a mount of its past
+    #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
     origin: String,
     /// Detach it even if programs use it; it ends when the last of them ends
     #[arg(long)]

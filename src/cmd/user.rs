@@ -15,15 +15,15 @@ pub(super) const NOT_RECORDED: &str = "this root does not record who makes a cha
 /// Manage users, their access tokens and their roles.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The history names the accounts of this machine by itself. A scanner or a person on another machine needs a token with a name. \
-It works for REST, WebDAV, gRPC and the interface, within its role.
+The ledger names the accounts of this machine by itself. A scanner or a person on another machine needs an access token with a \
+name. It works for REST, WebDAV, gRPC and the interface, within its role.
 
 Examples:
   wizefs user add scanner --role write --bucket scans
   wizefs user add auditor --role read --until 2027-03-31
   wizefs user set auditor --until 2027-06-30
-  wizefs user remove scanner              the token stops working, and the history keeps the name
-  wizefs user record on                   let an older root record names too")]
+  wizefs user remove scanner              its access token stops working, and the ledger keeps the name
+  wizefs user record on                   let an older data directory record names too")]
 pub struct Args {
     #[command(subcommand)]
     action: Option<Action>,
@@ -31,7 +31,7 @@ pub struct Args {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Make a token with a name, and print it
+    /// Make an access token with a name, and print it
     Add {
         /// Up to 64 of a-z, 0-9, '.', '_' and '-'. A name is never given twice
         #[arg(value_name = "NAME")]
@@ -39,7 +39,7 @@ enum Action {
         #[command(flatten)]
         limits: Limits,
     },
-    /// Change the role or the limits of a token. Those that you do not name stay
+    /// Change the role or the limits of an access token. Those that you do not name stay
     Set {
         /// Its name
         #[arg(value_name = "NAME")]
@@ -50,9 +50,9 @@ enum Action {
         #[arg(long)]
         reset: bool,
     },
-    /// List the tokens with names
+    /// List the access tokens with names
     List,
-    /// End a token
+    /// Revoke an access token
     Remove {
         /// Its name
         #[arg(value_name = "NAME")]
@@ -68,11 +68,11 @@ enum Action {
 
 #[derive(Debug, clap::Args)]
 struct Limits {
-    /// What the token may do
+    /// What the access token may do
     #[arg(long, value_name = "ROLE", ignore_case = true)]
     role: Option<UserRole>,
     /// A bucket that it may use; can be repeated [default: all]
-    #[arg(long, value_name = "ORIGIN")]
+    #[arg(long, value_name = "BUCKET")]
     bucket: Vec<String>,
     /// The last day on which it works, such as 2027-03-31
     #[arg(long, value_name = "DAY")]

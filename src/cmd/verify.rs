@@ -21,16 +21,16 @@ use std::path::{Path, PathBuf};
 /// Compare files with the ledger.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Exit code 26 means that something differs from the ledger: the content, size, mode or kind of a file, a missing file, or a file \
-that did not come through wizefs. Files that are still being written count as pending: they are not compared, and are no damage.
+Exits with code 26 if something differs from the ledger: the content, size, mode or kind of a file, a missing file, or a file \
+that was changed outside wizefs. Files that are still being written count as pending: they are not compared, and are no damage.
 
-With --proof, a file is compared with a proof instead, without a node or a root folder. PROOF may be a page from \
+With --proof, a file is compared with a proof instead, without a node or a data directory. PROOF may be a page from \
 the interface. If PROOF.state exists, it is checked too. \
-Exit code 27 means that the proof is valid, but signed by nobody you trust: give --policy a file with the verifier key of the \
-log, which its owner prints with `wizefs key`. Under stake, give it the line of `wizefs nodes --policy` instead. \
+Exits with code 27 if the proof is valid, but signed by nobody you trust: give --policy a file with the verifier key of the \
+ledger, which its owner prints with `wizefs key`. Under stake, give it the line of `wizefs nodes --policy` instead. \
 The line of `wizefs shards --policy` accepts every shard of a main chain, so read the name, or give --shard. With --range, FILE contains only those bytes.
 
-With --export, a whole package is checked in the same way. Exit code 1 means that it leaves out contents. \
+With --export, a whole package is checked in the same way. Exits with code 1 if it leaves out contents. \
 --passfile and --extpass open an encrypted package; an encrypted bucket must be mounted instead.
 
 Examples:
@@ -41,7 +41,7 @@ Examples:
   wizefs verify case.zip --export --policy KEYS        a package that somebody gave you")]
 pub struct Args {
     /// A bucket, or a path in it [default: all buckets]. With --proof, a file, or the checkpoint that a consistency proof extends
-    #[arg(value_name = "ORIGIN[/PATH]|FILE", add = ArgValueCompleter::new(complete::targets))]
+    #[arg(value_name = "BUCKET[/PATH]|FILE", add = ArgValueCompleter::new(complete::targets))]
     target: Option<OsString>,
     /// Compare FILE with this proof
     #[arg(long, value_name = "PROOF", group = "evidence", requires = "target", conflicts_with = "verbose")]
@@ -52,16 +52,17 @@ pub struct Args {
     /// Signers that you trust: one C2SP verifier key or stake key in each line, or a C2SP tlog-policy
     #[arg(long, value_name = "KEYS", requires = "evidence")]
     policy: Option<PathBuf>,
-    /// Also trust the cosigners whose keys are in this file. Get those from the cosigners, and not from the owner of the log
+    /// Also trust the cosigners whose keys are in this file. Get those from the cosigners, and not from the ledger's owner
     #[arg(long, value_name = "FILE", requires = "evidence")]
     witnesses: Vec<PathBuf>,
     /// Also trust time stamps under the root certificates in this file
     #[arg(long, value_name = "FILE", requires = "evidence")]
     ca: Vec<PathBuf>,
-    /// End with 27 unless a trusted witness or the voters confirm that the proven entry existed before TIME; a day means its beginning
+    /// Exit with code 27 unless a trusted witness or the voters confirm that the proven entry existed before TIME; a day
+    /// means its beginning
     #[arg(long, value_name = "TIME", requires = "evidence")]
     before: Option<String>,
-    /// End with 27 unless a trusted main chain says that the proof comes from the shard NAME
+    /// Exit with code 27 unless a trusted main chain says that the proof comes from the shard NAME
     #[arg(long, value_name = "NAME", requires = "evidence")]
     shard: Option<String>,
     /// FILE contains only the bytes FIRST to LAST, which PROOF.slice proves
@@ -73,7 +74,7 @@ pub struct Args {
     /// Print every file, not only differences
     #[arg(short, long)]
     verbose: bool,
-    /// Also read all kept contents of the bucket, and heal their damage from the present files
+    /// Also read all stored versions of the bucket, and heal their damage from the current files
     #[arg(long, conflicts_with = "proof")]
     versions: bool,
     /// Check nothing now, but let the node check files, versions and ledger every DAYS days; 0 for never

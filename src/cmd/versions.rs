@@ -13,14 +13,14 @@ use std::ffi::OsString;
 /// List the versions of a file, even a renamed or deleted one.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-KEPT says whether this machine keeps the content. Give VERSION to --at to get that version, whatever name the file had then.
+KEPT says whether this machine stores the version. Give VERSION to --at to get that version, whatever name the file had then.
 
 Examples:
   wizefs versions docs/report.txt                      newest first
   wizefs get report.txt docs old.txt --at 7be1c09a44d2   fetch one of them")]
 pub struct Args {
     /// A file in a bucket, which may be deleted
-    #[arg(value_name = "ORIGIN/PATH", add = ArgValueCompleter::new(complete::targets))]
+    #[arg(value_name = "BUCKET/PATH", add = ArgValueCompleter::new(complete::targets))]
     target: OsString,
     /// Print only the newest N
     #[arg(short = 'n', value_name = "N")]

@@ -89,7 +89,7 @@ enum What {
         /// Name or address
         #[arg(value_name = "WALLET", add = ArgValueCompleter::new(complete::wallets))]
         wallet: String,
-        /// Copy the key to FILE, with its present protection
+        /// Copy the key to FILE, with its current protection
         #[arg(short, long, value_name = "FILE")]
         output: Option<PathBuf>,
         /// Print the private key. Anybody who sees it owns the coins

@@ -17,11 +17,12 @@ use wizefs_ledger::{Checkpoint, ConsistencyFile, Policy, Trust, Vkey};
 #[command(
     args_conflicts_with_subcommands = true,
     after_help = "\
-A witness confirms that the log existed at some time. It is a time-stamp authority (RFC 3161) or a cosigner (C2SP), which also refuses a \
-second history. Nobody is contacted until you add one. A witness gets no names and no contents, but learns your address and when you work.
+A witness confirms that the ledger existed at some time. It is a time-stamp authority (RFC 3161) or a cosigner (C2SP), which also \
+refuses a second history. Nobody is contacted until you add one. A witness gets no names and no contents, but learns your address \
+and when you work.
 
 A node can rewrite its own history if nobody else has a checkpoint of it. Keep FILE on another machine. Each time you run this \
-command with it, it checks that the log continues that checkpoint (exit code 26 if not), and updates FILE.
+command with it, it checks that the ledger continues that checkpoint, and updates FILE. If not, it exits with code 26.
 
 Examples:
   wizefs witness add digicert             a public authority; from then on, proofs carry its time

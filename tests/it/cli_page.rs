@@ -57,7 +57,7 @@ fn own_arguments(command: &Command) -> impl Iterator<Item = &Arg> {
     command.get_arguments().filter(own)
 }
 
-/// `FILE ORIGIN [DEST]`.
+/// `FILE BUCKET [DEST]`.
 fn positionals(command: &Command) -> String {
     let name = |arg: &Arg| {
         let name = arg.get_value_names().unwrap()[0].to_string();

@@ -22,7 +22,7 @@ Examples:
   wizefs bucket exclude docs --remove '*.iso'")]
 pub(super) struct ExcludeArgs {
     /// The bucket
-    #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+    #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
     origin: String,
     /// Exclude the paths that match. Quote it, or the shell expands it
     #[arg(value_name = "PATTERN")]

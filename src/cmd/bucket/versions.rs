@@ -17,36 +17,36 @@ changed for 30 days get that time even if the disk fills up. Other versions shar
 go first. Each machine has its own settings.
 
 Examples:
-  wizefs bucket versions docs                       what is kept
-  wizefs bucket versions docs on                    keep versions, and store the present files now
+  wizefs bucket versions docs                       what is stored
+  wizefs bucket versions docs on                    keep versions, and store the current files now
   wizefs bucket versions docs --days 365 --space 200G
-  wizefs bucket versions docs off --yes             erase all kept contents")]
+  wizefs bucket versions docs off --yes             erase all stored versions")]
 #[command(group = clap::ArgGroup::new("change").args(["mode", "days", "space"]).multiple(true))]
 pub(super) struct VersionsArgs {
     /// The bucket
-    #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+    #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
     origin: String,
-    /// Which contents to keep; the others are erased
+    /// Which versions to store; the others are erased
     #[arg(value_name = "MODE", value_enum, ignore_case = true)]
     mode: Option<VersionsMode>,
-    /// Keep a replaced content for N days [default: 30]
+    /// Keep a replaced version for N days [default: 30]
     #[arg(long, value_name = "N")]
     days: Option<u32>,
-    /// A limit for all kept contents, such as 50G, or auto for none [default: auto]
+    /// A limit for all stored versions, such as 50G, or auto for none [default: auto]
     #[arg(long, value_name = "SIZE", value_parser = parse_space)]
     space: Option<Space>,
     /// Change the deleted buckets of this name, whose versions a copy still keeps
     #[arg(long, requires = "change")]
     deleted: bool,
-    /// Do not ask before contents are erased
+    /// Do not ask before versions are erased
     #[arg(long, short)]
     yes: bool,
 }
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Under a hold, no machine drops a kept content of the bucket. They refuse forget, delete, and the modes present and off. Files can \
-still be changed. The hold and its reason are signed and recorded, and cannot be erased.
+Under a hold, no machine drops a stored version of the bucket. They refuse forget, delete, and the modes present and off. Files \
+can still be changed. The hold and its reason are signed and recorded, and cannot be erased.
 
 Examples:
   wizefs bucket hold docs \"Case 17\"
@@ -54,7 +54,7 @@ Examples:
   wizefs bucket hold docs --end")]
 pub(super) struct HoldArgs {
     /// The bucket
-    #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+    #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
     origin: String,
     /// Begin a hold for this reason
     #[arg(value_name = "REASON")]

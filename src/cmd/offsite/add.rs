@@ -17,8 +17,8 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 This writes, reads and deletes a test object, and starts the node, which sends everything. Buckets that keep no versions keep their \
-present contents from now on. For a store that this root has, at its address or at a new one, it only changes the settings. \
---as with a new name adds a further store, which the same recovery file opens.
+current files from now on. For a backup that this data directory has, at its address or a new one, it only changes the settings. \
+--as with a new name adds a further backup, which the same recovery file opens.
 
 Examples:
   wizefs offsite add https://s3.example/archive/office --keyfile s3.key --recovery office.rescue
@@ -32,7 +32,7 @@ pub(super) struct Args {
     /// Write the recovery file here. Nothing comes back without it
     #[arg(long, value_name = "FILE")]
     recovery: Option<PathBuf>,
-    /// The name of the store. A new name adds a further one [default: main]
+    /// The name of the backup. A new name adds a further one [default: main]
     #[arg(long = "as", value_name = "NAME")]
     name: Option<String>,
     /// How long it may be away without an alarm, such as 14d for disks that take turns [default: 10m]
@@ -44,10 +44,10 @@ pub(super) struct Args {
     /// The time between two uploads, such as 10s, 5m or 1h [default: 60s]
     #[arg(long, value_name = "TIME", value_parser = crate::cmd::seconds)]
     every: Option<u32>,
-    /// Continue a store that another machine has written to, or a copy that lacks versions
+    /// Continue a backup that another machine has written to, or a copy that lacks versions
     #[arg(long)]
     take_over: bool,
-    /// With --take-over: discard the newer history that the store has of this root
+    /// With --take-over: discard the newer history that the backup has of this data directory
     #[arg(long, requires = "take_over")]
     force: bool,
     #[command(flatten)]

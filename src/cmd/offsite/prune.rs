@@ -10,16 +10,17 @@ use axum::http::Method;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-A store keeps a deleted bucket, and the replaced contents of the mode present, for 30 days. One that was away keeps erased contents \
-for a week. This deletes them now, from each store that is there, also a full one. Files and versions that this machine keeps stay.
+A backup keeps a deleted bucket, and the replaced versions of the mode present, for 30 days. One that was away keeps erased \
+versions for a week. This deletes them now, from each backup that is there, also a full one. Files and versions that this machine \
+keeps stay.
 
 Examples:
   wizefs offsite prune video --dry-run
   wizefs offsite prune video --yes
-  wizefs offsite prune --yes              erased contents, and the objects that no step names")]
+  wizefs offsite prune --yes              erased versions, and the objects that no step names")]
 pub(super) struct Args {
-    /// The bucket, which may be deleted [default: the erased contents of all buckets, and the objects that no step names]
-    #[arg(value_name = "ORIGIN")]
+    /// The bucket, which may be deleted [default: the erased versions of all buckets, and the objects that no step names]
+    #[arg(value_name = "BUCKET")]
     origin: Option<String>,
     /// Say what would be deleted, and delete nothing
     #[arg(long)]

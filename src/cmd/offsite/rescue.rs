@@ -24,8 +24,9 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-This needs a root folder without buckets, or the root of this store if its ledger is damaged. It gets the files back, and then takes the store over, so the old machine can send no more. If it is \
-interrupted, run the same command again. With --trial or --to, it only reads the store, and the old machine is not affected.
+This needs a data directory without buckets, or the one that wrote this backup if its ledger is damaged. It restores the files, \
+and then takes the backup over, so the old machine can send no more. If it is interrupted, run the same command again. With \
+--trial or --to, it only reads the backup, and the old machine is not affected.
 
 Examples:
   wizefs offsite rescue office.rescue --keyfile s3.key
@@ -36,13 +37,13 @@ pub(super) struct Args {
     /// The recovery file, which wizefs offsite add has written
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// Where the store is now [default: the newest one that the recovery file names]
+    /// Where the backup is now [default: the newest one that the recovery file names]
     #[arg(long, value_name = "URL|DIR")]
     from: Option<String>,
-    /// Read the store as it was at this step, before an erasure that it has missed. wizefs problems names the number
+    /// Read the backup as it was at this step, before an erasure that it has missed. wizefs problems names the number
     #[arg(long, value_name = "NUMBER", requires = "from")]
     step: Option<u64>,
-    /// Rehearse: change nothing in the store, and make a root that cannot act as the original
+    /// Rehearse: change nothing in the backup, and make a data directory that cannot act as the original
     #[arg(long)]
     trial: bool,
     /// Give the files their old user and group numbers, even if those have other names on this machine

@@ -27,15 +27,15 @@ const PREFIX: &str = "wizefs-restore-";
 #[group(skip)]
 pub(super) struct Args {
     /// Restore only this bucket, folder or file; the bucket may be deleted
-    #[arg(value_name = "ORIGIN[/PATH]", requires = "to")]
+    #[arg(value_name = "BUCKET[/PATH]", requires = "to")]
     target: Option<OsString>,
-    /// Write it into this folder, and make no root. This implies --trial
+    /// Write it into this folder, and make no data directory. This implies --trial
     #[arg(long, value_name = "DIR", requires = "target")]
     pub(super) to: Option<PathBuf>,
     /// With --to: a time, a span such as 2h, a block or a version [default: the last snapshot]
     #[arg(long, value_name = "WHEN", requires = "to")]
     at: Option<String>,
-    /// Skip files that cannot be read from the store, and begin even if the disk seems too small
+    /// Skip files that cannot be read from the backup, and begin even if the disk seems too small
     #[arg(long)]
     pub(super) force: bool,
     /// With --to: open an encrypted bucket with the recovery key in FILE instead of its passphrase; with -, type it

@@ -15,7 +15,7 @@ Examples:
   wizefs undelete docs/2026         all files that were deleted from it")]
 pub struct Args {
     /// A bucket, a file or folder in it, or a real path in a mount
-    #[arg(value_name = "ORIGIN[/PATH]", add = ArgValueCompleter::new(complete::targets))]
+    #[arg(value_name = "BUCKET[/PATH]", add = ArgValueCompleter::new(complete::targets))]
     target: OsString,
     /// Only the files that were deleted since WHEN
     #[arg(long, value_name = "WHEN")]
@@ -26,7 +26,7 @@ pub struct Args {
     /// Only the group with this id
     #[arg(long, value_name = "ID", conflicts_with = "last")]
     group: Option<String>,
-    /// Skip what cannot be brought back
+    /// Skip what cannot be restored
     #[arg(long)]
     force: bool,
     /// Say what would happen, and change nothing

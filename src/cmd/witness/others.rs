@@ -36,7 +36,7 @@ pub(super) enum What {
         #[arg(long, value_name = "FILE")]
         passfile: Option<PathBuf>,
     },
-    /// List the witnesses, and the logs for which this node is one
+    /// List the witnesses, and the ledgers for which this node is one
     List {
         /// Print a policy for wizefs verify, which demands most of the cosigners
         #[arg(long)]
@@ -50,9 +50,9 @@ pub(super) enum What {
         #[arg(value_name = "NAME")]
         name: String,
     },
-    /// Cosign the log of somebody else, and refuse a second history of it
+    /// Cosign the ledger of somebody else, and refuse a second history of it
     For {
-        /// A contact, or the verifier key of the log
+        /// A contact, or the verifier key of the ledger
         #[arg(value_name = "CONTACT|VKEY")]
         who: String,
         /// Where others reach this node [default: the address of --site-listen]
@@ -61,7 +61,7 @@ pub(super) enum What {
         /// Accept another history from now on, and sign with a new key
         #[arg(long, conflicts_with = "end")]
         again: bool,
-        /// Stop cosigning this log
+        /// Stop cosigning this ledger
         #[arg(long, conflicts_with = "at")]
         end: bool,
     },
