@@ -37,7 +37,7 @@ pub(super) struct Args {
     /// The recovery file, which wizefs offsite add has written
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// Where the backup is now [default: the newest one that the recovery file names]
+    /// Where the backup is now [default: the newest connected one]
     #[arg(long, value_name = "URL|DIR")]
     from: Option<String>,
     /// Read the backup as it was at this step, before an erasure that it has missed. wizefs problems names the number
