@@ -27,4 +27,4 @@ cd "$(dirname "${BASH_SOURCE[0]}")"
 job="scripts/${1:-up}.sh"
 [ ! -x "$job" ] || exec "$job" "${@:2}"
 sed -n '2,$s/^# //p' start.sh
-exit 2
+[ "$1" = help ] || exit 2
