@@ -144,3 +144,24 @@ fn a_default_port_of_another_account_is_left_to_it_as_root() {
 END"#,
     );
 }
+
+#[test]
+fn a_refused_unmount_has_the_reason_of_fusermount() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    if rustix::process::geteuid().is_root() {
+        eprintln!("SKIPPED, this test needs an ordinary user");
+        return;
+    }
+    root.shell(
+        r#"
+        mkdir bin; touch refuses
+        cat >bin/fusermount3 <<SCRIPT
+#!/bin/sh
+if [ "\$1" = -u ] && [ -e $PWD/refuses ]; then echo 'fusermount3: failed to open /etc/mtab' >&2; exit 1; fi
+exec $(command -v fusermount3) "\$@"
+SCRIPT
+        chmod +x bin/fusermount3; PATH=$PWD/bin:$PATH wizefs create docs --mount
+        never 40 wizefs unmount docs 2>said; grep /etc/mtab said
+        rm refuses; wizefs unmount docs"#,
+    );
+}

@@ -90,17 +90,18 @@ fn receive(socket: &OwnedFd) -> io::Result<Option<OwnedFd>> {
 /// Unmount. With `lazy`, unmount even if the mount is in use.
 ///
 /// # Errors
-/// `EBUSY` for a mount that is in use, `EINVAL` for every other failure.
-pub(super) fn unmount(mountpoint: &Path, lazy: bool) -> Result<(), Errno> {
+/// `EBUSY` for a mount that is in use, `EINVAL` with the message of fusermount3 for every other refusal.
+pub(super) fn unmount(mountpoint: &Path, lazy: bool, what: String) -> FsResult<()> {
     let mut command = Command::new(PROGRAM);
     command.arg("-u");
     if lazy {
         command.arg("-z");
     }
-    match command.arg("--").arg(mountpoint).output() {
-        Ok(done) if done.status.success() => Ok(()),
-        Ok(done) if String::from_utf8_lossy(&done.stderr).contains("busy") => Err(Errno::BUSY),
-        Ok(_) => Err(Errno::INVAL),
-        Err(error) => Err(Errno::from_io_error(&error).unwrap_or(Errno::IO)),
+    let done = command.arg("--").arg(mountpoint).output().map_err(|error| FsError::os(what.clone(), error))?;
+    if done.status.success() {
+        return Ok(());
     }
+    let said = String::from_utf8_lossy(&done.stderr);
+    let errno = if said.contains("busy") { Errno::BUSY } else { Errno::INVAL };
+    Err(FsError::os(format!("{what}: {}", said.trim()), errno))
 }

@@ -285,8 +285,8 @@ fn adapter(
 
 /// Remove a mount that nothing serves.
 fn undo(mountpoint: &Path) {
-    if let Err(errno) = unmount(mountpoint, true) {
-        tracing::warn!(%errno, "cannot remove the half-made mount");
+    if let Err(error) = unmount(mountpoint, true) {
+        tracing::warn!(%error, "cannot remove the half-made mount");
     }
 }
 
@@ -472,13 +472,14 @@ impl<B> Mount<B> {
     }
 
     /// Take it out of the table of mounts, unless another program has done that.
-    fn remove_from(&self, mountpoint: &Path, lazy: bool) -> Result<(), Errno> {
+    fn remove_from(&self, mountpoint: &Path, lazy: bool) -> FsResult<()> {
         // The kernel would unmount the cover.
         if self.cover().is_some() {
-            return Err(Errno::BUSY);
+            return Err(FsError::os(unmounting(mountpoint, lazy), Errno::BUSY));
         }
+        let is_removed = || self.entry.is_none() || self.present_mountpoint().is_none();
         match unmount(mountpoint, lazy) {
-            Err(Errno::INVAL | Errno::NOENT) if self.entry.is_none() || self.present_mountpoint().is_none() => Ok(()),
+            Err(error) if matches!(error.errno(), Errno::INVAL | Errno::NOENT) && is_removed() => Ok(()),
             unmounted => unmounted,
         }
     }
@@ -489,8 +490,7 @@ impl<B> Mount<B> {
     /// The kernel or fusermount3 refused.
     pub fn detach(&self) -> FsResult<()> {
         let Some(mountpoint) = self.present_mountpoint() else { return Ok(()) };
-        let detached = self.remove_from(&mountpoint, true);
-        detached.map_err(|errno| FsError::os(format!("detach {}", mountpoint.display()), errno))
+        self.remove_from(&mountpoint, true)
     }
 
     /// Call this after an unmount. Waits briefly, and returns whether the mount has ended. It does not end while it is mounted
@@ -516,15 +516,12 @@ impl<B> Mount<B> {
             drop(kept_out);
             match unmounted {
                 Ok(()) => {}
-                Err(Errno::BUSY) => {
+                Err(error) if error.errno() == Errno::BUSY => {
                     let holders = self.holders();
                     let mounts = mounts_below(&mountpoint);
                     return Err(Box::new((self, UnmountError::Busy { holders, mounts })));
                 }
-                Err(errno) => {
-                    let what = format!("unmount {}", mountpoint.display());
-                    return Err(Box::new((self, FsError::os(what, errno).into())));
-                }
+                Err(error) => return Err(Box::new((self, error.into()))),
             }
         }
         if !self.ends_soon() {
@@ -545,12 +542,18 @@ fn mounts_below(folder: &Path) -> Vec<String> {
         .collect()
 }
 
-fn unmount(mountpoint: &Path, lazy: bool) -> Result<(), Errno> {
-    if rustix::process::geteuid().is_root() {
-        let flags = if lazy { UnmountFlags::DETACH } else { UnmountFlags::empty() };
-        return rustix::mount::unmount(mountpoint, flags | UnmountFlags::NOFOLLOW);
+/// What has failed, for a message.
+fn unmounting(mountpoint: &Path, lazy: bool) -> String {
+    format!("{} {}", if lazy { "detach" } else { "unmount" }, mountpoint.display())
+}
+
+fn unmount(mountpoint: &Path, lazy: bool) -> FsResult<()> {
+    let what = unmounting(mountpoint, lazy);
+    if !rustix::process::geteuid().is_root() {
+        return fusermount::unmount(mountpoint, lazy, what);
     }
-    fusermount::unmount(mountpoint, lazy)
+    let flags = if lazy { UnmountFlags::DETACH } else { UnmountFlags::empty() };
+    rustix::mount::unmount(mountpoint, flags | UnmountFlags::NOFOLLOW).map_err(|errno| FsError::os(what, errno))
 }
 
 /// Detach a wizefs mount whose daemon has died. Returns whether there was one at `mountpoint`.
@@ -567,7 +570,6 @@ pub fn clear_stale_mount(mountpoint: &Path) -> FsResult<bool> {
     if !ours || !dead() {
         return Ok(false);
     }
-    unmount(mountpoint, true)
-        .map_err(|errno| FsError::os(format!("detach the dead mount at {}", mountpoint.display()), errno))?;
+    unmount(mountpoint, true)?;
     Ok(true)
 }
