@@ -82,7 +82,7 @@ fn only_on_a_terminal_status_begins_with_the_verdict() {
 fn a_remedy_fits_its_cause() {
     with_files().shell(
         r#"
-        verdict() { script --quiet --return --command "'$0' status" /dev/null | head -4; }
+        verdict() { script --quiet --return --command "'$0' status" /dev/null | sed -n 1,4p; }
         wizefs verify docs; verdict | grep 'last check .*verify old'
         echo new >"$WIZEFS_ROOT/buckets/old/data/new.txt"; never 26 wizefs verify old 2>hints
         verdict >>hints

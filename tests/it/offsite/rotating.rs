@@ -166,6 +166,8 @@ fn the_days_in_the_drawer_do_not_count_for_a_notice_and_its_step_stays() {
         swap; wizefs sync --offsite; advance 10 days; swap; wizefs sync --offsite; decrypted > all; grep -qa secret-x all
         swap; wizefs sync --offsite; wizefs forget --yes --content docs/y; swap; wizefs sync --offsite; step | cmp - first
         mv store moved; wizefs offsite add moved --as two; step | cmp - first; mv moved store; wizefs offsite add store --as two
+        : a round may have missed it during the move, and the next one ends that absence
+        wizefs sync --offsite
 
         advance 604200 seconds; wizefs sync --offsite; decrypted > all; never 1 grep -qa secret- all",
     );
