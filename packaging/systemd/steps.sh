@@ -23,6 +23,7 @@ until_true() {
     return 1
 }
 is() { [ "$(systemctl show -p "$2" --value "$1")" = "$3" ]; }
-mounted() { findmnt -n -t fuse.wizefs "$1" >/dev/null; }
-unmounted() { ! mounted "$1"; }
+unmounted() { ! findmnt -n -t fuse.wizefs "$1" >/dev/null; }
+# The mount of a killed node stays in the table until it is replaced.
+mounted() { ! unmounted "$1" && stat --file-system "$1" >/dev/null; }
 pid() { systemctl show -p MainPID --value wizefs-node; }

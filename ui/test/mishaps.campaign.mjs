@@ -110,6 +110,7 @@ test('the forms of a second disk lose nothing', async (t) => {
   await click(dialog, 'Cancel');
 
   node.run('offsite', 'remove', 'two');
+  await page.getByRole('region', { name: 'two' }).waitFor({ state: 'hidden' });
   await click(page, 'Add another backup');
   await dialog.getByLabel('Folder or S3 URL').fill(second);
   await dialog.locator('[name=name]').fill('main');
