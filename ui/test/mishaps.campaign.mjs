@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before } from 'node:test';
-import { Node, launch, look, open, test, until } from './node.mjs';
+import { Node, launch, look, open, saved, test, until } from './node.mjs';
 
 let browser;
 before(async () => {
@@ -107,6 +107,7 @@ test('the forms of a second disk lose nothing', async (t) => {
   await dialog.getByLabel('old versions stay').fill('14');
   await dialog.getByLabel('Delete the older versions').waitFor();
   assert.equal(await dialog.locator('form:invalid').count(), 1);
+  assert.deepEqual(await look(page, 'mishaps-shorter'), []);
   await click(dialog, 'Cancel');
 
   node.run('offsite', 'remove', 'two');
@@ -121,7 +122,7 @@ test('the forms of a second disk lose nothing', async (t) => {
   await click(dialog, 'Add another backup');
   await dialog.getByLabel('Use it anyway').check();
   await click(dialog, 'Add another backup');
-  await dialog.getByText('You cannot restore without this file').waitFor();
+  await saved(page, node, 'Save the recovery file');
   await click(dialog, 'Close');
   assert.deepEqual(
     node.json('offsite').stores.map(({ keep }) => keep),
@@ -132,6 +133,7 @@ test('the forms of a second disk lose nothing', async (t) => {
   renameSync(second, `${store}-drawer`);
   node.code('sync', '--offsite');
   await page.getByText('No backup is connected').waitFor();
+  assert.deepEqual(await look(page, 'mishaps-away'), []);
 });
 
 test('a rehearsal refuses the recovery file of a former backup', async (t) => {
