@@ -1964,7 +1964,7 @@ var Cells = ({ entry, name = nameOf3(pathOf(entry)), href, time }) => {
   ] });
 };
 
-// ../../../../work/main/ui/node_modules/diff/libesm/util/yield.js
+// node_modules/diff/libesm/util/yield.js
 var enqueueTaskCalls = 0;
 var lastSetTimeoutTime = 0;
 function enqueueTask(callback) {
@@ -1981,7 +1981,7 @@ function enqueueTask(callback) {
   port2.postMessage(void 0);
 }
 
-// ../../../../work/main/ui/node_modules/diff/libesm/diff/base.js
+// node_modules/diff/libesm/diff/base.js
 var Diff = class _Diff {
   diff(oldStr, newStr, options = {}) {
     let callback;
@@ -2329,7 +2329,7 @@ var Diff = class _Diff {
   }
 };
 
-// ../../../../work/main/ui/node_modules/diff/libesm/diff/array.js
+// node_modules/diff/libesm/diff/array.js
 var ArrayDiff = class extends Diff {
   tokenize(value) {
     return value.slice();
@@ -4774,7 +4774,7 @@ var StoreForm = ({ of, names, done, close: close3 }) => {
     event.preventDefault();
     const form = new FormData(event.currentTarget);
     run(async () => {
-      if (names.includes(String(form.get("name")))) throw new Failure("name-taken", "");
+      if (names.includes(String(form.get("name")))) throw new Failure("name-taken", "choose another name");
       const json = { ...await requestOf(form, of, address), take_over: takesOver };
       await ask("/v1/offsite", { method: "PUT", json, showsWarnings: true }).then(setAdded).finally(done);
     });

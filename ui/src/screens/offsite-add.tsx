@@ -157,7 +157,7 @@ export const StoreForm = ({ of, names, done, close }: Props): JSX.Element => {
     const form = new FormData(event.currentTarget as HTMLFormElement);
     run(async () => {
       // The node would change that store.
-      if (names.includes(String(form.get('name')))) throw new Failure('name-taken', '');
+      if (names.includes(String(form.get('name')))) throw new Failure('name-taken', 'choose another name');
       const json = { ...(await requestOf(form, of, address)), take_over: takesOver };
       await ask<OffsiteAdded>('/v1/offsite', { method: 'PUT', json, showsWarnings: true }).then(setAdded).finally(done);
     });
