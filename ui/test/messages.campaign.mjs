@@ -108,7 +108,7 @@ test('a first message goes by hand, and the next ones through a mailbox, with fi
   assert.equal(annNode.json('token', 'show', sha256).owner_name, 'default');
   await ann.getByLabel('Give it to bob anyway').check();
   await press(ann, 'Transfer ownership');
-  await ann.getByRole('dialog').waitFor({ state: 'detached' });
+  await ann.getByRole('dialog', { name: 'Warning' }).getByText('you cannot take it back').waitFor();
   assert.equal(annNode.json('token', 'show', sha256).owner_name, 'bob');
 
   const german = await open(browser, annNode.link(), { locale: 'de-DE' });

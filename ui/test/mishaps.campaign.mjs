@@ -195,7 +195,8 @@ test('an interrupted rescue continues with the page, and its warnings wait for t
   await page.getByText('Restoring from the backup has stopped').waitFor();
   await page.getByLabel('Folder of the backup').fill(`${store}-new`);
   await click(page, 'Continue');
-  await page.close();
+  // The form is loading another page, during which `page.close()` may never end.
+  await page.context().close();
 
   await until('the rescue is over', () => !rescuerOf(replacement));
   const next = await open(browser, replacement.link());
