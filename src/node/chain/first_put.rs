@@ -6,9 +6,11 @@
 use crate::error::Result;
 use crate::node::errors;
 use std::collections::HashSet;
+use std::ops::ControlFlow;
 use wizefs_ledger::state::EntryVersion;
 use wizefs_ledger::{
-    Content, Entry, EntryNode, FileBody, FileOp, Leaf, Ledger, Logged, Put, Transaction, TreePath, TxId,
+    BucketId, Content, Entry, EntryNode, FileBody, FileOp, History, Leaf, Ledger, Logged, Order, Put, Transaction,
+    TreePath, TxId,
 };
 
 /// An entry: the transaction that set or moved it, and the path that it had later.
@@ -47,18 +49,24 @@ pub(super) fn first_put(
 }
 
 /// The newest wanted entry among the puts that lead to this one. What was moved to a path comes before what it replaced. `origin` may
-/// continue from a put that has replaced nothing.
+/// continue from a put that has replaced nothing. An erased change is skipped.
 pub(super) fn last_put(
     ledger: &Ledger,
+    bucket: &BucketId,
     entry: Place,
     is_wanted: &dyn Fn(&Entry) -> Result<bool>,
     origin: &dyn Fn(&Put) -> Result<Option<Place>>,
 ) -> Result<Option<Entry>> {
     let mut seen = HashSet::new();
+    let history = History::Path(*bucket, entry.1.clone());
     let mut entries = vec![entry];
     while let Some((txid, path)) = entries.pop() {
-        let logged = ledger.transaction(&txid).map_err(errors::ledger)?.filter(|_| seen.insert((txid, path.clone())));
-        let Some(change) = logged.as_ref().and_then(|logged| logged.transaction.as_ref()?.file()) else { continue };
+        let logged = ledger.transaction(&txid).map_err(errors::ledger)?;
+        let Some(logged) = logged.filter(|_| seen.insert((txid, path.clone()))) else { continue };
+        let Some(change) = logged.transaction.as_ref().and_then(Transaction::file) else {
+            entries.extend(before_erased(ledger, &history, &logged, &path)?);
+            continue;
+        };
         let (moved, replaced) = match &change.op {
             FileOp::Put(put) | FileOp::Accept(put) if name(&put.path) == name(&path) => {
                 let entry = entry_of(txid, change, put);
@@ -75,6 +83,21 @@ pub(super) fn last_put(
         entries.extend(replaced.into_iter().chain(moved));
     }
     Ok(None)
+}
+
+/// The entry that an erased change has replaced at `path`. The change no longer names it, but the history of the file still has it.
+fn before_erased(ledger: &Ledger, history: &History, erased: &Logged, path: &TreePath) -> Result<Option<Place>> {
+    let Some(index) = erased.index else { return Ok(None) };
+    let mut before: Option<Place> = None;
+    let visited = ledger.visit_history(history, Order::NewestFirst, Some(index), &mut |logged| {
+        let Some(Logged { txid, transaction: Some(transaction), .. }) = logged else {
+            return ControlFlow::Continue(());
+        };
+        let target = transaction.file().map(|change| change.op.paths().0);
+        before = target.filter(|target| name(target) == name(path)).map(|target| (txid, target.clone()));
+        ControlFlow::Break(())
+    });
+    visited.map(|()| before).map_err(errors::ledger)
 }
 
 fn entry_of(txid: TxId, change: &FileBody, put: &Put) -> Entry {

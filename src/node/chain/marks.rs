@@ -134,7 +134,7 @@ impl<'a> Marks<'a> {
         path: &TreePath,
         is_wanted: &dyn Fn(&Entry) -> Result<bool>,
     ) -> Result<Option<Entry>> {
-        last_put(self.ledger, (entry.txid, path.clone()), is_wanted, &|put| self.origin(put))
+        last_put(self.ledger, self.bucket, (entry.txid, path.clone()), is_wanted, &|put| self.origin(put))
     }
 
     /// The put that a damaged one continues without naming it, and its path.
