@@ -101,6 +101,18 @@ fn expect_free(root: &Root, path: &Path) -> Result<()> {
     write(path, "").map(drop)
 }
 
+/// Ask a person before one of these stores gets fewer days than it has.
+fn confirm_keep(context: &Context, keep: Option<Keep>, meant: &[&Settings]) -> Result<()> {
+    let Some(Keep::Days(days)) = keep else { return Ok(()) };
+    let is_shorter = meant.iter().any(|store| store.keep.is_none_or(|before| days < before));
+    if !is_shorter || !context.out.is_interactive() {
+        return Ok(());
+    }
+
+    let question = format!("the backup will keep only {}, and delete older ones. Continue?", super::kept(days));
+    if context.out.confirm(&question)? { Ok(()) } else { Err(Error::new(Kind::Failed, "nothing was changed")) }
+}
+
 pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     let root = Root::new(&context.config()?.root);
     let address = super::address(&args.store)?;
@@ -110,7 +122,9 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
         Some(name) => old.name.eq_ignore_ascii_case(name.trim()),
         None => stores.len() == 1 || old.store == address.to_string(),
     };
-    let saved_region = stores.iter().find(is_meant).map(|settings| settings.region.clone());
+    let meant: Vec<&Settings> = stores.iter().filter(is_meant).collect();
+    confirm_keep(context, args.keep, &meant)?;
+    let saved_region = meant.first().map(|settings| settings.region.clone());
     let recovery = args.recovery.as_deref().map(absolute).transpose()?;
     // Any other existing file is refused below.
     let earlier =

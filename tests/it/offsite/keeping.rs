@@ -25,6 +25,18 @@ fn a_rescued_root_fetches_its_recent_versions_within_a_day() {
 }
 
 #[test]
+fn a_person_is_asked_before_a_store_gets_fewer_days() {
+    with_store().shell(
+        r#"answer() { echo $1 | script -qec "$0 offsite add store --keep $2" /dev/null; }
+        keeps() { wizefs offsite --json | grep "\"keep\":$1,"; }
+        never 1 answer no 365; keeps null
+        answer yes 365; keeps 365
+        never 1 answer no 36; keeps 365
+        answer no 400; keeps 400"#,
+    );
+}
+
+#[test]
 fn campaign_a_store_drops_versions_after_its_keep_but_not_within_their_days_or_under_a_hold() {
     let root = with_store().with_clock();
     root.shell(&format!(
