@@ -5025,12 +5025,13 @@ var Offsite = ({ status, isStale, reload }) => {
 var Standing3 = ({ store: store4, status }) => {
   const { ledger, problems: problems5 } = status;
   const listed2 = problems5?.find(isOfBackup);
+  const isAway2 = store4.stores?.every(({ connected }) => !connected);
   if (store4.problem) return /* @__PURE__ */ a(Mark, { state: "bad", children: problemOf(store4.problem, store4.store ?? "") });
-  if (!store4.time && !listed2) return /* @__PURE__ */ a(Mark, { state: "busy", children: words3.store.isFirst });
+  if (!store4.time && !listed2 && !isAway2) return /* @__PURE__ */ a(Mark, { state: "busy", children: words3.store.isFirst });
   if (store4.lacks.length > 0) return /* @__PURE__ */ a(Mark, { state: "warn", children: words3.store.lacks });
   if (listed2) return /* @__PURE__ */ a(ProblemTitle, { problem: listed2 });
   if (missesChanges(status)) return /* @__PURE__ */ a(Mark, { state: "warn", children: t.safety.answers.unrecorded });
-  if (store4.stores?.every(({ connected }) => !connected)) return /* @__PURE__ */ a(Mark, { state: "warn", children: words3.store.awaitsDisk });
+  if (isAway2) return /* @__PURE__ */ a(Mark, { state: "warn", children: words3.store.awaitsDisk });
   if (store4.block !== ledger.height || ledger.pending > 0) return /* @__PURE__ */ a(Mark, { state: "busy", children: words3.store.isSending });
   if (ledger.unsettled > 0) return /* @__PURE__ */ a(Mark, { state: "busy", children: words3.store.isWritten });
   return /* @__PURE__ */ a(Mark, { state: "ok", children: words3.store.isComplete });

@@ -129,11 +129,28 @@ test('the forms of a second disk lose nothing', async (t) => {
     [null, null],
   );
 
+  node.run('sync', '--offsite');
   node.run('offsite', 'remove', 'main');
   renameSync(second, `${store}-drawer`);
   node.code('sync', '--offsite');
   await page.getByText('No backup is connected').waitFor();
   assert.deepEqual(await look(page, 'mishaps-away'), []);
+});
+
+test('a disk that has left before its first upload is not called busy', async (t) => {
+  const { node, store } = backedUp(t);
+  node.run('offsite', 'add', store, '--away', '14d');
+  renameSync(store, `${store}-drawer`);
+  node.code('sync', '--offsite');
+
+  const page = await open(browser);
+  // A test cannot take the disk away at that very moment.
+  const status = node.json('status');
+  status.offsite = { ...status.offsite, time: null, block: null };
+  await page.route('**/v1/status', (route) => route.fulfill({ json: status }));
+  await page.goto(node.link());
+  await visit(page, 'Backup');
+  await page.getByText('No backup is connected').waitFor();
 });
 
 test('a rehearsal refuses the recovery file of a former backup', async (t) => {

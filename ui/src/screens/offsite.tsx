@@ -82,12 +82,13 @@ type StandingProps = { store: OffsiteStatus; status: StatusReply };
 const Standing = ({ store, status }: StandingProps): JSX.Element => {
   const { ledger, problems } = status;
   const listed = problems?.find(isOfBackup);
+  const isAway = store.stores?.every(({ connected }) => !connected);
   if (store.problem) return <Mark state="bad">{problemOf(store.problem, store.store ?? '')}</Mark>;
-  if (!store.time && !listed) return <Mark state="busy">{words.store.isFirst}</Mark>;
+  if (!store.time && !listed && !isAway) return <Mark state="busy">{words.store.isFirst}</Mark>;
   if (store.lacks.length > 0) return <Mark state="warn">{words.store.lacks}</Mark>;
   if (listed) return <ProblemTitle problem={listed} />;
   if (missesChanges(status)) return <Mark state="warn">{t.safety.answers.unrecorded}</Mark>;
-  if (store.stores?.every(({ connected }) => !connected)) return <Mark state="warn">{words.store.awaitsDisk}</Mark>;
+  if (isAway) return <Mark state="warn">{words.store.awaitsDisk}</Mark>;
   if (store.block !== ledger.height || ledger.pending > 0) return <Mark state="busy">{words.store.isSending}</Mark>;
   if (ledger.unsettled > 0) return <Mark state="busy">{words.store.isWritten}</Mark>;
   return <Mark state="ok">{words.store.isComplete}</Mark>;
