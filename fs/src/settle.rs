@@ -146,6 +146,9 @@ impl Recorder {
         writing.hashing = None;
         writing.refused = matches!(outcome, Ok(Outcome::Refused) | Err(_));
         inode.note_refusal(writing.refused);
+        if matches!(outcome, Ok(Outcome::Refused)) && writing.writers == 0 {
+            self.track_refusal(inode);
+        }
         let is_final = matches!(outcome, Ok(Outcome::Done(_))) && writing.dirty.is_none();
         let was_unseen = is_final && std::mem::take(&mut writing.moves_unseen);
         drop(writing);

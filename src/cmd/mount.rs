@@ -313,9 +313,9 @@ fn print_result(context: &Context, reply: &MountReply, notify: Option<i32>) -> R
     }
     if *recovered > 0 {
         let names = count(*recovered, "name");
-        context
-            .out
-            .warn(&format!("checked {names} after an unclean shutdown; wizefs log {bucket} shows what had changed"));
+        context.out.warn(&format!(
+            "checked {names} left unrecorded at the last stop; wizefs log {bucket} shows what had changed"
+        ));
     }
 
     let how = if mounted.read_only { "read-only" } else { "read-write" };

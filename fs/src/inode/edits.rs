@@ -83,6 +83,8 @@ pub(crate) struct Tracking {
     pub(crate) has_writes: bool,
     /// Its path, if it has outside bytes that could not be kept, and no program has overwritten any yet.
     pub(crate) unkept_at: Option<BucketPath>,
+    /// A program has had it open for writing behind the mount.
+    pub(crate) has_outside_writer: bool,
     /// It was replaced behind the mount.
     pub(crate) is_orphan: bool,
     /// It is unreported only because programs have opened it for writing.

@@ -141,6 +141,15 @@ impl Recorder {
         }
     }
 
+    /// A file is open for writing, but not through a handle that the mount knows. Its `writing` is locked.
+    pub(crate) fn track_refusal(&self, inode: &Inode) {
+        // A handle that writes without requests may live on in a mapping.
+        let may_be_ours = inode.edits().state.lock().has_unseen_writer;
+        if self.is_adopted() && !may_be_ours {
+            inode.edits().tracking.lock().has_outside_writer = true;
+        }
+    }
+
     /// Tell a crash recovery that these groups may change. It compares the others, if the file has at least one such intent.
     pub(crate) fn note_overwrite(&self, inode: &Inode, tracking: &mut Tracking, groups: Range<u64>) {
         let is_noted = |groups: Range<u64>| tracking.overwritten.split(groups).iter().all(|(_, is_noted)| *is_noted);
@@ -223,11 +232,11 @@ impl Recorder {
         Arc::new(Comparison::new(baseline))
     }
 
-    /// The mark that a verdict gives. Between the writes of a program, only a new size tells an edit from damage.
+    /// The mark that a verdict gives. Between the writes of a program, only a new size or an outside writer tells an edit from damage.
     pub(crate) fn mark_for(&self, tracking: &Tracking, verdict: Verdict) -> Mark {
         match verdict {
             Verdict::Expected => Mark::None,
-            _ if tracking.is_known_to_differ => Mark::Foreign,
+            _ if tracking.is_known_to_differ || tracking.has_outside_writer => Mark::Foreign,
             Verdict::Resized if self.is_adopted() => Mark::Foreign,
             _ => Mark::Damaged,
         }
