@@ -141,7 +141,8 @@ fn compare_buckets(context: &Context, args: &Args) -> Result<u8> {
     let mut exit = None;
     context.with_node(|client| {
         progress.set_total(total(client, target.as_ref())?);
-        let uri = format!("{scope}?verbose={}&progress=true", args.verbose);
+        let new_edits = if out.is_read_by_person() { "foreign" } else { "damaged" };
+        let uri = format!("{scope}?verbose={}&progress=true&new_edits={new_edits}", args.verbose);
         client.lines(Method::GET, &uri, None::<&()>, |line: VerifyLine, raw| {
             match &line {
                 VerifyLine::Summary(summary) => {

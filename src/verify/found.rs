@@ -1,7 +1,7 @@
 //! What a check does about a difference: it keeps outside edits as foreign versions, and marks damage.
 
 use super::recorded::expectation;
-use super::{Check, Verdict};
+use super::{Check, NewEdits, Verdict};
 use crate::api::{Difference, Finding};
 use crate::error::Result;
 use crate::name::bucket_path;
@@ -50,6 +50,15 @@ impl Check<'_> {
         Ok(entry.is_some() && now.as_ref() != entry && !now.as_ref().is_some_and(is_foreign))
     }
 
+    /// The entry of the edit that has just replaced the entry `before`, if that is to be reported as foreign.
+    pub(super) fn new_edit(&self, path: &BucketPath, before: Option<&Entry>) -> Result<Option<Entry>> {
+        if self.new_edits == NewEdits::Damaged || before.is_none() {
+            return Ok(None);
+        }
+        let now = self.entry(path)?.filter(|now| is_foreign(now) && Some(now) != before);
+        Ok(now.filter(|_| is_recorded_edit(self.fs, path)))
+    }
+
     /// A foreign file with the mark of damage differs from its last good entry, which this returns too.
     pub(super) fn with_mark(
         &self,
@@ -75,6 +84,11 @@ impl Check<'_> {
     }
 }
 
+/// Whether a file with a foreign entry is as that says, and has no damage.
+fn is_recorded_edit(fs: &AnyBucket, stored: &BucketPath) -> bool {
+    !fs.is_damaged(stored) && matches!(fs.has_unrecorded(stored), Ok(false))
+}
+
 /// A file that differed from the ledger is foreign once its edit is recorded.
 pub(super) fn update_finding(node: &Node, bucket: &OpenBucket, fs: &AnyBucket, finding: &mut Finding) -> Result<()> {
     if finding.difference != Difference::Damaged || !finding.fields.iter().any(|field| field == "content") {
@@ -84,8 +98,9 @@ pub(super) fn update_finding(node: &Node, bucket: &OpenBucket, fs: &AnyBucket, f
     let stored = bucket.stored_path(&bucket_path(&finding.path.bytes())?)?;
     let entry = node.ledger().entry(&bucket.id, &tree_path(&stored)?).map_err(errors::ledger)?;
     let logged = entry.filter(is_foreign).map(|entry| node.logged(&entry.content_txid())).transpose()?.flatten();
-    let is_recorded = !fs.is_damaged(&stored) && matches!(fs.has_unrecorded(&stored), Ok(false));
-    if is_recorded && logged.is_some_and(|logged| logged.block.is_none() || logged.block > finding.block) {
+    if is_recorded_edit(fs, &stored)
+        && logged.is_some_and(|logged| logged.block.is_none() || logged.block > finding.block)
+    {
         finding.difference = Difference::Foreign;
         finding.fields.clear();
         finding.ranges.clear();
