@@ -15,6 +15,8 @@ COMMAND = re.compile(r"wizefs ((?:'[^']*'|[^,;()'])*?)(?=\. | shows | says | nam
 ACKNOWLEDGEMENT = re.compile(r" \(to acknowledge it: wizefs (.*)\)$")
 # These conditions never hold here.
 ALTERNATIVE = re.compile(r"\. (If (they are|it is) gone for good|If nobody has ordered|To keep the changes).*")
+# The office keeps its history, and makes room in another way.
+ERASURE = re.compile(r"; deleted and overwritten files of .* erases them for good")
 # These report an event, and stay until they are acknowledged.
 EVENTS = {"unclean-stop", "mass-change", "versions-damaged", "replica-damaged", "recovery-differs"}
 
@@ -71,7 +73,7 @@ class Administrator:
         if elsewhere := re.match(r"on (\w+),", remedy):
             [machine] = [other for other in self.site.machines if other.name == elsewhere[1]]
 
-        steps = ALTERNATIVE.sub("", ACKNOWLEDGEMENT.sub("", remedy))
+        steps = ERASURE.sub("", ALTERNATIVE.sub("", ACKNOWLEDGEMENT.sub("", remedy)))
         if "with --delete also removes the new files" in steps:
             steps += " --delete"
         self.do_by_hand(machine, steps)
