@@ -14,7 +14,7 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Component, Path};
 
 /// Their paths below the root. `*` is any name.
-const PATTERNS: [&str; 13] = [
+const PATTERNS: [&str; 14] = [
     "wallets/*",
     "tls/*",
     "witnessed/*",
@@ -28,6 +28,7 @@ const PATTERNS: [&str; 13] = [
     "buckets/*/mass-changes",
     "buckets/*/backing.json",
     "versions/*/settings",
+    "versions/*/automatic-space",
 ];
 type Validity = fn(&[u8]) -> bool;
 /// The files that are reported when they are damaged. They must then not replace the good ones in the store.

@@ -25,6 +25,16 @@ fn a_rescued_root_fetches_its_recent_versions_within_a_day() {
 }
 
 #[test]
+fn a_rescued_root_has_all_settings_of_its_versions() {
+    with_store().shell(
+        r#"settings() { (cd root/versions; find . -maxdepth 2 -type f ! -name '[0-9]*-*' -exec sha256sum {} + | sort); }
+        wizefs sync --offsite; settings > before; rm -r root; wizefs offsite rescue rescue
+
+        settings | diff before -; wizefs bucket versions docs --json | grep '"is_capped":false'"#,
+    );
+}
+
+#[test]
 fn a_person_is_asked_before_a_store_gets_fewer_days() {
     with_store().shell(
         r#"answer() { echo $1 | script -qec "$0 offsite add store --keep $2" /dev/null; }
