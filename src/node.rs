@@ -179,8 +179,6 @@ pub struct OpenBucket {
     recording: Mutex<()>,
     /// How many changes were found when it was opened, until a mount reports them.
     recovered: Mutex<u64>,
-    /// The size of the log before that. A copy has none, because it records nothing.
-    opened_at: Option<u64>,
 }
 
 impl OpenBucket {

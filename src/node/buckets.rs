@@ -88,7 +88,7 @@ impl Node {
         let (conf, damage) = self.conf_or_known(name)?;
         let mut flaws = Vec::from_iter(damage);
         let mut add = |message: &str, remedy: &str| flaws.push(Error::new(Kind::Failed, message).hint(remedy));
-        let mount = format!("wizefs mount {name}");
+        let mount = self.mount_hint(name);
 
         if let Some(import) = &status.importing {
             let encrypt = if status.locked.is_some() { " --encrypt" } else { "" };
@@ -206,7 +206,7 @@ impl Node {
             return Ok(bucket);
         }
         let promises = wanted.unwrap_or(Promises::NONE);
-        let (recovered, opened_at) = (Mutex::new(0), (!Copies::of(self).follows(&conf)?).then(|| self.ledger.size()));
+        let recovered = Mutex::new(0);
         let fs = self.open_fs(&conf, promises, &recovered)?;
         let id = bucket_id(&conf)?;
         let keys = if let AnyBucket::Sealed(fs) = &fs { Some(Arc::clone(fs.keys())) } else { None };
@@ -224,7 +224,6 @@ impl Node {
             mount: Mutex::new(None),
             recording: Mutex::new(()),
             recovered,
-            opened_at,
         });
         self.open.lock().insert(name.clone(), Arc::clone(&bucket));
         Ok(bucket)

@@ -50,7 +50,7 @@ pub(super) fn inspect(node: &Node) -> Option<Problem> {
 
     let mut message = format!("the node was killed, crashed or lost its power before {}", timestamp(found_us));
     // A ledger that cannot be read is a problem of its own.
-    let recovered = node.recovered_files().unwrap_or_default();
+    let recovered = node.recovered_files(found_us).unwrap_or_default();
     if !recovered.is_empty() {
         message += &format!("; the last saves before the present content may lack versions: {}", listed(&recovered));
     }

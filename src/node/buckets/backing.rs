@@ -190,7 +190,8 @@ fn apart(real: &Path, root: &Root, others: &Backings) -> Result<()> {
     let refused = |text: String| Err(Error::new(Kind::ConfigChange, text).hint("choose one that no other bucket uses"));
     let root_path = resolve(root.path())?;
     if real.starts_with(&root_path) || root_path.starts_with(real) {
-        return refused(format!("{} and the root folder {} overlap", real.display(), root_path.display()));
+        let text = format!("{} and the root folder {} overlap", real.display(), root_path.display());
+        return Err(Error::new(Kind::ConfigChange, text).hint("choose a folder beside the root folder"));
     }
     if crate::offsite::settings::Settings::readable(root).iter().any(|it| Path::new(&it.store).starts_with(real)) {
         return refused(format!("{} contains the offsite store", real.display()));

@@ -15,7 +15,12 @@ use crate::notary::bucket_key;
 use crate::problem::{Code, Problem};
 use std::ops::ControlFlow;
 use wizefs_fs::{AnyBucket, BucketPath, Notice};
-use wizefs_ledger::{Cause, FileBody, FileOp, History, Order};
+use wizefs_ledger::{BucketId, Cause, FileBody, FileOp, History, Order, TreePath};
+
+/// Problems are stored and mailed, so they never name an encrypted file.
+fn encrypted_files(name: &BucketName, count: u64) -> String {
+    format!("encrypted files of {name} ({count})")
+}
 
 impl Node {
     /// List the notices of a bucket. Returns the numbers of damaged, missing and foreign paths that wait until it is open.
@@ -84,26 +89,58 @@ impl Node {
         Ok(Some(Finding { difference, path, time, block: None, fields, ranges: Vec::new() }))
     }
 
-    /// The files whose contents were found after a crash, when their buckets were opened. Encrypted buckets are left out.
-    pub(crate) fn recovered_files(&self) -> Result<Vec<String>> {
+    /// The files of this machine whose contents were found after a crash, which was noticed at this time. Encrypted ones are counted.
+    pub(crate) fn recovered_files(&self, noticed_us: u64) -> Result<Vec<String>> {
+        let from = self.first_index_since(noticed_us)?;
+        let mut files: Vec<String> = Vec::new();
+        for name in self.bucket_names() {
+            let id = bucket_id(&self.conf(&name)?)?;
+            if Copies::of(self).is_copy(&id)? {
+                continue;
+            }
+
+            let paths = self.recovered_paths(id, from)?;
+            if !self.is_encrypted(&id)? {
+                files.extend(paths.iter().map(|path| format!("{name}/{path}")));
+            } else if !paths.is_empty() {
+                files.push(encrypted_files(&name, paths.len() as u64));
+            }
+        }
+        Ok(files)
+    }
+
+    fn recovered_paths(&self, id: BucketId, from: u64) -> Result<Vec<TreePath>> {
         /// A recovery comes first, so only this many transactions of a bucket are searched.
         const SEARCHED: usize = 1000;
 
-        let mut files: Vec<String> = Vec::new();
-        for bucket in self.open_buckets().iter().filter(|bucket| bucket.keys.is_none() && !bucket.is_locked) {
-            let Some(opened_at) = bucket.opened_at else { continue };
-            let (history, mut seen) = (History::Bucket(bucket.id), 0);
-            let visited = self.ledger.visit_history(&history, Order::OldestFirst, Some(opened_at), &mut |logged| {
-                let change = logged.as_ref().and_then(|logged| logged.transaction.as_ref()?.file());
-                if let Some(FileBody { cause: Cause::Recovered, op: FileOp::Put(put), .. }) = change {
-                    files.push(format!("{}/{}", bucket.name, put.path));
+        let mut paths: Vec<TreePath> = Vec::new();
+        let mut seen = 0;
+        let visited = self.ledger.visit_history(&History::Bucket(id), Order::OldestFirst, Some(from), &mut |logged| {
+            let change = logged.as_ref().and_then(|logged| logged.transaction.as_ref()?.file());
+            if let Some(FileBody { cause: Cause::Recovered, op: FileOp::Put(put), .. }) = change {
+                paths.push(put.path.clone());
+            }
+            seen += 1;
+            if seen < SEARCHED { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+        });
+        visited.map(|()| paths).map_err(errors::ledger)
+    }
+
+    /// The size of the log before the blocks of this time or later.
+    fn first_index_since(&self, time_us: u64) -> Result<u64> {
+        let mut heights = 0..self.ledger.tip().header.height + 1;
+        let mut size = 0;
+        while !heights.is_empty() {
+            let middle = heights.start.midpoint(heights.end);
+            match self.ledger.block(middle).map_err(errors::ledger)? {
+                Some(block) if block.header.time_us < time_us => {
+                    size = block.header.log_size;
+                    heights.start = middle + 1;
                 }
-                seen += 1;
-                if seen < SEARCHED { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-            });
-            visited.map_err(errors::ledger)?;
+                _ => heights.end = middle,
+            }
         }
-        Ok(files)
+        Ok(size)
     }
 
     /// Raise the problem for bytes that are gone without a version.
@@ -119,11 +156,7 @@ impl Node {
     /// As [`Node::note_lost`], if `count` contents are gone in all.
     pub(in crate::node) fn note_lost_among(&self, name: &BucketName, paths: &[String], count: u64) -> Result<()> {
         let id = bucket_id(&self.conf(name)?)?;
-        let named = if self.is_encrypted(&id)? {
-            format!("encrypted files of {name} ({count})")
-        } else {
-            listed_among(paths, count)
-        };
+        let named = if self.is_encrypted(&id)? { encrypted_files(name, count) } else { listed_among(paths, count) };
         let message = format!("bytes that were replaced or removed, and have no version: {named}");
         let remedy = format!(
             "check these files. Change them only in the mount, and check the space with wizefs bucket versions {name}"

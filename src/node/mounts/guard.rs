@@ -61,6 +61,12 @@ impl<'a> Guard<'a> {
         !self.all().is_empty()
     }
 
+    /// The mountpoint that the user has chosen last, and not given up.
+    pub(super) fn last_place(&self, conf: &BucketConf) -> Option<PathBuf> {
+        let is_chosen = |path: &PathBuf| *path != conf.originpath && !is_default(&self.node.root, path);
+        self.all().pop().map(|guarded| guarded.path).filter(is_chosen)
+    }
+
     pub(super) fn at(&self, path: &Path) -> Option<Guarded> {
         self.all().into_iter().find(|guarded| guarded.path == path)
     }

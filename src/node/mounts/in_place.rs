@@ -4,6 +4,7 @@
 //! opened before. Nothing here follows the path during that time, because this process would wait for its own answers.
 
 use super::Mounted;
+use super::guard::Guard;
 use super::mountpoint::{MountedThere, Place, mounted_at, real};
 use super::wanted::WantedMounts;
 use crate::error::{Error, Kind, Result};
@@ -91,10 +92,15 @@ impl Node {
         self.mount_request(&conf.origin).is_some_and(|request| request.in_place)
     }
 
-    /// The command that mounts a bucket where it records all work.
-    pub(super) fn mount_hint(&self, name: &BucketName) -> String {
-        let is_in_place = self.conf(name).is_ok_and(|conf| is_possible(&conf)) && !WantedMounts::of(self).has(name);
-        format!("wizefs mount {name}{}", if is_in_place { " --in-place" } else { "" })
+    /// The command that mounts a bucket where its user expects it, or else where it records all work.
+    pub(in crate::node) fn mount_hint(&self, name: &BucketName) -> String {
+        let mount = format!("wizefs mount {name}");
+        let Some(conf) = self.conf(name).ok().filter(|_| !WantedMounts::of(self).has(name)) else { return mount };
+        match Guard::of(self, name).last_place(&conf) {
+            Some(place) => format!("{mount} {}", pasted(place)),
+            None if is_possible(&conf) => format!("{mount} --in-place"),
+            None => mount,
+        }
     }
 
     /// A mount over an encrypted bucket's mount would record its names in the clear, and keep it from being locked.

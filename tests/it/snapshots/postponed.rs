@@ -142,9 +142,24 @@ fn a_query_behind_a_large_hash_says_so_and_one_about_a_file_takes_no_snapshot() 
 
 #[test]
 fn an_unclean_stop_names_the_files_that_were_being_written() {
+    for (kind, named) in [(PLAIN, "s/note$"), (ENCRYPTED, "encrypted files of s (1)$")] {
+        run(
+            kind,
+            &format!(
+                r#"problems() {{ wizefs problems 2>&1 || true; }}
+                echo quiet > m/quiet; wizefs sync; exec 7> m/note; echo half >&7; kill_node; exec 7>&-; up m; wizefs sync
+                problems | says 'may lack versions: {named}'
+                wizefs stop; problems | says 'may lack versions: {named}'"#
+            ),
+        );
+    }
+}
+
+#[test]
+fn the_remedy_for_a_dead_mount_names_its_place() {
     run(
         PLAIN,
-        r#"echo quiet > m/quiet; wizefs sync; exec 7> m/note; echo half >&7; kill_node; up m; wizefs sync
-        { wizefs problems || true; } | says 'may lack versions: s/note'"#,
+        r#"echo mine > m/a; take; pid=$(cat root/node.lock); kill -9 $pid; eventually has_ended $pid
+        wizefs problems 2> said || true; says "wizefs mount s $PWD/m$" < said; wizefs mount s m; grep mine m/a"#,
     );
 }
