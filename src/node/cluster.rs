@@ -187,8 +187,7 @@ impl<'a> Cluster<'a> {
 
     /// Give the pending transactions below `cut` to the master or the voters. They and their data must already be on disk.
     pub(super) fn hand_in_below(&self, cut: u64) {
-        // The master of two machines would seal a second chain by itself.
-        if self.is_excluded() {
+        if self.is_excluded() || self.would_seal_second_chain() {
             return;
         }
 

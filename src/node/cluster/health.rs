@@ -34,6 +34,13 @@ impl Cluster<'_> {
         self.state.refused.lock().is_some_and(|since| since.elapsed() > REFUSED)
     }
 
+    /// Whether this is the master of two machines, and the other one refuses it. It needs no vote for a block, and is never new.
+    pub(super) fn would_seal_second_chain(&self) -> bool {
+        let is_master = || self.consensus().is_some_and(|raft| raft.master() == Some(raft.number()));
+        let is_refused = self.state.refused.lock().is_some();
+        is_refused && is_master() && self.others().len() == 1
+    }
+
     /// Why this node does not follow the others, or cannot seal with them.
     pub(in crate::node) fn exclusion(&self) -> Option<Problem> {
         let excluded = |message: &str, remedy: &str| Some(Problem::new(Code::NODE_EXCLUDED, "", message, remedy));
@@ -191,6 +198,10 @@ impl Cluster<'_> {
         }
 
         let mut others = self.others();
+        if self.is_excluded() {
+            // They are not down, but refuse this node, which is a problem of its own.
+            others.retain(|other| self.links().fitness(other.number).has_other_history);
+        }
         let is_skewed = |other: &NodeRecord| self.links().fitness(other.number).is_only_skewed();
         if others.len() > 1 && others.iter().all(is_skewed) {
             let message = "the clock of this machine differs from those of all the others";

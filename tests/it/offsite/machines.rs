@@ -145,6 +145,21 @@ fn campaign_after_a_recovery_both_machines_say_what_is_left_to_do() {
 }
 
 #[test]
+fn campaign_a_replaced_master_makes_nothing_final_once_it_is_refused() {
+    let roots = machines(&["office", "lab"]);
+    let [office, lab] = &roots[..] else { unreachable!() };
+    office.shell("wizefs create docs; echo a | wizefs put - docs/a; wizefs sync --copies 2");
+    office.kill_node();
+    lab.shell("wizefs recover --yes; wizefs hand docs lab --force");
+
+    office.shell(
+        "WIZEFS_TRACE=debug wizefs node; eventually grep 'not reachable' root/node.log
+        echo b | wizefs put - docs/b --json | grep pending; never 62 wizefs sync
+        is_told() { { wizefs problems --json || true; } | tee told | grep node-excluded; }; eventually is_told; never 1 grep machine-down told",
+    );
+}
+
+#[test]
 fn campaign_a_master_that_was_only_cut_off_during_its_rescue_cannot_fork_unnoticed() {
     let roots = machines(&["office", "lab"]);
     let [office, lab] = &roots[..] else { unreachable!() };
