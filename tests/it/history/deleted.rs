@@ -18,6 +18,14 @@ fn deleted_and_trashed_files_of_a_tree_are_listed_and_restored_together() {
 }
 
 #[test]
+fn the_last_group_is_the_first_one_of_the_list_even_if_it_is_erased() {
+    run_plain_and_encrypted(
+        r#"echo old > m/old; echo new > m/new; wizefs sync; rm m/old; wizefs sync; sleep 2.1; rm m/new; wizefs sync
+        wizefs forget --content s/new -y; wizefs restore s --deleted --last 2>&1 | says 'no such deleted files'; [ ! -e m/old ]"#,
+    );
+}
+
+#[test]
 fn a_deleted_folder_comes_back_whole_without_a_moment() {
     run_plain_and_encrypted(
         r#"mkdir -p m/d/{empty,sub}; for name in a b sub/c; do echo $name > m/d/$name; done; wizefs sync

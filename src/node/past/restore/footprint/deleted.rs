@@ -87,14 +87,12 @@ impl Chooser<'_> {
     }
 
     fn group(&self, all: Vec<Deleted>, selection: Selection<'_>) -> Result<Vec<Deleted>> {
-        for group in Group::all_of(self.node, self.now, all)? {
-            let is_named = matches!(selection, Selection::Group(digits) if group.has_id(digits));
-            if is_named || matches!(selection, Selection::Newest) {
-                let files = self.without_erased(group.files.into_iter().map(|(_, file)| file).collect())?;
-                if is_named || !files.is_empty() {
-                    return Ok(files);
-                }
-            }
+        let is_wanted = |group: &Group| match selection {
+            Selection::Group(digits) => group.has_id(digits),
+            _ => true,
+        };
+        if let Some(group) = Group::all_of(self.node, self.now, all)?.into_iter().find(is_wanted) {
+            return self.without_erased(group.files.into_iter().map(|(_, file)| file).collect());
         }
 
         let Selection::Group(digits) = selection else { return Ok(Vec::new()) };
