@@ -183,6 +183,10 @@ fn show(out: &Terminal, subject: &str, line: &VerifyLine) -> Result<()> {
     let at = |path: &VerifyPath| escape(&place(path));
     match line {
         VerifyLine::Ok(path) => out.line(&format!("{} {}", out.mark(true), at(path))),
+        // Failing disks change bytes, and people change modes.
+        VerifyLine::Damaged(path) if path.fields == ["mode"] => {
+            damaged(out, &at(path), path).inspect(|()| advise(out, &place(path)))
+        }
         VerifyLine::Damaged(path) => damaged(out, &at(path), path).inspect(|()| advise_repair(out, &place(path))),
         VerifyLine::Missing(path) => {
             out.line(&format!("{} {}   is missing{}", out.mark(false), at(path), since(path)))?;

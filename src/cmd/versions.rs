@@ -38,12 +38,10 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     let uri = format!("/v1/buckets/{bucket}/versions/{}{most}", segments(path.as_bytes()));
     let out = context.out;
     let mut table = Table::new(&["VERSION", "BLOCK", "WHEN", "SIZE", "KEPT", "NOTE"], &[false, true, false, true]);
-    let mut last_replaced = None;
+    let mut can_restore = false;
     let listed = context.with_node(|client| {
         client.lines(Method::GET, &uri, None::<&()>, |line: VersionLine, raw| {
-            if line.kept && !line.present && !line.damaged && last_replaced.is_none() {
-                last_replaced = Some(line.put.txid.clone());
-            }
+            can_restore |= line.kept && !line.present && !line.damaged;
             if out.json { out.raw(&[raw, b"\n"].concat()) } else { table.row(&out, cells(&out, &target, &line)) }
         })
     });
@@ -51,12 +49,9 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     if !out.json {
         table.flush(&out)?;
     }
-    if let Some(txid) = last_replaced {
-        out.hint(&format!(
-            "to restore one: wizefs restore {} --at {}",
-            pasted(format!("{bucket}/{path}")),
-            short(&txid)
-        ));
+    if can_restore {
+        // The newest of them may be the empty file with which an editor begins a save.
+        out.hint(&format!("to restore one: wizefs restore {} --at VERSION", pasted(format!("{bucket}/{path}"))));
     }
     Ok(())
 }

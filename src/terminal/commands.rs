@@ -46,7 +46,7 @@ impl CommandList for clap::Command {
 
 /// Add this flag to each wizefs command in a text, unless the text sends the reader to another machine.
 pub(crate) fn with_flag(text: &str, flag: &str) -> String {
-    if text.starts_with("on ") || text.contains(" there: ") {
+    if text.starts_with("on ") || text.contains(" there: ") || text.contains(" on another machine") {
         return text.to_owned();
     }
 

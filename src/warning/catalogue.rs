@@ -142,7 +142,7 @@ catalogue! {
     backup_keeps_bucket(bucket: Text<'_>, days: u64, detail: Text<'_>) =>
         ("for {days} days, the offsite store keeps the backup of {bucket}{detail}; to erase it now: wizefs offsite prune {bucket}");
     store_away(store: Text<'_>, days: u64) =>
-        ("{store} is away, and still has what is erased here. It follows {days} days after its return, or with wizefs offsite prune");
+        ("{store} is away, and may still have what is erased here. It follows {days} days after its return, or with wizefs offsite prune");
     store_absent(store: Text<'_>) => ("{store} is away, so it is left out");
     old_passphrase_opens_backup() => ("the old passphrase may still open the backup");
     store_keeps_erased(detail: Text<'_>) => ("{detail}");

@@ -350,11 +350,12 @@ fn a_file_that_was_open_before_the_mount_is_edited_and_not_damaged() {
 fn the_first_check_tells_a_person_an_edit_from_damage() {
     run(
         ADOPTED,
-        r#"echo 1111 | tee m/edited m/damaged; take; forge $back/edited work
+        r#"echo 1111 | tee m/{edited,damaged,program}; take; forge $back/edited work; chmod +x $back/program
         touch -r $back/damaged time; forge $back/damaged X; touch -r time $back/damaged
         never 26 script -qec "$0 verify s --color never" /dev/null > said
 
-        says '1 damaged, 1 foreign' < said; says 'accept s/edited' < said; never 1 grep 'accept s/damaged' said
+        says '2 damaged, 1 foreign' < said; says 'accept s/edited' < said; says 'accept s/program' < said
+        never 1 grep 'accept s/damaged' said
         forge $back/edited more; finds damaged edited; finds foreign edited"#,
     );
 }

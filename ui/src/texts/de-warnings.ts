@@ -85,7 +85,7 @@ export const warnings: typeof en.warnings = {
   'passphrase-not-tested':
     '{bucket} ist verschlüsselt. Sie brauchen auch die Passphrase oder den Wiederherstellungsschlüssel, was hier nicht geprüft wurde.',
   'store-away':
-    'Eine Sicherung ist nicht angeschlossen und hat noch, was hier gelöscht ist. Sie folgt {days} Tage nach ihrer Rückkehr.',
+    'Eine Sicherung ist nicht angeschlossen und hat vielleicht noch, was hier gelöscht ist. Sie folgt {days} Tage nach ihrer Rückkehr.',
   'store-keeps-erased': 'Die Sicherung hat vielleicht noch, was hier gelöscht ist.',
   'store-hides-deleted':
     'Der S3-Bucket ist versioniert. Der Anbieter behält Gelöschtes, bis eine Lifecycle-Regel es entfernt.',

@@ -73,7 +73,7 @@ export const warnings = {
   'passphrase-not-tested':
     '{bucket} is encrypted. You also need its passphrase or recovery key, which this has not tested.',
   'store-away':
-    'A backup is not connected, and still has what is erased here. It follows {days} days after its return.',
+    'A backup is not connected, and may still have what is erased here. It follows {days} days after its return.',
   'store-keeps-erased': 'The backup may still have what is erased here.',
   'store-hides-deleted':
     'The S3 bucket has versioning, so the provider keeps erased data until a lifecycle rule removes it.',

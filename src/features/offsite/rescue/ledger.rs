@@ -55,7 +55,8 @@ pub(super) fn steps_in(store: &Store, from: &Rescue) -> Result<BTreeSet<u64>> {
         Some(step) if step.first > 0 => Ok(steps),
         Some(_) => {
             let text = format!("{address} has no ledger, because its first upload was never finished");
-            Err(Error::new(Kind::NOT_KEPT, text).hint("if the old machine still runs: wizefs sync --offsite"))
+            Err(Error::new(Kind::NOT_KEPT, text)
+                .hint("if the old machine still runs, upload there: wizefs sync --offsite"))
         }
         None if steps.is_empty() => {
             Err(Error::new(Kind::Unreachable, format!("{address} is empty")).hint("give the right address with --from"))
