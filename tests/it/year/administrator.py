@@ -14,7 +14,7 @@ from .system import require
 COMMAND = re.compile(r"wizefs ((?:'[^']*'|[^,;()'])*?)(?=\. | shows | says | names | lists |[,;()]|$)")
 ACKNOWLEDGEMENT = re.compile(r" \(to acknowledge it: wizefs (.*)\)$")
 # These conditions never hold here.
-ALTERNATIVE = re.compile(r"\. (If (they are|it is) gone for good|If nobody has ordered|To keep the changes).*")
+ALTERNATIVE = re.compile(r"\. (If (they are|it is) gone|If nobody has ordered|To keep the changes).*")
 # The office keeps its history, and makes room in another way.
 ERASURE = re.compile(r"; deleted and overwritten files of .* erases them for good")
 # These report an event, and stay until they are acknowledged.
