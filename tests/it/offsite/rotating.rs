@@ -78,7 +78,7 @@ fn a_disk_that_has_missed_an_erasure_keeps_the_data_for_a_week_after_its_return(
         "for name in x y; do echo secret-$name > $name; wizefs put $name docs; done; wizefs sync --offsite; swap; wizefs sync --offsite
         then=$(date +%FT%T.%N); wizefs put a docs/x; wizefs put a docs/y
         has() { decrypted > all; grep -qa secret-$1 all; }
-        wizefs forget --yes --content docs/x 2>&1 | grep 'store two is away, and still has'; never 1 has x
+        wizefs forget --yes --content docs/x 2>&1 | grep 'store two is away, and may still have'; never 1 has x
 
         swap; wizefs node; wizefs sync --offsite; has x; never 1 wizefs problems | grep 'were erased while the offsite store two was away'
         wizefs get x docs - --at $then | cmp - x
