@@ -300,6 +300,8 @@ fn a_full_disk_stops_the_ledger_and_space_brings_it_back() {
     assert_eq!(ledger.bucket(&bucket).unwrap().unwrap().counts.files, accepted);
     // When there is space again, everything works again, and the reserve is back.
     fs::remove_file(&ballast).unwrap();
+    // A late compaction may have met the full disk. The store reports that to its next write, and is then recovered.
+    assert!(matches!(ledger.write_local(&[(vec![1], None)]), Ok(()) | Err(LedgerError::Full)));
     ledger.submit(&options().wallet, vec![put(bucket, accepted + 1, "after")], &[]).unwrap();
     ledger.seal(u64::MAX).unwrap().unwrap();
     assert_eq!(ledger.space(), Space::Ample);
