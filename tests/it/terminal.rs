@@ -110,6 +110,13 @@ fn wait_for_handler(root: &TestRoot, child: &Child, signal: Signal) {
         let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:\t"));
         caught.and_then(|mask| u64::from_str_radix(mask, 16).ok()).is_some_and(|mask| mask & bit != 0)
     });
+
+    // The kernel has the handler a moment before the handler has its action, and a signal in between is lost.
+    let is_running =
+        |task: fs::DirEntry| fs::read_to_string(task.path().join("stat")).is_ok_and(|it| it.contains(") R "));
+    root.wait_for("a pause of all threads", || {
+        !fs::read_dir(format!("/proc/{}/task", child.id())).unwrap().flatten().any(is_running)
+    });
 }
 
 /// Ask a running command for its progress. Returns the line that it prints.
