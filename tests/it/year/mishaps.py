@@ -102,7 +102,8 @@ def wrong_clock(office: Office) -> None:
     with office.trouble(*ABSENCE, *BACKUP, *overdue, "clock-wrong"):
         site.server.set_clock(Clock("wrong-clock", max(0, site.clock.offset() + error)))
         office.staff.work(office.day)
-        office.await_report("clock-wrong", "backup-failed")
+        # Each of two machines may only say that the other's clock differs. Any other remedy would leave it wrong.
+        office.await_report("clock-wrong", "backup-failed", "machine-down")
 
 
 def absent_store(office: Office) -> None:
