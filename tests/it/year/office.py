@@ -94,6 +94,9 @@ class Office:
 
         self.day += 1
         self.site.clock.jump(DAY - self.site.clock.offset() % DAY)
+        # The nodes would have greeted each other at night, and learnt that both have the last block.
+        for machine in self.site.machines:
+            machine.wizefs("nodes")
 
     def await_report(self, *codes: str) -> None:
         """Nobody asks the nodes anything until one of these alerts has arrived."""
