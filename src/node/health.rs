@@ -86,6 +86,15 @@ pub(crate) fn is_hanging(node: &Node, name: &BucketName) -> bool {
     node.health.probes.is_hanging(name)
 }
 
+/// Ask the disk of a bucket something that it answers at once, unless it hangs. `None` then, and it is known to hang.
+pub(crate) fn ask_disk<T: Send + 'static>(
+    node: &Node,
+    name: &BucketName,
+    question: impl FnOnce() -> T + Send + 'static,
+) -> Result<Option<T>> {
+    node.health.probes.ask(name, question)
+}
+
 /// The ledger has a reserve, so it still works when no more files can be stored.
 fn has_no_room(node: &Node) -> bool {
     /// With less free space than this, the disk counts as full.

@@ -148,7 +148,13 @@ pub(crate) fn tops<'p>(bucket: &BucketName, path: &'p Path) -> Vec<(String, &'p 
     path.ancestors().enumerate().map(|(level, folder)| (name(level), folder)).collect()
 }
 
-/// The mode of a folder, with its owner and its group as bytes. A file system that hangs is not asked.
+/// The small files of [`tops`], for the folders that are there.
+pub(crate) fn read_tops(bucket: &BucketName, path: &Path) -> SmallFiles {
+    let rights = |folder: &Path| if folder == path { top_of(folder) } else { parent_of(folder) };
+    tops(bucket, path).into_iter().filter_map(|(file, folder)| Some((file, rights(folder)?))).collect()
+}
+
+/// The mode of a folder, with its owner and its group as bytes. The kernel answers from its cache if it can.
 pub(crate) fn top_of(folder: &Path) -> Option<SmallFile> {
     let found =
         statx(CWD, folder, AtFlags::STATX_DONT_SYNC, StatxFlags::MODE | StatxFlags::UID | StatxFlags::GID).ok()?;
@@ -159,7 +165,7 @@ pub(crate) fn top_of(folder: &Path) -> Option<SmallFile> {
 }
 
 /// As [`top_of`], with the ACL behind those bytes. No snapshot has that of a folder above a bucket.
-pub(crate) fn parent_of(folder: &Path) -> Option<SmallFile> {
+fn parent_of(folder: &Path) -> Option<SmallFile> {
     let mut rights = top_of(folder)?;
     let mut acl = vec![0; 64 << 10];
     // Most folders have none.

@@ -16,6 +16,7 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::node::chain::marks::Marks;
 use crate::node::errors;
+use crate::node::health::ask_disk;
 use crate::node::versions::{Consent, Outflow, Remote, Uploader};
 use crate::offsite::accounts::{self, Accounts};
 use crate::offsite::format::{self, Base, Changes, PackName, SmallFile, StoredPack, both_names};
@@ -196,13 +197,10 @@ impl<'r, 'a> Round<'r, 'a> {
         let adopted = |conf: &BucketConf| conf.adopted.then(|| (conf.origin.clone(), conf.originpath.clone()));
         let adopted =
             self.journal.backup.node.with_confs(|confs| confs.values().filter_map(adopted).collect::<Vec<_>>());
-        for (name, path) in
-            adopted.iter().filter(|(name, _)| !crate::node::health::is_hanging(self.journal.backup.node, name))
-        {
-            for (file, folder) in small_files::tops(name, path) {
-                let rights = if folder == path { small_files::top_of(folder) } else { small_files::parent_of(folder) };
-                files.extend(rights.map(|rights| (file, rights)));
-            }
+        for (name, path) in adopted {
+            let bucket = name.clone();
+            let rights = ask_disk(self.journal.backup.node, &name, move || small_files::read_tops(&bucket, &path))?;
+            files.extend(rights.unwrap_or_default());
         }
         Ok(files)
     }

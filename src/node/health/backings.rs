@@ -68,22 +68,30 @@ impl Probes {
         self.0.lock().get(name).is_some_and(|probe| !probe.is_finished())
     }
 
-    fn look(&self, conf: &BucketConf, covered: Option<Arc<LoopbackFs>>) -> Result<Backing> {
-        if self.is_hanging(&conf.origin) {
-            return Ok(Backing::Hangs);
+    pub(super) fn ask<T: Send + 'static>(
+        &self,
+        name: &BucketName,
+        question: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<Option<T>> {
+        if self.is_hanging(name) {
+            return Ok(None);
         }
 
         let (sender, answer) = channel();
-        let own = conf.clone();
         // After the timeout, nobody receives the answer.
-        let probe =
-            std::thread::Builder::new().name("probe".to_owned()).spawn(move || drop(sender.send(look(&own, covered))));
+        let probe = std::thread::Builder::new().name("probe".to_owned()).spawn(move || drop(sender.send(question())));
         let probe = probe.map_err(|e| Error::io(Kind::Failed, "cannot start a thread", &e))?;
 
-        answer.recv_timeout(TIMEOUT).unwrap_or_else(|_| {
-            self.0.lock().insert(conf.origin.clone(), probe);
-            Ok(Backing::Hangs)
-        })
+        let answer = answer.recv_timeout(TIMEOUT).ok();
+        if answer.is_none() {
+            self.0.lock().insert(name.clone(), probe);
+        }
+        Ok(answer)
+    }
+
+    fn look(&self, conf: &BucketConf, covered: Option<Arc<LoopbackFs>>) -> Result<Backing> {
+        let own = conf.clone();
+        self.ask(&conf.origin, move || look(&own, covered))?.unwrap_or(Ok(Backing::Hangs))
     }
 }
 

@@ -42,11 +42,13 @@ fn a_hanging_disk_stops_no_other_check() {
 fn a_hanging_disk_stops_no_upload_of_other_buckets() {
     let office = Office::new();
     let Some(()) = super::table::adopt_from_other_node(&office) else { return };
-    office.shell("add_store; kill -STOP $(cat $other_root/node.lock)");
-    office.wait_for_problem("bucket-hangs", "nas");
+    // So a round begins before the node knows that the disk hangs.
+    office.shell("wizefs offsite add store --recovery rescue --every 1; wizefs sync --offsite");
+    office.shell("kill -STOP $(cat $other_root/node.lock)");
 
     office.shell("noise 1M > b; wizefs put b docs");
     office.wait_for("the upload", || !office.shell("find store -type f -size +900k").stdout.is_empty());
+    office.wait_for_problem("bucket-hangs", "nas");
     office.shell("kill -CONT $(cat $other_root/node.lock)");
 }
 
