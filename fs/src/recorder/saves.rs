@@ -85,6 +85,14 @@ impl Recorder {
         self.expect_save(inode, &inode.writing.lock(), REST_AFTER_FSYNC);
     }
 
+    /// What a crash has left in a file is a finished save. It gets no timer, because the recovery queues it for the workers.
+    pub(crate) fn note_closed_by_crash(&self, inode: &Inode) {
+        let mut state = inode.edits().state.lock();
+        if self.snapshots.are_on() && state.is_unlogged {
+            state.save_at = Some(Instant::now());
+        }
+    }
+
     /// Find writes that have bypassed the node, before an `fsync` or a `close` makes them a save.
     pub(super) fn notice_mapped_save(&self, inode: &Arc<Inode>) {
         if self.snapshots.are_on() && self.has_unseen_writer(inode) {

@@ -169,6 +169,7 @@ impl Replay<'_> {
         let mut writing = inode.writing.lock();
         self.track(inode, row.as_ref(), cause, stat)?;
         self.recorder.mark_dirty(inode, &mut writing, ids, cause, stat);
+        self.recorder.note_closed_by_crash(inode);
         self.recorder.add_actors(inode, &by);
         drop(writing);
         self.recorder.queue.push(inode, true);

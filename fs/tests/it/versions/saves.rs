@@ -1,6 +1,6 @@
 //! Which contents become versions.
 
-use super::driver::Driver;
+use super::driver::{Driver, Lost};
 use crate::observer::hash_in;
 
 /// The contents of all puts, after a sync.
@@ -47,4 +47,28 @@ fn an_fsync_saves_a_file_that_stays_open() {
     versions.retain(|content| !content.is_empty());
     versions.dedup();
     assert_eq!(versions, ["1", "2", "3"]);
+}
+
+#[test]
+fn what_a_crash_leaves_is_kept_although_it_is_replaced_before_its_recovery_has_read_it() {
+    // So many that the workers are still busy with the first ones.
+    let names: Vec<String> = (0..100).map(|number| format!("{number:02}")).collect();
+
+    for boot in ["boot", "another boot"] {
+        let driver = Driver::new();
+        driver.hold_back();
+        for name in &names {
+            driver.write(name, name.as_bytes()).unwrap();
+        }
+
+        let driver = driver.crash(boot, Lost::default());
+        for pair in names.rchunks(2) {
+            driver.unlink(&pair[1]).unwrap();
+            driver.write(&pair[0], b"next").unwrap();
+        }
+
+        let versions = versions(&driver);
+        let lost: Vec<_> = names.iter().filter(|name| !versions.contains(name)).collect();
+        assert!(lost.is_empty(), "{boot}: {lost:?}");
+    }
 }
