@@ -37,7 +37,9 @@ pub(crate) fn expect_whole(archive: &Path, when: &str) {
             continue;
         };
         let said = String::from_utf8_lossy(&ran.stderr).into_owned() + &String::from_utf8_lossy(&ran.stdout);
-        let remarks = said.to_lowercase().contains("warn") || said.to_lowercase().contains("error");
+        // The random name of a temporary folder can have any word in it.
+        let said = said.replace(archive.to_str().unwrap(), "").to_lowercase();
+        let remarks = said.contains("warn") || said.contains("error");
         assert!(ran.status.success() && !(remarks && program != "bsdtar"), "{when}: {program}: {said}");
         asked += 1;
     }

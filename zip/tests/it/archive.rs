@@ -133,7 +133,8 @@ pub(crate) fn tools_accept(archive: &Path) {
     for (program, args) in commands {
         let output = Command::new(program).args(args).arg(archive).output().unwrap();
         let told = [output.stdout, output.stderr].concat();
-        let told = String::from_utf8_lossy(&told).to_lowercase();
+        // The random name of a temporary folder can have any word in it.
+        let told = String::from_utf8_lossy(&told).replace(archive.to_str().unwrap(), "").to_lowercase();
         let warned = ["warning", "error", "bad", "headers"].iter().any(|word| told.contains(word));
         assert!(output.status.success() && !warned, "{program}: {told}");
     }
