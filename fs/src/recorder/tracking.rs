@@ -232,7 +232,8 @@ impl Recorder {
         Arc::new(Comparison::new(baseline))
     }
 
-    /// The mark that a verdict gives. Between the writes of a program, only a new size or an outside writer tells an edit from damage.
+    /// The mark that a verdict gives. While a program writes a file, its times prove nothing. So a difference counts as damage,
+    /// unless a new size or a writer outside the mount shows an edit.
     pub(crate) fn mark_for(&self, tracking: &Tracking, verdict: Verdict) -> Mark {
         match verdict {
             Verdict::Expected => Mark::None,

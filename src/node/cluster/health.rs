@@ -199,7 +199,7 @@ impl Cluster<'_> {
 
         let mut others = self.others();
         if self.is_excluded() {
-            // They are not down, but refuse this node, which is a problem of its own.
+            // A machine that refuses this one is not down. The problem `node-excluded` reports the refusal.
             others.retain(|other| self.links().fitness(other.number).has_other_history);
         }
         let is_skewed = |other: &NodeRecord| self.links().fitness(other.number).is_only_skewed();
