@@ -2,7 +2,7 @@
 //!
 //! `WIZEFS_TEST_LOSSES` sets how often the home is lost.
 
-use crate::cluster::{expect_votes, joined};
+use crate::cluster::{expect_one_history, expect_votes, joined};
 use crate::crash::parameter;
 use crate::load::Random;
 use crate::random_tree::{RandomWork, Thing, Tree, tree_of};
@@ -49,6 +49,8 @@ impl Model {
         for _ in 0..4 {
             let (copy, trouble) = (1 + self.random.below(2) as usize, self.random.below(4));
             if trouble == 0 {
+                // One fault at a time. A node that has just woken and lacks blocks can delay an election for longer than `sync` waits.
+                expect_one_history(&Vec::from_iter(&self.roots));
                 self.roots[copy].signal(Signal::STOP);
             }
             self.work();

@@ -29,6 +29,8 @@ struct Model {
     home: usize,
     /// The machines that have been the home or a reader since they joined.
     may_have: [bool; 4],
+    /// Whether copies were dropped, which only a mount brings back.
+    are_copies_dropped: bool,
     versions: Vec<Version>,
 }
 
@@ -91,8 +93,8 @@ impl Model {
         let reader = self.other();
         self.may_have[reader] = true;
         self.roots[self.home].run_long(&format!("bucket readers docs {}", NAMES[reader])).expect(0);
-        if self.is_staked {
-            self.roots[reader].shell("wizefs mount docs; wizefs unmount docs");
+        if self.is_staked || self.are_copies_dropped {
+            self.roots[reader].shell("eventually wizefs mount docs; wizefs unmount docs");
         }
         self.roots[self.home].shell("eventually wizefs sync --copies 2");
         reader
@@ -163,6 +165,7 @@ impl Model {
                 ran.expect(0);
             }
         }
+        self.are_copies_dropped = true;
     }
 
     /// The home leaves as soon as it may, and an empty machine takes its place.
@@ -225,6 +228,7 @@ impl Model {
 
 #[test]
 fn random_changes_of_role_lose_nothing_and_leak_nothing() {
+    let Some(_) = TestRoot::with_fuse() else { return };
     run(named(["office", "lab", "vault"]).into(), false, parameter("WIZEFS_TEST_LOSSES").unwrap_or(1).min(10));
 }
 
@@ -238,7 +242,9 @@ fn campaign_the_same_holds_under_stake_and_nobody_is_slashed() {
 
 fn run(roots: Vec<TestRoot>, is_staked: bool, rounds: u64) {
     let may_have = [true, false, false, false];
-    let mut model = Model { roots, is_staked, random: Random::new(seed()), home: 0, may_have, versions: Vec::new() };
+    let random = Random::new(seed());
+    let mut model =
+        Model { roots, is_staked, random, home: 0, may_have, are_copies_dropped: false, versions: Vec::new() };
     model.roots[0].shell("wizefs create docs --copies 1; wizefs bucket readers docs --none");
 
     let mut steps: Vec<u8> = (0..rounds).flat_map(|_| 0..6).collect();
