@@ -60,7 +60,7 @@ fn expect_complete(root: &TestRoot, mount: &str) {
     let count = std::env::var("WIZEFS_TEST_ENTRIES").map_or(10_000, |value| value.parse().unwrap());
     let backing = root.outside().join("tree/large");
     make(&backing, count);
-    root.run("create docs --from tree").expect(0);
+    root.run_long("create docs --from tree").expect(0);
     root.run(mount).expect(0);
     let folder = root.mnt("docs", "large");
 
