@@ -41,6 +41,8 @@ snapshot() {
 check_restore() {
     rm -rf out
     wizefs restore s --at "${1:-$at}" --to out
+    # A decrypted copy is private, and PostgreSQL runs as another user.
+    chmod a+x out
     program check out
 }
 
