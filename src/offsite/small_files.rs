@@ -165,13 +165,18 @@ pub(crate) fn top_of(folder: &Path) -> Option<SmallFile> {
 }
 
 /// As [`top_of`], with the ACL behind those bytes. No snapshot has that of a folder above a bucket.
-fn parent_of(folder: &Path) -> Option<SmallFile> {
+pub(crate) fn parent_of(folder: &Path) -> Option<SmallFile> {
     let mut rights = top_of(folder)?;
     let mut acl = vec![0; 64 << 10];
     // Most folders have none.
     let length = rustix::fs::getxattr(folder, ACL, &mut acl[..]).unwrap_or(0);
     rights.bytes.extend(&acl[..length]);
     Some(rights)
+}
+
+/// Whether the bytes of [`parent_of`] have an ACL.
+pub(crate) fn has_acl(rights: &SmallFile) -> bool {
+    rights.bytes.len() > size_of::<(u32, u32)>()
 }
 
 /// Give a folder these rights, as far as this user may. Without them, it is private.

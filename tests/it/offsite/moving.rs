@@ -89,6 +89,18 @@ fn an_acl_from_outside_wizefs_is_backed_up_and_a_copy_without_it_is_named() {
 }
 
 #[test]
+fn a_folder_stays_closed_if_its_parent_was_made_again_without_its_acl() {
+    with_store().shell(
+        "mkdir -p hr/pay; cp a hr/pay; chmod 755 . hr hr/pay; setfacl -m u:1500:--- hr
+        wizefs create pay --from hr/pay; wizefs sync --offsite
+
+        rm -r root hr; wizefs offsite rescue rescue; getfacl -n hr | grep 1500:---; [ $(stat -c %a hr/pay) = 755 ]
+        wizefs sync --offsite; rm -r root hr; mkdir -m 755 hr
+        wizefs offsite rescue rescue 2>&1 | grep 'hr/pay has fewer permissions'; [ $(stat -c %a hr/pay) = 700 ]",
+    );
+}
+
+#[test]
 fn a_resumed_rescue_notices_what_has_happened_in_its_folders_as_root() {
     let root = with_store();
     let Some(()) = crate::disk_full::disk(&root.outside().join("disk"), 16) else { return };

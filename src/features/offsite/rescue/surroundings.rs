@@ -40,13 +40,21 @@ pub(super) fn make_parents(files: &SmallFiles, saved: &BucketConf) {
     }
 }
 
+/// The permissions that a parent made useless. If it admitted only some accounts, and names others now, that may have been any.
+fn blocked_formerly(saved: &SmallFile, present: Option<&SmallFile>) -> u32 {
+    let was_selective = small_files::has_acl(saved) || blocked_by(saved.mode) != 0;
+    let names_same_accounts = present.is_some_and(|present| present.bytes == saved.bytes);
+    if was_selective && !names_same_accounts { 0o077 } else { blocked_by(saved.mode) }
+}
+
 /// Keep the accounts out of an adopted folder that its parents kept out on the old machine. Returns a warning if that was necessary.
 pub(super) fn protect_as_parents_did(files: &SmallFiles, conf: &BucketConf) -> Result<Option<Warning>> {
     let mut blocked_before = 0;
     let mut blocked_now = 0;
     for (file, folder) in small_files::tops(&conf.origin, &conf.originpath).into_iter().skip(1) {
-        blocked_before |= files.get(&file).map_or(0, |saved| blocked_by(saved.mode));
-        blocked_now |= small_files::top_of(folder).map_or(0, |present| blocked_by(present.mode));
+        let present = small_files::parent_of(folder);
+        blocked_before |= files.get(&file).map_or(0, |saved| blocked_formerly(saved, present.as_ref()));
+        blocked_now |= present.map_or(0, |present| blocked_by(present.mode));
     }
 
     let is_changed = revoke(&conf.originpath, blocked_before & !blocked_now)?;
