@@ -1,5 +1,6 @@
 //! The contents of one store, for the rounds and checks that hold its lock.
 
+use super::days::days_after;
 use super::job::{Effort, Job};
 use super::outflow::Outflow;
 use super::replica::{self, Content, Leaving, Replica, Sent};
@@ -18,6 +19,7 @@ use crate::node::errors;
 use crate::offsite::format::{Changes, PackName, StoredPack};
 use crate::offsite::notes::Erased;
 use crate::offsite::rebuild::Contents;
+use crate::offsite::waiting::DAYS;
 use crate::offsite::{Slot, Stop, Table};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::ops::ControlFlow;
@@ -352,7 +354,12 @@ impl Remote<'_> {
         let mut found = Vec::new();
         for id in self.all()?.into_keys() {
             let sent = self.replica(&id)?.sent();
-            let leaving = if are_erased { sent.notice.filter(|notice| notice.bytes > 0) } else { sent.replaced };
+            // The days of a deleted bucket begin when its notice is over.
+            let days = if self.versions.has_versions(&id) { 0 } else { DAYS };
+            let erased = sent.notice.filter(|notice| notice.bytes > 0);
+            let erased = erased.map(|notice| Leaving { until_us: days_after(notice.until_us, days), ..notice });
+
+            let leaving = if are_erased { erased } else { sent.replaced };
             found.extend(leaving.map(|leaving| (id, leaving)));
         }
         Ok(found)
