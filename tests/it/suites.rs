@@ -118,8 +118,8 @@ posix_fadvise = 1
 copy_file_range = 3
 ";
 
-/// Maximum number of operations of one fsx. It keeps the mapping of every read through one, and a process may have 65,530.
-const FSX_AT_ONCE: u64 = 200_000;
+/// Maximum number of operations of one fsx. It keeps the mapping of every read through one, and each of those slows it down.
+const FSX_AT_ONCE: u64 = 20_000;
 
 /// Run fsx on a file, and panic with what it found. From the second run on, the file already exists.
 #[track_caller]
