@@ -95,7 +95,7 @@ fn a_folder_stays_closed_if_its_parent_was_made_again_without_its_acl() {
         wizefs create pay --from hr/pay; wizefs sync --offsite
 
         rm -r root hr; wizefs offsite rescue rescue; getfacl -n hr | grep 1500:---; [ $(stat -c %a hr/pay) = 755 ]
-        wizefs sync --offsite; rm -r root hr; mkdir -m 755 hr
+        wizefs sync --offsite; wizefs stop; rm -r root hr; mkdir -m 755 hr
         wizefs offsite rescue rescue 2>&1 | grep 'hr/pay has fewer permissions'; [ $(stat -c %a hr/pay) = 700 ]",
     );
 }
