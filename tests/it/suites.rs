@@ -100,6 +100,8 @@ pub(crate) fn passes_as_on_the_plain_disk(create: &str, mount: &str, others: &[&
 const FSX_TOML: &str = "
 flen = 262144
 [opsize]
+# No file system allocates 0 bytes, and fsx would take that refusal for a fault.
+min = 1
 max = 65536
 [weights]
 close_open = 1
