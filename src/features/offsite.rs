@@ -4,6 +4,7 @@
 //! commits it, `sweeps` follow erasures, and `deletion` removes what `retention` finds due. `check` tests a store, and `rescue` makes a
 //! root from it. This file does things with all stores.
 
+mod adopted_rights;
 mod backup;
 mod carrying;
 mod check;

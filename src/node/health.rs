@@ -7,6 +7,7 @@ pub(crate) mod check_times;
 pub(crate) mod incidents;
 pub(crate) mod mass_changes;
 
+pub(crate) use backings::has_backing;
 pub(super) use backings::inspect_identity;
 pub(crate) use buckets::differing_files;
 

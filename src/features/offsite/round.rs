@@ -11,12 +11,11 @@
 
 use super::journal::{Batch, Journal, Position};
 use super::retention::Now;
-use super::{Backup, store_list, workers};
+use super::{Backup, adopted_rights, store_list, workers};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::node::chain::marks::Marks;
 use crate::node::errors;
-use crate::node::health::ask_disk;
 use crate::node::versions::{Consent, Outflow, Remote, Uploader};
 use crate::offsite::accounts::{self, Accounts};
 use crate::offsite::format::{self, Base, Changes, PackName, SmallFile, StoredPack, both_names};
@@ -25,7 +24,6 @@ use crate::offsite::small_files::{self, SmallFiles};
 use crate::offsite::spool::Spool;
 use crate::offsite::waiting::{Reason, Waiting};
 use crate::offsite::{Slot, Table, damaged};
-use crate::registry::BucketConf;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -194,14 +192,7 @@ impl<'r, 'a> Round<'r, 'a> {
         if let Some(step) = self.journal.backup.step_before_erasure()? {
             files.insert(BEFORE_ERASURE.to_owned(), SmallFile::of_number(step));
         }
-        let adopted = |conf: &BucketConf| conf.adopted.then(|| (conf.origin.clone(), conf.originpath.clone()));
-        let adopted =
-            self.journal.backup.node.with_confs(|confs| confs.values().filter_map(adopted).collect::<Vec<_>>());
-        for (name, path) in adopted {
-            let bucket = name.clone();
-            let rights = ask_disk(self.journal.backup.node, &name, move || small_files::read_tops(&bucket, &path))?;
-            files.extend(rights.unwrap_or_default());
-        }
+        files.extend(adopted_rights::files(self.journal.backup.node)?);
         Ok(files)
     }
 

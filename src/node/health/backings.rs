@@ -103,23 +103,33 @@ fn open_backing(node: &Node, name: &BucketName) -> Option<Arc<LoopbackFs>> {
     }
 }
 
+/// `None` if the bucket has just been unmounted.
+fn find(node: &Node, conf: &BucketConf) -> Result<Option<Backing>> {
+    let probes = &node.health.probes;
+    let name = &conf.origin;
+
+    if node.is_in_place(conf) {
+        return open_backing(node, name).map(|covered| probes.look(conf, Some(covered))).transpose();
+    }
+    if !conf.adopted {
+        return look(conf, None).map(Some);
+    }
+    match (probes.look(conf, None)?, open_backing(node, name)) {
+        // A disk that was mounted again is not the one that the bucket has open.
+        (Backing::On(_), Some(open)) => probes.look(conf, Some(open)).map(Some),
+        (at_path, _) => Ok(Some(at_path)),
+    }
+}
+
+/// Whether the path of a bucket leads to its backing, on a disk that answers. If not, the list of problems says why.
+pub(crate) fn has_backing(node: &Node, conf: &BucketConf) -> bool {
+    matches!(find(node, conf), Ok(Some(Backing::On(_)))) && inspect_identity(node, conf).is_none()
+}
+
 pub(super) fn inspect(node: &Node, conf: &BucketConf) -> Result<Option<Problem>> {
     let name = &conf.origin;
     let place = conf.originpath.display();
-
-    let backing = if node.is_in_place(conf) {
-        // Otherwise it has just been unmounted.
-        let Some(covered) = open_backing(node, name) else { return Ok(None) };
-        node.health.probes.look(conf, Some(covered))?
-    } else if conf.adopted {
-        match (node.health.probes.look(conf, None)?, open_backing(node, name)) {
-            // A disk that was mounted again is not the one that the bucket has open.
-            (Backing::On(_), Some(open)) => node.health.probes.look(conf, Some(open))?,
-            (at_path, _) => at_path,
-        }
-    } else {
-        look(conf, None)?
-    };
+    let Some(backing) = find(node, conf)? else { return Ok(None) };
 
     match backing {
         Backing::On(disk) => match inspect_identity(node, conf) {

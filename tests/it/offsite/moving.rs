@@ -101,6 +101,19 @@ fn a_folder_stays_closed_if_its_parent_was_made_again_without_its_acl() {
 }
 
 #[test]
+fn a_folder_that_is_away_keeps_its_rights_in_the_backup() {
+    with_store().shell(
+        "mkdir -p hr/pay; cp a hr/pay; chmod 750 hr; chmod 755 hr/pay
+        wizefs create pay --from hr/pay; wizefs sync --offsite
+
+        mv hr away; mkdir -p hr/pay; chmod 777 hr hr/pay
+        echo b | wizefs put - docs/b; wizefs sync --offsite
+        rm -r root hr; wizefs offsite rescue rescue; wizefs get b docs -
+        cmp a hr/pay/a; [ $(stat -c %a hr) = 750 ]; [ $(stat -c %a hr/pay) = 755 ]",
+    );
+}
+
+#[test]
 fn a_resumed_rescue_notices_what_has_happened_in_its_folders_as_root() {
     let root = with_store();
     let Some(()) = crate::disk_full::disk(&root.outside().join("disk"), 16) else { return };
