@@ -94,7 +94,7 @@ impl Node {
         let from = self.first_index_since(noticed_us)?;
         let mut files: Vec<String> = Vec::new();
         for name in self.bucket_names() {
-            // An unreadable description is a problem of its own.
+            // `problems` reports an unreadable description separately.
             let Ok(id) = self.conf(&name).and_then(|conf| bucket_id(&conf)) else { continue };
             if Copies::of(self).is_copy(&id)? {
                 continue;

@@ -132,11 +132,11 @@ pub(crate) fn tools_accept(archive: &Path) {
         [("unzip", &["-tqq"]), ("python3", &["-m", "zipfile", "-t"]), ("7z", &["t", "-bd"]), ("bsdtar", &["-tf"])];
     for (program, args) in commands {
         let output = Command::new(program).args(args).arg(archive).output().unwrap();
-        let told = [output.stdout, output.stderr].concat();
+        let printed = [output.stdout, output.stderr].concat();
         // The random name of a temporary folder can have any word in it.
-        let told = String::from_utf8_lossy(&told).replace(archive.to_str().unwrap(), "").to_lowercase();
-        let warned = ["warning", "error", "bad", "headers"].iter().any(|word| told.contains(word));
-        assert!(output.status.success() && !warned, "{program}: {told}");
+        let printed = String::from_utf8_lossy(&printed).replace(archive.to_str().unwrap(), "").to_lowercase();
+        let warned = ["warning", "error", "bad", "headers"].iter().any(|word| printed.contains(word));
+        assert!(output.status.success() && !warned, "{program}: {printed}");
     }
 }
 
