@@ -107,7 +107,7 @@ fn a_folder_that_is_away_keeps_its_rights_in_the_backup() {
         wizefs create pay --from hr/pay; wizefs sync --offsite
 
         mv hr away; mkdir -p hr/pay; chmod 777 hr hr/pay
-        echo b | wizefs put - docs/b; wizefs sync --offsite
+        echo b | wizefs put - docs/b; never 11 wizefs sync --offsite
         rm -r root hr; wizefs offsite rescue rescue; wizefs get b docs -
         cmp a hr/pay/a; [ $(stat -c %a hr) = 750 ]; [ $(stat -c %a hr/pay) = 755 ]",
     );
