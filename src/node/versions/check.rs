@@ -3,7 +3,6 @@
 use super::Versions;
 use super::job::{Effort, Job, stopped};
 use super::rows;
-use super::tally::Tally;
 use crate::api::lines::Watch;
 use crate::api::{self, VersionsMode};
 use crate::error::Result;
@@ -43,26 +42,25 @@ impl Job<'_> {
     }
 
     pub(super) fn recount_if_asked(&self) -> Result<()> {
-        let key = rows::key(&self.bucket.id, rows::RECOUNT, &[]);
-        if self.ledger.local(&key).map_err(errors::ledger)?.is_none() {
-            return Ok(());
+        for tag in [rows::RECOUNT, rows::RECOUNTING] {
+            if self.ledger.local(&rows::key(&self.bucket.id, tag, &[])).map_err(errors::ledger)?.is_some() {
+                return self.recount();
+            }
         }
-        // A later request must not get lost, and an interrupted count continues by itself.
-        self.ledger.write_local(&[(key, None)]).map_err(errors::ledger)?;
-        self.recount()
+        Ok(())
     }
 
-    /// Count all of the history again, because records may have come back. That misses no more versions than before.
+    /// Count all of the history again, because records have come or gone. If it is interrupted, the next job begins it again.
     pub(super) fn recount(&self) -> Result<()> {
+        let [asked, begun] = [rows::RECOUNT, rows::RECOUNTING].map(|tag| rows::key(&self.bucket.id, tag, &[]));
+        self.ledger.write_local(&[(asked, None), (begun.clone(), Some(Vec::new()))]).map_err(errors::ledger)?;
+
         self.count()?;
-        let before = self.repository.tally();
-        let reset = Tally { needs_survey: true, gap: None, missed: 0, dropped: 0, ..before };
-        self.repository.save_tally(&reset, Vec::new())?;
-        let counted = self.count();
-        let now = self.repository.tally();
-        let missed = if now.needs_survey { before.missed } else { now.missed.min(before.missed) };
-        let tally = Tally { missed, missed_us: before.missed_us, unreported: before.unreported.min(missed), ..now };
-        self.repository.save_tally(&tally, Vec::new()).and(counted)
+        if self.countable_until()?.is_none() {
+            return Ok(());
+        }
+        self.survey_from_beginning()?;
+        self.ledger.write_local(&[(begun, None)]).map_err(errors::ledger)
     }
 }
 

@@ -38,6 +38,8 @@ pub(super) const RECOUNTED: u8 = b'p';
 pub(super) const EXCLUSIONS: u8 = b'E';
 /// The row of a bucket whose history must be counted again.
 pub(super) const RECOUNT: u8 = b'C';
+/// The row that takes its place until that count is finished, so that a later request is not lost.
+pub(super) const RECOUNTING: u8 = b'G';
 /// Begins the row of a bucket whose packs may still have bytes that were erased. The bucket's id follows.
 const ERASURE: &[u8] = b"erasure";
 

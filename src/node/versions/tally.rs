@@ -277,10 +277,7 @@ impl Job<'_> {
         let mut update = Update::new(self);
         // Whatever is imported after this moment comes after `end`.
         let is_importing = self.node.conf(&self.name).is_ok_and(|conf| conf.importing);
-        if self.repository.restores.load(Ordering::Acquire) > 0 {
-            return Ok(());
-        }
-        let Some(end) = self.arrived_until()? else { return Ok(()) };
+        let Some(end) = self.countable_until()? else { return Ok(()) };
         if self.repository.packs.has_losses().map_err(errors::fs)? {
             update.tally.needs_survey = true;
             update.write()?;
@@ -295,6 +292,11 @@ impl Job<'_> {
         update.write()
     }
 
+    /// The position up to which the log can be counted. `None` during a restore, which moves contents.
+    pub(super) fn countable_until(&self) -> Result<Option<u64>> {
+        if self.repository.restores.load(Ordering::Acquire) > 0 { Ok(None) } else { self.arrived_until() }
+    }
+
     pub(super) fn index_of(&self, put: &TxId) -> Result<Option<u64>> {
         Ok(self.node.logged(put)?.and_then(|logged| logged.index))
     }
@@ -302,8 +304,30 @@ impl Job<'_> {
     /// Compare the tree and the replaced contents with the packs, as far as the log was followed.
     fn survey(&self, update: &mut Update<'_>) -> Result<()> {
         let past = self.past()?;
-        let end = update.tally.followed.min(past.end());
-        self.each_present(&past, end, &mut |present| {
+        self.survey_present(update, &past)?;
+        self.survey_replaced(update, &past)?;
+        update.tally.needs_survey = false;
+        update.write()
+    }
+
+    /// The same, also before the last gap. That misses no more versions than before, because the old gaps have been judged.
+    /// Nobody may see the tally between its reset and that limit, so it is written once.
+    pub(super) fn survey_from_beginning(&self) -> Result<()> {
+        let (mut update, past) = (Update::new(self), self.past()?);
+        self.survey_present(&mut update, &past)?;
+
+        let before = update.tally.clone();
+        update.tally = Tally { gap: None, missed: 0, dropped: 0, ..update.tally };
+        self.survey_replaced(&mut update, &past)?;
+
+        let missed = update.tally.missed.min(before.missed);
+        let unreported = before.unreported.min(missed);
+        update.tally = Tally { missed, missed_us: before.missed_us, unreported, ..update.tally };
+        update.write()
+    }
+
+    fn survey_present(&self, update: &mut Update<'_>, past: &Past) -> Result<()> {
+        self.each_present(past, update.tally.followed.min(past.end()), &mut |present| {
             let is_kept = self.is_here(present.size, &present.blake3)?;
             if is_kept && update.tally.unkept == 0 {
                 return Ok(());
@@ -313,19 +337,21 @@ impl Job<'_> {
                 Some(index) => update.add(index, (present.size, present.blake3), present.path, false),
                 None => Ok(()),
             }
-        })?;
+        })
+    }
 
+    fn survey_replaced(&self, update: &mut Update<'_>, past: &Past) -> Result<()> {
+        let end = update.tally.followed.min(past.end());
         let is_expected = update.tally.is_initial || self.is_erasing()?;
-        let recent_from = if is_expected { u64::MAX } else { self.recent_from(&past)? };
-        for row in self.lacking_versions(&past, update.tally.gap.map_or(0, |gap| gap + 1)..end)? {
-            update.tally.note_gap(&row, row.index >= recent_from && !self.is_forgotten(&row)?);
+        let recent_from = if is_expected { u64::MAX } else { self.recent_from(past)? };
+        for row in self.lacking_versions(past, update.tally.gap.map_or(0, |gap| gap + 1)..end)? {
+            update.tally.note_gap(&row, row.index >= recent_from && !self.is_erased_anywhere(&row)?);
         }
 
         self.check_checkpoints()?;
         self.repository.change_retention(|retention| retention.replaced = None)?;
         self.repository.unreadable.lock().clear();
-        update.tally.needs_survey = false;
-        update.write()
+        Ok(())
     }
 
     /// The contents that these transactions have replaced, and that neither the packs nor a present file have.
@@ -426,7 +452,7 @@ impl Job<'_> {
             return Ok(());
         }
 
-        let is_wanted = self.repository.settings().mode == VersionsMode::On && !self.is_forgotten(replaced)?;
+        let is_wanted = self.repository.settings().mode == VersionsMode::On && !self.is_erased_anywhere(replaced)?;
         if is_wanted && self.fetch(replaced)? {
             return Ok(());
         }
