@@ -269,20 +269,16 @@ fn damaged_settings_drop_nothing_and_are_named() {
 }
 
 #[test]
-fn a_count_that_commands_interrupt_misses_no_version_from_before_they_were_on() {
+fn campaign_a_count_that_commands_interrupt_misses_no_version_from_before_they_were_on() {
     let Some(root) = TestRoot::with_fuse() else { return };
     root.shell(
         "wizefs create docs --mount; wizefs bucket versions docs off -y
-        for v in old new; do for n in {1..500}; do echo $v $n > root/mnt/docs/$n; done; wizefs sync; done
+        for v in old new; do for n in {1..3000}; do echo $v $n > root/mnt/docs/$n; done; wizefs sync; done
         wizefs bucket versions docs on; wizefs sync --strict
 
-        # Each `offsite add` asks for a new count, which gives way to each `forget`.
-        interrupt() { until [ -e end ]; do wizefs forget --content docs/1 --dry-run; done; }
-        interrupt &> /dev/null & interrupt &> /dev/null &
-        trap 'touch end; wait' EXIT
-        for n in {1..10}; do wizefs offsite add store --recovery rescue; done",
-    );
-    root.shell(
-        "wizefs sync --strict; wizefs bucket versions docs 2> said; never 1 grep lacks said; wizefs unmount docs",
+        # A new store asks for a new count, which gives way to each `forget`.
+        interrupt() { for n in {1..150}; do wizefs forget --content docs/1 --dry-run &> /dev/null; done; }
+        interrupt & wizefs offsite add store --recovery rescue; interrupt; wait $!
+        wizefs bucket versions docs &> said; never 1 grep lacks said; wizefs sync --strict; wizefs unmount docs",
     );
 }
