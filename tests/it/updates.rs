@@ -173,6 +173,7 @@ fn soak_versions_that_the_last_release_has_dropped_after_a_hand_are_no_longer_co
     run(&old, &annex, &format!("agree {id} -y")).expect(0);
     run(&old, &roots[0], "hand office annex").expect(0);
     // That program returns before annex has the block.
+    fs::write(annex.outside().join("new"), "other").unwrap();
     eventually("annex to own the bucket", || run(&old, &annex, "put new office/other").code == 0);
 
     let dropped = put(&annex, "a", "first");
