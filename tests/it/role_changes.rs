@@ -241,21 +241,6 @@ fn erasures_and_old_permissions_move_with_the_bucket() {
 }
 
 #[test]
-fn a_copy_that_was_away_does_not_miss_what_its_home_has_erased() {
-    let [office, lab] = &named(["office", "lab"]);
-    office.shell("wizefs create docs; echo b | wizefs put - docs/b; wizefs sync --copies 2");
-    lab.run("stop").expect(0);
-    office.shell("for v in one two; do echo $v | wizefs put - docs/a; done; wizefs forget -y --content docs/a --force");
-
-    lab.run("node").expect(0);
-    office.run_long("sync --copies 2").expect(0);
-    lab.shell(
-        "is_counted() { wizefs bucket versions docs 2> said | grep 'since block'; }
-        eventually is_counted; never 1 grep lacks said; wizefs sync --strict",
-    );
-}
-
-#[test]
 fn a_held_version_moves_to_a_copy_that_had_erased_it() {
     let [office, lab] = &named(["office", "lab"]);
     office.shell(

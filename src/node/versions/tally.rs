@@ -345,7 +345,7 @@ impl Job<'_> {
         let is_expected = update.tally.is_initial || self.is_erasing()?;
         let recent_from = if is_expected { u64::MAX } else { self.recent_from(past)? };
         for row in self.lacking_versions(past, update.tally.gap.map_or(0, |gap| gap + 1)..end)? {
-            update.tally.note_gap(&row, row.index >= recent_from && !self.is_erased_anywhere(&row)?);
+            update.tally.note_gap(&row, row.index >= recent_from && !self.is_forgotten(&row)?);
         }
 
         self.check_checkpoints()?;
@@ -452,7 +452,7 @@ impl Job<'_> {
             return Ok(());
         }
 
-        let is_wanted = self.repository.settings().mode == VersionsMode::On && !self.is_erased_anywhere(replaced)?;
+        let is_wanted = self.repository.settings().mode == VersionsMode::On && !self.is_forgotten(replaced)?;
         if is_wanted && self.fetch(replaced)? {
             return Ok(());
         }

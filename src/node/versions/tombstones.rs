@@ -16,7 +16,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use wizefs_ledger::stake::records::ERASED;
 use wizefs_ledger::store::Direction;
-use wizefs_ledger::{BucketId, Draft, Hash, Logged, Pair, Replaced, Row, Statement, TxId};
+use wizefs_ledger::{BucketId, Draft, Hash, Logged, Pair, Row, Statement, TxId};
 
 /// The number of puts in one record.
 const PUTS_PER_RECORD: usize = 512;
@@ -46,11 +46,6 @@ fn puts_in(value: &[u8]) -> impl Iterator<Item = TxId> {
 impl Job<'_> {
     pub(super) fn is_home(&self) -> bool {
         self.bucket.record.owner == *self.node.wallet.public()
-    }
-
-    /// Whether a version was erased here or on a home. Its absence is no problem then.
-    pub(super) fn is_erased_anywhere(&self, replaced: &Replaced) -> Result<bool> {
-        Ok(self.is_forgotten(replaced)? || self.versions.tombstones(&self.bucket.id)?.puts.contains(&replaced.put))
     }
 
     /// Give all replaced contents tombstones, before a change of the mode erases them.
