@@ -92,11 +92,14 @@ fn mount_finds_the_helper_for_a_line_of_fstab_as_root() {
         cat {place}/a
         echo after > {place}/b
         umount {place}
+        # A mount that meets a node while it ends starts one that stays.
+        flock {lock} true
         mount -t fuse.wizefs -o {options} docs {place}
         cat {place}/b
         umount {place}",
         program = wizefs_bin(),
         place = place.display(),
+        lock = root.path("node.lock").display(),
     );
     let shell = Path::new("/usr/bin/unshare");
     let ran = other(&root, shell, &["--mount", "--propagation", "private", "sh", "-c", &script]).expect(0);
