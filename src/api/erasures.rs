@@ -1,0 +1,80 @@
+//! Types for `forget`.
+
+use super::{Forgotten, LogLine, WirePath};
+use crate::name::BucketName;
+use serde::{Deserialize, Serialize};
+
+/// `wizefs forget TXID`.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct ForgetReply {
+    /// The transaction.
+    #[serde(flatten)]
+    pub(crate) forgotten: Forgotten,
+    /// `ORIGIN/PATH` of another version with the same content, because of which that content stays.
+    #[serde(default)]
+    pub(crate) content_stays: Option<String>,
+    /// What the transaction says. Only a dry run has it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) transaction: Option<LogLine>,
+}
+
+/// `wizefs forget --content`.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct ContentsErased {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// The bucket.
+    pub(crate) bucket: BucketName,
+    /// The number of replaced versions whose content is erased.
+    pub(crate) erased: u64,
+    /// The number of those whose content stays, because another version has it too.
+    pub(crate) staying: u64,
+    /// `ORIGIN/PATH` of one such other version.
+    pub(crate) content_stays: Option<String>,
+    /// The bytes that the packs have lost.
+    pub(crate) freed: u64,
+    /// Whether nothing was erased, because of `dry_run`.
+    pub(crate) dry_run: bool,
+    /// The files whose versions are erased, and then those whose versions stay.
+    #[serde(default)]
+    pub(crate) files: Vec<ErasedFile>,
+    /// The number of present files at the path. Their contents stay.
+    #[serde(default)]
+    pub(crate) present: u64,
+}
+
+/// Some replaced versions of one path.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct ErasedFile {
+    /// The path that they had.
+    #[serde(flatten)]
+    pub(crate) path: WirePath,
+    /// Their number.
+    pub(crate) versions: u64,
+    /// The sum of their sizes.
+    pub(crate) bytes: u64,
+    /// Why they stay. Null if they are erased.
+    pub(crate) stays: Option<WhyKept>,
+    /// `ORIGIN/PATH` of the file because of which they stay.
+    pub(crate) because: Option<String>,
+}
+
+/// Why an erasure leaves a content.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum WhyKept {
+    /// It belongs to a document that was moved elsewhere.
+    OtherFile,
+    /// It belongs to a deleted folder, into whose place the present one was moved.
+    EarlierFolder,
+    /// Another file or version has the same bytes.
+    SameContent,
+    /// It is the last good content of a foreign file.
+    Repair,
+    /// It is a present file in the trash, or the backup of an editor.
+    Present,
+    /// With `since`: the content that it has replaced is not kept.
+    NoPredecessor,
+    /// With `by`: no restore has replaced it.
+    NotUndone,
+}
