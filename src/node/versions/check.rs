@@ -12,6 +12,7 @@ use crate::node::health::check_times::{CheckTimes, Target};
 use std::ops::ControlFlow;
 use wizefs_fs::FsError;
 use wizefs_fs::packs::Checked;
+use wizefs_ledger::BucketId;
 
 impl Job<'_> {
     /// The number of versions that are not kept, without those that were erased or dropped.
@@ -42,12 +43,7 @@ impl Job<'_> {
     }
 
     pub(super) fn recount_if_asked(&self) -> Result<()> {
-        for tag in [rows::RECOUNT, rows::RECOUNTING] {
-            if self.ledger.local(&rows::key(&self.bucket.id, tag, &[])).map_err(errors::ledger)?.is_some() {
-                return self.recount();
-            }
-        }
-        Ok(())
+        if self.versions.is_recount_due(&self.bucket.id)? { self.recount() } else { Ok(()) }
     }
 
     /// Count all of the history again, because records have come or gone. If it is interrupted, the next job begins it again.
@@ -65,6 +61,12 @@ impl Job<'_> {
 }
 
 impl Versions<'_> {
+    /// Whether a new count is asked for or unfinished. Until its end, the tally may have versions that are gone.
+    pub(super) fn is_recount_due(&self, id: &BucketId) -> Result<bool> {
+        let has_row = |tag: u8| self.node.ledger.local(&rows::key(id, tag, &[])).map_err(errors::ledger);
+        Ok(has_row(rows::RECOUNT)?.is_some() || has_row(rows::RECOUNTING)?.is_some())
+    }
+
     /// Compare each record with its id. Other jobs do not wait for the reading, because this may take hours.
     ///
     /// # Errors

@@ -146,7 +146,8 @@ impl Versions<'_> {
         if has_losses && is_on {
             self.changed(&repository.id);
         }
-        let is_unsure = tally.needs_survey || has_losses || repository.lacks_needed_copies(&tally);
+        let is_outdated = tally.needs_survey || has_losses || self.is_recount_due(&repository.id)?;
+        let is_unsure = is_outdated || repository.lacks_needed_copies(&tally);
         let is_complete = settings.mode == VersionsMode::On && !is_unsure;
         let since = match tally.gap {
             _ if !is_complete || repository.failure.lock().is_some() || self.is_behind(repository, &tally)? => None,
@@ -181,7 +182,8 @@ impl Versions<'_> {
     pub(crate) fn state(&self, name: &BucketName) -> Result<api::VersionsState> {
         let repository = self.repository(&self.named(name)?)?;
         if self.node.role == Role::Command && repository.settings().mode != VersionsMode::Off {
-            let counted = Job::begin(*self, &repository, &unwatched).and_then(|job| job.count());
+            let counted = Job::begin(*self, &repository, &unwatched)
+                .and_then(|job| job.count().and_then(|()| job.recount_if_asked()));
             *repository.failure.lock() = counted.err().map(|error| error.message);
         }
         if repository.packs.bytes() > 0

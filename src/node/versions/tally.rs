@@ -307,7 +307,7 @@ impl Job<'_> {
         self.survey_present(update, &past)?;
         self.survey_replaced(update, &past)?;
         update.tally.needs_survey = false;
-        update.write()
+        self.finish_survey(update)
     }
 
     /// The same, also before the last gap. That misses no more versions than before, because the old gaps have been judged.
@@ -323,7 +323,7 @@ impl Job<'_> {
         let missed = update.tally.missed.min(before.missed);
         let unreported = before.unreported.min(missed);
         update.tally = Tally { missed, missed_us: before.missed_us, unreported, ..update.tally };
-        update.write()
+        self.finish_survey(&mut update)
     }
 
     fn survey_present(&self, update: &mut Update<'_>, past: &Past) -> Result<()> {
@@ -347,11 +347,15 @@ impl Job<'_> {
         for row in self.lacking_versions(past, update.tally.gap.map_or(0, |gap| gap + 1)..end)? {
             update.tally.note_gap(&row, row.index >= recent_from && !self.is_forgotten(&row)?);
         }
+        Ok(())
+    }
 
+    /// Renew what else depends on the kept contents, and store the tally.
+    fn finish_survey(&self, update: &mut Update<'_>) -> Result<()> {
         self.check_checkpoints()?;
         self.repository.change_retention(|retention| retention.replaced = None)?;
         self.repository.unreadable.lock().clear();
-        Ok(())
+        update.write()
     }
 
     /// The contents that these transactions have replaced, and that neither the packs nor a present file have.

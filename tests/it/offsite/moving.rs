@@ -1,6 +1,7 @@
 //! Stores and folders that are attached again.
 
 use super::{drill, with_store};
+use crate::agreement::eventually;
 use crate::root::TestRoot;
 
 #[test]
@@ -98,6 +99,22 @@ fn a_folder_stays_closed_if_its_parent_was_made_again_without_its_acl() {
         wizefs sync --offsite; wizefs stop; rm -r root hr; mkdir -m 755 hr
         wizefs offsite rescue rescue 2>&1 | grep 'hr/pay has fewer permissions'; [ $(stat -c %a hr/pay) = 700 ]",
     );
+}
+
+#[test]
+fn the_status_does_not_vouch_for_the_versions_of_a_removed_store() {
+    let root = with_store();
+    root.shell(
+        "wizefs node; wizefs bucket versions docs --space 3M
+        for n in 1 2 3 4; do noise 1M $n | wizefs put - docs/big; wizefs sync --offsite; done",
+    );
+    let complete_since =
+        || root.run("status --json").expect(0).json()["buckets"][0]["versions"]["complete_since"].as_u64();
+    eventually("the whole history", || complete_since() == Some(1));
+
+    root.run("offsite remove --force").expect(0);
+    assert_ne!(complete_since(), Some(1));
+    eventually("a new count", || complete_since() > Some(1));
 }
 
 #[test]
