@@ -13,6 +13,7 @@ class Disks:
         self.server = server
         self.place = server.folder / "usb"
         self.drawer = server.folder / "drawer"
+        self.hand = server.folder / "hand"
         self.names = list(NAMES)
 
         self.add()
@@ -26,11 +27,16 @@ class Disks:
         self.server.wizefs("sync", "--offsite")
 
     def swap(self) -> None:
-        hand = self.place.with_name("hand")
-        self.place.rename(hand)
+        self.unplug()
+        self.plug_in_other()
+
+    def unplug(self) -> None:
+        self.place.rename(self.hand)
+
+    def plug_in_other(self) -> None:
         if self.drawer.exists():
             self.drawer.rename(self.place)
-        hand.rename(self.drawer)
+        self.hand.rename(self.drawer)
         self.names.reverse()
 
     def burn(self) -> None:

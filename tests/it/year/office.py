@@ -73,14 +73,18 @@ class Office:
             self.let_nodes_finish()
 
     def swap_disks(self) -> None:
-        def obstacle() -> str | None:
+        """A person needs seconds for it, in which a running upload meets the empty place."""
+
+        def obstacle(expected: list[str]) -> str | None:
             self.site.clock.advance(1)
             stores = self.site.server.ask("offsite")["stores"]
             connected = [one["name"] for one in stores if one["connected"] and one["name"] != "cloud"]
-            return None if connected == self.site.disks.names[:1] else f"the swap is not noticed: {stores}"
+            return None if connected == expected else f"the swap is not noticed: {stores}"
 
-        self.site.disks.swap()
-        wait("alarms", obstacle)
+        self.site.disks.unplug()
+        wait("alarms", lambda: obstacle([]))
+        self.site.disks.plug_in_other()
+        wait("alarms", lambda: obstacle(self.site.disks.names[:1]))
         self.let_nodes_finish()
 
     def pass_day(self) -> None:
