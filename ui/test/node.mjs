@@ -228,7 +228,8 @@ const drawn = async (page) => {
 
 /** Use a button or a link with the keyboard alone. */
 export const press = async (page, name, role = 'button') => {
-  const within = (await page.locator('dialog').count()) > 0 ? page.locator('dialog') : page;
+  // One locator for both cases, because a dialog may still be closing.
+  const within = page.locator('dialog, body:not(:has(dialog))');
   const element = within.getByRole(role, { name, exact: true, disabled: false }).first();
   await element.waitFor();
   await drawn(page);
