@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the long tests: ./start.sh campaigns [SUBJECT...]
-# A subject is `root`, `browser`, `window`, or a word in the names of Rust campaigns, such as `offsite`.
+# A subject is `rust`, `root`, `browser`, `window`, or a word in the names of Rust campaigns, such as `offsite`.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 source scripts/lib/build.sh
@@ -24,6 +24,7 @@ window() {
 
 run_subject() {
     case "$1" in
+    rust) step "campaigns" rust_campaigns ;;
     root) step "tests of mounts as root" second_account ;;
     browser) step "campaigns in a browser" test_ui 'test/*.campaign.mjs' ;;
     window) step "interface in its window" window ;;
@@ -41,10 +42,7 @@ install_campaign_tools
 use_release_build
 gate "build the program and the tests" build_tests
 
-if [ $# = 0 ]; then
-    step "campaigns" rust_campaigns
-    set -- root browser window
-fi
+[ $# -gt 0 ] || set -- rust root browser window
 for subject in "$@"; do
     run_subject "$subject"
 done
