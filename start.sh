@@ -7,7 +7,7 @@
 #   ./start.sh check    runs the structure checks, the lints, the tests near your change, and one journey
 #   ./start.sh test     runs the tests; with a word, only those whose names contain it
 #   ./start.sh lint     checks format, lints, generated files and dependencies
-#   ./start.sh campaigns  runs the long tests; with subjects, only those. CI runs all but `browser`
+#   ./start.sh campaigns  runs the long tests; with subjects, only those. .ci/run leaves out `browser`
 #   ./start.sh env      prints the settings for cargo by hand: eval "$(./start.sh env)"
 #   ./start.sh ui       builds the interface from ui/src: run it after changes there, and after a merge; needs Node.js 26
 #   ./start.sh ui-test  runs the journeys in a real browser, and saves pictures of each screen

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the long tests: ./start.sh campaigns [SUBJECT...]
+# Runs the long tests: ./start.sh campaigns [SUBJECT... | --without SUBJECT]
 # A subject is `rust`, `root`, `browser`, `window`, or a word in the names of Rust campaigns, such as `offsite`.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -32,6 +32,15 @@ run_subject() {
     esac
 }
 
+all=(rust root browser window)
+subjects=("$@")
+if [ $# = 0 ]; then
+    subjects=("${all[@]}")
+elif [ "$1" = --without ]; then
+    mapfile -t subjects < <(printf '%s\n' "${all[@]}" | grep -vxF -- "${2:-}")
+    [[ $# = 2 && ${#subjects[@]} -lt ${#all[@]} ]] || die "--without takes one of: ${all[*]}"
+fi
+
 use_seed 1
 prepare campaigns
 has_nextest || die "the campaigns need cargo-nextest: see https://nexte.st"
@@ -42,8 +51,7 @@ install_campaign_tools
 use_release_build
 gate "build the program and the tests" build_tests
 
-[ $# -gt 0 ] || set -- rust root browser window
-for subject in "$@"; do
+for subject in "${subjects[@]}"; do
     run_subject "$subject"
 done
 step "nothing left behind" nothing_left_behind "$before"

@@ -32,6 +32,10 @@ jobs:
           rustup component add clippy rustfmt
           cargo install --locked cargo-nextest
       - run: .ci/run
+      - run: ./start.sh campaigns browser
+        env:
+          WIZEFS_REQUIRE_FUSE: 1
+          WIZEFS_REQUIRE_TOOLS: 1
       - if: github.ref_type == 'tag'
         run: ./start.sh release dist
       - if: github.ref_type == 'tag'
