@@ -263,9 +263,11 @@ impl<'a> Cluster<'a> {
             // Without a quorum, the statement would stay pending.
             return self.have_newest().and_then(|()| self.state_skip());
         }
+        let until = Instant::now() + PATIENCE;
+        self.wait_for_start(until);
         let before = self.node.ledger.tip().header.height;
         if let Some(cluster) = self.consensus() {
-            cluster.wait_for_block(PATIENCE);
+            cluster.wait_for_block(left_until(until));
         }
         if self.node.ledger.tip().header.height > before { Ok(()) } else { Err(self.not_final()) }
     }
