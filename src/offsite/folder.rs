@@ -14,8 +14,9 @@ use std::os::unix::fs::{DirBuilderExt, FileExt};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Once};
 
-/// Objects are written here first.
-const UNFINISHED: &str = "tmp";
+/// Objects are written here first, and what a crash leaves here is deleted. A backup may share its disk with other files, so no
+/// folder of the user may have this name.
+const UNFINISHED: &str = ".wizefs-unfinished";
 
 #[derive(Clone)]
 pub(super) struct Folder {
@@ -195,5 +196,30 @@ impl Backend for Folder {
             }
             Ok(Deleted::Gone)
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_write_deletes_unfinished_objects_and_no_file_of_the_user() {
+        let disk = tempfile::tempdir().unwrap();
+        let unfinished = disk.path().join(UNFINISHED).join(crate::random::text().unwrap());
+        let of_the_user = ["tmp/thesis.odt", "tmp/d41d8cd98f00b204e9800998ecf8427e"].map(|name| disk.path().join(name));
+        for path in of_the_user.iter().chain([&unfinished]) {
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path, "bytes").unwrap();
+        }
+
+        Folder::create(disk.path()).unwrap();
+        let folder = Folder::new(disk.path().to_owned(), Arc::new(|| false));
+        assert!(folder.put_new("packs/first", &Bytes::from("object")).unwrap());
+
+        assert!(!unfinished.exists());
+        for path in of_the_user {
+            assert_eq!(fs::read(path).unwrap(), b"bytes");
+        }
     }
 }
