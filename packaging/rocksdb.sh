@@ -20,6 +20,8 @@ readonly idle='^(utilities/|cache/(clock|compressed|tiered|secondary)|table/(ada
 'env/(env_chroot|env_encryption|fs_on_demand|fs_remap|mock)|memtable/(hash|vector|wbwi)|db/(blob/|experimental|external|'\
 'forward|import|repair|db_impl/db_impl_(follower|secondary)|compaction/compaction_(picker_fifo|picker_universal|service)))'
 
+fail() { printf 'rocksdb.sh: RocksDB does not compile: see above\n' >&2; exit 1; }
+
 crate_folder() {
     cargo metadata --locked --format-version 1 --filter-platform "$(rustc -vV | sed -n 's/^host: //p')" |
         grep -o "\"manifest_path\":\"[^\"]*/$1-[0-9][^\"/]*/Cargo.toml\"" | head -n 1 | cut -d'"' -f4 | xargs dirname
@@ -63,15 +65,25 @@ grep -E "$idle" sources | write_units 0
 echo '#include "build_version.cc"' >O0-version.cc
 
 printf '#include "%s"\n' db/db_impl/db_impl.h rocksdb/utilities/options_type.h >common.h
-for level in O2 O0; do
-    clang++ "${flags[@]}" "-$level" -fpch-instantiate-templates -x c++-header common.h -o "$level.pch" &
-done
-wait
+precompile() { clang++ "${flags[@]}" "-$1" -fpch-instantiate-templates -x c++-header common.h -o "$1.pch"; }
+precompile O2 &
+precompile O0 &
+for _ in O2 O0; do wait -n || fail; done
 
-# If clang cannot compile the files of a unit together, compile them one by one, as the crate does.
+# compile_together UNIT LEVEL saves the compiler's messages in UNIT.log.
+compile_together() { clang++ -include-pch "$2.pch" "${flags[@]}" "-$2" -c "$1.cc" -o "$1.o" 2>"$1.log"; }
+
 compile() {
     local unit="${1%.cc}" level="${1%%-*}" number=0 line
-    clang++ -include-pch "$level.pch" "${flags[@]}" "-$level" -c "$1" -o "$unit.o" 2>/dev/null && return 0
+    compile_together "$unit" "$level" && return 0
+    # clang refuses the common headers if one of them has changed, as in an upgrade of the system during the build.
+    if grep -q 'has been modified since the precompiled header' "$unit.log"; then
+        precompile "$level" || return 1
+        compile_together "$unit" "$level" && return 0
+    fi
+
+    cat "$unit.log" >&2
+    printf 'rocksdb.sh: clang cannot compile %s, so its files are compiled one by one, which takes longer\n' "$1" >&2
     while read -r line; do
         number=$((number + 1))
         printf '%s\n' "$line" >"$unit-$number.cc"
@@ -81,7 +93,6 @@ compile() {
 
 units=(O2-*.cc O0-*.cc)
 next=0
-fail() { printf 'rocksdb.sh: RocksDB does not compile: see above\n' >&2; exit 1; }
 for unit in "${units[@]}"; do
     if [ "$next" -ge "$(nproc)" ]; then
         wait -n || fail
