@@ -5,7 +5,8 @@
 #   ./start.sh cluster  three nodes with one history on this machine, and what to try; with --stake, four that vote by stake;
 #                       with --shards, a main chain and two shards
 #   ./start.sh check    runs the structure checks, the lints, the tests near your change, and one journey
-#   ./start.sh test     runs the tests; with a word, only those whose names contain it
+#   ./start.sh test     runs the tests of the libraries and the program's main journeys; with --all, the other tests too;
+#                       with a word, only those whose names contain it
 #   ./start.sh lint     checks format, lints, generated files and dependencies
 #   ./start.sh campaigns  runs the long tests; with subjects, only those. .ci/run leaves out `browser`
 #   ./start.sh env      prints the settings for cargo by hand: eval "$(./start.sh env)"

@@ -9,12 +9,12 @@ source scripts/lib/tools.sh
 source scripts/lib/checks.sh
 source scripts/lib/interface.sh
 
-rust_campaigns() { rust_tests --tests --filterset 'test(campaign)' -- "$@"; }
+rust_campaigns() { rust_tests --tests --filterset 'test(campaign)' -- --include-ignored "$@"; }
 
 # The kernel serves the mounts of root in another way, so these tests run with both accounts.
 second_account() {
     [ "$(id -u)" = 0 ] || { say "SKIPPED: the tests as root"; return; }
-    WIZEFS_TEST_ACCOUNT=root rust_tests --tests --filterset 'test(as_both) - test(as_root) - test(soak)' --
+    WIZEFS_TEST_ACCOUNT=root rust_tests --tests --filterset 'test(as_both) - test(as_root) - test(soak)' -- --include-ignored
 }
 
 window() {

@@ -13,7 +13,7 @@ find_changes "${1:-}"
 use_seed 1
 
 gate "structure and manual" check_structure
-prepare test
+prepare all_tests
 lint
 if has_changed '^ui/'; then gate "interface made from ui/src" check_ui; fi
 if has_changed '^desktop/'; then gate "desktop build" build_desktop; fi

@@ -29,7 +29,7 @@ build_release() {
     cp "$target/debug/wizefs" "$folder/wizefs"
 }
 
-program_tests() { rust_tests --test it --filterset 'package(wizefs)' -- "$@"; }
+program_tests() { rust_tests --test program -- --include-ignored "$@"; }
 
 campaign() { WIZEFS_TEST_ACCOUNT=root program_tests "$@"; }
 
@@ -60,7 +60,7 @@ run_part() {
             with_both_accounts snapshots:: crash:: external_changes:: kills_under_load encrypted::campaign_fsx
         ;;
     interface) WIZEFS_UI_FILES=100000 test_ui test/large.campaign.mjs ;;
-    libraries) rust_tests --tests --filterset 'not package(wizefs)' -- ;;
+    libraries) rust_tests --tests --filterset 'not package(wizefs)' -- --include-ignored ;;
     esac
 }
 

@@ -2,6 +2,10 @@
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+#[macro_use]
+#[path = "../../tests/it/skip.rs"]
+mod skip;
+
 use std::fs;
 use std::ops::ControlFlow;
 use std::path::Path;

@@ -19,7 +19,8 @@ if [ -z "${WIZEFS_COMMIT:-}" ] && [ -e .git ]; then
 fi
 export WIZEFS_COMMIT="${WIZEFS_COMMIT:-}"
 
-# Prepare a build. The argument is `build`, or the job whose packages are needed as well: `release`, `lint`, `test` or `campaigns`.
+# Prepare a build. The argument is `build`, or the job whose packages are needed as well: `release`, `lint`, `test`, `all_tests`
+# or `campaigns`.
 prepare() {
     install_missing "$1"
     find_rust

@@ -9,8 +9,8 @@ journey=journey::mount::own_folder_as_root
 
 remember_pass() { say "${WIZEFS_COMMIT%-dirty}" >"$last_pass"; }
 
-# Save the names of the Rust tests that have failed in the last step.
-remember_failed_tests() { extract failed-names $((${#step_names[@]} - 1)) >"$last_failures"; }
+# Save the names of the Rust tests that have failed so far.
+remember_failed_tests() { extract_from_all failed-names >"$last_failures"; }
 
 # find_changes [COMMIT] sets $changes to the files that differ from COMMIT, or else from the last commit that has passed.
 find_changes() {
@@ -77,22 +77,22 @@ test_changes() {
     while read -r kind name; do
         say "selected: $kind $name"
         case "$kind" in
-        package) filter+=" | (package(=$name) - binary_id(=wizefs::it))" unit_tests+=("$name") ;;
-        module) filter+=" | (binary_id(=wizefs::it) & test(/^(as_both::)?$name::/))" words+=("$name::") ;;
+        package) filter+=" | (package(=$name) - binary_id(=wizefs::program))" unit_tests+=("$name") ;;
+        module) filter+=" | (binary_id(=wizefs::program) & test(/^(as_both::)?$name::/))" words+=("$name::") ;;
         test) filter+=" | test(=$name)" words+=("$name") ;;
         esac
     done < <(selected_tests | sort -u)
 
     if has_nextest; then
-        rust_tests --tests --filterset "$filter" -- --skip campaign --skip soak
+        rust_tests --tests --filterset "$filter" --
         return
     fi
 
-    rust_tests --tests -- "${words[@]}" --skip campaign --skip soak
+    rust_tests --tests -- "${words[@]}"
     for name in "${unit_tests[@]}"; do
         case "$name" in
         wizefs) rust_tests --package wizefs --lib --bins --test released_api -- ;;
-        *) rust_tests --package "$name" --tests -- --skip campaign ;;
+        *) rust_tests --package "$name" --tests -- ;;
         esac
     done
 }

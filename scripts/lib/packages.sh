@@ -44,42 +44,49 @@ missing_for_lint() {
     has shellcheck || echo shellcheck
 }
 
+# No browser, server or Python package belongs here.
 missing_for_test() {
+    missing_for_build
+    has python3 || echo python3
+    has curl || echo curl
+    has openssl || echo openssl
+    has sqlite3 || echo sqlite3
+    has zip || echo zip
+    has unzip || echo unzip
+    has 7z || echo p7zip-full
+    has bsdtar || echo libarchive-tools
+    has zstd || echo zstd
+    has umount || echo mount
+    has findmnt || echo util-linux
+    has ip || echo iproute2
+    has setfacl || echo acl
+    has setfattr || echo attr
+    has mkfs.ext4 || echo e2fsprogs
+    has mkfs.xfs || echo xfsprogs
+    has mkfs.btrfs || echo btrfs-progs
+}
+
+missing_for_all_tests() {
+    missing_for_test
     missing_for_lint
     python3 -c 'import cryptography' 2>/dev/null || /usr/bin/python3 -c 'import cryptography' 2>/dev/null || echo python3-cryptography
     has age || echo age
     has cadaver || echo cadaver
     has nginx || echo nginx-light
     has ssh-keygen || echo openssh-client
-    has curl || echo curl
-    has openssl || echo openssl
     has rsync || echo rsync
     has bindfs || echo bindfs
     has gocryptfs || echo gocryptfs
-    has sqlite3 || echo sqlite3
     has strace || echo strace
-    has zip || echo zip
-    has unzip || echo unzip
-    has 7z || echo p7zip-full
-    has bsdtar || echo libarchive-tools
-    has umount || echo mount
-    has setfacl || echo acl
-    has mkfs.xfs || echo xfsprogs
-    has mkfs.btrfs || echo btrfs-progs
     has mkfs.exfat && has mount.exfat-fuse || echo exfatprogs exfat-fuse
     has chromium || echo chromium
-    has findmnt || echo util-linux
-    has mkfs.ext4 || echo e2fsprogs
     has lowntfs-3g || echo ntfs-3g
-    has setfattr || echo attr
-    has ip || echo iproute2
     has systemd-analyze || echo systemd
     has man || echo man-db
-    has zstd || echo zstd
 }
 
 missing_for_campaigns() {
-    missing_for_test
+    missing_for_all_tests
     has smbd && has smbclient || echo samba smbclient
     compgen -G '/usr/lib/*/samba/vfs/fruit.so' >/dev/null || echo samba-vfs-modules
     has soffice || echo libreoffice-writer-nogui

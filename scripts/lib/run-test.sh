@@ -98,13 +98,14 @@ as_user() {
 
 # cargo test runs all tests of a program in one process, so each account gets one.
 as_each_account() {
-    local names
+    local names ignored=()
+    [[ " $* " != *" --include-ignored "* ]] || ignored=(--include-ignored)
     (as_user "$@" --skip as_root)
     mapfile -t names < <("$@" --list | sed -n 's/^\(.*as_root.*\): test$/\1/p')
-    [ "${#names[@]}" = 0 ] || as_root "$1" --show-output --exact "${names[@]}"
+    [ "${#names[@]}" = 0 ] || as_root "$1" --show-output "${ignored[@]}" --exact "${names[@]}"
 }
 
-if [[ "${CARGO_PKG_NAME:-}" != wizefs || "${1##*/}" != it-* ]]; then
+if [[ "${CARGO_PKG_NAME:-}" != wizefs || "${1##*/}" != program-* ]]; then
     as_root "$@"
 elif [ -n "${WIZEFS_TEST_ACCOUNT:-}" ]; then
     "as_$WIZEFS_TEST_ACCOUNT" "$@"

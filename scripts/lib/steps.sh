@@ -3,6 +3,8 @@
 
 kept_runs=5
 logs=
+# What the summary says before its counts.
+closing_hint=
 step_names=()
 step_logs=()
 step_statuses=()
@@ -68,8 +70,26 @@ tool_is_missing() {
     exit 0
 }
 
-# Print the `skips`, `failures`, `failed-names` or `times` of the step with this index.
+# Print the `counts`, `skips`, `failures`, `failed-names` or `times` of the step with this index.
 extract() { LC_ALL=C awk -v want="$1" -v step="${step_names[$2]}" -f scripts/lib/summary.awk "${step_logs[$2]}"; }
+
+extract_from_all() {
+    local i
+    for i in "${!step_names[@]}"; do extract "$1" "$i"; done
+}
+
+# A test that has left out a part counts as skipped. A step that fails outside its tests counts as one failure.
+print_counts() {
+    local i passed failed skipped all_passed=0 all_failed=0 all_skipped=0
+    for i in "${!step_names[@]}"; do
+        read -r passed failed skipped < <(extract counts "$i")
+        if [ "${step_statuses[i]}" != 0 ] && [ "$failed" = 0 ]; then failed=1; fi
+        all_passed=$((all_passed + passed))
+        all_failed=$((all_failed + failed))
+        all_skipped=$((all_skipped + skipped))
+    done
+    [ $((all_passed + all_failed)) = 0 ] || say "$all_passed passed, $all_failed failed, $all_skipped skipped"
+}
 
 summary() {
     local i skips slowest failed=
@@ -78,9 +98,10 @@ summary() {
         printf '%-6s %5d s  %s\n' "$(verdict "${step_statuses[i]}")" "${step_seconds[i]}" "${step_names[i]}"
         grep -aE '^(test result: | +Summary \[|ℹ (pass|fail) )' "${step_logs[i]}" | sed 's/^ */                  /' || true
     done
-    slowest=$(for i in "${!step_names[@]}"; do extract times "$i"; done | LC_ALL=C sort -rn | sed -n 1,20p)
-    [ -z "$slowest" ] || printf '\n== slowest tests\n%s\n' "$slowest"
-    skips=$(for i in "${!step_names[@]}"; do extract skips "$i"; done)
+    extract_from_all times | LC_ALL=C sort -rn >"$logs/times.log"
+    slowest=$(head -n 20 "$logs/times.log")
+    [ -z "$slowest" ] || printf '\n== slowest tests; times.log has all\n%s\n' "$slowest"
+    skips=$(extract_from_all skips)
     printf '\n== skipped\n%s\n' "${skips:-nothing}"
     for i in "${!step_names[@]}"; do
         [ "${step_statuses[i]}" != 0 ] || continue
@@ -90,8 +111,10 @@ summary() {
     done
     say ""
     [ -z "${WIZEFS_TEST_SEED:-}" ] || say "WIZEFS_TEST_SEED=$WIZEFS_TEST_SEED"
-    [ -z "$failed" ] || { say "FAILED:$failed"; return 1; }
-    say "everything ${skips:+that ran }passed in $SECONDS s"
+    if [ -z "$failed" ]; then say "everything ${skips:+that ran }passed in $SECONDS s"; else say "FAILED:$failed"; fi
+    [ -z "$closing_hint" ] || say "$closing_hint"
+    print_counts
+    [ -z "$failed" ]
 }
 
 # Print and save the summary. It fails if a step has failed.

@@ -1,4 +1,4 @@
-# Extracts results from the log of a step: awk -v want=skips|failures|failed-names|times -v step=NAME -f summary.awk LOG
+# Extracts results from the log of a step: awk -v want=counts|skips|failures|failed-names|times -v step=NAME -f summary.awk LOG
 # It reads the output of nextest, `cargo test --show-output` and `node --test`. Of any other failure, it prints the end.
 
 # Of a long output, print the beginning and the end.
@@ -62,13 +62,27 @@ want == "times" && !node_ended && /^ *(✔|✖) / && match($0, / \([0-9.]+ms\)$/
 node_ended && /^test at / { next }
 node_ended && sub(/^✖ /, "") { begin_test($0, 1); next }
 
-want == "skips" && /SKIPPED/ {
+/SKIPPED/ && !nextest_ended {
     reason = $0
+    skipper = test == "" ? step : test
+    # cargo test does not capture the lines of tests/it/skip.rs, which name their test.
+    if (test == "" && match(reason, /SKIPPED in [^ ]+: /)) skipper = substr(reason, RSTART + 11, RLENGTH - 13)
     sub(/^ *(﹣ )?/, "", reason)
-    sub(/SKIPPED[,:]? */, "", reason)
-    skip = (test == "" ? step : test) ": " reason
-    if (!seen[skip]++) print skip
+    sub(/SKIPPED( in [^ ]+)?[,:]? */, "", reason)
+    is_explained = reason ~ /^the rest, from / && skipper in skippers
+    if (want == "skips" && !is_explained && !seen[skipper, reason]++) print skipper ": " reason
+    if (!(skipper in skippers)) skipped_count++
+    skippers[skipper] = 1
 }
+
+function number_before(word) { return match($0, "[0-9]+ " word) ? substr($0, RSTART, RLENGTH) + 0 : 0 }
+
+/^(test result: | +Summary \[)/ {
+    passed_count += number_before("passed")
+    failed_count += number_before("failed") + number_before("timed out")
+}
+/^ℹ pass / { passed_count += $NF }
+/^ℹ (fail|cancelled) / { failed_count += $NF }
 
 # Of a backtrace, keep only the places in our code.
 /^ *stack backtrace:$/ { in_backtrace = 1; next }
@@ -79,6 +93,7 @@ failed && NF { output[++count] = $0 }
 
 END {
     begin_test("", 0)
+    if (want == "counts") print (passed_count > skipped_count ? passed_count - skipped_count : 0), failed_count + 0, skipped_count + 0
     if (want != "failures") exit
     if (!explained) for (line = NR - 59; line <= NR; line++) if (line in last) print last[line]
     for (name in unexplained) print "\n--- " name ": " unexplained[name]

@@ -152,7 +152,7 @@ fn campaign_a_call_overtakes_a_large_file_in_both_directions_and_a_text_does_not
     let (at, behind, [up, down]) = (listener.local_addr().unwrap(), host.address.clone(), lines.clone());
     std::thread::spawn(move || {
         for client in listener.incoming().map_while(Result::ok) {
-            let Ok(server) = TcpStream::connect(&behind) else { return };
+            let Ok(server) = TcpStream::connect(&behind) else { break };
             up.carry(&client, &server);
             down.carry(&server, &client);
         }

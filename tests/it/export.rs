@@ -94,7 +94,8 @@ fn the_commands_of_the_manual_lead_from_a_folder_to_a_package_that_is_accepted()
 
 #[test]
 fn other_programs_unpack_and_accept_a_package_with_odd_names() {
-    let (Some(root), Some(bagit)) = (mounted(""), bagit()) else { return };
+    let bagit = or_skip!(bagit());
+    let root = or_skip!(mounted(""));
     root.shell(&format!(
         "{ODD_NAMES}
         wizefs export docs plain; wizefs export docs open.zip; wizefs export docs locked.zip --aes --passfile pass

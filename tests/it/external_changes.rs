@@ -333,7 +333,10 @@ fn what_cannot_be_looked_at_keeps_nobody_from_the_rest_as_root() {
 
 #[test]
 fn what_an_ordinary_user_cannot_read_is_excluded_and_the_rest_is_mounted_as_root() {
-    let Some(root) = TestRoot::with_fuse().filter(|_| rustix::process::geteuid().is_root()) else { return };
+    if !rustix::process::geteuid().is_root() {
+        return skipped!("this test becomes another user, as root");
+    }
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(
         r#"mkdir -m 700 -p work/{lost+found,of-root}; echo a > work/a; chown 65534 . work work/a; cp "$0" program
         as_user() { setpriv --reuid 65534 --regid 65534 --clear-groups ./program --root own "$@"; }

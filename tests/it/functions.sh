@@ -3,6 +3,21 @@
 
 wizefs() { "$0" "$@"; }
 
+# A script that succeeds before its end has not checked everything. `TestRoot` reports the lines that begin with SKIPPED.
+exit() {
+    local code="${1:-$?}"
+    if [ "$code" = 0 ] && [ "$BASHPID" = $$ ]; then echo "SKIPPED ${skip_reason:-the rest of a script}" >&2; fi
+    builtin exit "$code"
+}
+
+# skip REASON ends the script.
+skip() { skip_reason="$1" exit 0; }
+
+command_not_found_handle() {
+    echo "MISSING $1" >&2
+    return 127
+}
+
 # never CODE COMMAND... expects this exit code. `set -e` ignores `! COMMAND`, and a typo would be a failure too.
 never() {
     local expected="$1" code=0

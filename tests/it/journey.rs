@@ -44,9 +44,10 @@ fn every_pair_occurs() {
 
 /// A module for each way in, with one test for each kind of bucket.
 macro_rules! through {
-    ($($module:ident: $way:ident { $($name:ident: $bucket:ident),* })*) => {$(
+    ($($module:ident: $way:ident { $($(#[$long:meta])? $name:ident: $bucket:ident,)* })*) => {$(
         mod $module {$(
             #[test]
+            $(#[$long])?
             fn $name() {
                 super::travel(super::Bucket::$bucket, super::WayIn::$way);
             }
@@ -55,10 +56,40 @@ macro_rules! through {
 }
 
 through! {
-    mount: Mount { own_folder_as_root: Own, campaign_in_place: InPlace, soak_lz: Lz, campaign_encrypted: Encrypted }
-    command: Command { soak_own_folder: Own, soak_in_place: InPlace, campaign_lz_as_root: Lz, campaign_encrypted: Encrypted }
-    rest: Rest { soak_own_folder: Own, in_place: InPlace, soak_lz: Lz, campaign_encrypted_as_root: Encrypted }
-    webdav: WebDav { soak_own_folder: Own, soak_in_place: InPlace, campaign_lz: Lz, campaign_encrypted_as_root: Encrypted }
-    grpc: Grpc { soak_own_folder: Own, campaign_in_place_as_root: InPlace, soak_lz: Lz, soak_encrypted: Encrypted }
-    interface: Interface { campaign_own_folder: Own, soak_in_place: InPlace, soak_lz: Lz, soak_encrypted: Encrypted }
+    mount: Mount {
+        own_folder_as_root: Own,
+        #[ignore = "long"] campaign_in_place: InPlace,
+        #[ignore = "long"] soak_lz: Lz,
+        #[ignore = "long"] campaign_encrypted: Encrypted,
+    }
+    command: Command {
+        #[ignore = "long"] soak_own_folder: Own,
+        #[ignore = "long"] soak_in_place: InPlace,
+        #[ignore = "long"] campaign_lz_as_root: Lz,
+        #[ignore = "long"] campaign_encrypted: Encrypted,
+    }
+    rest: Rest {
+        #[ignore = "long"] soak_own_folder: Own,
+        in_place: InPlace,
+        #[ignore = "long"] soak_lz: Lz,
+        #[ignore = "long"] campaign_encrypted_as_root: Encrypted,
+    }
+    webdav: WebDav {
+        #[ignore = "long"] soak_own_folder: Own,
+        #[ignore = "long"] soak_in_place: InPlace,
+        #[ignore = "long"] campaign_lz: Lz,
+        #[ignore = "long"] campaign_encrypted_as_root: Encrypted,
+    }
+    grpc: Grpc {
+        #[ignore = "long"] soak_own_folder: Own,
+        #[ignore = "long"] campaign_in_place_as_root: InPlace,
+        #[ignore = "long"] soak_lz: Lz,
+        #[ignore = "long"] soak_encrypted: Encrypted,
+    }
+    interface: Interface {
+        #[ignore = "long"] campaign_own_folder: Own,
+        #[ignore = "long"] soak_in_place: InPlace,
+        #[ignore = "long"] soak_lz: Lz,
+        #[ignore = "long"] soak_encrypted: Encrypted,
+    }
 }

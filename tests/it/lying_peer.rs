@@ -61,11 +61,11 @@ impl Liar {
             while let Ok((stream, _)) = listener.accept().await {
                 let (tls, blocks, asked) = (tls.clone(), blocks.clone(), Arc::clone(&asked));
                 connections.spawn(async move {
-                    let Ok(stream) = tls.accept(stream).await else { return };
+                    let stream = tls.accept(stream).await.ok()?;
                     let service = service_fn(|request| reply(lie, request, blocks.clone(), Arc::clone(&asked)));
                     let http = hyper::server::conn::http2::Builder::new(TokioExecutor::new());
                     // The node ends the connection when it notices the lie.
-                    http.serve_connection(TokioIo::new(stream), service).await.ok();
+                    http.serve_connection(TokioIo::new(stream), service).await.ok()
                 });
             }
         })

@@ -4,6 +4,9 @@
 
 #![allow(clippy::unwrap_used, reason = "a test that panics has failed, which is what it is for")]
 
+#[macro_use]
+mod skip;
+
 mod addresses;
 mod agreement;
 mod away_from_home;

@@ -122,7 +122,7 @@ fn what_is_mounted_in_a_folder_is_named_when_it_is_busy() {
     let inner = root.run(&format!("mount inner {}", below.display()));
     if !rustix::process::geteuid().is_root() {
         assert!(inner.expect(40).stderr.contains("only root can mount inside another FUSE mount"));
-        return;
+        return skipped!("only root can mount inside another FUSE mount");
     }
     inner.expect(0);
     let busy = root.run("unmount docs").expect(13);

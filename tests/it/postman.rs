@@ -101,7 +101,8 @@ fn every_request_of_the_collection_works() {
 /// Sign with the key that the node has returned, as a user of the collection would do.
 fn sign(variables: &mut Variables) {
     let unhex = |text: &str| -> Option<[u8; 32]> { text.parse::<Hash>().ok().map(|hash| hash.0) };
-    let (Some(secret), Some(hash)) = (unhex(variables.get("privkey")), unhex(variables.get("hash"))) else { return };
-    let signature = Wallet::from_secret(&secret).unwrap().sign_hash(&Hash(hash));
-    variables.0.insert("signature".to_owned(), format!("{signature:?}"));
+    if let (Some(secret), Some(hash)) = (unhex(variables.get("privkey")), unhex(variables.get("hash"))) {
+        let signature = Wallet::from_secret(&secret).unwrap().sign_hash(&Hash(hash));
+        variables.0.insert("signature".to_owned(), format!("{signature:?}"));
+    }
 }

@@ -473,7 +473,10 @@ fn decrypted_files_are_private_in_any_folder() {
 
 #[test]
 fn an_entry_that_exfat_cannot_hold_ends_nothing_and_replaces_nothing_as_root() {
-    let Some(root) = mounted("").filter(|_| rustix::process::geteuid().is_root()) else { return };
+    if !rustix::process::geteuid().is_root() {
+        return skipped!("this test mounts a disk, as root");
+    }
+    let root = or_skip!(mounted(""));
     script(
         &root,
         r#"truncate -s 16M image; mkfs.exfat image; loop=$(losetup --find --show image); mkdir usb

@@ -176,7 +176,15 @@ impl TestRoot {
             };
         }
         let child = shell.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-        finish_within(PATIENCE * 15 * rounds, child)
+        let ran = finish_within(PATIENCE * 15 * rounds, child);
+        for line in ran.stderr.lines() {
+            if let Some(reason) = line.strip_prefix("SKIPPED ") {
+                skipped!("{reason}");
+            } else if let Some(tool) = line.strip_prefix("MISSING ") {
+                eprintln!("this test needs the program {tool}; ./start.sh test --all installs the tools of the tests");
+            }
+        }
+        ran
     }
 
     /// Start a command line that continues to run.
@@ -325,6 +333,22 @@ fn never_accepts_only_the_expected_exit_code() {
     for wrong in ["6 wizefs lsit nosuch", "6 wizfes list nosuch", "1 grep a nosuch", "1 true", "0 true", "wizefs false"]
     {
         root.try_shell(1, &format!("never {wrong}; true")).expect(1);
+    }
+}
+
+#[test]
+fn a_script_that_ends_early_says_so() {
+    let root = TestRoot::new();
+    for (script, reported) in [
+        ("exit 0", "SKIPPED the rest of a script\n"),
+        ("true && exit", "SKIPPED the rest of a script\n"),
+        ("skip 'no disk'; echo more", "SKIPPED no disk\n"),
+        ("(exit 0); true", ""),
+        ("false || exit", ""),
+    ] {
+        let script = format!("{}{script}", include_str!("functions.sh"));
+        let ran = Ran::from(Command::new("bash").args(["-ec", &script]).current_dir(root.outside()).output().unwrap());
+        assert_eq!((ran.stdout.as_str(), ran.stderr.as_str()), ("", reported));
     }
 }
 

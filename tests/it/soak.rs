@@ -14,6 +14,7 @@ use std::time::{Duration, Instant};
 const MEMORY_MAX: u64 = 400 * 1024;
 
 #[test]
+#[ignore = "long"]
 fn a_soak_of_work_fsx_and_kills_leaves_everything_as_reported() {
     let Some(minutes) = parameter("WIZEFS_SOAK_MINUTES") else {
         return eprintln!("SKIPPED: this test is for ./start.sh soak");

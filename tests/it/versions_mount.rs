@@ -107,7 +107,8 @@ fn forget_leaves_no_byte_in_a_file_that_is_open() {
 
 #[test]
 fn a_copy_mounts_an_encrypted_bucket_that_its_home_has_deleted() {
-    let (Some(home), Some(copy)) = (TestRoot::with_fuse(), TestRoot::with_fuse()) else { return };
+    let home = or_skip!(TestRoot::with_fuse());
+    let copy = TestRoot::new();
     let roots = joined(vec![home, copy], &["office", "lab"]);
     let [home, copy] = &roots[..] else { panic!("two machines") };
     home.shell("echo correct horse > pass; wizefs create docs --encrypt --passfile pass --mount");

@@ -12,7 +12,7 @@ pub(crate) fn wait_until(what: &str, timeout: Duration, mut is_so: impl FnMut() 
     loop {
         let begun = Instant::now();
         if is_so() {
-            return;
+            break;
         }
         assert!(start.elapsed() < timeout, "waited {timeout:?} in vain for {what}");
 

@@ -10,7 +10,8 @@ fn simulate(options: &str) {
     if !rustix::process::geteuid().is_root() {
         return eprintln!("SKIPPED, this test needs root");
     }
-    let (Some(weed), Some(_)) = (weed(), TestRoot::with_fuse()) else { return };
+    let weed = or_skip!(weed());
+    or_skip!(TestRoot::with_fuse());
 
     let mut office = Command::new("python3");
     office.current_dir(top().join("tests/it")).args(["-Bm", "year", wizefs_bin()]).arg(weed);

@@ -9,3 +9,4 @@ mod module_order;
 mod release;
 mod sources;
 mod structure;
+mod test_rules;

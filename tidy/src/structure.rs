@@ -35,11 +35,10 @@ const ROOMS: [(&str, &[&str]); 7] = [
 const EMPTY_NAMES: [&str; 8] = ["util", "utils", "helper", "helpers", "manager", "common", "misc", "shared"];
 
 /// Texts that finished code does not contain.
-const UNFINISHED: [&str; 10] = [
+const UNFINISHED: [&str; 9] = [
     "todo!(",
     "unimplemented!(",
     "dbg!(",
-    "#[ignore",
     "allow(dead_code",
     "allow(unused",
     "FIXME",

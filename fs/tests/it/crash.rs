@@ -45,8 +45,7 @@ fn what_has_come_too_deep_to_be_recorded_keeps_nobody_from_the_rest() {
     let moved = driver.mv("a", &top);
     if !Driver::LINKS {
         // An archive refuses a path that it cannot contain. (Only archives have no hard links.)
-        assert_eq!(moved, Err(Errno::NAMETOOLONG));
-        return;
+        return assert_eq!(moved, Err(Errno::NAMETOOLONG));
     }
     moved.unwrap();
     driver.append(&format!("{top}/{changed}"), b"2").unwrap();

@@ -2,6 +2,10 @@
 
 #![allow(clippy::unwrap_used, reason = "a test that panics has failed, which is what it is for")]
 
+#[macro_use]
+#[path = "../../../tests/it/skip.rs"]
+mod skip;
+
 mod crash;
 #[path = "../../../zip/tests/it/disk.rs"]
 mod disk;

@@ -479,8 +479,7 @@ fn what_lies_too_deep_to_be_recorded_is_renamed_and_removed() {
     let written = driver.write(&deep("a"), b"1");
     if !Driver::LINKS {
         // An archive refuses a path that it cannot contain. (Only archives have no hard links.)
-        assert_eq!(written, Err(Errno::NAMETOOLONG));
-        return;
+        return assert_eq!(written, Err(Errno::NAMETOOLONG));
     }
     written.unwrap();
     driver.mv(&deep("a"), &deep("b")).unwrap();

@@ -140,8 +140,8 @@ fn an_erasure_takes_the_attributes_of_its_file_and_leaves_the_manifest() {
 fn a_folder_time_that_cannot_be_restored_is_named_as_root() {
     run(
         PLAIN,
-        r#"is_root || exit 0
-        mkdir m/d; at=$(take); touch -d 2001-01-01 m/d; chattr +i root/buckets/s/data/d || { echo SKIPPED: no chattr; exit 0; }
+        r#"is_root || skip 'this test needs root'
+        mkdir m/d; at=$(take); touch -d 2001-01-01 m/d; chattr +i root/buckets/s/data/d || skip 'the disk has no immutable folders'
         trap 'chattr -i root/buckets/s/data/d' EXIT
         wizefs restore s --at $at > said 2>&1; says 'modification time.*: d' < said; never 1 grep 'is as it was' said"#,
     );

@@ -75,9 +75,9 @@ fn an_existing_destination_is_closed_or_named() {
 }
 
 #[test]
-fn undoing_an_account_takes_its_acls_back_and_keeps_those_of_others() {
+fn undoing_an_account_takes_its_acls_back_and_keeps_those_of_others_as_root() {
     with_acls(
-        r#"is_root || exit 0
+        r#"is_root || skip 'this test needs root'
         mkdir m/d; echo good > m/f; chown 5001 m/d m/f; chmod 755 m; setfacl -m u:1234:r m/f; at=$(take)
         setpriv --reuid 5001 sh -c 'setfacl -m u:1234:rx m/d; echo bad > m/f'; take; setfacl -x u:1234 m/f; chmod o-r m/d
         wizefs restore s --at $at --by 5001 2>&1 | says 'undone: d$'; grep good m/f; never 1 has_acl m/d; never 1 has_acl m/f"#,
@@ -175,7 +175,7 @@ fn a_deleted_file_stays_private_if_its_folder_was_opened_or_moved_since() {
 #[test]
 fn the_undo_of_one_account_keeps_the_restrictions_of_another_as_root() {
     with_acls(
-        r#"is_root || { echo 'SKIPPED, this test needs root'; exit; }
+        r#"is_root || skip 'this test needs root'
         chmod 777 m; mkdir -m 777 m/hr; echo good | tee m/hr/rota m/memo; chmod 666 m/memo; at=$(take)
         setpriv --reuid 2 --regid 2 --clear-groups sh -c 'rm -r m/hr; echo bad > m/memo'; take
         mkdir -m 700 m/hr; chmod 600 m/memo; take

@@ -131,7 +131,8 @@ pub(crate) fn tools_accept(archive: &Path) {
     let commands: [(&str, &[&str]); 4] =
         [("unzip", &["-tqq"]), ("python3", &["-m", "zipfile", "-t"]), ("7z", &["t", "-bd"]), ("bsdtar", &["-tf"])];
     for (program, args) in commands {
-        let output = Command::new(program).args(args).arg(archive).output().unwrap();
+        let ran = Command::new(program).args(args).arg(archive).output();
+        let output = ran.unwrap_or_else(|e| panic!("this test needs {program}, which ./start.sh test installs: {e}"));
         let printed = [output.stdout, output.stderr].concat();
         // The random name of a temporary folder can have any word in it.
         let printed = String::from_utf8_lossy(&printed).replace(archive.to_str().unwrap(), "").to_lowercase();

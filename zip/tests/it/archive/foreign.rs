@@ -193,7 +193,7 @@ z.close()";
         let archive = Archive::open_with(&place, policy, None).unwrap();
         assert_eq!(archive.find(&path("small")).unwrap().mtime_ns, TIME);
         tools_accept(&place);
-        let listed = Command::new("7z").args(["l", "-slt"]).arg(&place).output().unwrap();
+        let listed = Command::new("7z").args(["l", "-slt"]).arg(&place).output().expect("this test needs 7z");
         let listed = String::from_utf8_lossy(&listed.stdout);
         assert_eq!(listed.matches("Modified = 2020-02-29 12:34:56").count(), 2, "{listed}");
     }
