@@ -1,6 +1,6 @@
 //! The command line: global options, the list of commands, and the help.
 //!
-//! A new command is one file in `cmd/` with its arguments and its run function, one variant of [`AnyCommand`] and one entry in
+//! A new command is one file in `cmd/` with its arguments and its run function, one variant of [`Command`] and one entry in
 //! `GROUPS`. A test fails if the entry is missing.
 
 pub mod fstab;
@@ -61,20 +61,7 @@ fn after_help() -> String {
     arg_required_else_help = true,
     max_term_width = 120
 )]
-#[non_exhaustive]
 pub struct CommandLine {
-    /// Flags of every command.
-    #[command(flatten)]
-    pub global: Global,
-    /// What to do.
-    #[command(subcommand)]
-    pub command: AnyCommand,
-}
-
-/// A command line with one of the commands in [`Command`]. [`CommandLine`] knows all commands.
-#[derive(Debug, Parser)]
-#[command(name = "wizefs", version, arg_required_else_help = true)]
-pub struct Cli {
     /// Flags of every command.
     #[command(flatten)]
     pub global: Global,
@@ -136,55 +123,7 @@ impl Global {
     }
 }
 
-/// Every command.
-#[derive(Debug, Subcommand)]
-#[non_exhaustive]
-pub enum AnyCommand {
-    /// One of the first commands.
-    #[command(flatten)]
-    First(Box<Command>),
-    /// List the versions of a file, even a renamed or deleted one
-    Versions(cmd::versions::Args),
-    /// List what was added, changed, removed or moved since a time
-    Diff(cmd::diff::Args),
-    /// Restore a file or folder to an earlier state
-    Restore(cmd::restore::Args),
-    /// Restore deleted files; the same as restore --deleted
-    Undelete(cmd::restore::undelete::Args),
-    /// Add a signed note to a change
-    Note(cmd::note::Args),
-    /// Manage users, their access tokens and their roles
-    User(cmd::user::Args),
-    /// Lock coins to vote, among machines of different owners
-    Stake(cmd::stake::Args),
-    /// List the open requests of the machines, or agree to one
-    Agree(cmd::agree::Args),
-    /// List the histories that one main chain vouches for
-    Shards(cmd::shards::Args),
-    /// Back up everything to a disk or S3, and restore it
-    #[command(visible_alias = "backup")]
-    Offsite(cmd::offsite::Args),
-    /// Print the key that checks your proofs, and its fingerprint
-    Key(cmd::key::Args),
-    /// List what needs attention, or acknowledge a problem
-    Problems(cmd::problems::Args),
-    /// Run a command when a problem begins or ends
-    Notify(cmd::alerts::NotifyArgs),
-    /// Ping a monitoring URL while there is no problem
-    Heartbeat(cmd::alerts::HeartbeatArgs),
-}
-
-impl AnyCommand {
-    /// The command, if it is one of [`Command`].
-    pub fn first(&self) -> Option<&Command> {
-        match self {
-            AnyCommand::First(command) => Some(command),
-            _ => None,
-        }
-    }
-}
-
-/// The first commands, with their aliases. Other programs match all of them, so new ones belong in [`AnyCommand`].
+/// Every command, with its aliases.
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Create a bucket, or adopt a folder as one
@@ -291,6 +230,35 @@ pub enum Command {
     Completions(cmd::completions::Args),
     /// Write the manual pages
     Man(cmd::man::Args),
+    /// List the versions of a file, even a renamed or deleted one
+    Versions(cmd::versions::Args),
+    /// List what was added, changed, removed or moved since a time
+    Diff(cmd::diff::Args),
+    /// Restore a file or folder to an earlier state
+    Restore(cmd::restore::Args),
+    /// Restore deleted files; the same as restore --deleted
+    Undelete(cmd::restore::undelete::Args),
+    /// Add a signed note to a change
+    Note(cmd::note::Args),
+    /// Manage users, their access tokens and their roles
+    User(cmd::user::Args),
+    /// Lock coins to vote, among machines of different owners
+    Stake(cmd::stake::Args),
+    /// List the open requests of the machines, or agree to one
+    Agree(cmd::agree::Args),
+    /// List the histories that one main chain vouches for
+    Shards(cmd::shards::Args),
+    /// Back up everything to a disk or S3, and restore it
+    #[command(visible_alias = "backup")]
+    Offsite(cmd::offsite::Args),
+    /// Print the key that checks your proofs, and its fingerprint
+    Key(cmd::key::Args),
+    /// List what needs attention, or acknowledge a problem
+    Problems(cmd::problems::Args),
+    /// Run a command when a problem begins or ends
+    Notify(cmd::alerts::NotifyArgs),
+    /// Ping a monitoring URL while there is no problem
+    Heartbeat(cmd::alerts::HeartbeatArgs),
 }
 
 impl Command {
@@ -298,6 +266,7 @@ impl Command {
     pub fn reads_once(&self) -> bool {
         match self {
             Command::Put(args) => args.reads_once(),
+            Command::Offsite(args) => args.makes_root(),
             // A message that is stored already must not be sent again.
             other => matches!(other, Command::Share(_) | Command::Chat(_) | Command::Contact(_)),
         }
@@ -320,10 +289,21 @@ impl Command {
             Command::Token(args) if args.is_mint() => None,
             Command::Verify(args) if args.is_offline() => None,
             Command::List(args) if args.is_of_all() => None,
+            Command::Key(args) if args.file.is_some() => None,
+            Command::Offsite(args) if args.makes_root() => None,
             Command::Delete(_) | Command::Mount(_) | Command::Unmount(_) | Command::Check(_) | Command::Compact(_) => {
                 Some(Kind::BucketUnknown)
             }
             Command::Put(_) | Command::Get(_) | Command::Remove(_) | Command::Accept(_) | Command::List(_) => {
+                Some(Kind::BucketUnknown)
+            }
+            Command::Versions(_) | Command::Diff(_) | Command::Restore(_) | Command::Undelete(_) | Command::Note(_) => {
+                Some(Kind::BucketUnknown)
+            }
+            Command::User(_) | Command::Stake(_) | Command::Agree(_) | Command::Shards(_) | Command::Offsite(_) => {
+                Some(Kind::BucketUnknown)
+            }
+            Command::Key(_) | Command::Problems(_) | Command::Notify(_) | Command::Heartbeat(_) => {
                 Some(Kind::BucketUnknown)
             }
             _ => Some(Kind::Root),

@@ -67,7 +67,7 @@ pub mod wallet;
 pub mod witness;
 
 use crate::api::ErrorBody;
-use crate::cli::{AnyCommand, Command, Global};
+use crate::cli::{Command, Global};
 use crate::client::Client;
 use crate::config::{Config, Listen, ListenArgs};
 use crate::error::{Error, Kind, Result, listed};
@@ -213,47 +213,13 @@ fn ended(context: &Context, signal: Option<u8>) -> Result<u8> {
 ///
 /// # Errors
 /// Any failure; its kind has the exit code.
-pub fn run_any(context: &Context, command: &AnyCommand) -> Result<u8> {
+pub fn run(context: &Context, command: &Command) -> Result<u8> {
     crate::client::say_on(context.out);
     warn_of_packaged_root(context);
     // The command reports this error, if it needs a root.
     if !context.out.json && context.config().is_ok_and(|config| trial::is_trial(&config.root)) {
         context.out.alert(trial::NOTICE);
     }
-    let in_root = |run: &dyn Fn() -> Result<()>| {
-        refuse_missing_root(context, Some(Kind::BucketUnknown))?;
-        restart_if_stopping(context, run().map(|()| 0))
-    };
-    match command {
-        AnyCommand::First(command) => run(context, command),
-        AnyCommand::Versions(args) => in_root(&|| versions::run(context, args)),
-        AnyCommand::Diff(args) => in_root(&|| diff::run(context, args)),
-        AnyCommand::Restore(args) => in_root(&|| restore::run(context, args)),
-        AnyCommand::Undelete(args) => in_root(&|| restore::undelete::run(context, args)),
-        AnyCommand::Note(args) => in_root(&|| note::run(context, args)),
-        AnyCommand::User(args) => in_root(&|| user::run(context, args)),
-        AnyCommand::Stake(args) => in_root(&|| stake::run(context, args)),
-        AnyCommand::Agree(args) => in_root(&|| agree::run(context, args)),
-        AnyCommand::Shards(args) => in_root(&|| shards::run(context, args)),
-        AnyCommand::Key(args) if args.file.is_some() => key::run(context, args).map(|()| 0),
-        AnyCommand::Key(args) => in_root(&|| key::run(context, args)),
-        AnyCommand::Notify(args) => in_root(&|| alerts::notify(context, args)),
-        AnyCommand::Heartbeat(args) => in_root(&|| alerts::heartbeat(context, args)),
-        AnyCommand::Problems(args) => {
-            refuse_missing_root(context, Some(Kind::BucketUnknown))?;
-            restart_if_stopping(context, problems::run(context, args))
-        }
-        AnyCommand::Offsite(args) if args.makes_root() => offsite::run(context, args).map(|()| 0),
-        AnyCommand::Offsite(args) => in_root(&|| offsite::run(context, args)),
-    }
-}
-
-/// As [`run_any`], for one of the first commands.
-///
-/// # Errors
-/// Any failure; its kind has the exit code.
-pub fn run(context: &Context, command: &Command) -> Result<u8> {
-    crate::client::say_on(context.out);
     refuse_missing_root(context, command.needs_root())?;
     if matches!(command, Command::Verify(args) if !args.is_offline()) {
         // A new, empty root would pass.
@@ -387,6 +353,20 @@ fn run_once(context: &Context, command: &Command) -> Result<u8> {
         Command::Doctor(args) => doctor::run(context, args),
         Command::Completions(args) => completions::run(context, args).map(|()| 0),
         Command::Man(args) => man::run(context, args).map(|()| 0),
+        Command::Versions(args) => versions::run(context, args).map(|()| 0),
+        Command::Diff(args) => diff::run(context, args).map(|()| 0),
+        Command::Restore(args) => restore::run(context, args).map(|()| 0),
+        Command::Undelete(args) => restore::undelete::run(context, args).map(|()| 0),
+        Command::Note(args) => note::run(context, args).map(|()| 0),
+        Command::User(args) => user::run(context, args).map(|()| 0),
+        Command::Stake(args) => stake::run(context, args).map(|()| 0),
+        Command::Agree(args) => agree::run(context, args).map(|()| 0),
+        Command::Shards(args) => shards::run(context, args).map(|()| 0),
+        Command::Offsite(args) => offsite::run(context, args).map(|()| 0),
+        Command::Key(args) => key::run(context, args).map(|()| 0),
+        Command::Problems(args) => problems::run(context, args),
+        Command::Notify(args) => alerts::notify(context, args).map(|()| 0),
+        Command::Heartbeat(args) => alerts::heartbeat(context, args).map(|()| 0),
     }
 }
 

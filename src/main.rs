@@ -95,7 +95,7 @@ fn run(cli: CommandLine) -> u8 {
         _ => out,
     };
     let context = Context { global: cli.global, out };
-    match cmd::run_any(&context, &cli.command) {
+    match cmd::run(&context, &cli.command) {
         Ok(code) => code,
         Err(error) => {
             // A reader that has seen enough (`| head`) is not an error to report.
@@ -148,11 +148,10 @@ fn message(text: &str) -> String {
 
 /// Commands are silent unless asked. The background node logs what an operator should know. `WIZEFS_TRACE` takes a filter.
 fn trace(cli: &CommandLine) {
-    let command = cli.command.first();
-    let default = match (cli.global.debug, command.is_some_and(Command::may_go_to_the_background)) {
+    let default = match (cli.global.debug, cli.command.may_go_to_the_background()) {
         (true, _) => "debug,hyper_util=info,hyper=info,h2=info",
         (false, true) => "info",
-        (false, false) if matches!(command, Some(Command::Mount(_) | Command::Node(_))) => "warn",
+        (false, false) if matches!(cli.command, Command::Mount(_) | Command::Node(_)) => "warn",
         // A command that is its own node already prints the error of its failed request.
         (false, false) => "warn,wizefs::rest=error,wizefs::http=error",
     };

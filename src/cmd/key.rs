@@ -19,7 +19,7 @@ Examples:
 pub struct Args {
     /// Print only the fingerprint of the key in FILE
     #[arg(value_name = "FILE")]
-    pub(super) file: Option<PathBuf>,
+    pub(crate) file: Option<PathBuf>,
 }
 
 /// The key that checks the proofs of this chain. Under stake, it is the whole policy of the nodes.

@@ -115,7 +115,7 @@ fn address(text: &str) -> Result<Address> {
 
 impl Args {
     /// Whether the root folder may be missing.
-    pub(super) fn makes_root(&self) -> bool {
+    pub(crate) fn makes_root(&self) -> bool {
         matches!(self.what, Some(What::Rescue(_)))
     }
 }
