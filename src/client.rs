@@ -4,6 +4,7 @@
 
 mod content;
 mod mixed;
+mod version;
 mod waiting;
 
 pub(crate) use mixed::Part;
@@ -21,7 +22,7 @@ use crate::terminal::Progress;
 use crate::terminal::interrupt::{self, interrupted};
 use axum::Router;
 use axum::body::{Body, Bytes};
-use axum::http::{HeaderValue, Method, Request, Response, header};
+use axum::http::{HeaderValue, Method, Request, Response, StatusCode, header};
 use http_body_util::BodyExt;
 use parking_lot::Mutex;
 use rustix::process::Pid;
@@ -35,6 +36,7 @@ use std::time::Duration;
 use tokio::runtime::Runtime;
 use tokio_util::sync::CancellationToken;
 use tower::ServiceExt;
+use version::Accepted;
 
 /// How long a node inside the command may take to stop after an interrupt.
 const SETTLE_PATIENCE: Duration = Duration::from_secs(30);
@@ -48,6 +50,7 @@ pub struct Client {
     node: Option<Pid>,
     /// What each request says about its change.
     note: Mutex<Option<HeaderValue>>,
+    accepted: Mutex<Accepted>,
 }
 
 enum Transport {
@@ -90,19 +93,22 @@ impl Client {
             root,
             node: None,
             note: Mutex::default(),
+            accepted: Mutex::new(Accepted::SameVersion { checked: None }),
         })
     }
 
-    /// Reach the running node. Returns `None` if there is none.
+    /// Reach the running node. Returns `None` if there is none. If it has another version, each request fails with
+    /// [`Kind::Unsupported`] before it is sent.
     ///
     /// # Errors
     /// [`Kind::Unauthorised`] if it belongs to another user.
     pub fn running(config: &Config) -> Result<Option<Client>> {
         let root = Root::new(&config.root);
         let Some(stream) = socket::connect(root.path())? else { return Ok(None) };
-        let node = rustix::net::sockopt::socket_peercred(&stream).ok().map(|peer| peer.pid);
+        let node = process_behind(&stream);
         let transport = Transport::Socket(Mutex::new(Some(stream)));
-        Ok(Some(Client { runtime: runtime()?, transport, root, node, note: Mutex::default() }))
+        let accepted = Mutex::new(Accepted::SameVersion { checked: None });
+        Ok(Some(Client { runtime: runtime()?, transport, root, node, note: Mutex::default(), accepted }))
     }
 
     /// Whether this process had to be the node itself.
@@ -340,7 +346,6 @@ impl Client {
         if let Some(note) = self.note.lock().clone() {
             request.headers_mut().insert(NOTE_FIELD, note);
         }
-        let uri = request.uri().clone();
         let reply = match &self.transport {
             Transport::Own { router, .. } => match router.clone().oneshot(request).await {
                 Ok(reply) => reply,
@@ -357,30 +362,7 @@ impl Client {
         }
         let status = reply.status();
         let bytes = reply.into_body().collect().await.map_err(broken)?.to_bytes();
-        match serde_json::from_slice::<ErrorBody>(&bytes) {
-            Ok(body) => Err(self.explain_old_node(uri, body.into()).await),
-            Err(_) => Err(Error::new(Kind::Internal, format!("the node answered {status}"))),
-        }
-    }
-
-    /// A node that was started before an update does not have the newer routes.
-    async fn explain_old_node(&self, uri: hyper::Uri, error: Error) -> Error {
-        let may_be_new =
-            ["/v1/buckets/", "/v1/problems", "/v1/alerts", "/v1/me"].iter().any(|start| uri.path().starts_with(start));
-        if error.kind != Kind::NotFound || !may_be_new || matches!(self.transport, Transport::Own { .. }) {
-            return error;
-        }
-
-        // A route that exists answers 405. If the question fails, the first error is the better one.
-        let probe = Request::options(uri).header(hyper::header::HOST, "localhost").body(Body::empty());
-        let Ok(probe) = probe else { return error };
-        match self.send_over_socket(None, probe).await {
-            Ok(reply) if reply.status() == hyper::StatusCode::NOT_FOUND => {
-                Error::new(Kind::Unsupported, "the running node is older than this command, and does not know it")
-                    .hint("stop the node, and try again: wizefs stop")
-            }
-            _ => error,
-        }
+        Err(failure(status, &bytes))
     }
 
     async fn send_over_socket(&self, kept: Option<UnixStream>, request: Request<Body>) -> Result<Response<Body>> {
@@ -388,6 +370,7 @@ impl Client {
             Some(stream) => stream,
             None => socket::connect(self.root.path())?.ok_or_else(gone)?,
         };
+        let node = process_behind(&stream);
         let stream = asynchronous(stream).map_err(|e| Error::io(Kind::Unreachable, "cannot use node.sock", &e))?;
         let io = hyper_util::rt::TokioIo::new(stream);
         let handshake = hyper::client::conn::http1::handshake(io).await;
@@ -397,6 +380,8 @@ impl Client {
                 tracing::debug!(error = %e, "the connection to the node ended");
             }
         });
+        self.check_version(&mut sender, node).await?;
+
         let repeatable = is_repeatable(&request);
         let reply = sender.send_request(request).await;
         let reply = reply.map_err(|e| if repeatable { ended_before_answer(&e) } else { unknown_result(broken(e)) })?;
@@ -417,6 +402,10 @@ impl Client {
 
 fn runtime() -> Result<Runtime> {
     interrupt::runtime().map_err(|e| Error::io(Kind::Internal, "cannot start", &e))
+}
+
+fn process_behind(stream: &UnixStream) -> Option<Pid> {
+    rustix::net::sockopt::socket_peercred(stream).ok().map(|peer| peer.pid)
 }
 
 fn asynchronous(stream: UnixStream) -> std::io::Result<tokio::net::UnixStream> {
@@ -464,6 +453,14 @@ pub(crate) fn decode_line<T: DeserializeOwned>(line: &[u8]) -> Result<T> {
     match serde_json::from_slice::<ErrorBody>(line) {
         Ok(body) => Err(body.into()),
         Err(_) => decode(line),
+    }
+}
+
+/// The error in a reply that is no success.
+fn failure(status: StatusCode, body: &[u8]) -> Error {
+    match serde_json::from_slice::<ErrorBody>(body) {
+        Ok(body) => body.into(),
+        Err(_) => Error::new(Kind::Internal, format!("the node answered {status}")),
     }
 }
 

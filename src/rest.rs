@@ -79,18 +79,16 @@ fn routes() -> Routes {
 }
 
 /// These are on no port, and not in the OpenAPI document.
-fn routes_for_tests() -> Routes {
-    Routes::new().post("/test/run-due", Need::Owner, Changes::NoBucket, run_due, about("Do the work that is due")).get(
-        "/test/samples",
-        Need::Owner,
-        samples,
-        about("One warning and one action of each kind"),
-    )
+fn private_routes() -> Routes {
+    Routes::new()
+        .get(api::VERSION_ROUTE, Need::Any, version, about("The version of the program"))
+        .post("/test/run-due", Need::Owner, Changes::NoBucket, run_due, about("Do the work that is due"))
+        .get("/test/samples", Need::Owner, samples, about("One warning and one action of each kind"))
 }
 
 /// All routes, for callers that need no further check: the socket's owner and this process itself.
 pub fn router(node: Arc<Node>) -> Router {
-    let routes = all(&node, Sender::Client).merge(routes_for_tests().router(&node, Sender::Client));
+    let routes = all(&node, Sender::Client).merge(private_routes().router(&node, Sender::Client));
     middleware::private(routes, node)
 }
 
@@ -148,6 +146,10 @@ pub fn key_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
 async fn openapi() -> Response {
     static DOCUMENT: LazyLock<String> = LazyLock::new(|| routes().document().to_json().unwrap_or_default());
     ([(header::CONTENT_TYPE, "application/json")], DOCUMENT.as_str()).into_response()
+}
+
+async fn version() -> &'static str {
+    api::PROGRAM_VERSION
 }
 
 async fn stop(State(node): State<Arc<Node>>) -> Response {

@@ -54,6 +54,10 @@ impl Unit {
         Err(Error::new(Kind::Background, text).hint(format!("sudo journalctl -e -u {}", self.name)))
     }
 
+    pub(crate) fn restart_command(self) -> String {
+        format!("systemctl restart {}", self.name)
+    }
+
     /// Wait briefly for a node that systemd is about to start. A command that opened the root now would keep that node out.
     pub(crate) fn wait_if_starting(root: &Path) {
         let Some(unit) = Unit::packaged(root) else { return };

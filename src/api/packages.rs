@@ -129,8 +129,7 @@ pub(crate) struct PackageFacts {
     pub(crate) unlisted: Vec<String>,
     pub(crate) foreign: u64,
     pub(crate) recovered: u64,
-    /// All that limits what the package shows. An older node sends none.
-    #[serde(default)]
+    /// All that limits what the package shows.
     pub(crate) exceptions: Vec<Exception>,
 }
 
@@ -187,9 +186,8 @@ pub(crate) struct Exported {
     pub(crate) confirmed_by: Vec<String>,
     /// The transaction that signs the package.
     pub(crate) txid: String,
-    /// The hash of the package, which is that of its tag manifest. An older node sends none.
-    #[serde(default)]
-    pub(crate) sha256: Option<String>,
+    /// The hash of the package, which is that of its tag manifest.
+    pub(crate) sha256: String,
     #[serde(with = "crate::warning::messages")]
     pub(crate) warnings: Vec<Warning>,
 }

@@ -5,6 +5,11 @@ use crate::name::BucketName;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
+/// A command works only with a node of this version.
+pub(crate) const PROGRAM_VERSION: &str = env!("CARGO_PKG_VERSION");
+/// The route of `node.sock` that answers with [`PROGRAM_VERSION`] as plain text. It must be the same in all versions.
+pub(crate) const VERSION_ROUTE: &str = "/version";
+
 /// `wizefs status`.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Status {

@@ -89,26 +89,18 @@ fn extended(text: Option<String>, more: &[Warning]) -> Option<String> {
 
 /// What any reply may say about its warnings.
 #[derive(Default, Deserialize)]
-#[serde(default)]
 struct Heard {
     warning_list: Vec<Warning>,
-    warning: Option<String>,
-    offsite_warning: Option<String>,
-    warnings: Vec<String>,
 }
 
-/// The warnings in a JSON document. A node of an earlier release sends only their messages.
+/// The warnings in a JSON document.
 pub(crate) fn warnings_in(json: &[u8]) -> Vec<Warning> {
     // Most lines of a long reply are not parsed twice.
-    if !str::from_utf8(json).is_ok_and(|text| text.contains("warning")) {
+    if !str::from_utf8(json).is_ok_and(|text| text.contains("warning_list")) {
         return Vec::new();
     }
     // A reply that is no such object has no warnings.
-    let Heard { warning_list, warning, offsite_warning, warnings } = serde_json::from_slice(json).unwrap_or_default();
-    if !warning_list.is_empty() {
-        return warning_list;
-    }
-    warning.iter().chain(&offsite_warning).chain(&warnings).map(|message| warning::other(message)).collect()
+    serde_json::from_slice::<Heard>(json).unwrap_or_default().warning_list
 }
 
 /// The headers for these warnings: that of the list, and the released one with the message.
@@ -129,11 +121,8 @@ pub(crate) fn warning_fields(released: &'static str, warnings: &[Warning]) -> Ve
 
 /// The reverse of [`warning_fields`].
 pub(crate) fn warnings_in_fields(headers: &HeaderMap) -> Vec<Warning> {
-    let texts = |name| headers.get_all(name).iter().map(|field| percent_decode(field.as_bytes()).decode_utf8_lossy());
-    if headers.contains_key(WARNING_LIST_FIELD) {
-        return texts(WARNING_LIST_FIELD).filter_map(|json| serde_json::from_str(&json).ok()).collect();
-    }
-    texts(super::WARNING_FIELD).chain(texts(super::BEHIND_FIELD)).map(|message| warning::other(&message)).collect()
+    let texts = headers.get_all(WARNING_LIST_FIELD).iter().map(|field| percent_decode(field.as_bytes()));
+    texts.filter_map(|json| serde_json::from_str(&json.decode_utf8_lossy()).ok()).collect()
 }
 
 #[cfg(test)]
@@ -150,13 +139,6 @@ mod tests {
         assert_eq!((&sent["warning"], &sent["offsite_warning"]), (&json!(weak.message), &json!(unsent.message)));
         assert_eq!(warnings_in(sent.to_string().as_bytes()), [weak, unsent, warning::not_final()]);
         assert_eq!(serde_json::to_string(&Warned::new(json!({"v": 1}), None)).unwrap(), r#"{"v":1}"#);
-    }
-
-    #[test]
-    fn the_warnings_of_an_earlier_node_are_heard() {
-        let heard = warnings_in(br#"{"warning":"one","warnings":["two"]}"#);
-        assert_eq!(heard, [warning::other(&"one"), warning::other(&"two")]);
-        assert_eq!(warnings_in(br#"{"path":"warning","severity":"warning"}"#), []);
     }
 
     #[test]

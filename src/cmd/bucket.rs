@@ -168,8 +168,7 @@ fn print_recovery_key(context: &Context, name: &BucketName, pass: &PassArgs) -> 
     let request = RecoveryRequest { passphrase: Passphrase(pass.read(&format!("the bucket {name}"))?.for_new()) };
     let uri = format!("/v1/buckets/{}/recovery", segment(name.as_str().as_bytes()));
     let recovery: Recovery = context.with_node(|client| client.call(Method::POST, &uri, Some(&request)))?;
-    // A node of an earlier version sends a binary file.
-    let key = recovery_key::text(&recovery_key::parse(recovery.content.bytes(), "the reply of the node")?);
+    let key = String::from_utf8_lossy(recovery.content.bytes());
     if context.out.json {
         return context.out.document(&serde_json::json!({ "v": recovery.v, "bucket": name, "key": key.trim_end() }));
     }
@@ -206,8 +205,7 @@ fn change_passphrase(
     let new = Passphrase(new.read_new(&format!("the bucket {name} from now on"))?);
     let request = NewPassphrase { old, recovery: None, recovery_content, new };
     let uri = format!("/v1/buckets/{}/passphrase", segment(name.as_str().as_bytes()));
-    let changed: crate::api::Warned<PassphraseChanged> =
-        context.with_node(|client| client.call(Method::PUT, &uri, Some(&request)))?;
+    let changed: PassphraseChanged = context.with_node(|client| client.call(Method::PUT, &uri, Some(&request)))?;
     context.out.done(&format!("the passphrase of {name} is changed"));
     if context.out.json { context.out.document(&changed) } else { Ok(()) }
 }

@@ -54,8 +54,8 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     if args.dry_run {
         let checked: Checked = context.with_node(|client| client.get(&check))?;
         let uri = format!("/v1/buckets/{}/hold", segment(args.origin.as_bytes()));
-        // An older node knows no holds.
-        if let Ok(HoldReply { hold: Some(hold), .. }) = context.with_node(|client| client.get(&uri)) {
+        let HoldReply { hold, .. } = context.with_node(|client| client.get(&uri))?;
+        if let Some(hold) = hold {
             return Err(hold.refusal(name.as_str()));
         }
         warn_of_damage(context, &checked.bucket);

@@ -190,10 +190,7 @@ fn show(out: &Terminal, file: &Path, exported: &Exported) -> Result<()> {
         count(facts.files, "file"),
         count(*changes, "change")
     ));
-    match &exported.sha256 {
-        Some(sha256) => out.caption(&format!("package hash: {sha256}")),
-        None => out.alert("the running node is older, and lists no exceptions: restart it, and export again"),
-    }
+    out.caption(&format!("package hash: {}", exported.sha256));
     if confirmed_by.is_empty() {
         out.hint("no witness confirms the last change; see wizefs witness --help");
     }

@@ -208,7 +208,7 @@ fn print_result(context: &Context, joined: &Joined) -> Result<()> {
     }
     let blocks = count(joined.height + 1, "block");
     context.out.done(&format!("{} is a node of the chain of {}: {blocks} are here", joined.name, joined.host));
-    if let Some(key) = super::stake::if_staked(context).and_then(|reply| reply.key) {
+    if let Some(key) = super::stake::if_staked(context)?.and_then(|reply| reply.key) {
         context.out.line(&key)?;
         context.out.warn("compare this stake key with what wizefs nodes --policy prints at two other members");
     }

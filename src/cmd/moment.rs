@@ -41,8 +41,7 @@ impl<'a> Question<'a> {
     }
 }
 
-/// Find the moment, with progress while the node indexes the history. Further requests use [`query`] of it. This comes before each
-/// of them, because an older node would ignore the moment and answer with the present.
+/// Find the moment, with progress while the node indexes the history. Further requests use [`query`] of it.
 pub(super) fn find(out: &Terminal, client: &Client, question: Question<'_>, when: &When) -> Result<Moment> {
     let Question { bucket, path, is_since } = question;
     let mut uri = format!("/v1/buckets/{bucket}/moment?at={}&since={is_since}", query_of(when));

@@ -74,7 +74,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return Ok(());
     }
     let copies: CopyList = context.with_node(|client| client.get("/v1/nodes/copies"))?;
-    let staked = stake::if_staked(context);
+    let staked = stake::if_staked(context)?;
     let numbers = &["BLOCK", "BEHIND", "COPIES", "STAKE", "TODAY"][..if staked.is_some() { 5 } else { 3 }];
     let heads = [&["NODE", "ROLE", "STATE"], numbers, &["ADDRESS"]].concat();
     let mut table = Table::new(&heads, &[false, false, false, true, true, true, true, true][..heads.len() - 1]);

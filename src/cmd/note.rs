@@ -1,7 +1,7 @@
 //! `wizefs note`, and the option `-m` of the commands that make a change.
 
 use super::{Context, complete, standing};
-use crate::api::{Changed, NewNote, Users};
+use crate::api::{Changed, NewNote};
 use crate::client::{Client, route};
 use crate::error::Result;
 use crate::name::Target;
@@ -41,10 +41,7 @@ pub(super) struct Message {
 impl Message {
     /// Let the next requests carry the note.
     pub(super) fn attach(&self, client: &Client) -> Result<()> {
-        let Some(text) = &self.message else { return Ok(()) };
-        // A node of an earlier version would ignore the note. It lacks this route too.
-        let _known: Users = client.get("/v1/users")?;
-        client.set_note(text)
+        self.message.as_ref().map_or(Ok(()), |text| client.set_note(text))
     }
 }
 

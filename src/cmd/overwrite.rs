@@ -2,7 +2,7 @@
 
 use crate::api::{KeepReply, KeepRequest, WirePath, path_of};
 use crate::client::Client;
-use crate::error::{Kind, Result};
+use crate::error::Result;
 use axum::http::Method;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
@@ -14,13 +14,7 @@ const PATHS_AT_ONCE: usize = 100;
 pub(super) fn keep_first(client: &Client, files: &[PathBuf]) -> Result<()> {
     for some in files.chunks(PATHS_AT_ONCE) {
         let request = KeepRequest { paths: some.iter().filter_map(|file| real_path(file)).collect() };
-
-        match client.call::<KeepReply>(Method::POST, "/v1/keep", Some(&request)) {
-            Ok(_) => {}
-            // A node of an older release has no such route.
-            Err(error) if error.kind == Kind::NotFound => break,
-            Err(error) => return Err(error),
-        }
+        client.call::<KeepReply>(Method::POST, "/v1/keep", Some(&request))?;
     }
     Ok(())
 }

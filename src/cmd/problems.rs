@@ -2,7 +2,7 @@
 
 use super::Context;
 use crate::api::{Acknowledgement, ProblemList, StatusReply};
-use crate::error::{Error, Kind, Result};
+use crate::error::{Kind, Result};
 use crate::problem::{Problem, Severity};
 use crate::terminal::Terminal;
 use axum::http::Method;
@@ -66,20 +66,6 @@ fn show(out: &Terminal, list: &ProblemList) -> Result<()> {
     Ok(())
 }
 
-/// The problems in a status. A node that was started before an update has no list.
-pub(super) fn of(status: &StatusReply) -> Vec<Problem> {
-    if let Some(problems) = &status.problems {
-        return problems.clone();
-    }
-
-    let (severity, why) = match &status.node.problem {
-        Some(problem) => (Severity::Error, problem.as_str()),
-        None => (Severity::Warning, "it cannot list its problems"),
-    };
-    let error = Error::new(Kind::Unsupported, why).hint("restart it: wizefs stop, then start it again");
-    vec![Problem { severity, ..Problem::unreadable("node", "", "the running node is older than this command", &error) }]
-}
-
 /// Print problems beside the result of another command.
 pub(super) fn alert(out: &Terminal, problems: impl IntoIterator<Item = Problem>) {
     for problem in problems {
@@ -90,8 +76,5 @@ pub(super) fn alert(out: &Terminal, problems: impl IntoIterator<Item = Problem>)
 
 /// Print the problems of some areas.
 pub(super) fn alert_about(out: &Terminal, status: &StatusReply, areas: &[&str]) {
-    alert(
-        out,
-        of(status).into_iter().filter(|problem| status.problems.is_none() || areas.contains(&problem.area.as_str())),
-    );
+    alert(out, status.problems.iter().flatten().filter(|problem| areas.contains(&problem.area.as_str())).cloned());
 }

@@ -123,11 +123,6 @@ fn prove(context: &Context, args: &Args, target: &Target, when: Option<&When>, c
     let at = moment.map_or_else(String::new, |moment| format!("&at={}", moment::query(&moment)));
     let query = format!("state={}&open={}&first={}{at}", args.state, args.open, args.first);
     let mut dated: DatedProof = client.get(&format!("/v1/buckets/{bucket}/proof/{path}?{query}"))?;
-    // A node that was started before an update ignores `first`.
-    if args.first && dated.time.is_none() {
-        let error = Error::new(Kind::Unsupported, "the running node is too old for --first");
-        return Err(error.hint("stop it, and try again: wizefs stop"));
-    }
     if let Some(output) = &args.output {
         let slice =
             args.range.map(|(first, last)| format!("/v1/buckets/{bucket}/slice/{path}?first={first}&last={last}{at}"));

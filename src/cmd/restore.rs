@@ -103,13 +103,12 @@ impl Request<'_> {
     fn uri_with(&self, name: &str, dry_run: bool, force: bool) -> String {
         let Target { bucket, path, .. } = &self.target;
         let Args { delete, deleted, exact, last, .. } = *self.args;
-        let mut uri = format!("{}?force={force}&dry_run={dry_run}", route(bucket, name, path));
-
-        // An older node refuses fields that it does not know.
-        let flags = [("delete", delete), ("deleted", deleted), ("exact", exact || self.is_pinned), ("last", last)];
-        for (field, _) in flags.into_iter().chain([("links", name == "tree")]).filter(|(_, is_set)| *is_set) {
-            uri += &format!("&{field}=true");
-        }
+        let exact = exact || self.is_pinned;
+        let mut uri = format!("{}?force={force}&dry_run={dry_run}&exact={exact}", route(bucket, name, path));
+        uri += &match name {
+            "tree" => "&links=true".to_owned(),
+            _ => format!("&delete={delete}&deleted={deleted}&last={last}"),
+        };
 
         let encoded = |text: &String| utf8_percent_encode(text.trim(), NON_ALPHANUMERIC).to_string();
         let values = [

@@ -91,9 +91,10 @@ pub(super) fn cells(out: &Terminal, reply: &StakeReply, name: &str) -> [String; 
     node.map_or_else(|| [out.dash(); 2].map(str::to_owned), |node| [node.weight.to_string(), size(node.today)])
 }
 
-/// The stake of the machines, if they vote by it. A node of an earlier version has no such route.
-pub(super) fn if_staked(context: &Context) -> Option<StakeReply> {
-    context.with_node(|client| client.get::<StakeReply>("/v1/stake")).ok().filter(|reply| reply.is_staked)
+/// The stake of the machines, if they vote by it.
+pub(super) fn if_staked(context: &Context) -> Result<Option<StakeReply>> {
+    let reply: StakeReply = context.with_node(|client| client.get("/v1/stake"))?;
+    Ok(reply.is_staked.then_some(reply))
 }
 
 /// What the voters withstand.

@@ -23,23 +23,22 @@ pub struct Args {}
 /// # Errors
 /// As `Node::status`.
 pub fn run(context: &Context, _args: &Args) -> Result<()> {
-    let has_verdict = context.out.is_read_by_person() && !context.out.json;
     let (reply, safety) = context.with_node(|client| {
         let reply: StatusReply = client.get("/v1/status")?;
-        // A node of an earlier version has no such route.
-        let safety = (has_verdict && !reply.buckets.is_empty()).then(|| client.get::<Safety>("/v1/safety").ok());
-        Ok((reply, safety.flatten()))
+        let has_verdict = !context.out.json && !reply.buckets.is_empty();
+        let safety: Option<Safety> = has_verdict.then(|| client.get("/v1/safety")).transpose()?;
+        Ok((reply, safety))
     })?;
     if context.out.json {
         return context.out.document(&reply);
     }
     safety.iter().try_for_each(|safety| show_safety(&context.out, safety))?;
-    let staked = (reply.nodes.len() > 1).then(|| stake::if_staked(context)).flatten();
-    show(&context.out, &reply, staked.is_some())?;
+    let is_staked = reply.nodes.len() > 1 && stake::if_staked(context)?.is_some();
+    show(&context.out, &reply, is_staked)?;
     if reply.nodes.len() > 1 {
         show_requests(context)?;
     }
-    problems::alert(&context.out, problems::of(&reply));
+    problems::alert(&context.out, reply.problems.into_iter().flatten());
     Ok(())
 }
 
@@ -62,9 +61,10 @@ fn show_safety(out: &Terminal, safety: &Safety) -> Result<()> {
 }
 
 fn show_requests(context: &Context) -> Result<()> {
-    // A node of an earlier version has no such route.
-    let list = context.with_node(|client| client.get::<RequestList>("/v1/requests")).ok();
-    let Some(list) = list.filter(|list| !list.requests.is_empty()) else { return Ok(()) };
+    let list: RequestList = context.with_node(|client| client.get("/v1/requests"))?;
+    if list.requests.is_empty() {
+        return Ok(());
+    }
     context.out.line("")?;
     agree::table(&context.out, &list.requests)
 }

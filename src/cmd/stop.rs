@@ -43,9 +43,9 @@ pub fn run(context: &Context, _args: &Args) -> Result<()> {
     Ok(())
 }
 
-/// Returns whether there was one.
+/// End the node, whatever its version is. Returns whether there was one.
 pub(super) fn end_node(config: &Config) -> Result<bool> {
-    let Some(client) = running(config)? else { return Ok(false) };
+    let Some(client) = running(config)?.map(Client::for_any_version) else { return Ok(false) };
     match client.call::<Value>(Method::POST, "/v1/stop", None::<&()>) {
         Ok(_) => {}
         Err(e) if e.kind == Kind::Stopping => {}

@@ -51,7 +51,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     }
     let (settings, unmounted, past) = context.with_node(|client| {
         let settings: Settings = client.get("/v1/settings")?;
-        // An older node has no mounts of the past.
+        // This is only for hints. `--not-at-start` must also work for a bucket that is gone.
         let list: Option<PastMountList> = client.get(&format!("/v1/buckets/{name}/mounts")).ok();
         let (past, history) = list.map(|list| (list.mounts, list.history)).unwrap_or_default();
         let unmounted = unmount(client, &name, &format!("lazy={}&not_at_start={}", args.lazy, args.not_at_start));
@@ -97,7 +97,8 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
 /// After a crash, the dead mount keeps programs out of the bare folder until the next node replaces it.
 fn unmount_for_unit(context: &Context, args: &Args, name: &BucketName) -> Result<()> {
     let config = context.config()?;
-    let Some(client) = Client::running(&config)? else {
+    // systemd runs this before it restarts the node, also after an upgrade.
+    let Some(client) = Client::running(&config)?.map(Client::for_any_version) else {
         let root = Root::new(&config.root);
         if let Some(_lock) = RootLock::take(&root)? {
             MountNotes::open(&root).forget(name);

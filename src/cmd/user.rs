@@ -1,7 +1,7 @@
 //! `wizefs user`.
 
 use super::Context;
-use crate::api::{Me, Permissions, RecordWho, UserRole, UserToken, Users, Warned};
+use crate::api::{Permissions, RecordWho, UserRole, UserToken, Users, Warned};
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -106,13 +106,7 @@ fn ask_for_role(out: &Terminal) -> Result<UserRole> {
 }
 
 fn send<T: serde::de::DeserializeOwned>(context: &Context, uri: &str, permissions: &Permissions) -> Result<T> {
-    context.with_node(|client| {
-        // An older node lacks this route, and would make a token without limits.
-        if *permissions != Permissions::default() {
-            client.get::<Me>("/v1/me")?;
-        }
-        client.call(Method::PUT, uri, Some(permissions))
-    })
+    context.with_node(|client| client.call(Method::PUT, uri, Some(permissions)))
 }
 
 pub(super) fn run(context: &Context, args: &Args) -> Result<()> {

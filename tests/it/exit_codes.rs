@@ -1,6 +1,7 @@
 //! Every exit code, from a real command.
 
 use crate::cluster::{machines, put};
+use crate::other_version::{SAME, fake_node};
 use crate::places::wizefs_bin;
 use crate::proofs::recorded;
 use crate::root::{Ran, TestRoot, finish};
@@ -9,7 +10,6 @@ use std::fs::{self, Permissions};
 use std::io::{Read, Write};
 use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt;
-use std::os::unix::net::UnixListener;
 use std::process::Command;
 use wizefs::error::EXIT_CODES;
 
@@ -239,19 +239,8 @@ fn exit_40_is_about_fuse() {
 #[test]
 fn exit_50_is_a_defect() {
     let root = TestRoot::new();
-    fs::create_dir_all(root.path("")).unwrap();
-    let socket = UnixListener::bind(root.path("node.sock")).unwrap();
-    let node = std::thread::spawn(move || {
-        for _ in 0..2 {
-            let (mut stream, _) = socket.accept().unwrap();
-            let mut request = [0; 4096];
-            let length = stream.read(&mut request).unwrap();
-            assert!(request[..length].starts_with(b"GET /v1/status "));
-            stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 8\r\n\r\nnonsense").unwrap();
-        }
-    });
+    let _requests = fake_node(&root, SAME, "nonsense");
     check(&root, "status", 50, "internal");
-    node.join().unwrap();
 }
 
 #[test]

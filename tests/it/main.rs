@@ -80,6 +80,7 @@ mod old_roots;
 mod open_files;
 mod openapi;
 mod ordinary_user;
+mod other_version;
 mod packaging;
 mod pairs;
 mod partitions;

@@ -69,12 +69,13 @@ fn verify_suggests_repair_before_accept() {
 }
 
 #[test]
-fn only_on_a_terminal_status_begins_with_the_verdict() {
+fn status_begins_with_the_verdict() {
     with_files().shell(
         r#"
         script --quiet --return --command "'$0' status" /dev/null >shown
         head -4 shown | grep 'backup .*offsite add'
-        wizefs status >piped; never 1 grep 'last check' piped"#,
+        wizefs status >piped
+        head -4 piped | grep 'backup .*offsite add'"#,
     );
 }
 

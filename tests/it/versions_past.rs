@@ -4,8 +4,6 @@ use crate::rest::Service;
 use crate::root::{Ran, TestRoot};
 use serde_json::Value;
 use std::fs;
-use std::io::{Read, Write};
-use std::os::unix::net::UnixListener;
 
 /// The flags of `create` and of `mount` for each kind of bucket that can be written.
 pub(crate) const KINDS: [(&str, &str); 3] =
@@ -299,29 +297,4 @@ fn routes_give_ranges_tags_and_statuses_of_the_past() {
     root.run("bucket versions docs off --yes").expect(0);
     assert_eq!(service.ask("GET", &file, "", "").0, 410);
     root.run("stop").expect(0);
-}
-
-#[test]
-fn an_older_node_is_never_asked_for_the_past() {
-    let root = TestRoot::new();
-    fs::create_dir_all(root.path("")).unwrap();
-    let socket = UnixListener::bind(root.path("node.sock")).unwrap();
-    let commands =
-        ["get a docs - --at 1", "list docs --at 1", "list docs --deleted", "diff docs 1", "mount docs --at 1"];
-    let node = std::thread::spawn(move || {
-        // After a 404, a command asks whether the route exists.
-        for method in ["GET", "OPTIONS"].repeat(commands.len()) {
-            let (mut stream, _) = socket.accept().unwrap();
-            let mut request = [0; 4096];
-            let length = stream.read(&mut request).unwrap();
-            assert!(request[..length].starts_with(format!("{method} /v1/buckets/docs/moment?").as_bytes()));
-            let body =
-                r#"{"error":{"exit":1,"kind":"not-found","message":"there is nothing at /v1/buckets/docs/moment"}}"#;
-            write!(stream, "HTTP/1.1 404 Not Found\r\ncontent-length: {}\r\n\r\n{body}", body.len()).unwrap();
-        }
-    });
-    for command in commands {
-        assert!(root.run(command).expect(9).stderr.contains("wizefs stop"), "{command}");
-    }
-    node.join().unwrap();
 }

@@ -4,7 +4,6 @@ use super::{Finding, Outcome};
 use crate::api::{Alerts, ProblemList, Settings, StatusReply, VersionsMode};
 use crate::client::Client;
 use crate::cmd::offsite::{HOW_TO_BACK_UP, NO_BACKUP, SAME_DISK};
-use crate::cmd::problems;
 use crate::error::Result;
 use crate::problem::{Problem, Severity};
 use crate::root::{self, Root};
@@ -47,12 +46,6 @@ pub(super) fn without_node(root: &Root) -> Vec<Finding> {
 pub(super) fn of_node(client: &Client, root: &Root) -> Result<Vec<Finding>> {
     let status: StatusReply = client.get("/v1/status")?;
     let mut facts = Vec::from_iter(process(&status));
-    if status.problems.is_none() {
-        facts.extend(problems::of(&status).into_iter().map(Finding::from));
-        facts.extend(without_node(root));
-        return Ok(facts);
-    }
-
     facts.extend(root_facts(root));
     facts.extend(node_facts(&status));
 
@@ -72,11 +65,6 @@ pub(super) fn of_node(client: &Client, root: &Root) -> Result<Vec<Finding>> {
 fn process(status: &StatusReply) -> Option<Finding> {
     let node = &status.node;
     let pid = node.pid?;
-    if node.version != env!("CARGO_PKG_VERSION") {
-        let text =
-            format!("the running node (pid {pid}) is version {}, this is {}", node.version, env!("CARGO_PKG_VERSION"));
-        return Some(Finding::warning("node", text, "restart it: wizefs stop, then start it again"));
-    }
     Some(Finding::ok("node", format!("running, pid {pid}, REST {}", node.rest.as_deref().unwrap_or("off"))))
 }
 

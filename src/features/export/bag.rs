@@ -109,7 +109,7 @@ pub(super) fn write(export: &Export, choice: &Choice, sink: &mut dyn Sink) -> Re
         changes: choice.changes.len() as u64,
         confirmed_by,
         txid: txid.to_string(),
-        sha256: Some(record.sha256),
+        sha256: record.sha256,
         warnings,
     })
 }
