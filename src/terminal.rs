@@ -69,7 +69,7 @@ impl Terminal {
         std::io::stdin().is_terminal() && std::io::stderr().is_terminal() && !self.json
     }
 
-    /// Whether stdout is a terminal, so that no script relies on the form of a list.
+    /// Whether stdout is a terminal, where a long list may be shortened.
     pub(crate) fn is_read_by_person(&self) -> bool {
         self.relative
     }

@@ -55,16 +55,6 @@ pub struct Tell {
     pub progress: bool,
 }
 
-/// What a check calls an outside edit that it is the first to find. Later checks call it foreign.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, serde::Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum NewEdits {
-    /// With the bytes that differ, as scripts expect it.
-    #[default]
-    Damaged,
-    Foreign,
-}
-
 /// Compare all buckets, one bucket, or a path in one, and report each difference and what else is requested. The summary comes
 /// last.
 ///
@@ -76,23 +66,12 @@ pub fn run(
     detail: Tell,
     emit: &mut dyn FnMut(&VerifyLine) -> ControlFlow<()>,
 ) -> Result<()> {
-    run_with(node, scope, (detail, NewEdits::default()), emit)
-}
-
-/// As [`run`].
-pub(crate) fn run_with(
-    node: &Node,
-    scope: Option<(&BucketName, &BucketPath)>,
-    (detail, new_edits): (Tell, NewEdits),
-    emit: &mut dyn FnMut(&VerifyLine) -> ControlFlow<()>,
-) -> Result<()> {
     let scopes = match scope {
         Some((name, path)) => vec![(name.clone(), path.clone())],
         None => node.bucket_names().into_iter().map(|name| (name, BucketPath::ROOT)).collect(),
     };
 
     let mut pass = Pass::new(node, detail, emit);
-    pass.new_edits = new_edits;
     for (name, path) in scopes {
         match pass.bucket(&name, &path) {
             Ok(ControlFlow::Continue(())) => {}
@@ -129,7 +108,6 @@ struct Check<'a> {
     stuck: Option<Error>,
     /// As in [`Pass`].
     keeps: bool,
-    new_edits: NewEdits,
 }
 
 /// The names of a folder that are still to be compared.

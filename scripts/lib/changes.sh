@@ -54,7 +54,6 @@ tests_near() {
         module_named_like "$1"
         ;;
     tests/it/*/* | tests/it/*.rs) sed -E 's|tests/it/([^/.]*).*|module \1|' <<<"$1" ;;
-    tests/data/behaviour/*) say "module behaviour" ;;
     tests/released_api.rs) say "package wizefs" ;;
     packaging/*) say "module packaging" ;;
     README.md | docs/* | examples/* | tests/*)

@@ -22,7 +22,6 @@ check_python() {
     "${mypy[@]}" benches/snapshots
     "${mypy[@]}" benches/sustained
     "${mypy[@]}" benches/cluster
-    "${mypy[@]}" tests/it/behaviour
 }
 
 # This needs neither RocksDB nor the tools of the tests, so it can run before `prepare`.

@@ -141,8 +141,7 @@ fn compare_buckets(context: &Context, args: &Args) -> Result<u8> {
     let mut exit = None;
     context.with_node(|client| {
         progress.set_total(total(client, target.as_ref())?);
-        let new_edits = if out.is_read_by_person() { "foreign" } else { "damaged" };
-        let uri = format!("{scope}?verbose={}&progress=true&new_edits={new_edits}", args.verbose);
+        let uri = format!("{scope}?verbose={}&progress=true", args.verbose);
         client.lines(Method::GET, &uri, None::<&()>, |line: VerifyLine, raw| {
             match &line {
                 VerifyLine::Summary(summary) => {

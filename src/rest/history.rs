@@ -14,7 +14,7 @@ use crate::name::{BucketName, bucket_path};
 use crate::node::chain::notes::Notes;
 use crate::node::copies::Copies;
 use crate::node::{LogQuery, Node, SearchQuery};
-use crate::verify::{self, NewEdits, Tell};
+use crate::verify::{self, Tell};
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
@@ -77,7 +77,7 @@ fn logged() -> About {
 }
 
 fn verified() -> About {
-    about("Compare files with the ledger").query::<Tell>().query::<EditsQuery>().lines::<api::VerifyLine>()
+    about("Compare files with the ledger").query::<Tell>().lines::<api::VerifyLine>()
 }
 
 fn reviewed() -> About {
@@ -134,24 +134,11 @@ async fn log(
     }
 }
 
-#[derive(Debug, Default, serde::Deserialize, utoipa::IntoParams)]
-#[serde(default)]
-struct EditsQuery {
-    /// The type of the line for an outside edit that this check is the first to find.
-    #[param(inline)]
-    new_edits: NewEdits,
-}
-
-async fn verify_bytes(
-    State(node): State<Arc<Node>>,
-    uri: Uri,
-    QueryParams(detail): QueryParams<Tell>,
-    QueryParams(EditsQuery { new_edits }): QueryParams<EditsQuery>,
-) -> Response {
+async fn verify_bytes(State(node): State<Arc<Node>>, uri: Uri, QueryParams(detail): QueryParams<Tell>) -> Response {
     match scope(&uri, |name| node.bucket_status(name).map(drop)) {
         Ok(scope) => lines::lines(move |lines| {
             let scope = scope.as_ref().map(|(name, path)| (name, path));
-            verify::run_with(&node, scope, (detail, new_edits), &mut |line| {
+            verify::run(&node, scope, detail, &mut |line| {
                 lines.line(line)?;
                 if matches!(line, VerifyLine::Progress(_)) { lines.flush() } else { ControlFlow::Continue(()) }
             })

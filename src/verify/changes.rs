@@ -1,6 +1,6 @@
 //! Finds what has changed in a folder while it was not recording.
 
-use super::{Check, NewEdits, Tell, kept, place_on_disk, scheduled};
+use super::{Check, Tell, kept, place_on_disk, scheduled};
 use crate::api::{self, ChangeKind, ReviewedPath, Unread, VerifyLine, VerifySummary};
 use crate::clock::SECOND;
 use crate::error::{Error, Kind, Result};
@@ -128,7 +128,6 @@ fn own_differences(node: &Node, name: &BucketName, path: &BucketPath) -> Result<
         reads_disk: false,
         stuck: None,
         keeps: false,
-        new_edits: NewEdits::default(),
     };
     let (entry, found) = (check.entry(&stored)?, check.fs.inspect(&stored).map_err(errors::fs)?);
     let _has_contents = check.path(&stored, entry, found, None)?;

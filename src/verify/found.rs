@@ -1,7 +1,7 @@
 //! What a check does about a difference: it keeps outside edits as foreign versions, and marks damage.
 
 use super::recorded::expectation;
-use super::{Check, NewEdits, Verdict};
+use super::{Check, Verdict};
 use crate::api::{Difference, Finding};
 use crate::error::Result;
 use crate::name::bucket_path;
@@ -50,9 +50,9 @@ impl Check<'_> {
         Ok(entry.is_some() && now.as_ref() != entry && !now.as_ref().is_some_and(is_foreign))
     }
 
-    /// The entry of the edit that has just replaced the entry `before`, if that is to be reported as foreign.
+    /// The entry of the edit that has just replaced the entry `before`. It is reported as foreign.
     pub(super) fn new_edit(&self, path: &BucketPath, before: Option<&Entry>) -> Result<Option<Entry>> {
-        if self.new_edits == NewEdits::Damaged || before.is_none() {
+        if before.is_none() {
             return Ok(None);
         }
         let now = self.entry(path)?.filter(|now| is_foreign(now) && Some(now) != before);

@@ -1,7 +1,7 @@
 //! One run through one or several buckets. It saves the findings of each, and ends with one summary.
 
 use super::resume::Position;
-use super::{Check, NewEdits, Tell, ahead, kept, place_on_disk};
+use super::{Check, Tell, ahead, kept, place_on_disk};
 use crate::api::{self, VerifyLine, VerifySummary};
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::BucketName;
@@ -26,7 +26,6 @@ pub(super) struct Pass<'a> {
     position: Option<&'a RefCell<Position>>,
     /// Whether outside edits become foreign versions.
     pub(super) keeps: bool,
-    pub(super) new_edits: NewEdits,
     /// Why some parts were not compared.
     pub(super) left_out: Vec<Error>,
 }
@@ -50,7 +49,6 @@ impl<'a> Pass<'a> {
             summary,
             position: None,
             keeps: true,
-            new_edits: NewEdits::default(),
             left_out: Vec::new(),
         }
     }
@@ -100,7 +98,6 @@ impl<'a> Pass<'a> {
             reads_disk,
             stuck: None,
             keeps: self.keeps,
-            new_edits: self.new_edits,
         };
         if check.start(&stored)?.is_break() {
             return Ok(ControlFlow::Break(()));

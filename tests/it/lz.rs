@@ -265,7 +265,7 @@ fn campaign_who_else_changes_the_archive_is_found_out() {
     let of = |kind: &str| -> Vec<&str> {
         lines.iter().filter(|line| line["type"] == kind).map(|line| line["path"].as_str().unwrap()).collect()
     };
-    assert_eq!((of("damaged"), of("foreign"), of("missing")), (vec!["b/2"], vec!["added"], vec![]));
+    assert_eq!((of("damaged"), of("foreign"), of("missing")), (vec![], vec!["added", "b/2"], vec![]));
     root.run("accept docs/added").expect(0);
     root.run("accept docs/b/2").expect(0);
     root.run("verify docs").expect(0);

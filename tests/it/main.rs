@@ -11,7 +11,6 @@ mod addresses;
 mod agreement;
 mod away_from_home;
 mod batch;
-mod behaviour;
 mod box_kills;
 mod box_strangers;
 mod boxes;

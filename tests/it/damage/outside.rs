@@ -347,7 +347,7 @@ fn a_file_that_was_open_before_the_mount_is_edited_and_not_damaged() {
 }
 
 #[test]
-fn the_first_check_tells_a_person_an_edit_from_damage() {
+fn the_first_check_tells_an_edit_from_damage() {
     run(
         ADOPTED,
         r#"echo 1111 | tee m/{edited,damaged,program}; take; forge $back/edited work; chmod +x $back/program
@@ -356,6 +356,6 @@ fn the_first_check_tells_a_person_an_edit_from_damage() {
 
         says '2 damaged, 1 foreign' < said; says 'accept s/edited' < said; says 'accept s/program' < said
         never 1 grep 'accept s/damaged' said
-        forge $back/edited more; finds damaged edited; finds foreign edited"#,
+        forge $back/edited more; finds foreign edited; finds foreign edited"#,
     );
 }

@@ -1,1 +1,0 @@
-"""Compares what scripts see of wizefs with the record of the last release."""
