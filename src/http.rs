@@ -46,11 +46,6 @@ pub(crate) async fn answer<T: Serialize + Send + 'static>(
     }
 }
 
-/// How the OpenAPI document describes the warning of [`warn_if_weak`].
-pub(crate) const IF_WEAK: &str = "Present if the new passphrase is easy to guess.";
-/// The description of a warning about the backup.
-pub(crate) const ABOUT_STORE: &str = "What the offsite store lacks or still keeps after this request.";
-
 /// `reply` with a warning if the request has chosen a weak passphrase.
 pub(crate) fn warn_if_weak<T>(reply: T, passphrase: Option<&[u8]>) -> crate::api::Warned<T> {
     crate::api::Warned::new(reply, passphrase.and_then(crate::passphrase::weakness))

@@ -58,11 +58,6 @@ pub(crate) fn joined(warnings: &[Warning]) -> String {
     Vec::from_iter(warnings.iter().map(|warning| warning.message.as_str())).join("; ")
 }
 
-/// The value of a released field `warning`.
-pub(crate) fn field(warnings: &[Warning]) -> Option<String> {
-    (!warnings.is_empty()).then(|| joined(warnings))
-}
-
 /// A value of a warning.
 trait Argument {
     fn add_to(&self, values: &mut Map<String, Value>, name: &str);
@@ -114,7 +109,7 @@ impl Argument for Items<'_> {
     }
 }
 
-/// For a released field `warnings`, which has only the messages.
+/// For the field `warnings` of some replies, which has only the messages.
 pub(crate) mod messages {
     use super::Warning;
     use serde::{Deserialize, Deserializer, Serializer};

@@ -2,7 +2,6 @@
 
 use super::{BucketStatus, Progress, WirePath};
 use crate::name::BucketName;
-use crate::warning::Warning;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
@@ -110,13 +109,9 @@ pub(crate) struct KeepRequest {
     pub(crate) paths: Vec<WirePath>,
 }
 
-/// The reply to a [`KeepRequest`].
+/// The reply to a [`KeepRequest`]. It comes with a warning for each content that has no version.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct KeepReply {
     /// [`super::V`].
     pub(crate) v: u32,
-    /// One for each content that has no version.
-    #[serde(with = "crate::warning::messages")]
-    #[schema(value_type = Vec<String>)]
-    pub(crate) warnings: Vec<Warning>,
 }

@@ -2,7 +2,6 @@
 
 use crate::error::{Error, Kind};
 use crate::name::BucketName;
-use crate::warning::{self, Warning};
 use serde::{Deserialize, Serialize};
 
 /// Begins the key of the value that is a hold. The bucket's id follows, in hex. No text begins with this byte.
@@ -45,21 +44,4 @@ pub(crate) struct HoldReply {
     pub(crate) bucket: BucketName,
     /// Its hold, if there is one.
     pub(crate) hold: Option<Hold>,
-    /// The messages of `warning_list`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) warning: Option<String>,
-}
-
-impl HoldReply {
-    pub(crate) fn warned(bucket: BucketName, hold: Option<Hold>, warnings: Vec<Warning>) -> super::Warned<HoldReply> {
-        super::Warned::plain(HoldReply { v: super::V, bucket, hold, warning: warning::field(&warnings) })
-            .listing(warnings)
-    }
-}
-
-impl super::Warned<HoldReply> {
-    /// As [`super::Warned::and`], for a reply that has the field `warning` itself.
-    pub(crate) fn and_also(self, more: Option<Warning>) -> Self {
-        HoldReply::warned(self.reply.bucket, self.reply.hold, self.warning_list.into_iter().chain(more).collect())
-    }
 }

@@ -8,12 +8,6 @@ use serde::{Deserialize, Serialize};
 /// The warning after an erasure that has not reached the store.
 pub(crate) const STILL_THERE: &str = "the offsite store still has what is erased here";
 
-/// The header with the warning that a reply lacks the newest changes.
-pub(crate) const BEHIND_FIELD: &str = "wizefs-behind";
-
-/// The header with one percent-encoded warning about a reply that is plain text.
-pub(crate) const WARNING_FIELD: &str = "wizefs-warning";
-
 /// Whether a line of what a store lacks is about this bucket.
 pub(crate) fn is_about(line: &str, bucket: &BucketName) -> bool {
     line.split([':', '/']).next() == Some(bucket.as_str())

@@ -100,8 +100,6 @@ pub(crate) struct LeftShard {
     pub(crate) name: String,
     /// Whether it is the history that sends this reply.
     pub(crate) own: bool,
-    /// Present if the main chain does not know of the end.
-    pub(crate) warning: Option<String>,
 }
 
 /// The anchor in a proof, if the policy trusts its main chain.
@@ -122,24 +120,4 @@ pub(crate) struct AnchorVerdict {
     /// Of the key of the main chain.
     #[serde(skip)]
     pub(crate) fingerprint: String,
-}
-
-/// `wizefs wallet rotate`.
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct RotatedReply {
-    #[serde(flatten)]
-    pub(crate) rotated: super::Rotated,
-    /// Present if the old key still spends on the main chain.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) warning: Option<String>,
-}
-
-/// `wizefs proof --since`.
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct ConsistencyReply {
-    #[serde(flatten)]
-    pub(crate) made: super::Consistency,
-    /// Present if an anchor was asked for in vain.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) warning: Option<String>,
 }

@@ -238,6 +238,6 @@ pub struct Ownership {
 pub(crate) struct TokenReceiver {
     /// [`super::V`].
     pub(crate) v: u32,
-    /// Why the receiver can do nothing with it. Null if nothing speaks against it.
-    pub(crate) warning: Option<String>,
+    /// If not, `warning_list` says why.
+    pub(crate) can_use: bool,
 }

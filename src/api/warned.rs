@@ -20,12 +20,6 @@ pub(crate) trait Warns {
 pub(crate) struct Warned<T> {
     #[serde(flatten)]
     pub(crate) reply: T,
-    /// The messages of some warnings, for programs that were written before the list.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) warning: Option<String>,
-    /// The same for those about the store, in replies whose `warning` is about a passphrase.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) offsite_warning: Option<String>,
     /// A command gets these from its client, which takes them out of every reply.
     #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]
     pub(crate) warning_list: Vec<Warning>,
@@ -40,32 +34,17 @@ impl<T: Warns> Warned<T> {
 
 impl<T> Warned<T> {
     pub(crate) fn plain(reply: T) -> Warned<T> {
-        Warned { reply, warning: None, offsite_warning: None, warning_list: Vec::new() }
+        Warned { reply, warning_list: Vec::new() }
     }
 
-    /// A reply that has the field `warning` too.
     pub(crate) fn new(reply: T, warnings: impl IntoIterator<Item = Warning>) -> Warned<T> {
-        Warned::plain(reply).and(warnings)
+        Warned::plain(reply).listing(warnings)
     }
 
-    /// Add warnings to the list only.
+    /// Add warnings.
     pub(crate) fn listing(mut self, more: impl IntoIterator<Item = Warning>) -> Warned<T> {
         self.warning_list.extend(more);
         self
-    }
-
-    /// Add warnings to the list, and to the field `warning`.
-    pub(crate) fn and(mut self, more: impl IntoIterator<Item = Warning>) -> Warned<T> {
-        let more = Vec::from_iter(more);
-        self.warning = extended(self.warning, &more);
-        self.listing(more)
-    }
-
-    /// Add warnings to the list, and to the field `offsite_warning`.
-    pub(crate) fn and_of_store(mut self, more: impl IntoIterator<Item = Warning>) -> Warned<T> {
-        let more = Vec::from_iter(more);
-        self.offsite_warning = extended(self.offsite_warning, &more);
-        self.listing(more)
     }
 
     /// Add the warnings that follow from the reply.
@@ -81,10 +60,6 @@ impl<T> Warned<T> {
 /// The warning for a change that is in no block, although its request has waited for one.
 pub(crate) fn unless_final(block: Option<u64>) -> Option<Warning> {
     block.is_none().then(warning::not_final)
-}
-
-fn extended(text: Option<String>, more: &[Warning]) -> Option<String> {
-    text.into_iter().chain(warning::field(more)).reduce(|first, second| format!("{first}; {second}"))
 }
 
 /// What any reply may say about its warnings.
@@ -103,20 +78,17 @@ pub(crate) fn warnings_in(json: &[u8]) -> Vec<Warning> {
     serde_json::from_slice::<Heard>(json).unwrap_or_default().warning_list
 }
 
-/// The headers for these warnings: that of the list, and the released one with the message.
-pub(crate) fn warning_fields(released: &'static str, warnings: &[Warning]) -> Vec<(HeaderName, HeaderValue)> {
+/// The headers for these warnings.
+pub(crate) fn warning_fields(warnings: &[Warning]) -> Vec<(HeaderName, HeaderValue)> {
     const ESCAPED: &AsciiSet = &CONTROLS.add(b'%').add(b',');
 
-    let mut fields: Vec<(HeaderName, HeaderValue)> = Vec::new();
-    for warning in warnings {
-        let json = serde_json::to_string(warning).unwrap_or_default();
-        for (name, text) in [(released, &warning.message), (WARNING_LIST_FIELD, &json)] {
-            // Percent-encoded text is a valid value.
-            let value = HeaderValue::from_str(&utf8_percent_encode(text, ESCAPED).to_string());
-            fields.extend(value.map(|value| (HeaderName::from_static(name), value)));
-        }
-    }
-    fields
+    let field = |warning: &Warning| {
+        let json = serde_json::to_string(warning).ok()?;
+        // Percent-encoded text is a valid value.
+        let value = HeaderValue::from_str(&utf8_percent_encode(&json, ESCAPED).to_string()).ok()?;
+        Some((HeaderName::from_static(WARNING_LIST_FIELD), value))
+    };
+    warnings.iter().filter_map(field).collect()
 }
 
 /// The reverse of [`warning_fields`].
@@ -131,20 +103,22 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn released_fields_stay_beside_the_list() {
-        let (weak, unsent) = (warning::short_passphrase(), warning::backup_lacks_log(&"no route"));
-        let reply = Warned::new(json!({"v": 1}), [weak.clone()]).and_of_store([unsent.clone()]);
-        let sent = serde_json::to_value(reply.listing([warning::not_final()])).unwrap();
+    fn the_warnings_of_a_reply_are_heard_in_their_order() {
+        let reply = Warned::new(json!({"v": 1}), [warning::short_passphrase()]).listing([warning::not_final()]);
+        let sent = serde_json::to_vec(&reply).unwrap();
+        assert_eq!(warnings_in(&sent), [warning::short_passphrase(), warning::not_final()]);
+    }
 
-        assert_eq!((&sent["warning"], &sent["offsite_warning"]), (&json!(weak.message), &json!(unsent.message)));
-        assert_eq!(warnings_in(sent.to_string().as_bytes()), [weak, unsent, warning::not_final()]);
+    #[test]
+    fn a_reply_without_warnings_has_no_list() {
         assert_eq!(serde_json::to_string(&Warned::new(json!({"v": 1}), None)).unwrap(), r#"{"v":1}"#);
+        assert_eq!(warnings_in(br#"{"path":"warning_list"}"#), []);
     }
 
     #[test]
     fn each_warning_passes_through_headers() {
         let all = [warning::samples(), vec![warning::other(&"Büro, 100 %\n")]].concat();
-        let headers = HeaderMap::from_iter(warning_fields(super::super::WARNING_FIELD, &all));
+        let headers = HeaderMap::from_iter(warning_fields(&all));
         assert_eq!(warnings_in_fields(&headers), all);
     }
 }

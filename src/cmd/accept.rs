@@ -59,12 +59,11 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return Err(error.hint(format!("wizefs accept {bucket} --all --dry-run lists all changes")));
     }
     let uri = format!("/v1/buckets/{}/accept/{}", segment(bucket.as_str().as_bytes()), segments(path.as_bytes()));
-    let warned: api::Warned<Changed> = context
+    let accepted: Changed = context
         .with_node(|client| args.message.attach(client).and_then(|()| client.call(Method::POST, &uri, None::<&()>)))?;
     if context.out.json {
-        return context.out.document(&warned);
+        return context.out.document(&accepted);
     }
-    let accepted = warned.reply;
     context.out.done(&format!("{bucket}/{path} accepted, {}", standing(accepted.block)));
     accepted.txid.map_or(Ok(()), |txid| context.out.id(&txid))
 }

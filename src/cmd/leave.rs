@@ -58,13 +58,11 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         }
     }
     let uri = format!("/v1/nodes/{}?force={}", segment(name.as_bytes()), args.force);
-    let warned: crate::api::Warned<LeftNode> =
-        context.with_node(|client| client.call(Method::DELETE, &uri, None::<&()>))?;
+    let left: LeftNode = context.with_node(|client| client.call(Method::DELETE, &uri, None::<&()>))?;
     if context.out.json {
-        return context.out.document(&warned);
+        return context.out.document(&left);
     }
 
-    let left = warned.reply;
     match left.own {
         true => context.out.done("this machine is no longer a node of the chain"),
         false => context.out.done(&format!("{} is no longer a node of the chain", left.name)),

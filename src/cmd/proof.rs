@@ -1,7 +1,7 @@
 //! `wizefs proof`.
 
 use super::{Context, complete, moment};
-use crate::api::{ConsistencyReply, DatedProof, Proof, ProvenPast};
+use crate::api::{Consistency, DatedProof, Proof, ProvenPast};
 use crate::atomic_file::Replacement;
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
@@ -86,14 +86,13 @@ pub(super) fn beside(proof: &Path, ending: &str) -> PathBuf {
 /// As `Node::prove` and `Node::slice`; [`Kind::FileExists`] for a file that is not a proof.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     if let Some(size) = args.since {
-        let reply: ConsistencyReply =
+        let proof: Consistency =
             context.with_node(|client| client.get(&format!("/v1/log/since/{size}?anchor=true")))?;
-        let proof = &reply.made;
         if let Some(path) = &args.output {
             replace(path, proof.proof.as_bytes(), "old ")?;
         }
         return match &args.output {
-            _ if context.out.json => context.out.document(&reply),
+            _ if context.out.json => context.out.document(&proof),
             Some(path) => {
                 context.out.done(&format!(
                     "proof that the log has only grown since it had {size} entries: {}",

@@ -1,7 +1,7 @@
 //! `wizefs put`.
 
 use super::{Context, complete, real_path, standing};
-use crate::api::{Stored, Warned};
+use crate::api::Stored;
 use crate::client::{segment, segments};
 use crate::error::{Error, Kind, Result};
 use crate::name::{Target, bucket_path, pasted};
@@ -67,7 +67,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let what = format!("storing {}/{path}", target.bucket);
     let progress = Progress::start(&context.out, what, Measure::Bytes, size_known);
     let count = progress.counter();
-    let reply: Warned<Stored> = context.with_node(|client| {
+    let stored: Stored = context.with_node(|client| {
         args.message.attach(client)?;
         if stdin {
             return client.upload(&uri, stdin::open()?, count);
@@ -76,9 +76,8 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         client.upload(&uri, file, count)
     })?;
     drop(progress);
-    let stored = &reply.reply;
     if context.out.json {
-        return context.out.document(&reply);
+        return context.out.document(&stored);
     }
     let place = standing(stored.block);
     context.out.done(&format!("{}/{} stored: {}, {place}", stored.bucket, stored.path.text(), size(stored.size)));

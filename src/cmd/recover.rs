@@ -45,13 +45,11 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         }
     }
     let uri = format!("/v1/nodes/recover?force={}", args.force);
-    let warned: crate::api::Warned<Recovered> =
-        context.with_node(|client| client.call(Method::POST, &uri, None::<&()>))?;
+    let done: Recovered = context.with_node(|client| client.call(Method::POST, &uri, None::<&()>))?;
     if context.out.json {
-        return context.out.document(&warned);
+        return context.out.document(&done);
     }
 
-    let done = warned.reply;
     context.out.done(&format!(
         "this machine continues alone from block {} on, without {}",
         done.height,

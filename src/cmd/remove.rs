@@ -47,12 +47,11 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return foretell(context, &bucket, &path);
     }
     let uri = format!("/v1/buckets/{}/files/{}", segment(bucket.as_str().as_bytes()), segments(path.as_bytes()));
-    let warned: crate::api::Warned<Changed> = context.with_node(|client| {
+    let removed: Changed = context.with_node(|client| {
         args.message.attach(client).and_then(|()| client.call(Method::DELETE, &uri, None::<&()>))
     })?;
-    let removed = &warned.reply;
     if context.out.json {
-        return context.out.document(&warned);
+        return context.out.document(&removed);
     }
     let Some(txid) = &removed.txid else {
         context.out.done(&format!("{bucket}/{path} removed; pipes, sockets and devices are not recorded"));

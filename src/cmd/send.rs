@@ -35,7 +35,7 @@ pub struct Args {
     #[arg(value_name = "AMOUNT", value_parser = clap::value_parser!(u64).range(1..))]
     amount: u64,
     /// Commit a block immediately, instead of within a second
-    #[arg(long, alias = "mineNow")]
+    #[arg(long)]
     minenow: bool,
     /// On a shard, send the coins that the wallet has on the main chain. The transfer is final when this returns
     #[arg(long)]

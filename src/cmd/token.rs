@@ -193,7 +193,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
 fn check_receiver(out: &Terminal, client: &Client, to: &str, yes: bool) -> Result<()> {
     // `give` itself says what is wrong with a name.
     let known = client.get::<api::TokenReceiver>(&format!("/v1/token-receivers/{}", segment(to.as_bytes())));
-    if known.ok().and_then(|known| known.warning).is_none() {
+    if known.ok().is_none_or(|known| known.can_use) {
         return Ok(());
     }
     if !yes && out.is_interactive() && !out.confirm("give it all the same?")? {

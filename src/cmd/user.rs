@@ -1,7 +1,7 @@
 //! `wizefs user`.
 
 use super::Context;
-use crate::api::{Permissions, RecordWho, UserRole, UserToken, Users, Warned};
+use crate::api::{Permissions, RecordWho, UserRole, UserToken, Users};
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -113,7 +113,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     let out = &context.out;
     let uri = |name: &str| format!("/v1/users/{}", segment(name.as_bytes()));
     let list = || context.with_node(|client| client.get::<Users>("/v1/users"));
-    let (users, done): (Warned<Users>, Option<String>) = match args.action.as_ref().unwrap_or(&Action::List) {
+    let (users, done): (Users, Option<String>) = match args.action.as_ref().unwrap_or(&Action::List) {
         Action::Add { name, limits } => {
             let is_recorded = list()?.record_who;
             let mut permissions = limits.applied_to(Permissions::default())?;
@@ -140,7 +140,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
             };
             (send(context, &format!("{}/permissions", uri(name)), &limits.applied_to(old)?)?, None)
         }
-        Action::List => (Warned::plain(list()?), None),
+        Action::List => (list()?, None),
         Action::Remove { name } => {
             let users = context.with_node(|client| client.call(Method::DELETE, &uri(name), None::<&()>))?;
             (users, Some(format!("the token of {name} no longer works")))
@@ -159,7 +159,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
             out.done(&done);
             Ok(())
         }
-        None => show_list(out, &users.reply),
+        None => show_list(out, &users),
     }
 }
 

@@ -147,11 +147,11 @@ pub(super) fn passphrase_of(context: &Context, name: &str, pass: &PassArgs) -> R
 }
 
 fn rotate(context: &Context, wallet: &str, pass: &PassArgs) -> Result<()> {
-    let reply: api::RotatedReply = context.with_node(|client| {
+    let reply: api::Rotated = context.with_node(|client| {
         let name = known(client, wallet)?.name;
         client.call(Method::POST, &format!("/v1/wallets/{name}/rotate"), Some(&passphrase_of(context, &name, pass)?))
     })?;
-    let (out, api::Rotated { sent, wallet: Line { name, .. } }) = (&context.out, &reply.rotated);
+    let (out, api::Rotated { sent, wallet: Line { name, .. } }) = (&context.out, &reply);
     if out.json {
         return out.document(&reply);
     }

@@ -10,7 +10,6 @@ pub(super) mod dates;
 use super::offsite::Offsite;
 use super::shards::Shards;
 use super::witnesses::{Confirmed, Witnesses};
-use crate::api::WARNING_FIELD;
 use crate::error::Result;
 use crate::node::Node;
 use crate::node::chain::second_history;
@@ -88,5 +87,5 @@ pub(crate) fn has_second_history(node: &Node) -> Result<bool> {
 
 /// A reply that is only the text of some evidence, with the warnings in its headers.
 pub(crate) fn text_reply(text: String, warnings: &[Warning]) -> Response {
-    (AppendHeaders(crate::api::warning_fields(WARNING_FIELD, warnings)), text).into_response()
+    (AppendHeaders(crate::api::warning_fields(warnings)), text).into_response()
 }

@@ -1,7 +1,7 @@
 //! Tells a client that a reply lacks the newest changes. A streamed reply sends its headers at once, so the wait comes before it.
 
 use super::blocking;
-use crate::api::{BEHIND_FIELD, warning_fields};
+use crate::api::warning_fields;
 use crate::name::BucketName;
 use crate::node::Node;
 use crate::warning;
@@ -18,5 +18,5 @@ pub(crate) async fn wait_for_queued(
     let node = Arc::clone(node);
     let waited = blocking(move || Ok(node.wait_for_queued(scope.as_ref().map(|(name, path)| (name, path))).0)).await;
     let behind = waited.unwrap_or_else(|error| Some(warning::behind(&error)));
-    AppendHeaders(warning_fields(BEHIND_FIELD, behind.as_slice()))
+    AppendHeaders(warning_fields(behind.as_slice()))
 }

@@ -91,7 +91,7 @@ pub(crate) fn past_reply(
     let (recorded, about) = tree.recorded(node, path, &found)?;
     let mut head = describe(&recorded);
     set(&mut head, HeaderName::from_static("wizefs-past"), &serde_json::to_string(&about).unwrap_or_default());
-    for (name, value) in api::warning_fields(api::WARNING_FIELD, &about.warnings(&format!("{}/{path}", tree.name))) {
+    for (name, value) in api::warning_fields(&about.warnings(&format!("{}/{path}", tree.name))) {
         head.append(name, value);
     }
     if check_first {

@@ -18,7 +18,7 @@ use futures_util::FutureExt;
 use std::sync::Arc;
 use utoipa::openapi::path::{HttpMethod, Operation, OperationBuilder, ParameterBuilder, ParameterIn, Paths};
 use utoipa::openapi::request_body::RequestBodyBuilder;
-use utoipa::openapi::schema::{AllOfBuilder, ComponentsBuilder, ObjectBuilder, Schema, SchemaFormat, SchemaType, Type};
+use utoipa::openapi::schema::{ComponentsBuilder, ObjectBuilder, Schema, SchemaFormat, SchemaType, Type};
 use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityRequirement, SecurityScheme};
 use utoipa::openapi::{Content, InfoBuilder, KnownFormat, OpenApi, Ref, RefOr, Required, ResponseBuilder};
 use utoipa::{IntoParams, ToSchema};
@@ -239,34 +239,6 @@ impl About {
     /// Accept a body of up to this size.
     pub(crate) fn limit(mut self, bytes: usize) -> About {
         self.limit = DefaultBodyLimit::max(bytes);
-        self
-    }
-
-    /// Each successful reply that is described so far may also have a `warning`, as in [`crate::api::Warned`].
-    pub(crate) fn warning(self, says: &str) -> About {
-        self.optional_texts(&[("warning", says)])
-    }
-
-    /// The same, with a second warning in `offsite_warning`.
-    pub(crate) fn warnings(self, says: &str) -> About {
-        self.optional_texts(&[("warning", says), ("offsite_warning", super::ABOUT_STORE)])
-    }
-
-    fn optional_texts(mut self, fields: &[(&str, &str)]) -> About {
-        let mut warning = ObjectBuilder::new();
-        for (field, says) in fields {
-            let text = ObjectBuilder::new().schema_type(SchemaType::new(Type::String)).description(Some(*says));
-            warning = warning.property(*field, text);
-        }
-        let warning = warning.build();
-
-        let mut reply = self.reply.build();
-        for content in reply.content.values_mut() {
-            let RefOr::T(content) = content else { continue };
-            let with_warning = |schema| AllOfBuilder::new().item(schema).item(warning.clone()).into();
-            content.schema = content.schema.take().map(with_warning);
-        }
-        self.reply = reply.into();
         self
     }
 

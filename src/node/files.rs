@@ -226,7 +226,7 @@ impl Node {
         self.forget_findings(name, &[path.into()]);
         let changed = api::Warned::plain(self.changed(&bucket, path, number)?);
         let listed = warning.as_ref().map(|what| crate::warning::accepted_with_damage(&format!("{name}/{path}"), what));
-        Ok(api::Warned { warning, ..changed }.listing(listed))
+        Ok(changed.listing(listed))
     }
 
     /// As [`Node::accept`], without sealing. Returns the number of the change.

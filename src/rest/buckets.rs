@@ -10,7 +10,7 @@ use crate::features::ui::Ui;
 use crate::http::access::{Access, Need};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
-use crate::http::{IF_WEAK, answer, bucket_at, warn_if_weak};
+use crate::http::{answer, bucket_at, warn_if_weak};
 use crate::name::BucketName;
 use crate::node::buckets::create::Keeping;
 use crate::node::buckets::removal::Deletion;
@@ -39,25 +39,21 @@ pub(super) fn routes() -> Routes {
                 .query::<CreateQuery>()
                 .body::<api::CreateRequest>()
                 .reply::<api::Created>()
-                .lines::<api::CreateLine>()
-                .warning(IF_WEAK),
+                .lines::<api::CreateLine>(),
         )
         .delete(
             "/v1/buckets/{bucket}/copy",
             Need::Owner,
             Changes::LocalBucket,
             remove,
-            about("Drop the copy of a bucket on this node")
-                .query::<DeleteQuery>()
-                .reply::<api::Deleted>()
-                .warning(super::nodes::LOSSES),
+            about("Drop the copy of a bucket on this node").query::<DeleteQuery>().reply::<api::Deleted>(),
         )
         .delete(
             "/v1/buckets/{bucket}",
             Need::Owner,
             Changes::LocalBucket,
             remove,
-            about("Delete a bucket").query::<DeleteQuery>().reply::<api::Deleted>().warning(crate::http::ABOUT_STORE),
+            about("Delete a bucket").query::<DeleteQuery>().reply::<api::Deleted>(),
         )
         .get(
             "/v1/buckets/{bucket}/check",
@@ -72,8 +68,7 @@ pub(super) fn routes() -> Routes {
             passphrase,
             about("Change the passphrase of an encrypted bucket")
                 .body::<api::NewPassphrase>()
-                .reply::<api::PassphraseChanged>()
-                .warnings(IF_WEAK),
+                .reply::<api::PassphraseChanged>(),
         )
         .post(
             "/v1/buckets/{bucket}/recovery",
@@ -195,7 +190,7 @@ async fn passphrase(State(node): State<Arc<Node>>, access: Access, uri: Uri, sen
         let erased_in = ErasedIn { name: &name, is_deleted: false };
         let stays = Offsite::of(&node).after_erasure((), false, Some(erased_in)).warning_list;
         let consequence = (!stays.is_empty()).then(crate::warning::old_passphrase_opens_backup);
-        Ok(changed.listing(consequence).and_of_store(stays))
+        Ok(changed.listing(consequence).listing(stays))
     })
     .await
 }

@@ -54,27 +54,21 @@ pub(super) fn routes() -> Routes {
             conditional("Store a file, and replace an existing one")
                 .query::<StoreQuery>()
                 .upload(BYTES)
-                .reply::<api::Stored>()
-                .warning("Present if the new or the former content should be kept as a version, and is not."),
+                .reply::<api::Stored>(),
         )
         .delete(
             "/v1/buckets/{bucket}/files/{*path}",
             Need::Write,
             Changes::Bucket,
             remove,
-            conditional("Remove a file")
-                .query::<RemoveQuery>()
-                .reply::<api::Changed>()
-                .warning("Present if the content is not kept as a version."),
+            conditional("Remove a file").query::<RemoveQuery>().reply::<api::Changed>(),
         )
         .post(
             "/v1/buckets/{bucket}/accept/{*path}",
             Need::Owner,
             Changes::Bucket,
             accept,
-            with_note(about("Sign a foreign state as your own"))
-                .reply::<api::Changed>()
-                .warning("In an encrypted bucket: what was corrected, lost or renamed."),
+            with_note(about("Sign a foreign state as your own")).reply::<api::Changed>(),
         )
         .post(
             "/v1/buckets/{bucket}/accept",
@@ -225,9 +219,9 @@ async fn store(
         let mut warned = api::Warned::plain(reply);
         if !query.pending {
             let pending = api::unless_final(warned.reply.block);
-            warned = warned.and(Versions::of(&node).warning(&name, &path)).listing(pending);
+            warned = warned.listing(Versions::of(&node).warning(&name, &path)).listing(pending);
         }
-        Ok(warned.and(fate.warning(&name, &path).filter(|_| fate != Fate::Unversioned)))
+        Ok(warned.listing(fate.warning(&name, &path).filter(|_| fate != Fate::Unversioned)))
     })
     .await
 }
@@ -323,7 +317,6 @@ fn about_batch() -> About {
         .body::<api::BatchRequest>()
         .limit(MAX_BYTES)
         .reply::<api::BatchReply>()
-        .warning("Present if a content that is gone should have been kept as a version.")
 }
 
 async fn batch(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
@@ -356,7 +349,7 @@ async fn keep(State(node): State<Arc<Node>>, sent: Sent) -> Response {
     answer(move || {
         let api::KeepRequest { paths } = sent.json()?;
         let files: Vec<PathBuf> = paths.iter().map(|path| OsString::from_vec(path.bytes()).into()).collect();
-        Ok(api::Warned::of(api::KeepReply { v: api::V, warnings: node.guard_local_files(&files)? }))
+        Ok(api::Warned::new(api::KeepReply { v: api::V }, node.guard_local_files(&files)?))
     })
     .await
 }

@@ -65,10 +65,7 @@ pub(super) fn routes() -> Routes {
             Need::Owner,
             Changes::LocalBucket,
             forget,
-            about("Erase the content of a transaction")
-                .query::<ForgetQuery>()
-                .reply::<api::ForgetReply>()
-                .warning(crate::http::ABOUT_STORE),
+            about("Erase the content of a transaction").query::<ForgetQuery>().reply::<api::ForgetReply>(),
         )
 }
 
@@ -214,18 +211,21 @@ async fn forget(
             owner?;
         }
 
-        let api::Warned { reply, warning_list, .. } = node.forget_with_content(&txid, query.dry_run)?;
+        let api::Warned { reply, warning_list } = node.forget_with_content(&txid, query.dry_run)?;
         let bucket = match transaction.as_ref().and_then(|it| it.file()) {
             Some(change) => node.ledger().bucket(&change.bucket).map_err(crate::node::errors::ledger)?,
             None => None,
         };
         let Some(bucket) = bucket else {
-            return Ok(Offsite::of(&node).after_erasure(reply, query.dry_run, None).and(warning_list).with_derived());
+            return Ok(Offsite::of(&node)
+                .after_erasure(reply, query.dry_run, None)
+                .listing(warning_list)
+                .with_derived());
         };
 
         let name = crate::name::BucketName::new(bucket.record.name.as_str())?;
         let erased_in = ErasedIn { name: &name, is_deleted: bucket.record.closed };
-        Ok(Offsite::of(&node).after_erasure(reply, query.dry_run, Some(erased_in)).and(warning_list).with_derived())
+        Ok(Offsite::of(&node).after_erasure(reply, query.dry_run, Some(erased_in)).listing(warning_list).with_derived())
     })
     .await
 }

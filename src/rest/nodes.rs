@@ -15,9 +15,6 @@ use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
 use std::sync::Arc;
 
-/// Describes the warning after a change of role.
-pub(super) const LOSSES: &str = "What is lost by this step, and what to do next.";
-
 pub(super) fn routes() -> Routes {
     let invitation = about("Invite another machine to be a node of the chain");
     Routes::new()
@@ -41,7 +38,7 @@ pub(super) fn routes() -> Routes {
             Need::Owner,
             Changes::NoBucket,
             recover,
-            about("Continue without a lost majority").query::<Forced>().reply::<api::Recovered>().warning(LOSSES),
+            about("Continue without a lost majority").query::<Forced>().reply::<api::Recovered>(),
         )
         .put(
             "/v1/buckets/{bucket}/home",
@@ -84,7 +81,7 @@ pub(super) fn routes() -> Routes {
             Need::Owner,
             Changes::NoBucket,
             remove,
-            about("Remove a node from the chain").query::<Forced>().reply::<api::LeftNode>().warning(LOSSES),
+            about("Remove a node from the chain").query::<Forced>().reply::<api::LeftNode>(),
         )
 }
 
@@ -125,7 +122,7 @@ async fn invite(State(node): State<Arc<Node>>, sent: Sent) -> Response {
 #[derive(Debug, Default, serde::Deserialize, utoipa::IntoParams)]
 #[serde(default)]
 pub(super) struct Forced {
-    /// Go on although the quorum, files or versions are lost. The field `warning` of the reply names them.
+    /// Go on although the quorum, files or versions are lost. The `warning_list` of the reply names them.
     pub(super) force: bool,
 }
 

@@ -52,7 +52,7 @@ pub(super) fn routes() -> Routes {
             since,
             about("A proof that the current log continues the one of this size")
                 .query::<SinceQuery>()
-                .reply::<api::ConsistencyReply>(),
+                .reply::<api::Consistency>(),
         )
         .post(
             "/v1/log/witnessed",
@@ -146,8 +146,7 @@ async fn since(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Quer
             node.prove_since(size.map_err(|_| Error::new(Kind::Usage, "the size of a log must be a number"))?)?;
         let anchor = if query.anchor { Anchor::Newest } else { Anchor::None };
         let warnings = evidence::finish_growth(&node, &mut made.proof, anchor)?;
-        let reply = api::ConsistencyReply { made, warning: crate::warning::field(&warnings) };
-        Ok(api::Warned::plain(reply).listing(warnings))
+        Ok(api::Warned::new(made, warnings))
     })
     .await
 }

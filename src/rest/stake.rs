@@ -44,7 +44,7 @@ pub(super) fn routes() -> Routes {
             Need::Owner,
             Changes::NoBucket,
             give_up,
-            stake("Give up the vote of this node").query::<Forced>().warning(super::nodes::LOSSES),
+            stake("Give up the vote of this node").query::<Forced>(),
         )
         .post(
             "/v1/stake/vote",

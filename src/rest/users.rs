@@ -20,21 +20,14 @@ pub(super) fn routes() -> Routes {
     let listed = |summary| about(summary).reply::<api::Users>();
     let switching = listed("Begin or end to record who makes a change").body::<api::RecordWho>();
     let adding = about("Make a token with a name").optional_body::<api::Permissions>();
-    let restricting = |summary| listed(summary).warning("Says that the offsite store lacks this change");
-    let setting = restricting("Replace the permissions of a token").body::<api::Permissions>();
+    let setting = listed("Replace the permissions of a token").body::<api::Permissions>();
     Routes::new()
         .get("/v1/me", Need::Any, me, about("The name and the permissions of the client").reply::<api::Me>())
         .get("/v1/users", Need::Owner, list, listed("The tokens with names, and whether names are recorded"))
         .put("/v1/users", Need::Owner, Changes::NoBucket, record, switching)
         .put("/v1/users/{name}", Need::Owner, Changes::NoBucket, add, adding.reply::<api::UserToken>())
         .put("/v1/users/{name}/permissions", Need::Owner, Changes::NoBucket, set, setting)
-        .delete(
-            "/v1/users/{name}",
-            Need::Owner,
-            Changes::NoBucket,
-            remove,
-            restricting("End a token, and its sessions"),
-        )
+        .delete("/v1/users/{name}", Need::Owner, Changes::NoBucket, remove, listed("End a token, and its sessions"))
 }
 
 fn name_in(uri: &Uri) -> String {

@@ -23,7 +23,6 @@ use axum::extract::State as Extract;
 use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use utoipa::ToSchema;
@@ -31,14 +30,6 @@ use utoipa::ToSchema;
 pub(super) fn routes() -> Routes {
     Routes::new()
         .get("/", Need::Any, home, about("\"HOME\", or a page for people").reply::<String>())
-        .post("/", Need::Any, Changes::NoBucket, home, about("\"HOME\"").reply::<String>())
-        .post(
-            "/state",
-            Need::Monitor,
-            Changes::NoBucket,
-            ping,
-            about("Free storage in MiB and uptime in seconds").body::<Ping>().reply::<Pong>(),
-        )
         .post(
             "/buckets",
             Need::Owner,
@@ -108,36 +99,6 @@ async fn home(headers: HeaderMap) -> Response {
     }
     let accepts = headers.get(header::ACCEPT).and_then(|value| value.to_str().ok()).unwrap_or_default();
     if accepts.contains("text/html") { Html(PAGE).into_response() } else { json(&"HOME") }
-}
-
-/// Clients that know this word get the state of the node.
-#[derive(Deserialize, ToSchema)]
-#[serde(rename_all = "PascalCase")]
-struct Ping {
-    /// SHA-256 of `pingstorage`, in hex.
-    #[serde(alias = "ping")]
-    ping: String,
-}
-
-#[derive(Serialize, ToSchema)]
-#[serde(rename_all = "PascalCase")]
-struct Pong {
-    /// MiB.
-    free_storage: u64,
-    /// Seconds.
-    uptime: u64,
-}
-
-async fn ping(Extract(node): Extract<Arc<Node>>, sent: Sent) -> Response {
-    let plain = |status: StatusCode, text: &'static str| (status, json(&text)).into_response();
-    let Ok(Ping { ping }) = sent.json() else { return plain(StatusCode::BAD_REQUEST, "Bad request") };
-    if !ping.eq_ignore_ascii_case(&api::hex(&Sha256::digest(b"pingstorage"))) {
-        return plain(StatusCode::FORBIDDEN, "auth required");
-    }
-    match blocking(move || node.free_space()).await {
-        Ok((free, uptime)) => json(&Pong { free_storage: free >> 20, uptime: uptime.as_secs() }),
-        Err(error) => failure(&error),
-    }
 }
 
 /// A bucket in the envelope of the predecessor, `{"data": ...}`. Each use has its own type, because the OpenAPI document would

@@ -35,8 +35,7 @@ pub(super) fn routes() -> Routes {
             configure,
             about("Choose what this machine keeps, and store or erase contents accordingly")
                 .body::<api::VersionsRequest>()
-                .lines::<Working<api::VersionsReply>>()
-                .warning(crate::http::ABOUT_STORE),
+                .lines::<Working<api::VersionsReply>>(),
         )
         .get("/v1/buckets/{bucket}/hold", Need::Read, hold, held("The legal hold of a bucket"))
         .put(
@@ -83,7 +82,6 @@ fn about_forget() -> About {
     about("Erase replaced contents on this machine")
         .query::<ForgetContentsQuery>()
         .lines::<Working<api::ContentsErased>>()
-        .warning(crate::http::ABOUT_STORE)
 }
 
 async fn show(State(node): State<Arc<Node>>, uri: Uri) -> Response {
@@ -117,7 +115,7 @@ async fn hold(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 async fn begin_hold(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     answer(move || {
         let reply = Holds::of(&node).set(&bucket_at(&uri, 2)?, Some(&sent.json::<api::HoldRequest>()?.reason))?;
-        Ok(reply.and_also(Offsite::of(&node).secure_restriction()))
+        Ok(reply.listing(Offsite::of(&node).secure_restriction()))
     })
     .await
 }
@@ -177,12 +175,12 @@ async fn forget(
         }
         let of_machines =
             if query.dry_run { Vec::new() } else { Versions::of(&node).check_erasure(&name, query.force)? };
-        let api::Warned { reply, warning_list: behind, .. } =
+        let api::Warned { reply, warning_list: behind } =
             Versions::of(&node).forget_contents((&name, &path), (selection, query.dry_run), watch)?;
         Ok(Offsite::of(&node)
             .after_erasure(reply, query.dry_run, Some(ErasedIn { name: &name, is_deleted: false }))
-            .and(of_machines)
-            .and(behind)
+            .listing(of_machines)
+            .listing(behind)
             .with_derived())
     };
     lines::working(work).await

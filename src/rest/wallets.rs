@@ -37,7 +37,7 @@ pub(super) fn routes() -> Routes {
             Need::Owner,
             Changes::NoBucket,
             create,
-            about("Make a wallet").body::<api::NewWallet>().reply::<api::Wallet>().warning(crate::http::IF_WEAK),
+            about("Make a wallet").body::<api::NewWallet>().reply::<api::Wallet>(),
         )
         .post(
             "/v1/wallets/{name}/send",
@@ -59,7 +59,7 @@ pub(super) fn routes() -> Routes {
             Need::Owner,
             Changes::NoBucket,
             rotate,
-            about("Give a wallet a new key").body::<api::WalletPassphrase>().reply::<api::RotatedReply>(),
+            about("Give a wallet a new key").body::<api::WalletPassphrase>().reply::<api::Rotated>(),
         )
 }
 
@@ -114,8 +114,7 @@ async fn rotate(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response
         let rotated = node.rotate(&name_in(&uri), &sent.json_or_default()?)?;
         let pending = rotated.sent.block.is_none().then(warning::old_key_valid);
         let unpassed = Shards::of(&node).pass_handovers();
-        let reply = api::RotatedReply { rotated, warning: warning::field(unpassed.as_slice()) };
-        Ok(api::Warned::plain(reply).listing(unpassed).listing(pending))
+        Ok(api::Warned::new(rotated, unpassed).listing(pending))
     })
     .await
 }

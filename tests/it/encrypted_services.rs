@@ -86,7 +86,7 @@ fn each_reply_to_a_weak_new_passphrase_has_a_warning() {
         ("POST", "/v1/wallets", r#"{"name":"weak","passphrase":"a"}"#.to_owned(), true),
     ] {
         let (status, reply) = rest.ask(method, path, "", &body);
-        assert_eq!((status, reply.contains(r#""warning":"the passphrase is weak"#)), (200, is_weak), "{reply}");
+        assert_eq!((status, reply.contains(r#""message":"the passphrase is weak"#)), (200, is_weak), "{reply}");
     }
 }
 

@@ -50,18 +50,7 @@ fn the_document_reports_what_programs_made_of_it_must_know() {
         let bucket = get["parameters"].as_array().unwrap().iter().find(|field| field["name"] == "bucket").unwrap();
         assert!(bucket["schema"]["pattern"].is_string(), "{path}");
     }
-    for (method, path) in [
-        ("post", "/v1/buckets"),
-        ("post", "/v1/buckets/{bucket}/accept/{path}"),
-        ("put", "/v1/buckets/{bucket}/passphrase"),
-        ("post", "/v1/messages/{who}"),
-        ("post", "/v1/wallets"),
-    ] {
-        for reply in document["paths"][path][method]["responses"]["200"]["content"].as_object().unwrap().values() {
-            let parts = &reply["schema"]["allOf"];
-            assert!(parts[0]["$ref"].is_string() && parts[1]["properties"]["warning"]["type"] == "string", "{path}");
-        }
-    }
+    assert!(document["components"]["schemas"]["ReplyWarning"]["properties"]["code"].is_object());
     assert_eq!(document["components"]["securitySchemes"]["token"]["scheme"], "bearer");
     assert_eq!(document["security"], serde_json::json!([{}, {"token": []}]));
     assert!(!text.contains("\"items\":false"), "a schema that is only true or false is newer than many programs");

@@ -27,7 +27,8 @@ fn each_command_says_what_does_not_fit_into_a_limit() {
     let good = [1, 2, 3].map(|seed| Version::put(&root, "docs/a", seed, 300_000));
     assert_eq!(gauge(&root), "0");
 
-    assert!(store(&root, "docs/b", &random(20, 5_000_000)).json()["warning"].as_str().unwrap().contains("not kept"));
+    let stored = store(&root, "docs/b", &random(20, 5_000_000)).json();
+    assert!(stored["warning_list"][0]["message"].as_str().unwrap().contains("not kept"), "{stored}");
     assert!(root.run("put new docs/c").expect(0).stderr.contains("its content is not kept"));
     for (line, code) in [("sync", 0), ("sync docs --strict", 14), ("status", 0), ("bucket versions docs", 0)] {
         let said = root.run(line).expect(code).stderr;

@@ -2,9 +2,9 @@
 
 use super::Warns;
 use crate::api::{
-    AddressReply, ContentsErased, DatedProof, Difference, Exported, ForgetReply, HandedReply, Inexact, KeepReply,
-    Messages, Moment, MountReply, OffsiteAdded, OffsitePruned, OffsiteRemoved, PastFile, PublishReply, RepairReply,
-    Rescued, Restored, Snapshot, SyncReply, WhyKept, WirePath,
+    AddressReply, ContentsErased, DatedProof, Difference, Exported, ForgetReply, HandedReply, Inexact, Messages,
+    Moment, MountReply, OffsiteAdded, OffsitePruned, OffsiteRemoved, PastFile, PublishReply, RepairReply, Rescued,
+    Restored, Snapshot, SyncReply, WhyKept, WirePath,
 };
 use crate::name::BucketName;
 use crate::warning::{self, Warning};
@@ -254,12 +254,6 @@ impl Warns for Exported {
 impl Warns for Messages {
     fn warnings(&self) -> Vec<Warning> {
         self.problems.iter().map(|problem| warning::left_out_of_message(problem)).collect()
-    }
-}
-
-impl Warns for KeepReply {
-    fn warnings(&self) -> Vec<Warning> {
-        self.warnings.clone()
     }
 }
 

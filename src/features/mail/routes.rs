@@ -43,13 +43,7 @@ pub(crate) fn routes() -> Routes {
             about("Remove a contact").reply::<ContactChanged>(),
         )
         .get("/v1/messages/{who}", Need::Owner, messages, conversation.reply::<api::Conversation>())
-        .post(
-            "/v1/messages/{who}",
-            Need::Owner,
-            Changes::NoBucket,
-            send,
-            new_message.reply::<Messages>().warnings(crate::http::IF_WEAK),
-        )
+        .post("/v1/messages/{who}", Need::Owner, Changes::NoBucket, send, new_message.reply::<Messages>())
         .delete(
             "/v1/messages/{who}/{id}",
             Need::Owner,
@@ -138,7 +132,7 @@ async fn send(State(node): Shared, uri: Uri, sent: Sent) -> Response {
 
         let reply = crate::http::warn_if_weak(messages, new.passphrase.as_ref().map(api::Passphrase::bytes));
         let unsent = if new.files.is_empty() { None } else { crate::features::evidence::release(&node)? };
-        Ok(reply.and_of_store(unsent).with_derived())
+        Ok(reply.listing(unsent).with_derived())
     })
     .await
 }

@@ -64,7 +64,7 @@ impl Offsite<'_> {
             (_, Some(why)) => format!(", which is incomplete ({why})"),
             _ => String::new(),
         };
-        Ok(deleted.and([warning::backup_keeps_bucket(name, DAYS.into(), &lacks)]))
+        Ok(deleted.listing([warning::backup_keeps_bucket(name, DAYS.into(), &lacks)]))
     }
 
     /// The row with the key file of an encrypted bucket, so that no single pack can cost its backup.
@@ -84,9 +84,9 @@ impl Offsite<'_> {
         let rounds = self.rounds_within(PROOF_TIMEOUT);
         for backup in self.all() {
             let round = rounds.iter().find(|(tried, _)| tried.slot == backup.slot).map(|(_, result)| result.clone());
-            warned = warned.and(backup.what_stays(round, bucket));
+            warned = warned.listing(backup.what_stays(round, bucket));
         }
-        warned.and(self.hidden_deletions())
+        warned.listing(self.hidden_deletions())
     }
 
     /// A warning if a provider keeps what wizefs has deleted.

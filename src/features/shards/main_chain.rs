@@ -146,7 +146,7 @@ impl<'a> MainChain<'a> {
         if self.shard(name)?.ended.is_none() {
             return Err(Error::new(Kind::Busy, format!("{name} was admitted again at the same time")).hint("try again"));
         }
-        Ok(api::LeftShard { v: api::V, name: name.to_string(), own: false, warning: None })
+        Ok(api::LeftShard { v: api::V, name: name.to_string(), own: false })
     }
 
     /// State what the main chain decides. Under stake, that is a request.

@@ -110,9 +110,9 @@ impl Shards<'_> {
                 uplink.state_proven(session, &ShardStatement::end(&self.node.ledger().link_key(), next))
             }
         });
-        let warning = told.err().map(|error| format!("{host} still lists {name}: {error}. To end that, run {there}"));
-        let listed = warning.as_ref().map(|text| crate::warning::shard_still_listed(text));
-        Ok(api::Warned::plain(api::LeftShard { v: api::V, name: name.to_string(), own: true, warning }).listing(listed))
+        let why = told.err().map(|error| format!("{host} still lists {name}: {error}. To end that, run {there}"));
+        let warning = why.map(|text| crate::warning::shard_still_listed(&text));
+        Ok(api::Warned::new(api::LeftShard { v: api::V, name: name.to_string(), own: true }, warning))
     }
 
     /// Put these buckets into the list of the main chain, in place of those that it had.

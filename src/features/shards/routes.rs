@@ -44,9 +44,7 @@ pub(crate) fn routes() -> Routes {
             "/v1/main/policy",
             Need::ReadSome,
             policy,
-            about("The key that checks the proofs of all shards")
-                .reply::<api::NodePolicy>()
-                .warning("The main chain has not confirmed this key."),
+            about("The key that checks the proofs of all shards").reply::<api::NodePolicy>(),
         )
         .put("/v1/main", Need::Owner, Changes::NoBucket, join, joining)
         .delete("/v1/main", Need::Owner, Changes::NoBucket, leave, ending("End the anchoring of this chain"))
@@ -55,7 +53,7 @@ pub(crate) fn routes() -> Routes {
             Need::Owner,
             Changes::NoBucket,
             sync,
-            about("Anchor all that is final").reply::<api::ShardStatus>().warning(crate::http::ABOUT_STORE),
+            about("Anchor all that is final").reply::<api::ShardStatus>(),
         )
         .put("/v1/main/buckets", Need::Owner, Changes::NoBucket, show, showing)
         .get(

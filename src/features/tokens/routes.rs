@@ -48,7 +48,7 @@ pub(crate) fn routes() -> Routes {
             Need::Owner,
             Changes::NoBucket,
             action(TokenAction::Give),
-            changes("Give a token to another owner").warning("Present if the receiver can do nothing with the token."),
+            changes("Give a token to another owner"),
         )
         .post(
             "/v1/tokens/{sha256}/lend",
@@ -141,7 +141,7 @@ async fn change(action: TokenAction, State(node): State<Arc<Node>>, uri: Uri, se
 async fn receiver(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     answer(move || {
         let warning = Tokens::of(&node).receiver_warning(&String::from_utf8_lossy(&segment(&uri, 2)))?;
-        let reply = api::TokenReceiver { v: api::V, warning: crate::warning::field(warning.as_slice()) };
+        let reply = api::TokenReceiver { v: api::V, can_use: warning.is_none() };
         Ok(api::Warned::plain(reply).listing(warning))
     })
     .await

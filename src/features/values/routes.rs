@@ -57,7 +57,7 @@ pub(crate) fn routes() -> Routes {
         )
 }
 
-/// The routes of `--key-listen`. The additional paths have another meaning on the main address.
+/// The routes of `--key-listen`.
 pub(crate) fn listener_routes() -> Routes {
     routes().get("/status", Need::Owner, status, about("The nodes").reply::<Status>()).post(
         "/state",

@@ -25,13 +25,7 @@ pub(crate) fn routes() -> Routes {
             list,
             listed("The witnesses that this node asks, and the logs that it cosigns"),
         )
-        .post(
-            "/v1/witnesses",
-            Need::Owner,
-            Changes::NoBucket,
-            ask,
-            listed("Ask all witnesses now").warning(crate::http::ABOUT_STORE),
-        )
+        .post("/v1/witnesses", Need::Owner, Changes::NoBucket, ask, listed("Ask all witnesses now"))
         .put("/v1/witnesses/{name}", Need::Owner, Changes::NoBucket, add, adding)
         .delete("/v1/witnesses/{name}", Need::Owner, Changes::NoBucket, remove, listed("Stop asking a witness"))
         .get(

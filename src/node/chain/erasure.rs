@@ -20,7 +20,7 @@ impl Node {
     /// # Errors
     /// [`Kind::Refused`] for a transaction that is unknown, pending, current or not about a file.
     pub fn forget(&self, txid: &str, dry_run: bool) -> Result<api::Forgotten> {
-        let api::Warned { reply, mut warning_list, .. } = self.forget_with_content(txid, dry_run)?;
+        let api::Warned { reply, mut warning_list } = self.forget_with_content(txid, dry_run)?;
         Behind(warning_list.pop()).log();
         Ok(reply.forgotten)
     }

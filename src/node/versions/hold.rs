@@ -81,7 +81,7 @@ impl<'n> Holds<'n> {
                 Err(_) => None,
             },
         };
-        Ok(api::HoldReply::warned(name.clone(), hold, Vec::from_iter(warning)))
+        Ok(api::Warned::new(api::HoldReply { v: api::V, bucket: name.clone(), hold }, warning))
     }
 
     /// Begin a hold, or end it without a `reason`. It is final when this returns.
@@ -116,6 +116,6 @@ impl<'n> Holds<'n> {
         let draft = |pair| Draft { time_us: api::now_us(), statement: Statement::KeyValue(pair) };
         self.node.record_and_seal(pairs.into_iter().map(draft).collect())?;
 
-        Ok(self.show(name)?.and_also(behind))
+        Ok(self.show(name)?.listing(behind))
     }
 }

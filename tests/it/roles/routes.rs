@@ -10,9 +10,9 @@ use std::net::TcpStream;
 
 // `B` stands for /v1/buckets/{bucket}. A last segment that is a parameter is left out, and so is the method GET.
 const ANY: &str =
-    "/ POST/ /healthz /readyz /openapi.json /ui /v1/me /v1/status /v1/events POST/v1/sessions POST/v1/sessions/open
+    "/ /healthz /readyz /openapi.json /ui /v1/me /v1/status /v1/events POST/v1/sessions POST/v1/sessions/open
     DELETE/v1/sessions/own /v1/downloads /v1/downloads/archives /v1/downloads/exports /v1/downloads/results";
-const MONITOR: &str = "/metrics /v1/problems /v1/safety /v1/samples /check POST/state";
+const MONITOR: &str = "/metrics /v1/problems /v1/safety /v1/samples /check";
 const READ: &str = "B/changes B/diff B/entries B/exclusions B/export B/files B/findings B/hold B/log B/moment B/proof B/slice B/tree B/verify
     B/versions /buckets/{bucket}/state /buckets/{bucket}/files /v1/buckets /v1/search POST/v1/downloads POST/v1/archives
     POST/v1/exports /log/checkpoint /v1/log/policy /v1/log/since /v1/nodes/policy /v1/main/policy /v1/stake POSTB/verify/{path}";

@@ -156,11 +156,10 @@ const Change = ({ token, step: { op, to }, people, close, done }: ChangeProps): 
   const send = async (field: Fields): Promise<void> => {
     const typed = field('to').trim();
     if (op === 'give' && typed !== warnedOf) {
-      const { warning } = await ask<TokenReceiver>(`/v1/token-receivers/${encodeURIComponent(typed)}`, {
-        showsWarnings: true,
-      });
-      setWarnedOf(warning ? typed : null);
-      if (warning) throw new Failure('other-chain', warning);
+      const address = `/v1/token-receivers/${encodeURIComponent(typed)}`;
+      const receiver = await ask<TokenReceiver>(address, { showsWarnings: true });
+      setWarnedOf(receiver.can_use ? null : typed);
+      if (!receiver.can_use) throw new Failure('other-chain', receiver.warning_list?.[0]?.message ?? '');
     }
     const wanted = {
       give: { to: typed },
