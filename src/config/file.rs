@@ -93,9 +93,7 @@ pub(crate) enum Setting<'a> {
     PeerListen(Option<SocketAddr>),
     Mount(&'a [BucketName]),
     VerifyEvery(u32),
-    /// Without any, the setting is removed, because earlier versions refuse it.
     Witnesses(&'a [Witness]),
-    /// False removes it, for the same reason.
     RecordWho(bool),
     Relay(Option<&'a Relay>),
 }
@@ -106,8 +104,8 @@ impl Setting<'_> {
             Setting::PeerListen(address) => ("peer-listen", address.map(|address| address.to_string().into())),
             Setting::Mount(names) => ("mount", Some(names.iter().map(BucketName::as_str).collect())),
             Setting::VerifyEvery(days) => ("verify-every", Some(Value::from(*days))),
-            Setting::Witnesses(all) => ("witnesses", (!all.is_empty()).then(|| json!(all))),
-            Setting::RecordWho(is_on) => ("record-who", is_on.then_some(Value::Bool(true))),
+            Setting::Witnesses(all) => ("witnesses", Some(json!(all))),
+            Setting::RecordWho(is_on) => ("record-who", Some(Value::Bool(*is_on))),
             Setting::Relay(relay) => ("relay", relay.map(|relay| json!(relay))),
         }
     }

@@ -108,7 +108,8 @@ fn an_older_root_records_names_only_when_its_owner_says_so() {
     root.shell("wizefs user record on; wizefs put f docs/during; wizefs user record off; wizefs put f docs/after");
     let named = ["before", "during", "after"].map(|name| by(&root, &format!("docs/{name}"), "uid"));
     assert_eq!(json!(named), json!([[], [own_uid()], []]));
-    assert_eq!(fs::read_to_string(root.path("node.conf")).unwrap().trim(), "{}");
+    let settings: Value = serde_json::from_slice(&fs::read(root.path("node.conf")).unwrap()).unwrap();
+    assert_eq!(settings, json!({"record-who": false}));
 }
 
 #[test]

@@ -235,7 +235,7 @@ fn settings_are_checked_and_a_removed_witness_still_confirms() {
         "if grep -r ann:secret root; then false; fi; wizefs witness remove office; wizefs proof docs/a -o proof",
     );
     root.run("verify a --proof proof --ca authority/ca.pem --before 2200-01-01").expect(0);
-    assert!(!fs::read_to_string(root.path("node.conf")).unwrap().contains("witness"));
+    assert!(fs::read_to_string(root.path("node.conf")).unwrap().contains(r#""witnesses": []"#));
     let service = Service::start(root);
     assert_eq!(service.ask("PUT", "/v1/witnesses/office", "", &json!({"url": url}).to_string()).0, 403);
     assert_eq!(authority.requests(), 2);

@@ -93,9 +93,6 @@ impl Arrival {
     pub fn finish(self, rows: &[Row]) -> std::result::Result<Block, StoreError> {
         let mut batch = super::submit::local_batch(rows);
         batch.put(Column::Meta, FIRST_PENDING, 0u64.to_be_bytes());
-        if let Some(nodes) = crate::state::Look(&Sealed(&self.store)).nodes()? {
-            rules::put_marker(&mut batch, &nodes);
-        }
         self.store.write(batch, SyncMode::Synced)?;
         let unfinished = || StoreError::Corrupt("the chain that arrived has no last block".into());
         let height = self.store.get(Column::Meta, TIP)?.ok_or_else(unfinished)?;

@@ -134,9 +134,6 @@ impl Ledger {
         if genesis.log_key != options.log_key.public() {
             return Err(other("log key"));
         }
-        if let (None, Some(nodes)) = (&live.poisoned, &live.nodes) {
-            rules::renew_marker(&*store, nodes);
-        }
         Ok(Ledger::assemble(store, genesis, Owner(first_key), options, live))
     }
 

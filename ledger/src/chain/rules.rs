@@ -1,41 +1,17 @@
-//! Who may seal a block and what its header must satisfy under the rules of its chain, and the row that keeps programs with
-//! earlier rules from writing.
+//! Who may seal a block, and what its header must satisfy under the rules of its chain.
 
 use crate::block::{Finality, Genesis, Header};
-use crate::store::{Batch, Column, Store, SyncMode};
 use crate::transaction::Nodes;
 use crate::wallet::PublicKey;
 
-/// Key of the row of [`Column::Mempool`] that marks a chain which has stated its nodes. Its value is one byte: the rules plus 1. A
-/// program that does not know these rules takes the row for a transaction of a later version, and writes nothing.
+/// Key of a row in the mempool with which the releases before 0.4 kept programs with earlier rules from writing.
 const MARKER: [u8; 8] = [0xff; 8];
 /// A sealer whose clock is at most this far behind the last block keeps the time of that block, in microseconds.
 const CLOCK_SKEW_US: u64 = 30_000_000;
 
-/// Whether a row of [`Column::Mempool`] is the marker, and not a transaction.
+/// Whether a row of the mempool is the marker, and not a transaction.
 pub(crate) fn is_marker(key: &[u8], value: &[u8]) -> bool {
     key == MARKER && matches!(value, [2..=u8::MAX])
-}
-
-fn marker(nodes: &Nodes) -> [u8; 1] {
-    [u8::try_from(nodes.rules.max(1)).unwrap_or(u8::MAX).saturating_add(1)]
-}
-
-/// Mark the chain as one of these nodes.
-pub(super) fn put_marker(batch: &mut Batch, nodes: &Nodes) {
-    batch.put(Column::Mempool, MARKER, marker(nodes));
-}
-
-/// Correct the marker, because an earlier program may have written the block that raised the rules.
-pub(super) fn renew_marker(store: &dyn Store, nodes: &Nodes) {
-    if store.get(Column::Mempool, &MARKER).is_ok_and(|found| found.is_some_and(|found| found == marker(nodes))) {
-        return;
-    }
-    let mut batch = Batch::default();
-    put_marker(&mut batch, nodes);
-    if let Err(error) = store.write(batch, SyncMode::Synced) {
-        tracing::warn!(%error, "cannot mark the ledger for earlier programs");
-    }
 }
 
 /// Whether the wallet with the first key `sealer` may seal the next block: a single node seals by itself, several must agree.

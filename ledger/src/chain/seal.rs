@@ -252,12 +252,11 @@ pub(super) fn lay(
     let known = map::Known { root: parent.tip.map(|tip| tip.header.state_root), cache: parent.cache };
     let state_root = write_state(read, height, known, &leaves, &mut batch)?;
     let nodes = stated_nodes(&leaves)?;
-    if let Some(nodes) = &nodes {
-        rules::put_marker(&mut batch, nodes);
-        if let Some(voters) = Voters::changed(parent.voters.as_ref(), nodes, parent.edge.size()) {
-            batch.put(Column::Meta, certified::voters_key(height), encode(&voters));
-            parent.voters = Some(voters);
-        }
+    if let Some(nodes) = &nodes
+        && let Some(voters) = Voters::changed(parent.voters.as_ref(), nodes, parent.edge.size())
+    {
+        batch.put(Column::Meta, certified::voters_key(height), encode(&voters));
+        parent.voters = Some(voters);
     }
     let (stamp_bits, certificate, nonce) = kind.fields(parent.genesis.stamp_bits);
     let header = Header {

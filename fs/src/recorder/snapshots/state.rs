@@ -24,7 +24,7 @@ pub(super) struct State {
 
 #[derive(BorshSerialize, BorshDeserialize)]
 struct Saved {
-    /// The last change. An older program does not update this row.
+    /// The last change. A closing that finds the disk full leaves the row as it was.
     last: u64,
     state: State,
     touched: Vec<Vec<u8>>,
@@ -33,7 +33,7 @@ struct Saved {
 impl Recorder {
     /// The saved state, unless the log has later changes.
     fn saved_state(&self) -> FsResult<Option<Saved>> {
-        // A row of another version only costs a scan.
+        // A row that cannot be decoded only costs a scan.
         let saved = self.stream.row(KEY)?.and_then(|bytes| Saved::try_from_slice(&bytes).ok());
         Ok(saved.filter(|saved| saved.last == self.stream.last()))
     }

@@ -3,13 +3,13 @@
 //! The lock of an index is taken before the ledger's own locks. It is held for one batch at a time, and readers never take it.
 
 use std::collections::HashMap;
-use std::ops::{ControlFlow, Range};
+use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
 
-use super::replay::{FORMAT, Replay, Status, has_room, indexes};
+use super::replay::{FORMAT, Replay, Status, has_room};
 use super::rows::{Rows, prefix};
 use super::search::{Search, block_of};
 use super::{Past, StoreResult};
@@ -18,9 +18,6 @@ use crate::codec::{TreePath, decode};
 use crate::hash::BucketId;
 use crate::state::{Look, Overlay, Sealed};
 use crate::store::{Batch, Column, StoreError};
-
-/// Transactions that one call counts again. Counting a million at once would delay a short command.
-const RECOUNTED: usize = 65_536;
 
 /// What a ledger has in memory about the indexes of its buckets.
 #[derive(Default)]
@@ -39,17 +36,6 @@ pub(in crate::chain) struct Index {
     unwritten: Arc<Overlay>,
     /// Shared with each [`Past`] of this index.
     is_dropped: Arc<AtomicBool>,
-    /// None until the index is first used.
-    recount: Option<Recount>,
-}
-
-/// Counts the transactions of a bucket once after each opening. An earlier program may have erased one of them, and it knows
-/// nothing of the index. The index is still true then, but it holds what was erased.
-struct Recount {
-    /// The part of the log that is not counted yet.
-    part: Range<u64>,
-    /// The number of transactions that it must have.
-    expected: u64,
 }
 
 impl Indexes {
@@ -72,7 +58,7 @@ impl Indexes {
 
 impl Index {
     fn new(bucket: BucketId) -> Index {
-        Index { bucket, unwritten: Arc::default(), is_dropped: Arc::default(), recount: None }
+        Index { bucket, unwritten: Arc::default(), is_dropped: Arc::default() }
     }
 
     /// End the use of this index. Once `batch` is written, its rows do not count any more, also after a crash.
@@ -117,7 +103,6 @@ impl Index {
     fn status(&mut self, ledger: &Ledger) -> Result<Status> {
         let rows = self.rows(ledger);
         if let Some(status) = self.valid_status(ledger)? {
-            self.recount.get_or_insert(Recount { part: 0..status.end, expected: status.count });
             return Ok(status);
         }
         if !ledger.read(rows.is_empty())? {
@@ -126,25 +111,8 @@ impl Index {
             }
             self.clear(ledger)?;
         }
-        self.recount = Some(Recount { part: 0..0, expected: 0 });
         let created = ledger.created(&self.bucket)?;
         Ok(Status { format: FORMAT, end: created, searched: created, change: Some(0), ..Status::default() })
-    }
-
-    /// Continue the recount, and remove the rows from the disk if it fails.
-    fn recount(&mut self, ledger: &Ledger) -> Result<()> {
-        self.status(ledger)?;
-        let Some(recount) = self.recount.as_mut().filter(|recount| !recount.part.is_empty()) else { return Ok(()) };
-        let found = ledger.read(indexes(&*ledger.store, &self.bucket, recount.part.clone(), RECOUNTED))?;
-        let next = found.get(RECOUNTED - 1).map_or(recount.part.end, |last| last + 1);
-        match recount.expected.checked_sub(found.len() as u64) {
-            Some(expected) if expected == 0 || next < recount.part.end => {
-                *recount = Recount { part: next..recount.part.end, expected };
-                Ok(())
-            }
-            _ if !has_room(ledger) || ledger.poisoned().is_some() => Ok(()),
-            _ => self.clear(ledger).and_then(|()| ledger.purge_local(&prefix(&self.bucket))),
-        }
     }
 
     /// Do the next piece of work towards `end`. Returns the number of transactions that were replayed.
@@ -198,7 +166,6 @@ impl Ledger {
         {
             tracing::debug!(%error, "new rows of a bucket's past stay in memory");
         }
-        index.lock().recount(self)?;
         let mut done = 0;
         loop {
             let mut index = index.lock();

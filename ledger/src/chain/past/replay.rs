@@ -89,7 +89,7 @@ pub(super) struct Replay<'a> {
 }
 
 /// The log indexes of at most `limit` transactions of a bucket in a part of the log.
-pub(super) fn indexes(read: &dyn Read, bucket: &BucketId, part: Range<u64>, limit: usize) -> StoreResult<Vec<u64>> {
+fn indexes(read: &dyn Read, bucket: &BucketId, part: Range<u64>, limit: usize) -> StoreResult<Vec<u64>> {
     let prefix = bucket_prefix(bucket);
     let from = [&prefix[..], &part.start.to_be_bytes()].concat();
     let mut indexes = Vec::new();

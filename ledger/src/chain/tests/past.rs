@@ -303,18 +303,6 @@ fn an_erasure_drops_the_index_also_when_it_is_broken_off() {
 }
 
 #[test]
-fn an_erasure_by_an_earlier_program_is_noticed() {
-    let (Fixture { ledger, store, bucket, .. }, txids) = sealed(vec![put("a", 77), put("a", 2)]);
-    past_of(&ledger, &bucket);
-    let before = store.rows();
-    ledger.forget(&txids[0]).unwrap();
-    let (again, store) = open(with_past_of(store.rows(), &before), 1);
-    assert!(past_holds(&store.rows(), &[77; 32]));
-    let past = past_of(&again, &bucket);
-    assert_eq!((past_holds(&store.rows(), &[77; 32]), replaced_from(&again, &past, 0)), (false, vec![]));
-}
-
-#[test]
 fn the_index_of_another_end_of_the_chain_is_not_used() {
     let (mut fixture, _) = sealed(vec![put("a", 1)]);
     let bucket = fixture.bucket;

@@ -201,17 +201,14 @@ fn a_node_recovers_while_its_raising_of_the_rules_is_pending() {
 }
 
 #[test]
-fn earlier_programs_find_a_row_that_they_cannot_read_once_the_rules_are_raised() {
-    let key = (Column::Mempool, vec![0xff; 8]);
-    let cluster = Cluster::with_rules(2, FIRST_RULES);
-    assert_eq!(cluster.nodes[1].1.rows().0[&key], [2], "078c19e accepts only this value");
-    raise(&cluster);
-    cluster.settle();
+fn the_marker_of_an_earlier_release_is_no_pending_transaction() {
+    let cluster = Cluster::new(2);
     let mut rows = cluster.nodes[1].1.rows();
-    assert_eq!(rows.0[&key], [5]);
-    // As if 078c19e had written the block.
-    rows.0.insert(key.clone(), vec![2]);
-    assert_eq!(open(rows, 2).1.rows().0[&key], [5]);
+    let pending = open(rows.clone(), 2).0.pending().count();
+    rows.0.insert((Column::Mempool, vec![0xff; 8]), vec![5]);
+    let (ledger, _) = open(rows, 2);
+    assert_eq!((ledger.poisoned(), ledger.pending().count()), (None, pending));
+    assert_clean(&ledger);
 }
 
 #[test]
