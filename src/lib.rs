@@ -26,6 +26,7 @@ pub mod grpc;
 mod http;
 mod last_valid;
 pub mod metrics;
+mod migrations;
 pub mod name;
 pub mod node;
 pub mod notary;

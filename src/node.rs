@@ -55,6 +55,7 @@ use crate::api;
 use crate::config::Config;
 use crate::error::{Error, Kind, Result};
 use crate::features::Features;
+use crate::migrations;
 use crate::name::BucketName;
 use crate::registry::Registry;
 use crate::root::{Root, RootLock, trial};
@@ -127,6 +128,7 @@ pub struct Node {
     cluster: cluster::State,
     copies: Arc<copies::State>,
     versions: versions::State,
+    migrations: migrations::State,
     /// Who uses the services with a browser.
     sessions: Arc<Sessions>,
     users: Arc<Users>,
@@ -212,6 +214,25 @@ impl OpenBucket {
     }
 }
 
+/// Make the files of a data directory ready for a node, and return its buckets.
+fn open_directory(root: &Root, lock: &RootLock) -> Result<Registry> {
+    root.create()?;
+    if trial::is_trial(root.path()) {
+        trial::isolate();
+    }
+    migrations::migrate_files(root, lock)?;
+
+    let mut registry = Registry::open(root.path())?;
+    if let Err(error) = registry.bar_unnumbered_releases() {
+        // Somebody has removed the file. A full disk must not prevent a node from starting.
+        tracing::warn!(%error, "wizedb.conf is written with the next change");
+    }
+    removal::sweep(root, &mut registry)?;
+    // This comes before a dead mount is cleared, which lets programs reach the folder below it.
+    registry.names().for_each(|name| wizefs_fs::recover::Session::note_none_runs(&registry.state_dir(name)));
+    Ok(registry)
+}
+
 impl Node {
     /// Open the root whose `lock` is held. Folders, keys and ledger are created on first use. `phase` gets the names of long
     /// steps.
@@ -230,17 +251,11 @@ impl Node {
 
     fn open_any(config: &Config, lock: RootLock, role: Role, phase: &dyn Fn(&str)) -> Result<Arc<Node>> {
         let root = Root::new(&config.root);
-        root.create()?;
-        if trial::is_trial(root.path()) {
-            trial::isolate();
-        }
-        let mut registry = Registry::open(root.path())?;
-        removal::sweep(&root, &mut registry)?;
-        // This comes before a dead mount is cleared, which lets programs reach the folder below it.
-        registry.names().for_each(|name| wizefs_fs::recover::Session::note_none_runs(&registry.state_dir(name)));
+        let registry = open_directory(&root, &lock)?;
         let features = Features::open(&root);
         phase("opening the ledger");
         let ledger = Arc::new(keys::open_ledger(&root, &registry, config.stamp_bits)?);
+        migrations::migrate_ledger(&root, &ledger)?;
         let attribution = Attribution::new(Arc::clone(&ledger), crate::config::file::records_who(root.path())?);
         let chosen = settings::Chosen::of(config)?;
         let node = Arc::new_cyclic(|node| Node {
@@ -254,6 +269,7 @@ impl Node {
             cluster: cluster::State::new(&root, &ledger, config.peer_listen),
             copies: Arc::default(),
             versions: versions::State::default(),
+            migrations: migrations::State::default(),
             mount_notes: MountNotes::open(&root),
             root,
             role,
@@ -286,6 +302,7 @@ impl Node {
             keys_changed: watch::Sender::default(),
             _lock: lock,
         });
+        migrations::migrate_buckets(&node);
         node.uncover_folders();
         node.forget_gone_mounts()?;
         PastMounts::of(&node).clear_dead();
@@ -312,6 +329,11 @@ impl Node {
     /// The states of the features. Only these can look inside.
     pub(crate) fn features(&self) -> &Features {
         &self.features
+    }
+
+    /// Which buckets are known to have the current format.
+    pub(crate) fn migrations(&self) -> &migrations::State {
+        &self.migrations
     }
 
     /// What runs the background work, and has its clock.

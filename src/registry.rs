@@ -18,14 +18,32 @@ use std::path::{Path, PathBuf};
 /// The format number in `wizefs.conf`.
 const CONF_VERSION: u32 = 1;
 
+/// What the releases before 0.4 print when they refuse `wizedb.conf`.
+const NOTICE: &str = "this data directory needs wizefs 0.4 or later; do not move this file away";
+
 /// `wizedb.conf`.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Deserialize)]
 struct Db {
     created: BTreeMap<BucketName, Created>,
     mounted: BTreeMap<String, MountEntry>,
 }
 
+/// The file as it is written. The releases before 0.4 know no format number, but each reads this file before it changes anything,
+/// and stops at the first `mounted`. Other readers of JSON take the last one.
+#[derive(Serialize)]
+struct Written<'a> {
+    created: &'a BTreeMap<BucketName, Created>,
+    #[serde(rename = "mounted")]
+    notice: &'a str,
+    mounted: &'a BTreeMap<String, MountEntry>,
+}
+
 impl Db {
+    fn parse(text: &[u8]) -> Result<Db, String> {
+        let without_notice: serde_json::Value = text_file::json(text)?;
+        serde_json::from_value(without_notice).map_err(|problem| problem.to_string())
+    }
+
     fn of_folders(root: &Path) -> Result<Db> {
         let buckets = root.join("buckets");
         let folders = match std::fs::read_dir(&buckets) {
@@ -144,6 +162,8 @@ pub struct Registry {
     root: PathBuf,
     /// The content of the file, now or after the next change.
     db: Db,
+    /// Whether the file exists, and has the [`NOTICE`].
+    has_notice: bool,
     /// The descriptions that [`Registry::confs`] has read, until they are changed.
     confs: BTreeMap<BucketName, BucketConf>,
     /// The buckets whose mountpoint this process has noted.
@@ -157,13 +177,20 @@ impl Registry {
     /// [`Kind::ConfigOpen`] if it cannot be read, [`Kind::ConfigParse`] if it cannot be understood.
     pub fn open(root: &Path) -> Result<Registry> {
         let path = root.join("wizedb.conf");
-        let db = match std::fs::read(&path) {
-            Ok(text) => text_file::json(&text)
-                .map_err(|e| unreadable(&path, &e).hint("move the file away, and wizefs makes it again"))?,
-            Err(e) if e.kind() == std::io::ErrorKind::NotFound => Db::of_folders(root)?,
+        let (db, has_notice) = match std::fs::read(&path) {
+            Ok(text) => {
+                let damaged = |e| unreadable(&path, &e).hint("move the file away, and wizefs makes it again");
+                (Db::parse(&text).map_err(damaged)?, String::from_utf8_lossy(&text).contains(NOTICE))
+            }
+            Err(e) if e.kind() == std::io::ErrorKind::NotFound => (Db::of_folders(root)?, false),
             Err(e) => return Err(cannot_open(&path, &e)),
         };
-        Ok(Registry { root: root.to_owned(), db, confs: BTreeMap::new(), own_mounts: BTreeSet::new() })
+        Ok(Registry { root: root.to_owned(), db, has_notice, confs: BTreeMap::new(), own_mounts: BTreeSet::new() })
+    }
+
+    /// Make the releases that know no format number refuse this data directory.
+    pub(crate) fn bar_unnumbered_releases(&mut self) -> Result<()> {
+        if self.has_notice { Ok(()) } else { self.write(self.db.clone()) }
     }
 
     /// The names of all buckets, sorted.
@@ -326,10 +353,14 @@ impl Registry {
     }
 
     fn save(&mut self, db: Db) -> Result<()> {
-        if db != self.db {
-            write_json(&self.root.join("wizedb.conf"), &db)?;
-            self.db = db;
-        }
+        if db == self.db { Ok(()) } else { self.write(db) }
+    }
+
+    fn write(&mut self, db: Db) -> Result<()> {
+        let written = Written { created: &db.created, notice: NOTICE, mounted: &db.mounted };
+        write_json(&self.root.join("wizedb.conf"), &written)?;
+        self.db = db;
+        self.has_notice = true;
         Ok(())
     }
 }
@@ -455,6 +486,22 @@ mod tests {
         registry.clear_mountpoint(&name("docs"));
         registry.remove_bucket(&name("docs")).unwrap();
         assert_eq!(Registry::open(root.path()).unwrap().names().count(), 0);
+    }
+
+    #[test]
+    fn the_releases_without_a_format_number_refuse_the_file_and_say_why() {
+        let root = tempfile::tempdir().unwrap();
+        let file = root.path().join("wizedb.conf");
+        // All of them read the file in this way.
+        let read_as_before = || serde_json::from_slice::<Db>(&std::fs::read(&file).unwrap());
+        std::fs::write(&file, r#"{"created": {}, "mounted": {}}"#).unwrap();
+        read_as_before().unwrap();
+
+        let mut registry = Registry::open(root.path()).unwrap();
+        registry.bar_unnumbered_releases().unwrap();
+        assert!(read_as_before().unwrap_err().to_string().contains(NOTICE));
+        create(&mut registry, "docs");
+        assert!(read_as_before().unwrap_err().to_string().contains(NOTICE));
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! The root folder: its layout, and the lock that allows one node at a time.
 
 pub(crate) mod container;
+pub(crate) mod format;
 pub(crate) mod problems;
 pub(crate) mod rows;
 pub mod socket;
@@ -120,8 +121,9 @@ impl Root {
     /// Create missing folders. Their modes do not depend on the umask of the caller.
     ///
     /// # Errors
-    /// [`Kind::Root`] if a folder cannot be created.
+    /// [`Kind::Root`] if a folder cannot be created; [`Kind::ConfigParse`] if the format of the directory is newer.
     pub fn create(&self) -> Result<()> {
+        format::expect_known_directory(self)?;
         make_folder(&self.0, 0o755)?;
         make_folder(&self.buckets(), 0o755)?;
         make_folder(&self.mnt(), 0o755)?;
@@ -129,19 +131,11 @@ impl Root {
         if !self.ledger().exists() {
             self.create_users()?;
         }
-        make_folder(&self.ledger(), 0o700)?;
-
-        if self.is_ledger_exposed()
-            && let Err(error) = std::fs::set_permissions(self.ledger(), std::fs::Permissions::from_mode(0o700))
-        {
-            // `keys-exposed` reports it.
-            tracing::debug!(%error, "the ledger keeps its permissions");
-        }
-        Ok(())
+        make_folder(&self.ledger(), 0o700)
     }
 
-    /// Whether every user can read the ledger, and so all file names. The `join` of 0.1.0 left it so.
-    fn is_ledger_exposed(&self) -> bool {
+    /// Whether every user can read the ledger, and so all file names.
+    pub(crate) fn is_ledger_exposed(&self) -> bool {
         self.ledger().metadata().is_ok_and(|ledger| ledger.permissions().mode() & 0o007 != 0)
     }
 
@@ -331,7 +325,5 @@ mod tests {
 
         std::fs::set_permissions(root.ledger(), std::fs::Permissions::from_mode(0o755)).unwrap();
         assert_eq!(problems::exposed_keys(&root).unwrap(), [(root.ledger(), 0o700)]);
-        root.create().unwrap();
-        assert_eq!(root.ledger().metadata().unwrap().permissions().mode() & 0o777, 0o700);
     }
 }

@@ -39,6 +39,7 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
     };
     let root = Root::new(&context.config()?.root);
     let report = if args.rebuild {
+        crate::root::format::expect_known_directory(&root)?;
         // A container would start its node again after `wizefs stop`.
         let pause = container::pause(&root)?;
         if pause.is_some() {

@@ -112,7 +112,8 @@ fn join(context: &Context, args: &Args, config: &Config) -> Result<Joined> {
     let root = Root::new(&config.root);
     root.create()?;
     context.warn_of_owner(config);
-    let _lock = RootLock::wait(&root, || true)?;
+    let lock = RootLock::wait(&root, || true)?;
+    crate::migrations::migrate_files(&root, &lock)?;
     let listen = free_address(config.peer_listen, &args.invitation)?;
     let is_new = !root.log_key().exists();
     let name = given_name(args).or_else(|| args.again.then(|| peer::former_name(&root))?);

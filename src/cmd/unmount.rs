@@ -99,7 +99,8 @@ fn unmount_for_unit(context: &Context, args: &Args, name: &BucketName) -> Result
     let config = context.config()?;
     let Some(client) = Client::running(&config)? else {
         let root = Root::new(&config.root);
-        if let Some(_lock) = RootLock::take(&root)? {
+        if let Some(lock) = RootLock::take(&root)? {
+            crate::migrations::migrate_files(&root, &lock)?;
             MountNotes::open(&root).forget(name);
         }
         return Ok(());

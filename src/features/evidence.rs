@@ -83,7 +83,7 @@ pub(crate) fn release(node: &Node) -> Result<Option<Warning>> {
 /// Whether a cosigner, a main chain or the offsite store has seen another history of this log.
 pub(crate) fn has_second_history(node: &Node) -> Result<bool> {
     let is_replaced = Offsite::of(node).expect_not_replaced().is_err();
-    Ok(is_replaced || second_history::is_known(node)? || Witnesses::of(node).knows_of_fork()?)
+    Ok(is_replaced || second_history::is_known(node)?)
 }
 
 /// A reply that is only the text of some evidence, with the warnings in its headers.

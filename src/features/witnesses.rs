@@ -151,16 +151,6 @@ impl<'a> Witnesses<'a> {
         self.all().unwrap_or_default().iter().any(|witness| witness.key.is_none())
     }
 
-    /// Whether the last answer of a cosigner was that it knows another history. Older programs have stored only that.
-    pub(in crate::features) fn knows_of_fork(&self) -> Result<bool> {
-        for witness in self.all().unwrap_or_default() {
-            if self.contact(&witness.name)?.knows_of_fork() {
-                return Ok(true);
-            }
-        }
-        Ok(false)
-    }
-
     fn list(&self) -> Result<api::Witnesses> {
         let every = file::witnesses(self.node.root().path())?.every;
         Ok(api::Witnesses { v: api::V, every, witnesses: self.standings()?, logs: self.logs()? })

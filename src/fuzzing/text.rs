@@ -55,10 +55,12 @@ pub(super) fn settings(samples: &Path) -> Target {
         "https://storage.invalid:9000/bucket/prefix",
         "wizefs:a /my\\040docs wizefs root=/r,ro,allow_other,passfile=/p 0 0",
         "old-format 2\n",
+        r#"[{"name":"ann","added":"","hash":"ab","is_removed":false,"bucket_ids":{},
+            "permissions":{"role":"read","buckets":[],"until":null,"account":null}}]"#,
         "5 1 8:1 / / rw - ext4 /dev/a rw\n6 5 0:40 / /my\\040docs rw shared:1 - fuse.wizefs wizefs:a rw\n",
         &format!(r#"{{"change":9,"since":2,"gaps":[[3,5]],"unsure":[4],"manifest":["{}",7]}}"#, "ab".repeat(32)),
     ]);
-    seeds.extend(["ann.rescue", "stake.policy", "../ann/user-tokens"].map(|name| read(samples, name)));
+    seeds.extend(["ann.rescue", "stake.policy"].map(|name| read(samples, name)));
 
     Target::new(seeds, |input| {
         let text = String::from_utf8_lossy(input);

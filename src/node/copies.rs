@@ -440,6 +440,7 @@ impl<'a> Copies<'a> {
     /// Get the sink for the changes in a bucket: a notary, or a [`Follower`] if the bucket is a copy.
     pub(super) fn sink_of(&self, conf: &BucketConf) -> Result<Arc<dyn ChangeSink>> {
         let id = bucket_id(conf)?;
+        crate::migrations::migrate_bucket(self.node, &id)?;
         let home = self.home_of(conf)?;
         let packs = Versions::of(self.node).packs(&id);
         if home.is_some() || self.is_behind(&id)? {
@@ -447,12 +448,11 @@ impl<'a> Copies<'a> {
         }
         let notary = Notary::own(Arc::clone(&self.node.ledger), id).map_err(errors::ledger)?;
         let notary = notary.naming_actors(Arc::clone(&self.node.attribution), !self.node.is_encrypted(&id)?);
-        let sink = self.node.sealer.sink(self.node, id, Arc::new(notary), packs);
-        self.mend_table(conf, &*sink).map(|()| sink)
+        Ok(self.node.sealer.sink(self.node, id, Arc::new(notary), packs))
     }
 
     /// Whether a bucket is changed only from the chain, because it is a copy or behind.
-    pub(super) fn follows(&self, conf: &BucketConf) -> Result<bool> {
+    pub(crate) fn follows(&self, conf: &BucketConf) -> Result<bool> {
         Ok(self.home_of(conf)?.is_some() || self.is_behind(&bucket_id(conf)?)?)
     }
 

@@ -20,7 +20,6 @@ mod fetcher;
 mod file_reader;
 mod fill;
 mod forget;
-mod former_rows;
 mod gaps;
 mod hold;
 mod job;
@@ -49,7 +48,6 @@ mod shortfall;
 mod since;
 mod spooling;
 mod store_sweep;
-mod store_upgrade;
 mod sweep;
 mod tally;
 mod thinning;
@@ -65,6 +63,7 @@ pub(crate) use outflow::{Outflow, Uploader};
 pub(crate) use protection::Protection;
 pub(crate) use remote::Remote;
 pub(crate) use replica::Leaving;
+pub(crate) use rows::Index as PackIndex;
 pub(crate) use shortfall::COPY_IS_BEHIND;
 pub(crate) use spooling::fetching_ahead;
 pub(crate) use store_sweep::{Consent, NOTICE_DAYS};
@@ -115,7 +114,7 @@ impl<'n> Versions<'n> {
         Versions { node }
     }
 
-    pub(super) fn folder(&self) -> PathBuf {
+    pub(crate) fn folder(&self) -> PathBuf {
         self.node.root.path().join("versions")
     }
 
@@ -126,8 +125,8 @@ impl<'n> Versions<'n> {
         if let Some(repository) = &*slot {
             return Ok(Arc::clone(repository));
         }
+        crate::migrations::migrate_bucket(self.node, id)?;
         let folder = self.folder().join(id.to_string());
-        self.upgrade_store(id, &folder)?;
         let opened = Repository::open(&self.node.ledger, *id, folder)?;
         opened.set_has_store(self.has_store());
         opened.apply_limits();

@@ -104,7 +104,7 @@ impl Erased {
         Ok(notes.iter().filter_map(|(key, _)| key.first_chunk().copied().map(wizefs_ledger::Hash)).collect())
     }
 
-    /// The notes of one store, about one bucket or all, each with its key. Those of version 0.2.0 are empty.
+    /// The notes of one store, about one bucket or all, each with its key. One that cannot be decoded still causes a sweep.
     pub(crate) fn all(
         ledger: &Ledger,
         slot: Slot,

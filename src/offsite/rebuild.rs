@@ -5,7 +5,7 @@ use super::small_files::{self, SmallFiles};
 use super::spool::Spool;
 use super::{Store, damaged};
 use crate::error::{Error, Kind, Result};
-use crate::root::Root;
+use crate::root::{Root, format};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use wizefs_ledger::stake::FinalBlock;
@@ -174,8 +174,11 @@ impl Contents {
     /// Write the keys into `root`, add the blocks to its ledger, and check all of that.
     ///
     /// # Errors
-    /// [`Kind::Damaged`] if the ledger is not valid.
+    /// [`Kind::Damaged`] if the ledger is not valid; [`Kind::ConfigParse`] if its format is newer.
     pub(crate) fn open_ledger(&self, root: &Root, advance: Advance<'_>) -> Result<Ledger> {
+        if let Some(file) = self.files.get(format::FILE) {
+            format::expect_known_backup(&file.bytes)?;
+        }
         for (path, file) in self.files.iter().filter(|(path, _)| path.starts_with("wallets/")) {
             small_files::write(root, path, file)?;
         }

@@ -24,7 +24,7 @@ pub(crate) const PENDING_FILE: &str = "step";
 pub(crate) const OUTBOX: &str = "outbox";
 /// Says why the last node has stopped before all was uploaded.
 pub(crate) const UNSENT_FILE: &str = "unsent";
-/// Each store has its own index. A program that knows only version 1 would take that of the local packs for it.
+/// The version of the file.
 const FORMAT: u32 = 2;
 /// The name of a store that was added without one.
 pub(crate) const DEFAULT_NAME: &str = "main";
@@ -85,7 +85,6 @@ pub(crate) struct Settings {
     version: u32,
     #[serde(skip)]
     pub(crate) slot: Slot,
-    #[serde(default = "default_name")]
     pub(crate) name: String,
     pub(crate) store: String,
     pub(crate) region: String,
@@ -102,10 +101,6 @@ pub(crate) struct Settings {
     /// The days for which it keeps a replaced content. `None` is for ever.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) keep: Option<u32>,
-}
-
-fn default_name() -> String {
-    DEFAULT_NAME.to_owned()
 }
 
 /// The name of a store as a person has typed it.
@@ -191,7 +186,7 @@ impl Settings {
         Ok(Settings {
             version: FORMAT,
             slot: Slot::FIRST,
-            name: default_name(),
+            name: DEFAULT_NAME.to_owned(),
             store: address.to_string(),
             region,
             every,
@@ -206,7 +201,7 @@ impl Settings {
     pub(crate) fn load(root: &Root, slot: Slot) -> Result<Option<Settings>> {
         let path = slot.folder(root).join(FILE);
         match std::fs::read(&path).map(|bytes| text_file::json::<Settings>(&bytes)) {
-            Ok(Ok(settings)) if (1..=FORMAT).contains(&settings.version) => Ok(Some(Settings { slot, ..settings })),
+            Ok(Ok(settings)) if settings.version == FORMAT => Ok(Some(Settings { slot, ..settings })),
             Ok(Ok(settings)) => {
                 Err(unreadable(&path, &format!("this program does not know version {}", settings.version)))
             }
@@ -227,14 +222,9 @@ impl Settings {
     }
 
     pub(crate) fn save(&self, root: &Root) -> Result<()> {
-        let text = serde_json::to_string_pretty(&Settings { version: FORMAT, ..self.clone() });
+        let text = serde_json::to_string_pretty(self);
         let text = text.map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
         save_secret(root, self.slot, FILE, format!("{text}\n").as_bytes())
-    }
-
-    /// Keep older programs from using the store.
-    pub(crate) fn upgrade(root: &Root) -> Result<()> {
-        Settings::readable(root).iter().filter(|old| old.version < FORMAT).try_for_each(|old| old.save(root))
     }
 
     /// These settings for reaching a store, with what another says about its use.

@@ -130,7 +130,7 @@ impl Slot {
     /// The end of the log was replaced. So the store gets a new base, and each bucket is compared with its packs again.
     pub(crate) fn forget_log(self, ledger: &Ledger) -> Result<(), LedgerError> {
         let sent = self.scan(ledger, Table::Sent, &[])?;
-        // The rows stay, because packs without one are those of an older version.
+        // The rows stay, because a migration takes packs without one for those of format 0.
         let mut rows: Vec<Row> = sent.iter().map(|(id, _)| (self.key(Table::Sent, id), Some(Vec::new()))).collect();
         rows.push((self.key(Table::HasSpares, &[]), None));
         ledger.write_local(&rows)

@@ -5,7 +5,7 @@ use crate::config;
 use crate::error::{Error, Kind, Result};
 use crate::last_valid;
 use crate::name::BucketName;
-use crate::root::{Root, make_folder};
+use crate::root::{Root, format, make_folder};
 use crate::who::Users;
 use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
 use std::collections::BTreeMap;
@@ -20,6 +20,7 @@ const PATTERNS: [&str; 14] = [
     "witnessed/*",
     "users",
     "stake.keys",
+    format::FILE,
     "buckets/*/wizefs.conf",
     "buckets/*/wizefs.key",
     "buckets/*/mount.json",
@@ -28,7 +29,6 @@ const PATTERNS: [&str; 14] = [
     "buckets/*/mass-changes",
     "buckets/*/backing.json",
     "versions/*/settings",
-    "versions/*/automatic-space",
 ];
 type Validity = fn(&[u8]) -> bool;
 /// The files that are reported when they are damaged. They must then not replace the good ones in the store.

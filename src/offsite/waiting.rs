@@ -54,7 +54,7 @@ pub(crate) struct Waiting {
     pub(crate) since_us: u64,
     /// It is 0 if a full store has deleted the pack, and no step says so yet.
     pub(crate) size: u64,
-    /// Whether a person has erased something in its bucket while it was lost. Only version 0.2.0 has set this.
+    /// Whether a person has erased something in its bucket while it was lost. Only backups of 0.2.0 have this set.
     pub(crate) has_missed_erasure: bool,
     /// What it was, if that is known.
     pub(crate) pack: Option<(PackName, StoredPack)>,

@@ -68,6 +68,7 @@ pub(crate) fn given_up_rights(id: &BucketId) -> Vec<u8> {
 }
 
 /// The tags of the rows about the versions of a bucket that count along the log. Without them, its history is counted again.
+/// `k`, `p`, `t` and `u` are those of a bucket that is not migrated yet.
 const COUNTED_VERSIONS: &[u8] = b"CEKTUcdkprtu";
 
 /// The tags of a copy's rows about how far it has followed the log.

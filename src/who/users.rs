@@ -22,48 +22,18 @@ const MAX_USERS: usize = 10_000;
 struct Stored {
     name: String,
     added: String,
-    /// Of a token without a role; none after its removal.
-    blake3: Option<String>,
-    /// Releases before 0.2.0 ignore this field, so they refuse the token instead of ignoring its limits.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    limited: Option<Limited>,
-}
-
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
-struct Limited {
-    /// It stays after a removal, so that the token is refused and its client is not taken for a local account.
-    blake3: String,
+    /// The BLAKE3 of the token. It stays after a removal, so that the token is refused and its client is not taken for a local account.
+    hash: Option<String>,
     is_removed: bool,
     permissions: Permissions,
-    #[serde(default)]
     bucket_ids: BucketIds,
 }
 
 impl Stored {
-    fn hash(&self) -> Option<&str> {
-        match &self.limited {
-            Some(limited) => Some(&limited.blake3),
-            None => self.blake3.as_deref(),
-        }
-    }
-
-    fn set(&mut self, blake3: String, permissions: Permissions, bucket_ids: BucketIds) {
-        if permissions.role.is_some() {
-            self.blake3 = None;
-            self.limited = Some(Limited { blake3, is_removed: false, permissions, bucket_ids });
-        } else {
-            self.blake3 = Some(blake3);
-        }
-    }
-
     fn describe(&self) -> api::User {
-        let (removed, permissions) = match &self.limited {
-            Some(limited) => (limited.is_removed, limited.permissions.clone()),
-            None => (self.blake3.is_none(), Permissions::default()),
-        };
+        let Stored { name, added, is_removed, permissions, bucket_ids, .. } = self.clone();
         let expired = permissions.until.as_deref().is_some_and(|day| !is_to_come(day));
-        let bucket_ids = self.limited.as_ref().map(|limited| limited.bucket_ids.clone()).unwrap_or_default();
-        api::User { name: self.name.clone(), added: self.added.clone(), removed, expired, permissions, bucket_ids }
+        api::User { name, added, removed: is_removed, expired, permissions, bucket_ids }
     }
 }
 
@@ -142,7 +112,7 @@ impl Users {
     /// The user of a token, which may be removed or expired.
     pub(crate) fn with_token(&self, token: &[u8]) -> Option<api::User> {
         let hash = blake3::hash(token).to_hex();
-        self.all.read().iter().flatten().find(|user| user.hash() == Some(&hash)).map(Stored::describe)
+        self.all.read().iter().flatten().find(|user| user.hash.as_deref() == Some(&hash)).map(Stored::describe)
     }
 
     pub(crate) fn named(&self, name: &str) -> Option<api::User> {
@@ -150,7 +120,7 @@ impl Users {
     }
 
     pub(crate) fn has_tokens(&self) -> bool {
-        self.all.read().iter().flatten().any(|user| user.hash().is_some())
+        self.all.read().iter().flatten().any(|user| user.hash.is_some())
     }
 
     pub(crate) fn list(&self) -> Result<Vec<api::User>> {
@@ -190,10 +160,14 @@ impl Users {
             if all.len() >= MAX_USERS {
                 return Err(Error::new(Kind::Refused, format!("a node has at most {MAX_USERS} users")).without_hint());
             }
-            let mut user =
-                Stored { name: name.to_owned(), added: api::time_of(api::now_us()), blake3: None, limited: None };
-            user.set(blake3::hash(token.as_bytes()).to_string(), permissions, bucket_ids);
-            all.push(user);
+            all.push(Stored {
+                name: name.to_owned(),
+                added: api::time_of(api::now_us()),
+                hash: Some(blake3::hash(token.as_bytes()).to_string()),
+                is_removed: false,
+                permissions,
+                bucket_ids,
+            });
             Ok(())
         })?;
         Ok(token)
@@ -208,23 +182,18 @@ impl Users {
 
         self.change(|all| {
             let user = entry(all, name)?;
-            let Some(hash) = user.hash().filter(|_| !user.describe().removed) else {
+            if user.is_removed {
                 return Err(Error::new(Kind::Refused, format!("the token of {name} is removed")).without_hint());
-            };
-            user.set(hash.to_owned(), permissions, bucket_ids);
+            }
+            user.permissions = permissions;
+            user.bucket_ids = bucket_ids;
             Ok(())
         })
     }
 
     pub(crate) fn remove(&self, name: &str) -> Result<()> {
         self.change(|all| {
-            let user = entry(all, name)?;
-            if let Some(blake3) = user.blake3.take() {
-                user.limited = Some(Limited { blake3, ..Limited::default() });
-            }
-            if let Some(limited) = &mut user.limited {
-                limited.is_removed = true;
-            }
+            entry(all, name)?.is_removed = true;
             Ok(())
         })
     }

@@ -158,7 +158,7 @@ fn a_table_that_an_earlier_version_has_lost_is_made_again() {
     let conf: serde_json::Value =
         serde_json::from_slice(&std::fs::read(office.path("buckets/docs/wizefs.conf")).unwrap()).unwrap();
     let id: wizefs_ledger::Hash = conf["id"].as_str().unwrap().parse().unwrap();
-    drop_private_rows(&office, &[[&id.0[..], b"r"].concat(), [&id.0[..], b"+"].concat()]);
+    drop_private_rows(&office, &[[&id.0[..], b"r"].concat(), [b"format/", &id.0[..]].concat()]);
 
     office.shell(
         "wizefs mount docs; echo two >> root/mnt/docs/journal; rm root/mnt/docs/letter; wizefs sync --strict; wizefs verify docs

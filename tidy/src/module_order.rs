@@ -7,8 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 const PACKAGES: [&str; 5] = ["fs/src/", "ledger/src/", "src/", "zip/src/archive/", "zip/src/reader/"];
 
 /// The allowed dependencies in the other direction, with their reasons.
-const BACK: [(&str, &str, &str, &str); 4] = [
+const BACK: [(&str, &str, &str, &str); 5] = [
     ("src/", "node", "features", "the node creates their states and hands them out; layers.rs allows no more"),
+    ("src/", "node", "migrations", "the node starts them, and the steps for a bucket use its parts"),
     ("src/", "cli", "cmd", "clap wants all commands in one type, and commands take the global flags"),
     ("ledger/src/", "address", "wallet", "an address is the hash of a public key, and a wallet has an address"),
     ("ledger/src/", "chain", "fsck", "a chain that is opened reads what the last check found"),

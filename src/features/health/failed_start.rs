@@ -7,7 +7,7 @@ use super::settings::{Settings, is_own, spare_command};
 use crate::api::now_us;
 use crate::error::{Error, Result};
 use crate::problem::Problem;
-use crate::root::Root;
+use crate::root::{Root, format};
 use crate::state_file;
 use std::fs::File;
 use std::path::PathBuf;
@@ -36,7 +36,7 @@ fn try_to_announce(root: &Root, cause: &Error) -> Result<()> {
     let found = Problem::unreadable("node", "", "the node cannot start", cause);
     let Some((event, problem)) = book.add_urgent(&found, now_us()) else { return Ok(()) };
     let hook = Hook { command: &command, root: root.path(), is_stopping: &|| false };
-    if let Err(error) = state_file::save(&path, &book) {
+    if let Err(error) = format::expect_known_directory(root).and_then(|()| state_file::save(&path, &book)) {
         let marker = claim_today(root).ok_or(error)?;
         // If the marker stays, the next attempt is tomorrow.
         return hook.deliver(event, &problem).inspect_err(|_| drop(std::fs::remove_file(marker)));
@@ -47,7 +47,7 @@ fn try_to_announce(root: &Root, cause: &Error) -> Result<()> {
     state_file::save(&path, &book)
 }
 
-/// On a full or read-only disk, a marker elsewhere keeps a supervisor from causing a message with each retry. Returns it if it is new.
+/// If the book must not or cannot be written, a marker elsewhere keeps a supervisor from causing a message with each retry. Returns it if it is new.
 fn claim_today(root: &Root) -> Option<PathBuf> {
     let day = now_us() / crate::clock::DAY.as_micros() as u64;
     let root = blake3::hash(root.path().as_os_str().as_encoded_bytes());

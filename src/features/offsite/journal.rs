@@ -55,8 +55,6 @@ pub(super) struct Position {
     /// The hashes of the small files.
     pub(super) files: BTreeMap<String, [u8; 32]>,
     pub(super) lacks: Vec<String>,
-    /// The packs that only the store had, and has lost. Only version 0.1.0 has written this.
-    pub(super) lost: Vec<(PackName, StoredPack)>,
 }
 
 impl Position {

@@ -336,8 +336,8 @@ impl Journal<'_> {
     fn restart(&mut self, next: u64) -> Result<()> {
         self.remove_pending()?;
         let next = next.max(self.position.next);
-        let Position { writer, lost, .. } = self.position.clone();
+        let writer = self.position.writer;
         journal::write(self.ledger(), &[(self.backup.key(Table::Unclaimed), Some(Vec::new()))])?;
-        self.note(Position { writer, next, first: next, lost, ..Position::new()? })
+        self.note(Position { writer, next, first: next, ..Position::new()? })
     }
 }

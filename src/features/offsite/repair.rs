@@ -172,8 +172,6 @@ impl Journal<'_> {
         }
 
         // These have no rows: the packs of deleted buckets, and those that an older version has given up.
-        backup.retire(&self.position.lost, Reason::Missing)?;
-        self.note(journal::Position { lost: Vec::new(), ..self.position.clone() })?;
         for (name, waiting) in backup.waiting()? {
             let is_wanted = waiting.reason.is_lost() && listing.contains_key(&name);
             let Some((pack, stored)) = waiting.pack.filter(|_| is_wanted) else { continue };

@@ -196,6 +196,7 @@ fn open(
     crate::root::make_folder(root.path(), 0o755)?;
     let lock = RootLock::wait(&root, || true)?;
     let mut plan = Plan::of(&root, from)?;
+    crate::migrations::migrate_files(&root, &lock)?;
     if from.is_trial {
         crate::config::save(&root.path().join(trial::FILE), format!("{}\n", trial::NOTICE).as_bytes(), 0o444)?;
     }

@@ -89,7 +89,7 @@ impl Witnesses<'_> {
     }
 
     pub(super) fn save_contact(&self, name: &str, contact: &Contact) -> Result<()> {
-        if contact.knows_of_fork() || self.contact(name)?.knows_of_fork() {
+        if contact.knows_of_fork() {
             second_history::note(self.node)?;
         }
         self.node.ledger().write_local(&[(row(name), serde_json::to_vec(contact).ok())]).map_err(errors::ledger)

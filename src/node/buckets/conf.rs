@@ -64,7 +64,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`]; [`Kind::ConfigOpen`] or [`Kind::ConfigParse`] for a damaged `wizefs.conf`.
-    pub(in crate::node) fn conf(&self, name: &BucketName) -> Result<BucketConf> {
+    pub(crate) fn conf(&self, name: &BucketName) -> Result<BucketConf> {
         match self.conf_or_known(name)? {
             (conf, None) => Ok(conf),
             (conf, Some(_)) if self.registry.lock().lacks_conf(name) && bucket_id(&conf).is_ok() => {

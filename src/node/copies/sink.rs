@@ -30,7 +30,7 @@ pub(super) fn history_row(bucket: &BucketId) -> Vec<u8> {
 /// For which paths a copy has got metadata from other nodes, or will when its marked paths are done.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum HasMetadata {
-    /// An earlier version has made the copy.
+    /// The copy has not asked its home yet.
     None,
     /// For some paths, no node has answered.
     Most,
@@ -53,15 +53,10 @@ impl HasMetadata {
     }
 }
 
-/// The row of a bucket whose table is known to have all its files.
-pub(super) fn whole_table_row(bucket: &BucketId) -> wizefs_ledger::Row {
-    (bucket_key(bucket, b'+', &[]), Some(Vec::new()))
-}
-
 /// Make the rows of a bucket that becomes a copy at this position in the log. Everything in it is marked.
-pub(super) fn rows_of_new_copy(bucket: &BucketId, position: u64) -> [wizefs_ledger::Row; 4] {
+pub(super) fn rows_of_new_copy(bucket: &BucketId, position: u64) -> [wizefs_ledger::Row; 3] {
     let seen = (seen_row(bucket), Some(position.to_be_bytes().to_vec()));
-    [to_do(bucket, &[], ToDo::Deep), HasMetadata::All.row(bucket), seen, whole_table_row(bucket)]
+    [to_do(bucket, &[], ToDo::Deep), HasMetadata::All.row(bucket), seen]
 }
 
 /// Make the rows that delete what only copies have.

@@ -1,6 +1,6 @@
 //! A folder that has outlasted its root or its ledger. A rescue changes no file in it, because it may be newer than the backup.
 
-use super::{Copies, sink};
+use super::Copies;
 use crate::api::{self, ForeignChange};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
@@ -21,7 +21,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use wizefs_fs::{ChangeSink, LoopbackBucket, Restoring};
-use wizefs_ledger::{BucketId, Entry, Space, TreePath};
+use wizefs_ledger::{BucketId, Entry, TreePath};
 
 /// The tag of the row that lets an interrupted rescue continue with the same decision. It has the time of the rescue.
 const SURVIVED: u8 = b'%';
@@ -154,20 +154,8 @@ impl Copies<'_> {
         visited.map(|()| likeness).map_err(errors::ledger)
     }
 
-    /// Up to version 0.2.0, a machine that joined again lost the tables of its buckets. Each home looks for that once.
-    pub(super) fn mend_table(&self, conf: &BucketConf, sink: &dyn ChangeSink) -> Result<()> {
-        let (ledger, id) = (&self.node.ledger, bucket_id(conf)?);
-        let (key, value) = sink::whole_table_row(&id);
-        let may_lack_rows = ledger.nodes().is_some() && conf.kind()? == BucketKind::Loopback && !conf.importing;
-        if !may_lack_rows || ledger.local(&key).map_err(errors::ledger)?.is_some() || ledger.space() != Space::Ample {
-            return Ok(());
-        }
-        self.seed_table(&id, sink)?;
-        ledger.write_local(&[(key, value)]).map_err(errors::ledger)
-    }
-
     /// Give the table a row for each entry that it lacks.
-    fn seed_table(&self, id: &BucketId, sink: &dyn ChangeSink) -> Result<()> {
+    pub(crate) fn seed_table(&self, id: &BucketId, sink: &dyn ChangeSink) -> Result<()> {
         let mut seed = |path: &TreePath, entry: &Entry| -> Result<()> {
             let folder_mode = entry.is_directory().then(|| entry.mode().unwrap_or(FOLDER_MODE));
             let rows = LoopbackBucket::seed_rows(sink, &super::mirror::bucket_path(path)?, folder_mode);

@@ -40,11 +40,7 @@ pub(super) struct Guarded {
 pub(super) struct Note {
     pub(super) system: Option<SystemMount>,
     /// The place at which the bucket is wanted, and its last mountpoint. An encrypted one keeps all that it has had.
-    #[serde(default)]
     pub(super) guards: Vec<Guarded>,
-    /// Earlier releases had one guard.
-    #[serde(default, skip_serializing)]
-    guarded: Option<Guarded>,
     /// The folders into which files were moved from the mountpoint.
     pub(super) strays: Vec<PathBuf>,
 }
@@ -69,7 +65,6 @@ impl MountNotes {
         });
         for note in all.values_mut() {
             note.system.take_if(|system| system.boot != boot || system.is_in_fstab);
-            note.guards.extend(note.guarded.take());
         }
         for (name, request) in fstab::lines_of(root.path()) {
             let line = SystemMount { by: WantedBy::Fstab, is_in_fstab: true, request, boot: boot.clone() };

@@ -156,7 +156,7 @@ impl Archives<'_> {
         notes::write_backed_up(self.node.root(), job.ledger, rows::set(row_key(id), &kept)?).map_err(errors::ledger)
     }
 
-    /// Version 0.1.0 chose the mode `present` for the store, and so kept the members in the clear.
+    /// The mode `present` has kept the members in the clear. That ends before the archive itself is first stored.
     fn end_clear_copies(&self, job: &Job<'_>) -> Result<()> {
         let settings = job.repository.settings();
         if settings.mode != VersionsMode::Present || self.was_stored(&job.bucket.id)? || job.is_frozen()? {

@@ -30,18 +30,6 @@ impl Job<'_> {
         Ok(count)
     }
 
-    /// Under stake, the index of e8cf72c could miss all changes after a `hand`. So the tally may count versions that a sweep
-    /// has dropped.
-    pub(super) fn recount_after_upgrade(&self) -> Result<()> {
-        let key = rows::key(&self.bucket.id, rows::RECOUNTED, &[]);
-        if !self.ledger.has_strangers() || self.ledger.local(&key).map_err(errors::ledger)?.is_some() {
-            return Ok(());
-        }
-
-        self.recount()?;
-        self.ledger.write_local(&[(key, Some(Vec::new()))]).map_err(errors::ledger)
-    }
-
     pub(super) fn recount_if_asked(&self) -> Result<()> {
         if self.versions.is_recount_due(&self.bucket.id)? { self.recount() } else { Ok(()) }
     }

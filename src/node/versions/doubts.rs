@@ -94,7 +94,7 @@ impl Remote<'_> {
         packs.clear_losses().map_err(errors::fs)
     }
 
-    /// Take a pack that version 0.2.0 has given up, and that is back. Returns false if its bucket is gone.
+    /// Take a pack that was given up as lost, and that is back. Returns false if its bucket is gone.
     pub(crate) fn take_back(&self, pack: &PackName, bytes: &[u8]) -> Result<bool> {
         let versions = self.versions;
         if !versions.has_versions(&pack.bucket) {

@@ -154,7 +154,6 @@ impl<'a> Job<'a> {
         }
         self.count()?;
         self.finish_erasure()?;
-        self.recount_after_upgrade()?;
         self.recount_if_asked()?;
         if settings.mode == VersionsMode::Present && effort != Effort::Background && self.has_droppable()? {
             self.erase_replaced()?;

@@ -131,7 +131,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Write the row before any pack, because packs without one are those of an older version.
+    /// Write the row before any pack, because the outbox of an archive is found only by it.
     pub(super) fn mark_as_begun(&self) -> Result<()> {
         if self.slot.has_rows(&self.ledger, Table::Sent, &self.id.0).map_err(errors::ledger)? {
             return Ok(());
@@ -174,7 +174,7 @@ impl Versions<'_> {
         self.node.versions.stores.replicas.lock().remove(&(slot, *id));
     }
 
-    pub(super) fn outbox(&self, slot: Slot, id: &BucketId) -> PathBuf {
+    pub(crate) fn outbox(&self, slot: Slot, id: &BucketId) -> PathBuf {
         slot.folder(&self.node.root).join(settings::OUTBOX).join(id.to_string())
     }
 
@@ -183,7 +183,7 @@ impl Versions<'_> {
         if let Some(replica) = stores.replicas.lock().get(&(slot, *id)) {
             return Ok(Arc::clone(replica));
         }
-        // That gives the store of an older version its index.
+        // That migrates the bucket.
         self.repository(id)?;
 
         let mut replicas = stores.replicas.lock();

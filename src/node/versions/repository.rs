@@ -2,7 +2,6 @@
 
 use super::days::Days;
 use super::erasing_sweep::Counted;
-use super::former_rows;
 use super::limits::Stuck;
 use super::retention::Retention;
 use super::rows::{self, Index};
@@ -73,8 +72,8 @@ impl Repository {
     pub(super) fn open(ledger: &Arc<Ledger>, id: BucketId, folder: PathBuf) -> Result<Repository> {
         let packs = Packs::open(folder.clone(), Box::new(Index::new(ledger, &id))).map_err(errors::fs)?;
         let key = |tag| rows::key(&id, tag, &[]);
-        let tally = rows::get(ledger, &key(rows::TALLY))?.or(former_rows::tally(ledger, &id)?);
-        let retention = rows::get(ledger, &key(rows::RETENTION))?.or(former_rows::retention(ledger, &id)?);
+        let tally = rows::get(ledger, &key(rows::TALLY))?;
+        let retention = rows::get(ledger, &key(rows::RETENTION))?;
         let is_in_store = Slot::all().any(|slot| slot.has_rows(ledger, Table::Pack, &id.0).is_ok_and(|has| has));
         let had_packs = packs.bytes() > 0 || packs.has_losses().map_err(errors::fs)? || is_in_store && folder.exists();
         Ok(Repository {
@@ -182,7 +181,7 @@ impl Repository {
 
         *self.days.lock() = days;
         *self.stuck.lock() = None;
-        former_rows::remove(&self.ledger, &self.id)
+        Ok(())
     }
 
     /// Stored paths for a message. That may be logged or mailed, so it has none of an encrypted bucket.
@@ -233,5 +232,37 @@ impl Repository {
     /// Close the contents that stay open for later readers. A sweep would keep them, and their damage would not be found.
     pub(super) fn close_contents(&self) {
         self.open.lock().clear();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::node::versions::retention::Dropped;
+    use wizefs_ledger::{LogKey, OpenOptions, Wallet};
+
+    #[test]
+    fn migrated_rows_are_read() {
+        let folder = tempfile::tempdir().unwrap();
+        let options = OpenOptions::new(Wallet::generate().unwrap(), LogKey::generate().unwrap()).create();
+        let ledger = Ledger::open(folder.path(), OpenOptions { stamp_bits: 0, ..options }).unwrap();
+        let id: BucketId = wizefs_ledger::Hash([7; 32]);
+        let key = |tag| rows::key(&id, tag, &[]);
+
+        let old_tally = (9u64, false, (true, 1u64, 2u8), Some(8u64), [3u64, 4, 2, 6]);
+        let unused = (0u64, None::<u8>, 0u64, None::<u8>, None::<u8>);
+        let old_retention = (unused, 5u64, Some([1u64, 2, 3, 4]), true);
+        let old = [rows::set(key(b't'), &old_tally).unwrap(), rows::set(key(b'k'), &old_retention).unwrap()];
+        ledger.write_local(&old).unwrap();
+        crate::migrations::versions::convert_rows_in(&ledger, &id).unwrap();
+
+        let counts = Tally { missed: 3, missed_us: 4, unreported: 2, dropped: 6, ..Tally::default() };
+        let tally = Tally { followed: 9, needs_survey: true, gap: Some(8), ..counts };
+        assert_eq!(rows::get(&ledger, &key(rows::TALLY)).unwrap(), Some(tally));
+
+        let dropped = Some(Dropped { time_us: 1, versions: 2, months: 3, second_copies: 4 });
+        let retention = Retention { thinned_until: 5, dropped, is_announced: true, ..Retention::default() };
+        assert_eq!(rows::get(&ledger, &key(rows::RETENTION)).unwrap(), Some(retention));
+        assert_eq!(ledger.local(&key(b't')).unwrap(), None);
     }
 }

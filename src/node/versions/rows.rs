@@ -1,5 +1,5 @@
 //! The private rows of the ledger that belong to versions. Their keys do not begin with a bucket's id, because those rows go with
-//! the bucket's folder. The tag `f` is that of [`crate::root::rows::forgotten`], and [`super::former_rows`] has three more.
+//! the bucket's folder. The tag `f` is that of [`crate::root::rows::forgotten`]. Earlier formats have used `k`, `p`, `t` and `u`.
 
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
@@ -32,8 +32,6 @@ pub(super) const CHECKPOINTS: u8 = b'c';
 pub(super) const UNDONE: u8 = b'r';
 /// The row of a copy that has not learnt the mode of its home yet.
 pub(super) const UNASKED: u8 = b'a';
-/// The row of a bucket that was counted again with a correct index of the past.
-pub(super) const RECOUNTED: u8 = b'p';
 /// The row with the index of the last change of the exclusions that the tally has followed.
 pub(super) const EXCLUSIONS: u8 = b'E';
 /// The row of a bucket whose history must be counted again.
@@ -85,13 +83,13 @@ pub(super) fn set(key: Vec<u8>, value: &impl BorshSerialize) -> Result<wizefs_le
 }
 
 /// The index of one bucket's packs.
-pub(super) struct Index {
+pub(crate) struct Index {
     ledger: Arc<Ledger>,
     prefix: Vec<u8>,
 }
 
 impl Index {
-    pub(super) fn new(ledger: &Arc<Ledger>, bucket: &BucketId) -> Index {
+    pub(crate) fn new(ledger: &Arc<Ledger>, bucket: &BucketId) -> Index {
         Index { ledger: Arc::clone(ledger), prefix: index(bucket) }
     }
 

@@ -24,9 +24,7 @@ use std::path::Path;
 use wizefs_ledger::BucketId;
 
 const FILE: &str = "settings";
-/// The empty file for [`Settings::is_automatic`]. Version 0.2.0 would refuse another field.
-const AUTOMATIC_FILE: &str = "automatic-space";
-const FORMAT: u32 = 1;
+const FORMAT: u32 = 2;
 pub(super) const DEFAULT_DAYS: u32 = 30;
 
 /// Where settings come from.
@@ -52,8 +50,8 @@ pub(super) struct Settings {
     /// Of a copy: when this machine learnt that the bucket was deleted, in microseconds since 1970.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) deleted_us: Option<u64>,
-    /// Whether established contents may exceed that quarter. The buckets of version 0.2.0 lack this until their owner chooses it.
-    #[serde(skip)]
+    /// Whether established contents may exceed that quarter. A bucket from before 0.3.0 gets this only when its owner chooses it.
+    #[serde(rename = "automatic-space")]
     pub(super) is_automatic: bool,
     #[serde(skip)]
     pub(super) source: Source,
@@ -75,9 +73,8 @@ impl Settings {
     /// Without a usable file, a bucket that has had packs still keeps versions.
     pub(super) fn load(folder: &Path, has_packs: bool) -> Settings {
         let path = folder.join(FILE);
-        let is_automatic = folder.join(AUTOMATIC_FILE).exists();
         let error = match std::fs::read(&path).map(|bytes| text_file::json::<Settings>(&bytes)) {
-            Ok(Ok(settings)) if settings.version == FORMAT => return Settings { is_automatic, ..settings },
+            Ok(Ok(settings)) if settings.version == FORMAT => return settings,
             Ok(Ok(settings)) => unreadable(&path, &format!("this program does not know version {}", settings.version)),
             Ok(Err(problem)) => unreadable(&path, &problem),
             Err(e) if e.kind() == std::io::ErrorKind::NotFound && !has_packs => {
@@ -86,7 +83,7 @@ impl Settings {
             Err(e) => Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e),
         };
         let mode = if has_packs { VersionsMode::On } else { VersionsMode::Off };
-        Settings { is_automatic, ..Settings::new(mode, Source::Damaged(error.message)) }
+        Settings::new(mode, Source::Damaged(error.message))
     }
 
     pub(super) fn save(&self, folder: &Path) -> Result<()> {
@@ -94,9 +91,6 @@ impl Settings {
         let synced =
             made.and_then(|()| folder.ancestors().skip(1).take(2).try_for_each(|above| File::open(above)?.sync_all()));
         synced.map_err(|e| Error::io(Kind::ConfigSave, format!("cannot make {}", folder.display()), &e))?;
-        if self.is_automatic && !folder.join(AUTOMATIC_FILE).exists() {
-            config::save(&folder.join(AUTOMATIC_FILE), b"", 0o600)?;
-        }
         let text = serde_json::to_string_pretty(self).map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
         config::save(&folder.join(FILE), format!("{text}\n").as_bytes(), 0o600)
     }

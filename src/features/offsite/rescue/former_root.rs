@@ -4,7 +4,7 @@ use super::{Rescue, ledger};
 use crate::error::{Error, Kind, Result};
 use crate::offsite::recovery::Recovery;
 use crate::offsite::settings::{self, RESCUE_FILE};
-use crate::root::{Root, RootLock, make_folder, trial};
+use crate::root::{Root, RootLock, format, make_folder, trial};
 use crate::who::Users;
 use crate::{config, last_valid};
 use std::fs::File;
@@ -15,8 +15,8 @@ const PREFIX: &str = "before-rescue-";
 /// That folder until it is complete.
 const UNFINISHED: &str = "before-rescue.part";
 /// What belongs to a history, beside the settings and the tokens. The root may be the top of a disk, so other names may be anybody's. The alerts stay in force.
-const NAMES: [&str; 9] =
-    ["buckets", "wizedb.conf", "ledger", "wallets", "stake.keys", "witnessed", "tls", "users", "offsite"];
+const NAMES: [&str; 10] =
+    ["buckets", "wizedb.conf", "ledger", "wallets", "stake.keys", "witnessed", "tls", "users", "offsite", format::FILE];
 
 /// What a rescue finds in its root.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -80,6 +80,7 @@ impl Rescue {
     /// Move the history of a root without a node into a folder in it. Its own packs stay, because the store may lack the newest.
     pub(crate) fn set_aside(&self, root: &Root) -> Result<()> {
         let _lock = RootLock::wait(root, || true)?;
+        format::expect_known_directory(root)?;
         let unfinished = root.path().join(UNFINISHED);
         make_folder(&unfinished, 0o700)?;
 

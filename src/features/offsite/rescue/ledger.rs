@@ -17,6 +17,7 @@ use crate::offsite::small_files::{self, SmallFiles};
 use crate::offsite::waiting::Waiting;
 use crate::offsite::{Listing, PackRead, Slot, Store, Table, accounts};
 use crate::root::Root;
+use crate::root::format::Numbers;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -166,6 +167,9 @@ impl Source<'_> {
     /// Write the small files, except those that the second half needs, which are returned.
     fn write_settings(&self, files: SmallFiles) -> Result<SmallFiles> {
         let root = self.root;
+        // The files get the format number of the backup, or none. The node migrates them when it opens.
+        Numbers::default().save(root)?;
+
         // The root before had no such file, so its ports were open to all users.
         if !files.keys().any(|path| root.path().join(path) == root.users()) {
             drop(std::fs::remove_file(root.users()));

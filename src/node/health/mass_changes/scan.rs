@@ -195,7 +195,7 @@ impl<'a> Scan<'a> {
     }
 
     fn may_be_restore(&self, time_us: u64) -> bool {
-        // Releases before 0.2.0 did not note their restores.
+        // Restores from before the first scan of a bucket may not be noted.
         let is_unwatched = self.watch.from.is_none() && UNIX_EPOCH + Duration::from_micros(time_us) < self.node.since;
         is_unwatched || self.watch.restores.iter().any(|times| times.contains(&time_us))
     }

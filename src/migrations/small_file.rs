@@ -1,0 +1,30 @@
+//! Reads and changes the small files that steps migrate.
+
+use crate::config;
+use crate::error::{Error, Kind, Result};
+use crate::text_file;
+use serde_json::Value;
+use std::io::ErrorKind;
+use std::path::Path;
+
+/// `None` if there is no such file.
+pub(super) fn read(path: &Path) -> Result<Option<Vec<u8>>> {
+    match std::fs::read(path) {
+        Ok(bytes) => Ok(Some(bytes)),
+        Err(e) if matches!(e.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => Ok(None),
+        Err(e) => Err(Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e)),
+    }
+}
+
+/// Replace a file durably if `edit` changes its JSON. A damaged file stays as it is, and its reader reports it.
+pub(super) fn edit_json(path: &Path, edit: impl FnOnce(&mut Value)) -> Result<()> {
+    let Some(bytes) = read(path)? else { return Ok(()) };
+    let Ok(old) = text_file::json::<Value>(&bytes) else { return Ok(()) };
+
+    let mut new = old.clone();
+    edit(&mut new);
+    if new == old {
+        return Ok(());
+    }
+    config::save(path, format!("{new:#}\n").as_bytes(), 0o600)
+}
