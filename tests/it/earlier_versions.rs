@@ -3,6 +3,8 @@
 //! `tests/data/README.md` describes the roots.
 
 mod history;
+mod migrating;
+mod settings;
 
 use crate::cluster::nodes;
 use crate::partitions::Network;
@@ -32,7 +34,9 @@ fn unpack(root: &TestRoot, archive: &str, written_in: &str, name: &str) {
     fs::rename(root.outside().join(name), root.path("")).unwrap();
     let configured =
         fs::read_dir(root.path("buckets")).unwrap().map(|bucket| bucket.unwrap().path().join("wizefs.conf"));
-    for path in configured.chain([root.path("wizedb.conf")]) {
+    // A machine without buckets lacks the first, and one that has guarded no mountpoint the second.
+    let others = ["wizedb.conf", "mounts.json"].map(|file| root.path(file));
+    for path in configured.chain(others.into_iter().filter(|path| path.exists())) {
         relocate(root, &path, written_in, name);
     }
 }
@@ -331,7 +335,7 @@ macro_rules! for_each_release {
 use for_each_release;
 
 for_each_release!(
-    [of_078c19e, of_e8cf72c, of_338ce39]:
+    [of_078c19e, of_e8cf72c, of_338ce39, of_709ec9f]:
     a_root_opens_whole_and_is_used_on,
     the_log_and_the_encrypted_bucket_are_whole,
     the_site_is_served_and_followed,

@@ -225,7 +225,7 @@ fn the_old_machine_and_a_root_from_a_backup_stop_and_delete_nothing() {
 }
 
 /// Run a command, which is killed at its step with this number. Returns whether it was.
-fn is_killed_at(root: &TestRoot, step: usize, line: &str) -> bool {
+pub(crate) fn is_killed_at(root: &TestRoot, step: usize, line: &str) -> bool {
     let steps = root.outside().join("steps");
     fs::write(&steps, vec![0; step]).unwrap();
     let mut command = root.command(&line.split(' ').collect::<Vec<_>>());

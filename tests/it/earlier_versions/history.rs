@@ -8,13 +8,13 @@ use std::fs;
 const WRITTEN_IN: &str = "/var/tmp/wizefs-history";
 
 /// Both versions of the file are in each kind of bucket.
-const READ_VERSIONS: &str = "for bucket in docs diary notes.zip; do
+pub(super) const READ_VERSIONS: &str = "for bucket in docs diary notes.zip; do
     wizefs get a/plan $bucket - --at $(cat said/then) | cmp - first.txt
     wizefs get b/plan $bucket - | cmp - second.txt
 done";
 
 /// Each pack of the sample has more than 100 kB.
-const CONTINUE_WITHOUT_UPLOADING_PACKS: &str = "before=$(cat store/packs/* | wc -c); wizefs sync --offsite
+pub(super) const CONTINUE_WITHOUT_UPLOADING_PACKS: &str = "before=$(cat store/packs/* | wc -c); wizefs sync --offsite
     test $(cat store/packs/* | wc -c) -lt $((before + 50000))";
 
 fn named(root: TestRoot, commit: &str, name: &str) -> TestRoot {
@@ -22,7 +22,7 @@ fn named(root: TestRoot, commit: &str, name: &str) -> TestRoot {
     root
 }
 
-fn ann(commit: &str) -> Option<TestRoot> {
+pub(super) fn ann(commit: &str) -> Option<TestRoot> {
     let root = named(TestRoot::with_fuse()?, commit, "ann");
     for file in ["offsite/settings", "offsite/recovery"] {
         relocate(&root, &root.path(file), WRITTEN_IN, "ann");
@@ -52,9 +52,8 @@ fn versions_are_restored_and_the_hold_still_protects_them(commit: &str) {
     expect_whole(&ann, 0);
 }
 
-#[test]
-fn a_snapshot_of_338ce39_is_restored_with_its_manifest() {
-    let Some(ann) = ann("338ce39") else { return };
+fn a_snapshot_is_restored_with_its_manifest(commit: &str) {
+    let Some(ann) = ann(commit) else { return };
     let log = said(&ann, "log.ann");
     let first = log.iter().rfind(|line| line["op"] == "snapshot" && line["bucket"] == "docs").unwrap();
 
@@ -79,7 +78,11 @@ fn the_named_token_still_names_its_user(commit: &str) {
 
 fn the_time_stamp_and_the_package_verify(commit: &str) {
     let Some(ann) = ann(commit) else { return };
-    let day_after_stamp = if commit == "e8cf72c" { "2026-12-30" } else { "2027-01-05" };
+    let day_after_stamp = match commit {
+        "e8cf72c" => "2026-12-30",
+        "338ce39" => "2027-01-05",
+        _ => "2027-01-10",
+    };
     ann.shell(&format!(
         "trust='--policy said/ann.key --ca said/ca.pem --before {day_after_stamp}T00:00:00Z'
         wizefs verify second.txt --proof said/stamped.proof $trust
@@ -142,7 +145,7 @@ fn the_voters_and_their_shard_continue_under_the_old_policies_as_root(commit: &s
 }
 
 for_each_release!(
-    [of_e8cf72c, of_338ce39]:
+    [of_e8cf72c, of_338ce39, of_709ec9f]:
     versions_are_restored_and_the_hold_still_protects_them,
     the_named_token_still_names_its_user,
     the_time_stamp_and_the_package_verify,
@@ -150,3 +153,5 @@ for_each_release!(
     the_backup_continues_in_the_old_store,
     the_voters_and_their_shard_continue_under_the_old_policies_as_root,
 );
+
+for_each_release!([of_338ce39, of_709ec9f]: a_snapshot_is_restored_with_its_manifest);
