@@ -100,7 +100,8 @@ fn unmount_for_unit(context: &Context, args: &Args, name: &BucketName) -> Result
     // systemd runs this before it restarts the node, also after an upgrade.
     let Some(client) = Client::running(&config)?.map(Client::for_any_version) else {
         let root = Root::new(&config.root);
-        if let Some(_lock) = RootLock::take(&root)? {
+        if let Some(lock) = RootLock::take(&root)? {
+            crate::migrations::migrate_files(&root, &lock)?;
             MountNotes::open(&root).forget(name);
         }
         return Ok(());
