@@ -18,7 +18,7 @@ export WIZEFS_TEST_KILLS="${WIZEFS_TEST_KILLS:-1000}" WIZEFS_TEST_LOAD_KILLS="${
 export WIZEFS_TEST_FILES="${WIZEFS_TEST_FILES:-20000}" WIZEFS_TEST_LOSSES="${WIZEFS_TEST_LOSSES:-50}"
 export WIZEFS_TEST_RELEASED="$CARGO_TARGET_DIR/released" NEXTEST_PROFILE=soak
 
-# Build a release from the history, unoptimised. The releases share their dependencies, so cargo must see new file times.
+# Build a release from the history, unoptimised. It may share the target folder with another one, so cargo must see new file times.
 build_release() {
     local folder="$WIZEFS_TEST_RELEASED/$1" target="$WIZEFS_TEST_RELEASED/target"
     [ ! -x "$folder/wizefs" ] || return 0
@@ -48,9 +48,7 @@ run_part() {
     # The number of restores in each test. There are a tenth as many rescues and takeovers.
     snapshots) WIZEFS_TEST_SNAPSHOTS="${WIZEFS_TEST_SNAPSHOTS:-20}" campaign snapshots::busy ;;
     updates)
-        build_release 078c19e
-        build_release e8cf72c
-        build_release 338ce39
+        build_release 709ec9ff
         campaign updates::
         ;;
     year) WIZEFS_TEST_DAYS="${WIZEFS_TEST_DAYS:-365}" campaign year::soak ;;

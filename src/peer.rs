@@ -52,6 +52,23 @@ use wizefs_ledger::LedgerError;
 pub const DEFAULT_PORT: u16 = 12_000;
 /// Version of the protocol between nodes.
 pub(crate) const PROTOCOL: u32 = 1;
+/// The newest rules that 0.3.0 knows. A greeting names no release, so they tell its programs from earlier ones.
+const OLDEST_PEER_RULES: u32 = 4;
+
+/// Refuse to work with the machine `name` if its program is older than 0.3.0. `rules` are the newest that it knows.
+///
+/// # Errors
+/// [`Kind::Refused`]. The message has the remedy, because the other machine only writes it to its log.
+pub(crate) fn expect_supported(name: &str, rules: u32) -> Result<(), Error> {
+    if rules >= OLDEST_PEER_RULES {
+        return Ok(());
+    }
+    Err(Error::new(Kind::Refused, unsupported(name)).without_hint())
+}
+
+fn unsupported(name: &str) -> String {
+    format!("the wizefs on {name} is too old for this cluster: update it to 0.3.0 first")
+}
 
 /// The open port. Dropping it closes the port and its connections.
 pub(crate) struct Port {

@@ -40,9 +40,8 @@ pub(crate) struct CatchUp {
     pub(crate) up_to: UpTo,
 }
 
-/// What follows openraft's request in [`Message::Append`]. Earlier versions do not send it. They also ignore it, and fetch
-/// the blocks.
-#[derive(Default, BorshSerialize, BorshDeserialize)]
+/// What follows openraft's request in [`Message::Append`].
+#[derive(BorshSerialize, BorshDeserialize)]
 pub(crate) struct Attachment {
     /// The round trip between the master and the receiver.
     pub(crate) round_trip_ms: u64,
@@ -55,9 +54,6 @@ pub(crate) struct Attachment {
 /// Decode the content of [`Message::Append`].
 pub(crate) fn unpack_append(bytes: &[u8]) -> Result<(Append, Attachment), PeerError> {
     let (rpc, mut rest) = postcard::take_from_bytes(bytes).map_err(refused)?;
-    if rest.is_empty() {
-        return Ok((rpc, Attachment::default()));
-    }
     Ok((rpc, BorshDeserialize::deserialize(&mut rest).map_err(refused)?))
 }
 

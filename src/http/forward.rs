@@ -13,7 +13,7 @@ use crate::peer::Undelivered;
 use crate::{acting, who};
 use axum::body::{Body, HttpBody, to_bytes};
 use axum::extract::Request;
-use axum::http::{HeaderMap, Method, StatusCode, Uri, Version, header};
+use axum::http::{HeaderMap, Method, Uri, Version, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use base64::Engine;
@@ -39,9 +39,9 @@ const OWN_FIELDS: [header::HeaderName; 8] = [
 /// The field that names the client of a request that is passed on: an actor as JSON, in base64. Only the port for nodes reads it.
 const ACTOR_FIELD: &str = "wizefs-actor";
 
-/// Comes before the path of a request with limits. Releases before 0.2.0 have no such route, so they cannot ignore the limits.
+/// 0.3.0 puts this before the path of a request with limits. The limits themselves are in [`ACTOR_FIELD`].
 pub(crate) const LIMITED_PREFIX: &str = "/limited";
-/// Marks the replies of a home that knows limits.
+/// Marks the replies of a home. Without it, 0.3.0 takes a 404 for a sign that the home knows no limits.
 pub(crate) const LIMITS_FIELD: &str = "wizefs-limits";
 
 /// The client for whom the node of this name has passed a request on.
@@ -90,10 +90,7 @@ impl Home {
     /// Pass a request on, and return the reply of the home.
     pub(crate) async fn forward(self, mut request: Request) -> Result<Response> {
         let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
-        let is_limited = who::has_role_write();
-        let prefix = if is_limited { LIMITED_PREFIX } else { "" };
-        *request.uri_mut() =
-            format!("https://wizefs.invalid/peer/home{prefix}{path}").parse::<Uri>().map_err(malformed)?;
+        *request.uri_mut() = format!("https://wizefs.invalid/peer/home{path}").parse::<Uri>().map_err(malformed)?;
         *request.version_mut() = Version::HTTP_2;
         remove_own(request.headers_mut());
         name_client(request.headers_mut()).await?;
@@ -105,10 +102,7 @@ impl Home {
             Err(Undelivered::AnswerLost) if !only_reads => return Err(self.unknown_result()),
             Err(_) => return Err(self.away()),
         };
-        if reply.headers_mut().remove(LIMITS_FIELD).is_none() && is_limited && reply.status() == StatusCode::NOT_FOUND {
-            let text = format!("{} is changed on {}, whose wizefs is too old for roles", self.bucket, self.name);
-            return Err(Error::new(Kind::Unsupported, text).hint(format!("upgrade {}", self.name)));
-        }
+        reply.headers_mut().remove(LIMITS_FIELD);
         *reply.version_mut() = Version::default();
         remove_own(reply.headers_mut());
         if reply.status().is_success() {

@@ -91,8 +91,6 @@ pub(super) struct State {
     kept_until: Mutex<BTreeMap<BucketId, u64>>,
     /// Why the last work on a bucket failed as a whole.
     failures: Mutex<BTreeMap<BucketId, String>>,
-    /// Number of requests for contents that this node has answered.
-    served: AtomicU64,
     /// The buckets when the deleted ones were last removed.
     without_deleted: Mutex<deleted::Inventory>,
     /// Which machines had which buckets when they were last asked.

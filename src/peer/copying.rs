@@ -51,7 +51,7 @@ impl Outline {
     }
 
     /// The outline of a file about which only the size is known.
-    pub(crate) fn blank(size: u64) -> Outline {
+    fn blank(size: u64) -> Outline {
         Outline { data: std::iter::once(0..size).collect(), hashes: Vec::new() }
     }
 
@@ -196,7 +196,7 @@ pub(crate) fn decode<T: BorshDeserialize>(bytes: &[u8]) -> Result<T> {
     T::try_from_slice(bytes).map_err(|e| Error::io(Kind::Failed, "a message of another node is malformed", &e))
 }
 
-/// Asks one node about one bucket. A node that is too old for a question gives [`Kind::Unsupported`].
+/// Asks one node about one bucket.
 pub(crate) struct Source<'a> {
     pub(crate) links: &'a Arc<Links>,
     pub(crate) node: u64,
@@ -252,8 +252,6 @@ impl Source<'_> {
                 Err(Error::new(Kind::Failed, "the answer of another node is too long"))
             }
             Ok(Ok(reply)) => decode(&reply),
-            // A route that does not exist has no message.
-            Ok(Err(error)) if error.message.is_empty() => Err(Error::new(Kind::Unsupported, "the node is too old")),
             Ok(Err(error)) => Err(error),
             Err(_) => Err(Error::new(Kind::Unreachable, "the node does not answer").without_hint()),
         }

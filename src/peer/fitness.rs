@@ -1,4 +1,4 @@
-//! What the greetings of a node show about its ledger and its clock.
+//! What the greetings of a node show about its program, its ledger and its clock.
 
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -40,6 +40,8 @@ pub(crate) struct Fitness {
     pub(super) skew: Duration,
     /// It has another block at some height. Two machines with one key have then sealed apart.
     pub(crate) has_other_history: bool,
+    /// Its last greeting was refused, because its program is older than 0.3.0.
+    pub(crate) is_too_old: bool,
 }
 
 impl Fitness {
@@ -49,6 +51,7 @@ impl Fitness {
 
     pub(crate) fn describe(self, name: &str) -> Option<String> {
         Some(match self.impairment {
+            _ if self.is_too_old => super::unsupported(name),
             _ if self.has_other_history => format!("{name} has another history than this machine"),
             Some(Impairment::LedgerDamaged) => format!("the ledger of {name} is damaged"),
             Some(Impairment::DiskFull) => format!("the disk of {name} is full"),

@@ -5,7 +5,7 @@ use super::discovery::{Candidates, unknown_address};
 use super::fitness::{Fitness, Impairment};
 use super::instances::Instances;
 use super::names::Names;
-use super::{PROTOCOL, PeerKeys, Version};
+use super::{PROTOCOL, PeerKeys, Version, expect_supported};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::root::Root;
@@ -301,6 +301,10 @@ impl Links {
             return refuse("the other node has another chain".to_owned());
         }
         let link = self.link(number);
+        let name = self.ledger.nodes().and_then(|nodes| Some(nodes.get(number)?.name.to_string()));
+        let supported = expect_supported(name.as_deref().unwrap_or("the other machine"), version.rules);
+        link.fitness.lock().is_too_old = supported.is_err();
+        supported?;
         if link.instances.lock().heard(version.instance, Instant::now()) {
             tracing::error!(node = number, "two copies of its root are running: neither can take part");
         }

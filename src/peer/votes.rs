@@ -25,8 +25,6 @@ pub(crate) const VOTES_ROUTE: &str = "/peer/vote";
 const MAX_QUEUED: usize = 8 << 20;
 /// The query of the request for large blocks.
 pub(crate) const BULK_QUERY: &str = "bulk";
-/// A program with earlier rules takes only one request from each node.
-const BULK_RULES: u32 = 3;
 /// Pause after a node was not reached.
 const RETRY: Duration = Duration::from_millis(200);
 
@@ -87,9 +85,8 @@ impl Outbox {
     pub(crate) fn send(&mut self, to: &[u64], packet: &Packet) {
         let bytes = packet.to_bytes();
         let frame = Bytes::from([&(bytes.len() as u32).to_be_bytes()[..], &bytes].concat());
+        let traffic = if packet.is_bulk() { Traffic::Files } else { Traffic::Messages };
         for node in to.iter().copied() {
-            let is_bulk = packet.is_bulk() && self.links.rules_of(node) >= BULK_RULES;
-            let traffic = if is_bulk { Traffic::Files } else { Traffic::Messages };
             let queue = self.queues.entry((node, traffic)).or_insert_with(|| {
                 let queue = Arc::<Queue>::default();
                 let sent = keep_sending(

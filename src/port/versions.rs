@@ -5,11 +5,10 @@ use crate::error::Result;
 use crate::http::blocking;
 use crate::node::Node;
 use crate::node::copies::Copies;
-use crate::node::versions::Versions;
 use crate::peer::copying::{Item, decode, encode};
 use axum::body::Bytes;
 use axum::extract::{DefaultBodyLimit, Path, State};
-use axum::routing::{get, post};
+use axum::routing::post;
 use axum::{Extension, Router};
 use std::sync::Arc;
 
@@ -26,8 +25,7 @@ pub(super) fn holdings_router() -> Router<Arc<Node>> {
 
 pub(super) fn settings_router() -> Router<Arc<Node>> {
     Router::new()
-        .route("/peer/settings/{bucket}/{is_successor}", post(settings))
-        .route("/peer/settings/{bucket}", get(home_settings))
+        .route("/peer/settings/{bucket}/true", post(settings))
         .route("/peer/marks/{bucket}", post(marks).layer(DefaultBodyLimit::max(MAX_LIST)))
 }
 
@@ -38,13 +36,10 @@ async fn holdings(State(node): Shared, Path(bucket): Path<String>, body: Bytes) 
 async fn settings(
     State(node): Shared,
     Extension(caller): Extension<Caller>,
-    Path((bucket, is_successor)): Path<(String, bool)>,
+    Path(bucket): Path<String>,
     body: Bytes,
 ) -> Result<()> {
-    blocking(move || {
-        Copies::of(&node).take_settings(&hash_in(&bucket)?, caller.known(&node)?, decode(&body)?, is_successor)
-    })
-    .await
+    blocking(move || Copies::of(&node).take_settings(&hash_in(&bucket)?, caller.known(&node)?, decode(&body)?)).await
 }
 
 async fn marks(
@@ -55,11 +50,6 @@ async fn marks(
 ) -> Result<()> {
     blocking(move || Copies::of(&node).take_marks(&hash_in(&bucket)?, caller.known(&node)?, &decode::<Vec<_>>(&body)?))
         .await
-}
-
-/// Only older programs ask for this.
-async fn home_settings(State(node): Shared, Path(bucket): Path<String>) -> Result<Vec<u8>> {
-    blocking(move || encode(&Versions::of(&node).sent_settings(&hash_in(&bucket)?)?)).await
 }
 
 async fn fetch(State(node): Shared, Path((bucket, begin)): Path<(String, bool)>) -> Result<Vec<u8>> {

@@ -14,7 +14,7 @@ use wizefs_ledger::{Draft, Label, Ledger, LogKey, NodeRecord, OpenOptions, Role,
 const NAMES: [&str; 3] = ["office", "lab", "vault"];
 
 /// The stamp of the block with a new file.
-pub(crate) fn stamp_of_a_put(root: &TestRoot, bucket: &str) -> Value {
+fn stamp_of_a_put(root: &TestRoot, bucket: &str) -> Value {
     put_finally(root, bucket, "stamped");
     let height = root.run(&format!("log {bucket}/stamped --json")).expect(0).json_lines().remove(0)["block"].take();
     root.run(&format!("block {height} --json")).expect(0).json()["stamp_bits"].take()

@@ -438,7 +438,7 @@ fn the_key_of_a_shard_opens_no_other_route_and_speaks_for_no_other_shard() {
         json!({"ask": "state", "statement": STANDARD.encode(statement.to_bytes())})
     };
     let as_node = json!({
-        "protocol": 1, "rules": 2, "program": "", "secret": secret, "name": "liar", "wallet": "", "cosigner": vec![0; 32], "port": 1,
+        "protocol": 1, "rules": wizefs_ledger::RULES, "program": "", "secret": secret, "name": "liar", "wallet": "", "cosigner": vec![0; 32], "port": 1,
     });
     let asked = [
         ("POST", "/peer/join/chain", as_node, 403),

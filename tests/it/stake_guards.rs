@@ -45,7 +45,7 @@ fn a_member_cannot_change_where_another_is_looked_for() {
     let [of_lab, own] = [place(lab).1, liar.keys.public()].map(|key| wizefs::api::hex(&key));
     let names = json!({ decoy.to_string(): u64::MAX });
     let version = json!({
-        "protocol": 1, "rules": 2, "chain": chain, "height": 0, "time_us": 0, "port": decoy.port(),
+        "protocol": 1, "rules": wizefs_ledger::RULES, "chain": chain, "height": 0, "time_us": 0, "port": decoy.port(),
         "addresses": { "2": decoy, "999": decoy }, "names": { &of_lab: names, &own: names },
     });
     let mut sender = liar.runtime.block_on(liar.connect(address, key));

@@ -103,7 +103,7 @@ fn the_routes_that_trust_a_member_are_closed_to_it() {
     // Its word that another machine was set back does not stop that one.
     let (address, key) = place(office);
     let version = json!({
-        "protocol": 1, "rules": 2, "chain": court.ledger.chain_id().to_string(), "height": u64::MAX, "time_us": 0, "port": 0,
+        "protocol": 1, "rules": wizefs_ledger::RULES, "chain": court.ledger.chain_id().to_string(), "height": u64::MAX, "time_us": 0, "port": 0,
         "addresses": {}, "known_height": u64::MAX,
     });
     let greeted = court.liar.runtime.block_on(async {

@@ -350,11 +350,7 @@ impl Engine {
     fn ask_for_relays(&mut self, now: Now) {
         let mut unheard = self.roster.voters.clone();
         unheard.retain(|node| *node != self.me && self.relay.is_silent(*node, now.elapsed));
-        if self.roster.has_rules_3
-            && self.roster.voters.contains(&self.me)
-            && self.reported.is_none()
-            && !unheard.is_empty()
-        {
+        if self.roster.voters.contains(&self.me) && self.reported.is_none() && !unheard.is_empty() {
             self.send(self.roster.voters.clone(), Content::Unheard(unheard));
         }
     }
@@ -443,8 +439,7 @@ impl Engine {
         for (to, content) in voting.flush(&self.ledger)? {
             match to {
                 Some(to) => self.send(vec![to], content),
-                None if self.roster.has_rules_3 => self.send(self.roster.voters.clone(), content.outlined()),
-                None => self.send(self.roster.voters.clone(), content),
+                None => self.send(self.roster.voters.clone(), content.outlined()),
             }
         }
 

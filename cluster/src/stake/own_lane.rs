@@ -126,17 +126,6 @@ impl OwnLane {
         self.remind_at = if self.ids.is_empty() { None } else { self.remind_at.or(Some(now.elapsed + REMINDER)) };
 
         let others = roster.voters.iter().copied().filter(|node| *node != self.me).collect::<Vec<u64>>();
-        if !roster.has_rules_3 {
-            let has_new = self.released < self.ids.len();
-            self.released = self.ids.len();
-            // A lane that waits for tomorrow's allowance need not be sent all day.
-            let is_wanted = has_new || is_due && ledger.first_applicable(&self.transactions, now.unix_us)?.is_some();
-            let receivers = if is_wanted { others } else { Vec::new() };
-            return Ok(Some(
-                receivers.into_iter().map(|node| (node, Content::Lane(self.transactions.clone()))).collect(),
-            ));
-        }
-
         self.release(roster, now.elapsed);
         let mut packets: Vec<(u64, Content)> = Vec::new();
         for node in others {

@@ -56,7 +56,6 @@ pub(crate) struct Outline {
     pub(crate) ids: Vec<TxId>,
 }
 
-/// The variants from `Piece` on are sent only under rules 3, because an earlier program ends the stream at them.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) enum Content {
     /// Only the height.
@@ -64,7 +63,7 @@ pub(crate) enum Content {
     /// A node that has started asks for the height. The number tells the answer from one to an earlier start.
     Ping(u64),
     Pong(u64),
-    /// The oldest pending transactions of the sender. They replace its last ones.
+    /// The oldest pending transactions of the sender. They replace its last ones. Only 0.3.0 sends this, under rules 2.
     Lane(Vec<Vec<u8>>),
     /// The transaction for which the sender has begun to vote.
     Waking(Vec<u8>),

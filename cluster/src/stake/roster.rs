@@ -12,8 +12,6 @@ pub(super) struct Roster {
     /// The numbers of the voters, by their places.
     pub(super) voters: Vec<u64>,
     pub(super) nodes: Vec<u64>,
-    /// Whether all nodes understand all packets.
-    pub(super) has_rules_3: bool,
 }
 
 impl Roster {
@@ -25,7 +23,6 @@ impl Roster {
             context: ledger.voters().map(|voters| Context { chain: ledger.chain_id(), height: tip + 1, voters }),
             voters: nodes.voters().map(|node| node.number).collect(),
             nodes: nodes.list.iter().map(|node| node.number).collect(),
-            has_rules_3: nodes.has_rules_3(),
         }
     }
 

@@ -51,7 +51,7 @@ fn a_small_block_travels_with_its_entry_and_a_large_one_before_it() {
 }
 
 #[test]
-fn entries_are_understood_with_and_without_their_attachment() {
+fn entries_are_understood_only_with_their_attachment() {
     simulate(21, || async {
         let mut trial = Trial::new(21, 3, 0).await;
         trial.create_finally(2).await;
@@ -60,9 +60,8 @@ fn entries_are_understood_with_and_without_their_attachment() {
         for (_, message) in sent {
             let Message::Append(bytes) = message else { continue };
             attached += unpack_append(&bytes).unwrap().1.blocks.len();
-            // Earlier versions read and write only this.
             let plain = pack(&unpack::<openraft::raft::AppendEntriesRequest<Types>>(&bytes).unwrap());
-            assert_eq!(pack(&unpack_append(&plain).unwrap().0), plain);
+            assert!(unpack_append(&plain).is_err());
         }
         assert!(attached > 0);
     });

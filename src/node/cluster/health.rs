@@ -117,13 +117,15 @@ impl Cluster<'_> {
         let links = self.links();
         let name = &other.name;
 
-        if !links.heard(other.number).0 && !links.fitness(other.number).has_other_history {
+        let fitness = links.fitness(other.number);
+        let is_refused = fitness.has_other_history || fitness.is_too_old;
+        if !links.heard(other.number).0 && !is_refused {
             return Some(format!("{name} does not answer"));
         }
         if links.has_no_voice(other.number) {
             return Some(format!("{name} does not vote now, because its root folder is a copy"));
         }
-        links.fitness(other.number).describe(name.as_str())
+        fitness.describe(name.as_str())
     }
 
     /// A machine may answer, and still commit no blocks.
@@ -147,7 +149,9 @@ impl Cluster<'_> {
 
         let restart = format!("on {name}, start the node if it is stopped, and run wizefs doctor");
         let fitness = links.fitness(other.number);
-        let remedy = if fitness.has_other_history {
+        let remedy = if fitness.is_too_old {
+            format!("on {name}, stop the node, install wizefs 0.3.0, and start it")
+        } else if fitness.has_other_history {
             format!("{FORKED}. Then, on each machine with the other history, {REJOIN}")
         } else if answers && fitness.is_only_skewed() {
             "run date on both machines, and set the wrong clock: sudo timedatectl set-ntp true".to_owned()

@@ -1,6 +1,6 @@
 //! The chain's nodes: invite, add, remove and list them.
 
-use super::roaming::{Presence, ROAMING_RULES};
+use super::roaming::Presence;
 use super::{Cluster, beside, rules};
 use crate::api;
 use crate::error::{Error, Kind, Result};
@@ -181,10 +181,6 @@ impl Cluster<'_> {
         }
         // The mark comes first, so that the machine never has a vote.
         if self.state.invitations.is_for_roaming(&self.node.ledger, &asking.secret)? {
-            if asking.rules < ROAMING_RULES {
-                let error = Error::new(Kind::Unsupported, "a roaming machine needs a newer wizefs");
-                return Err(error.hint("update wizefs on the joining machine"));
-            }
             self.state_presence(&wallet, &wanted, Presence::Roaming)?;
         }
         self.change_nodes(|nodes| {

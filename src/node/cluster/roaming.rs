@@ -12,8 +12,8 @@ use std::time::Duration;
 use wizefs_ledger::stake::records::roaming_key;
 use wizefs_ledger::{Draft, Label, Pair, PublicKey, Statement};
 
-/// An older master would give the machine a vote all the same.
-pub(super) const ROAMING_RULES: u32 = 4;
+/// The rules that have the mark of a roaming machine.
+const ROAMING_RULES: u32 = 4;
 /// How long a roaming machine may be away. That is a holiday.
 const LEAVE: Duration = DAY.saturating_mul(14);
 

@@ -5,7 +5,7 @@ use crate::clock::SECOND;
 use crate::error::{Error, Kind, Result, listed};
 use crate::node::Node;
 use crate::node::stake::Requests;
-use crate::peer::Asking;
+use crate::peer::{Asking, expect_supported};
 use crate::problem::Problem;
 use crate::runner::{Pace, Worker, only_if};
 use wizefs_ledger::stake::Request;
@@ -103,8 +103,9 @@ fn raise(cluster: &Cluster<'_>) -> Result<()> {
 /// The rules of the chain once a machine has joined these nodes. With the first one, they are the newest that both know.
 ///
 /// # Errors
-/// [`Kind::Refused`] if its program does not know the rules of the chain.
+/// [`Kind::Refused`] if its program is older than 0.3.0, or does not know the rules of the chain.
 pub(super) fn with_newcomer(nodes: &Nodes, asking: &Asking) -> Result<u32> {
+    expect_supported("the joining machine", asking.rules)?;
     if asking.rules < nodes.rules {
         let text = format!("the chain has rules {}, and the joining machine knows only {}", nodes.rules, asking.rules);
         return Err(Error::new(Kind::Refused, text).hint("update wizefs on the joining machine"));

@@ -297,14 +297,13 @@ impl Copies<'_> {
             Some(_) => self.ask_lacking(new, &bucket.id, true),
             None => Ok(Lacking::default()),
         });
-        let reason = match lacking {
-            Err(error) if error.kind == Kind::Unreachable => "it does not answer, so it is unknown which files it has",
-            Err(error) if error.kind == Kind::Unsupported => {
-                "its copy is not complete, and its program is too old to name the files"
+        match lacking {
+            Err(error) if error.kind == Kind::Unreachable => {
+                let reason = "it does not answer, so it is unknown which files it has";
+                Ok(Lacking { count: 1, failure: Some(reason.to_owned()), ..Lacking::default() })
             }
-            lacking => return lacking,
-        };
-        Ok(Lacking { count: 1, failure: Some(reason.to_owned()), ..Lacking::default() })
+            lacking => lacking,
+        }
     }
 
     /// Have a node copy a bucket, and wait for that. Returns what it lacks if it gets stuck.

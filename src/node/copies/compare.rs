@@ -73,12 +73,7 @@ impl Copies<'_> {
         let number = jiff::Timestamp::now().as_microsecond().unsigned_abs();
         let (mut paths, mut moved) = (0, Instant::now());
         let losses = loop {
-            let comparison = match Cluster::of(self.node).runtime()?.block_on(source.compare(number)) {
-                Err(error) if error.kind == Kind::Unsupported => {
-                    break vec!["attributes and hard links, because its wizefs is too old".to_owned()];
-                }
-                comparison => comparison?,
-            };
+            let comparison = Cluster::of(self.node).runtime()?.block_on(source.compare(number))?;
             if comparison.is_done {
                 break comparison.losses;
             }

@@ -109,7 +109,7 @@ impl<'a> Download<'a> {
 
     /// Fetch the content into the file `part`, which may have some of it from an earlier try. `old` is what the path has now.
     /// Returns the node whose outline was followed. The caller compares the whole file with the chain.
-    pub(super) fn large(&self, part: &Path, old: Option<&File>, room: &Room<'_>) -> Result<Option<u64>> {
+    pub(super) fn large(&self, part: &Path, old: Option<&File>, room: &Room<'_>) -> Result<u64> {
         let options = File::options().read(true).write(true).create(true).truncate(false).mode(0o600).to_owned();
         let fetched = self.assemble(&options.open(part).map_err(failed)?, old, room);
         if fetched.as_ref().is_err_and(|error| error.kind == Kind::NoSpace) {
@@ -119,7 +119,7 @@ impl<'a> Download<'a> {
     }
 
     /// As [`Download::large`], into an open file.
-    pub(super) fn assemble(&self, part: &File, old: Option<&File>, room: &Room<'_>) -> Result<Option<u64>> {
+    pub(super) fn assemble(&self, part: &File, old: Option<&File>, room: &Room<'_>) -> Result<u64> {
         let kept_bytes = part.metadata().map_err(failed)?.blocks() * 512;
         if self.copies.node.ledger.has_strangers() {
             // Holes cost their sender nothing, but they are hashed here.
@@ -146,19 +146,16 @@ impl<'a> Download<'a> {
         Ok(node)
     }
 
-    /// Get the outline from the first node that has the content. A node of an earlier version has none, but may have the content.
-    fn outline(&self, with_hashes: bool) -> Result<(Option<u64>, Outline)> {
+    /// Get the outline from the first node that has the content.
+    fn outline(&self, with_hashes: bool) -> Result<(u64, Outline)> {
         let runtime = Cluster::of(self.copies.node).runtime()?;
-        let mut is_worth_a_try = false;
         for node in self.copies.sources(self.bucket)? {
             let source = Source { links: self.copies.links(), node: node.number, bucket: &self.bucket.id };
-            match runtime.block_on(source.outline(self.path, self.wanted, with_hashes)) {
-                Ok(outline) => return Ok((Some(node.number), outline)),
-                Err(error) => is_worth_a_try |= error.kind == Kind::Unsupported,
+            if let Ok(outline) = runtime.block_on(source.outline(self.path, self.wanted, with_hashes)) {
+                return Ok((node.number, outline));
             }
         }
-        let nobody = || Error::new(Kind::Unreachable, "no node that has the file is reachable").without_hint();
-        is_worth_a_try.then(|| (None, Outline::blank(self.wanted.size))).ok_or_else(nobody)
+        Err(Error::new(Kind::Unreachable, "no node that has the file is reachable").without_hint())
     }
 }
 

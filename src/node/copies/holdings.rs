@@ -93,7 +93,7 @@ impl Copies<'_> {
         others
     }
 
-    /// Ask these machines about each of `items`. One that does not answer, or is too old for the question, has none of them.
+    /// Ask these machines about each of `items`. One that does not answer has none of them.
     pub(super) fn elsewhere(&self, bucket: &Bucket, nodes: &[NodeRecord], items: &[Item]) -> Result<Vec<Elsewhere>> {
         let tombstones = Versions::of(self.node).tombstones(&bucket.id)?;
         let unasked =

@@ -3,7 +3,7 @@
 use super::Copies;
 use super::mirror::bucket_path;
 use crate::api;
-use crate::error::{Error, Kind, Result};
+use crate::error::{Error, Result};
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
 use crate::node::errors;
@@ -100,7 +100,7 @@ impl Copies<'_> {
     /// Ask a node what it lacks.
     ///
     /// # Errors
-    /// It does not answer; [`Kind::Unsupported`] if its program is too old.
+    /// It does not answer.
     pub(super) fn ask_lacking(&self, node: &NodeRecord, id: &BucketId, contents_only: bool) -> Result<Lacking> {
         if node.wallet == *self.node.wallet.public() {
             return self.own_lacking(id, contents_only);
@@ -109,14 +109,9 @@ impl Copies<'_> {
         Cluster::of(self.node).runtime()?.block_on(source.lacking(contents_only))
     }
 
-    /// Ask a node whose copy is not complete what it lacks. One that is too old names nothing.
+    /// Ask a node whose copy is not complete what it lacks.
     pub(super) fn lacking_on(&self, node: &NodeRecord, id: &BucketId) -> Result<Lacking> {
-        match self.ask_lacking(node, id, false) {
-            Err(error) if error.kind == Kind::Unsupported => {
-                Ok(Lacking { progress: self.state.served.load(Ordering::Relaxed), ..Lacking::default() })
-            }
-            lacking => lacking,
-        }
+        self.ask_lacking(node, id, false)
     }
 
     /// Whether a node has all files of a bucket, as of a position in the log.

@@ -13,7 +13,6 @@ use crate::node::versions::Versions;
 use crate::peer::Wanted;
 use crate::peer::copying::{Answer, Answers, MOST_LISTED};
 use rustix::io::Errno;
-use std::sync::atomic::Ordering;
 use wizefs_fs::sealed::recorded_metadata;
 use wizefs_fs::{AnyBucket, BucketPath, FsError, Metadata, Verified};
 use wizefs_ledger::{BucketId, BucketKind, TreePath};
@@ -59,11 +58,10 @@ impl Copies<'_> {
                 answer => answer.map_err(|error| errors::cannot("send", &name, path, error)),
             }
         };
-        let answer = match self.is_at(id, path, wanted)? {
+        match self.is_at(id, path, wanted)? {
             true => from_file().or_else(|error| from_packs().map_err(|_| error)),
             false => from_packs().or_else(|_| from_file()),
-        };
-        answer.inspect(|_| _ = self.state.served.fetch_add(1, Ordering::Relaxed))
+        }
     }
 
     /// A copy of an archive with a passphrase is not encrypted, so its owner must have asked for copies.

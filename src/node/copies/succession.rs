@@ -43,7 +43,6 @@ impl Copies<'_> {
         match self.lacks_last_snapshot(bucket, node, position) {
             Ok(false) => Ok(None),
             Ok(true) => Ok(Some(format!("{} has all files, but not the last snapshot; {remedy}", node.name))),
-            Err(error) if error.kind == Kind::Unsupported => Ok(None),
             Err(error) => Ok(Some(format!("cannot check whether {} has the last snapshot: {error}", node.name))),
         }
     }
@@ -64,21 +63,15 @@ impl Copies<'_> {
         Marks::of(&self.node.ledger, id).take(marks)
     }
 
-    /// Take the settings that the node `from` has sent. Those of a stranger wait until this machine is the home.
-    pub(crate) fn take_settings(
-        &self,
-        id: &BucketId,
-        from: u64,
-        settings: HomeSettings,
-        is_successor: bool,
-    ) -> Result<()> {
+    /// Take the settings that the node `from` has sent to its successor. Those of a stranger wait until this machine is the home.
+    pub(crate) fn take_settings(&self, id: &BucketId, from: u64, settings: HomeSettings) -> Result<()> {
         self.expect_home_to_send(id, from)?;
         let versions = Versions::of(self.node);
         versions.note_home_settings(id, settings)?;
-        if is_successor && let Some(own) = Cluster::of(self.node).own_number() {
+        if let Some(own) = Cluster::of(self.node).own_number() {
             self.state.successors.lock().insert(*id, own);
         }
-        if is_successor && !self.node.ledger.has_strangers() { versions.raise_settings(id, settings) } else { Ok(()) }
+        if self.node.ledger.has_strangers() { Ok(()) } else { versions.raise_settings(id, settings) }
     }
 
     /// Give the future home of a bucket its settings, its marks and all its versions, also those from before it was a reader.
@@ -90,11 +83,7 @@ impl Copies<'_> {
             runtime.block_on(source.send_settings(settings))?;
         }
         let marks = Marks::of(&self.node.ledger, &bucket.id).to_pass_on()?;
-        match runtime.block_on(source.send_marks(&marks)) {
-            // An older program calls damage foreign.
-            Err(error) if error.kind == Kind::Unsupported => {}
-            sent => sent?,
-        }
+        runtime.block_on(source.send_marks(&marks))?;
 
         self.state.successors.lock().insert(bucket.id, new.number);
         let passed = self.pass_versions(bucket, new);

@@ -24,8 +24,8 @@ impl Copies<'_> {
         Readers::of(self.node).since(id, Cluster::of(self.node).own_number().unwrap_or_default())
     }
 
-    /// Ask the home of a bucket what it keeps, or another machine if the home is away. An older program keeps nothing. Under stake,
-    /// nobody is asked, and a copy keeps all that it can get.
+    /// Ask the home of a bucket what it keeps, or another machine if the home is away. Under stake, nobody is asked,
+    /// and a copy keeps all that it can get.
     pub(super) fn ask_for_keeping(&self, bucket: &Bucket) -> Result<Option<Keeping>> {
         let since = self.reader_since(&bucket.id)?;
         if self.node.ledger.has_strangers() {
@@ -38,7 +38,6 @@ impl Copies<'_> {
                 Ok(keeping) if is_home || keeping.is_some() => {
                     return Ok(keeping.map(|it| Keeping { complete_from: it.complete_from.max(since), ..it }));
                 }
-                Err(error) if is_home && error.kind == Kind::Unsupported => return Ok(None),
                 _ => {}
             }
         }

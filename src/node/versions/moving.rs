@@ -18,7 +18,7 @@ fn chain_key(id: &BucketId) -> Vec<u8> {
     [records::VERSIONS, &id.0[..]].concat()
 }
 
-/// The row with the settings that the home of a bucket has last sent. Older programs state none.
+/// The row with the settings that the home of a bucket has last sent. Before rules 4, the chain has none.
 fn home_key(id: &BucketId) -> Vec<u8> {
     [b"home-settings/", &id.0[..]].concat()
 }
@@ -31,7 +31,7 @@ impl Versions<'_> {
     }
 
     /// The settings that the home has last sent.
-    pub(crate) fn sent_settings(&self, id: &BucketId) -> Result<Option<HomeSettings>> {
+    fn sent_settings(&self, id: &BucketId) -> Result<Option<HomeSettings>> {
         rows::get(&self.node.ledger, &home_key(id))
     }
 

@@ -42,11 +42,7 @@ impl Roles<'_> {
         if let Err(error) = copies.prepare_successor(bucket, new) {
             found.risks.push(Risk {
                 what: format!("the versions of {name} and their settings cannot be passed to {node}: {error}"),
-                remedy: if error.kind == Kind::Unsupported {
-                    format!("update wizefs on {node}")
-                } else {
-                    "try again".to_owned()
-                },
+                remedy: "try again".to_owned(),
             });
             return Ok(());
         }
@@ -136,10 +132,10 @@ impl Roles<'_> {
         } else if cluster.reachable_others().contains(node) {
             match cluster.runtime()?.block_on(cluster.links().stranded::<Vec<Risk>>(node.number)) {
                 Ok(risks) => found.risks.extend(risks),
-                // Its program is too old, or it is still passing versions on.
+                // It may still be passing versions on.
                 Err(_) => found.risks.push(Risk {
                     what: format!("{} has not said which files and versions only it has", node.name),
-                    remedy: format!("run wizefs leave on {} itself, with this version of wizefs", node.name),
+                    remedy: format!("run wizefs leave on {} itself", node.name),
                 }),
             }
         } else {
@@ -273,7 +269,7 @@ impl Roles<'_> {
         others.retain(|node| reachable.contains(node));
         others.sort_by_key(|node| node.wallet != bucket.record.owner);
 
-        let is_complete = copies.wait_for_any(bucket, &others);
+        copies.wait_for_any(bucket, &others);
         let mut checked: Vec<NodeRecord> = Vec::new();
         let mut files = copies.files_only_here(bucket, &checked)?;
         let mut versions = copies.versions_only_here(bucket, &checked)?;
@@ -281,16 +277,11 @@ impl Roles<'_> {
             if files.is_empty() && versions.is_empty() {
                 break;
             }
-            match copies.pass_versions(bucket, &node) {
-                Ok(()) => {
-                    checked.push(node);
-                    files = copies.files_only_here(bucket, &checked)?;
-                    versions = copies.versions_only_here(bucket, &checked)?;
-                }
-                // An older program says only whether it has all files.
-                Err(error) if error.kind == Kind::Unsupported && is_complete => files.clear(),
-                // What it has does not count.
-                Err(_) => {}
+            // After a failure, what that machine has does not count.
+            if copies.pass_versions(bucket, &node).is_ok() {
+                checked.push(node);
+                files = copies.files_only_here(bucket, &checked)?;
+                versions = copies.versions_only_here(bucket, &checked)?;
             }
         }
 

@@ -244,7 +244,7 @@ impl Mirror<'_> {
                 download.small(room).map(Ready::Bytes)
             } else {
                 let (part, old) = (self.part_of(item)?, self.copy.open_file(&item.at).ok());
-                download.large(&part, old.as_ref(), room).map(|node| Ready::File(part, node))
+                download.large(&part, old.as_ref(), room).map(|node| Ready::File(part, Some(node)))
             };
             match ready {
                 Ok(ready) => return Ok((at, ready)),
