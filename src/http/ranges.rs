@@ -1,9 +1,11 @@
 //! `Range` and the conditions of a request (RFC 9110), as far as files need them.
 
 use crate::node::Conditions;
-use axum::http::{HeaderMap, HeaderName, header};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
+use headers::{Header, Range};
 use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimeParser;
+use std::ops::Bound;
 
 /// The most parts in a reply. With more, the whole file is sent.
 const MOST_PARTS: usize = 32;
@@ -48,18 +50,13 @@ pub(super) fn wanted(headers: &HeaderMap, size: u64, etag: &str, modified: Optio
     if text(header::IF_RANGE).is_some_and(|tag| tag.trim() != etag) {
         return Wanted::Whole;
     }
-    match text(header::RANGE).and_then(parse) {
-        None => Wanted::Whole,
-        Some(specs) => {
-            let parts: Vec<(u64, u64)> = specs.into_iter().filter_map(|spec| spec.within(size)).collect();
-            let bytes = parts.iter().fold(0_u64, |sum, (first, last)| sum.saturating_add(last - first + 1));
-            match parts.len() {
-                0 => Wanted::Outside,
-                // Overlapping parts would turn a small file into a large reply.
-                2.. if bytes > size => Wanted::Whole,
-                _ => Wanted::Parts(parts),
-            }
-        }
+    let Some(parts) = text(header::RANGE).and_then(|field| parts_in(field, size)) else { return Wanted::Whole };
+    let bytes = parts.iter().fold(0_u64, |sum, (first, last)| sum.saturating_add(last - first + 1));
+    match parts.len() {
+        0 => Wanted::Outside,
+        // Overlapping parts would turn a small file into a large reply.
+        2.. if bytes > size => Wanted::Whole,
+        _ => Wanted::Parts(parts),
     }
 }
 
@@ -74,53 +71,38 @@ pub(crate) fn conditions(headers: &HeaderMap) -> Conditions {
     Conditions { matches: tags(header::IF_MATCH), differs: tags(header::IF_NONE_MATCH) }
 }
 
-/// A range as the client wrote it.
-enum Spec {
-    From(u64, Option<u64>),
-    Last(u64),
-}
+/// The requested parts that are in a file of this size. `None` if the field is ignored: it is not in bytes, is not well-formed, or
+/// has too many ranges or a number beyond 64 bits.
+fn parts_in(field: &str, size: u64) -> Option<Vec<(u64, u64)>> {
+    let value = HeaderValue::try_from(field.to_ascii_lowercase()).ok()?;
+    let range = Range::decode(&mut std::iter::once(&value)).ok()?;
 
-impl Spec {
-    fn within(&self, size: u64) -> Option<(u64, u64)> {
-        let end = size.checked_sub(1)?;
-        match *self {
-            Spec::From(first, _) if first > end => None,
-            Spec::From(first, last) => Some((first, last.unwrap_or(end).min(end))),
-            Spec::Last(0) => None,
-            Spec::Last(count) => Some((size.saturating_sub(count), end)),
-        }
-    }
-}
-
-/// The ranges; none if they are not in bytes, not well-formed or too many, because such a field is ignored.
-fn parse(field: &str) -> Option<Vec<Spec>> {
-    let (unit, list) = field.trim().split_once('=')?;
-    if !unit.eq_ignore_ascii_case("bytes") {
+    // `headers` skips a range that it cannot read, and takes a sign. A reply without that range would seem complete.
+    let count = field.split(',').filter(|spec| !spec.trim().is_empty()).count();
+    let is_understood = range.satisfiable_ranges(u64::MAX).count() == count && !field.contains('+');
+    if !is_understood || count > MOST_PARTS {
         return None;
     }
-    let specs = list.split(',').map(str::trim).filter(|spec| !spec.is_empty()).map(|spec| {
-        let (first, last) = spec.split_once('-')?;
-        match (number(first), number(last)) {
-            (Some(first), Some(last)) if first <= last => Some(Spec::From(first, Some(last))),
-            (Some(first), None) if last.is_empty() => Some(Spec::From(first, None)),
-            (None, Some(count)) if first.is_empty() => Some(Spec::Last(count)),
-            _ => None,
-        }
-    });
-    let specs = specs.collect::<Option<Vec<_>>>()?;
-    (1..=MOST_PARTS).contains(&specs.len()).then_some(specs)
-}
 
-/// A number; the largest one if it does not fit.
-fn number(text: &str) -> Option<u64> {
-    let digits = !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
-    digits.then(|| text.parse().unwrap_or(u64::MAX))
+    let mut parts = Vec::new();
+    for bounds in range.satisfiable_ranges(size) {
+        match bounds {
+            (Bound::Included(first), Bound::Included(last)) if first <= last => parts.push((first, last)),
+            (Bound::Included(first), Bound::Unbounded) => parts.push((first, u64::MAX)),
+            _ => return None,
+        }
+    }
+    // It also skips a suffix that is longer than the file, which means all of the file.
+    if parts.len() < count {
+        parts = vec![(0, u64::MAX)];
+    }
+    parts.retain(|(first, _)| *first < size);
+    Some(parts.into_iter().map(|(first, last)| (first, last.min(size - 1))).collect())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use axum::http::HeaderValue;
 
     fn asked(fields: &[(&'static str, &str)], size: u64) -> Wanted {
         let mut headers = HeaderMap::new();
@@ -139,7 +121,12 @@ mod tests {
         check("bytes=5-", 10, Wanted::Parts(vec![(5, 9)]));
         check("bytes=-3", 10, Wanted::Parts(vec![(7, 9)]));
         check("bytes=-30", 10, Wanted::Parts(vec![(0, 9)]));
-        check("bytes=4-99999999999999999999999", 10, Wanted::Parts(vec![(4, 9)]));
+        check("bytes=0-1,-30", 10, Wanted::Parts(vec![(0, 9)]));
+        check("bytes=-1", 0, Wanted::Outside);
+        check("bytes=4-18446744073709551615", 10, Wanted::Parts(vec![(4, 9)]));
+        check("bytes=4-99999999999999999999999", 10, Wanted::Whole);
+        check("bytes=0-1,a-b", 10, Wanted::Whole);
+        check("bytes=-", 10, Wanted::Whole);
         check("Bytes=0-4", 10, Wanted::Parts(vec![(0, 4)]));
         check("bytes=0-0, 9-9,", 10, Wanted::Parts(vec![(0, 0), (9, 9)]));
         check("bytes=0-1,20-30", 10, Wanted::Parts(vec![(0, 1)]));
