@@ -17,7 +17,7 @@ use crate::name::{BucketName, bucket_path};
 use crate::node::Node;
 use crate::node::buckets::removal::Deletion;
 use crate::rest::files;
-use crate::rest::v0_put::{Text, TextPut};
+use crate::rest::v0_put::{Text, TextFile};
 use axum::body::Body;
 use axum::extract::State as Extract;
 use axum::http::{HeaderMap, StatusCode, Uri, header};
@@ -80,7 +80,7 @@ pub(super) fn routes() -> Routes {
             Need::Write,
             Changes::Bucket,
             put,
-            about("Store a text").body::<Text>().reply::<Success>(),
+            about("Store a text; the body has at most 8 MiB").body::<Text>().reply::<Success>(),
         )
         .get(
             "/buckets/{bucket}/files/{*path}",
@@ -198,28 +198,24 @@ async fn state(Extract(node): Extract<Arc<Node>>, uri: Uri) -> Response {
     json(&State { success: true, created, mounted })
 }
 
-async fn put(Extract(node): Extract<Arc<Node>>, uri: Uri, content: Body) -> Response {
+async fn put(Extract(node): Extract<Arc<Node>>, uri: Uri, headers: HeaderMap, content: Body) -> Response {
     let _place = match place().await {
         Ok(place) => place,
         Err(error) => return failure(&error),
     };
-    let mut upload = Upload::of_body(content);
+    let mut upload = Upload::of_body(content).of_client(&headers);
     let put = blocking(move || {
-        let stored = put_text(&node, &uri, &mut upload);
+        let stored = put_text(&node, &uri, &headers, &mut upload);
         upload.settle(stored)
     });
     reply(put.await.map(|(name, file)| (StatusCode::OK, uploaded(&name, &file))))
 }
 
-fn put_text(node: &Node, uri: &Uri, upload: &mut Upload) -> Result<(BucketName, String)> {
+fn put_text(node: &Node, uri: &Uri, headers: &HeaderMap, upload: &mut Upload) -> Result<(BucketName, String)> {
     let name = bucket_at(uri, 1)?;
-    let mut text = TextPut::open(upload)?;
-    let path = bucket_path(text.name.as_bytes())?;
-    let stored = node.put(&name, &path, None, &mut text);
-    match text.fault() {
-        Some(fault) => Err(fault),
-        None => stored.map(|_| (name, text.name)),
-    }
+    let file = TextFile::read(headers, upload)?;
+    node.put(&name, &bucket_path(file.name.as_bytes())?, None, &mut file.content.as_bytes())?;
+    Ok((name, file.name))
 }
 
 async fn put_file(Extract(node): Extract<Arc<Node>>, uri: Uri, headers: HeaderMap, content: Body) -> Response {

@@ -173,28 +173,35 @@ pub(crate) fn most_memory(root: &TestRoot) -> u64 {
 }
 
 #[test]
-fn campaign_long_texts_in_json_stream_in_little_memory() {
+fn a_text_in_json_is_stored_up_to_its_limit() {
     let rest = Service::start(TestRoot::new());
     rest.root.run("create docs").expect(0);
-    let line = "one line of ä text\n";
-    let lines = (40 << 20) / line.len();
-    let json = format!(r#"{{"data":{{"name":"long","content":"{}"}}}}"#, r"one line of \u00e4 text\n".repeat(lines));
-    std::thread::scope(|scope| {
-        for number in 0..4 {
-            let json = json.replacen("long", &format!("long{number}"), 1);
-            let rest = &rest;
-            scope.spawn(move || {
-                let (status, reply) = rest.ask("POST", "/buckets/docs/put", "", &json);
-                assert_eq!((status, reply.contains("was upload")), (200, true), "{reply}");
-            });
-        }
-    });
-    let stored = std::fs::read(rest.root.path("buckets/docs/data/long3")).unwrap();
-    assert!(stored == line.repeat(lines).as_bytes());
-    assert!(most_memory(&rest.root) < 100_000_000, "{}", most_memory(&rest.root));
+    let json = |name: &str, lines: usize| {
+        format!(r#"{{"data":{{"name":"{name}","content":"{}"}}}}"#, r"one line of \u00e4 text\n".repeat(lines))
+    };
+    let post = |body: &str| rest.ask("POST", "/buckets/docs/put", "", body);
+
+    // This is more than other routes accept as JSON.
+    let (status, reply) = post(&json("long", 120_000));
+    assert_eq!((status, reply.contains("was upload")), (200, true), "{reply}");
+    let stored = std::fs::read(rest.root.path("buckets/docs/data/long")).unwrap();
+    assert!(stored == "one line of ä text\n".repeat(120_000).as_bytes());
+
+    let (status, reply) = post(&json("large", 400_000));
+    assert_eq!((status, reply.contains("PUT /v1/buckets/")), (413, true), "{reply}");
+    assert!(!rest.root.path("buckets/docs/data/large").exists());
+
+    // A client that asks first need not send anything.
+    let mut stream = TcpStream::connect(&rest.address).unwrap();
+    let head =
+        "POST /buckets/docs/put HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9000000\r\nExpect: 100-continue\r\n\r\n";
+    stream.write_all(head.as_bytes()).unwrap();
+    let mut start = [0; 12];
+    stream.read_exact(&mut start).unwrap();
+    assert_eq!(&start, b"HTTP/1.1 413");
+
     // A text that turns out to be malformed at its end is not stored.
-    let broken = format!("{},", json.trim_end_matches('}').replacen("long", "broken", 1));
-    let (status, reply) = rest.ask("POST", "/buckets/docs/put", "", &broken);
+    let (status, reply) = post(&format!("{},", json("broken", 9).trim_end_matches('}')));
     assert_eq!((status, reply.contains(r#""exitcode":2"#)), (400, true), "{reply}");
     assert!(!rest.root.path("buckets/docs/data/broken").exists());
     rest.root.run_long("verify docs").expect(0);
