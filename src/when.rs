@@ -13,8 +13,7 @@ use std::fmt;
 const TRANSACTION_DIGITS: usize = 12;
 
 /// The hint for a text that is not understood.
-const FORMS: &str =
-    "WHEN is a block (812), a transaction, a time (2026-03-31 14:05, yesterday 2pm), or a span back from now (2h, 3d)";
+const FORMS: &str = "WHEN is a block (812), a transaction, a time (2026-03-31 14:05, yesterday 2pm, monday), or a span back from now (2h, 3d)";
 
 /// A moment, which no longer depends on the time zone.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -69,11 +68,6 @@ impl When {
         let text = typed.to_lowercase();
         if let Some(iso) = spelling::to_iso(&text, now) {
             return reader.period(&iso);
-        }
-        if let Some(seconds) = text.strip_prefix('@') {
-            let time = seconds.parse().ok().and_then(|seconds| Timestamp::from_second(seconds).ok());
-            return reader
-                .period(&time.ok_or_else(|| reader.refusal("is not a number of seconds since 1970"))?.to_string());
         }
 
         let is_hex = |text: &str| text.bytes().all(|byte| byte.is_ascii_hexdigit());
@@ -203,9 +197,7 @@ impl Reader<'_> {
 
     /// A span back from now.
     fn span(&self, text: &str) -> Result<When> {
-        let one =
-            ["last ", "a ", "an "].iter().find_map(|word| text.strip_prefix(word)).map(|unit| format!("1 {unit}"));
-        let Ok(span) = one.as_deref().unwrap_or(text).parse::<Span>() else { return Err(self.not_understood(text)) };
+        let Ok(span) = text.parse::<Span>() else { return Err(self.not_understood(text)) };
         if self.typed.split(|c: char| !c.is_alphabetic()).any(|unit| unit == "M") && !text.starts_with('p') {
             return Err(self.refusal("is ambiguous").hint("write m for minutes, or mo for months"));
         }
@@ -219,7 +211,7 @@ impl Reader<'_> {
     fn not_understood(&self, text: &str) -> Error {
         let parts: Vec<&str> = text.split(' ').next().unwrap_or_default().split(['/', '.', '-']).collect();
         if parts.len() == 3 && parts.iter().all(|part| part.parse::<u16>().is_ok()) {
-            return self.refusal("is ambiguous as a date").hint("write it as YEAR-MONTH-DAY: 2026-03-31");
+            return self.refusal("is not YEAR-MONTH-DAY, and other forms of a date can be ambiguous");
         }
         if text == "tomorrow" || text.starts_with("in ") {
             return self.future();
@@ -265,24 +257,19 @@ mod tests {
             ("2026-10-25 02:30:00 CEST", "2026-10-25T00:30:00.999999Z"),
             ("2026-10-25 02:30:00 CET", "2026-10-25T01:30:00.999999Z"),
             ("Yesterday 14:00", "2026-12-25T13:00:59.999999Z"),
-            ("yesterday at 2:30 PM", "2026-12-25T13:30:59.999999Z"),
-            ("noon yesterday", "2026-12-25T11:00:59.999999Z"),
-            ("yesterday 2 p.m.", "2026-12-25T13:00:59.999999Z"),
-            ("24.12.2026 14:00", "2026-12-24T13:00:59.999999Z"),
-            ("12/24/2026", "2026-12-24T22:59:59.999999Z"),
+            ("yesterday 2:30 PM", "2026-12-25T13:30:59.999999Z"),
+            ("yesterday 12pm", "2026-12-25T11:00:59.999999Z"),
+            ("yesterday 2pm", "2026-12-25T13:00:59.999999Z"),
+            ("2026-12-24 2pm", "2026-12-24T13:00:59.999999Z"),
+            ("2026-12-24", "2026-12-24T22:59:59.999999Z"),
             ("2am", "2026-12-26T01:00:59.999999Z"),
             ("today 12 am", "2026-12-25T23:00:59.999999Z"),
             ("monday", "2026-12-21T22:59:59.999999Z"),
-            ("last Sat 9:00", "2026-12-19T08:00:59.999999Z"),
-            ("last week", "2026-12-19T11:00:30.0Z"),
-            ("an hour ago", "2026-12-26T10:00:30.0Z"),
-            ("2026/12/24", "2026-12-24T22:59:59.999999Z"),
-            ("Dec 31", "2025-12-31T22:59:59.999999Z"),
-            ("March 3rd, 2026", "2026-03-03T22:59:59.999999Z"),
-            ("Fri Dec 25 08:02:03 CET 2026", "2026-12-25T07:02:03.999999Z"),
-            ("Fri 25 Dec 2026 08:02:03 PM UTC", "2026-12-25T20:02:03.999999Z"),
-            ("Fri, 25 Dec 2026 08:02:03 +0200", "2026-12-25T06:02:03.999999Z"),
-            ("@1798185723", "2026-12-25T08:02:03.999999Z"),
+            ("Saturday 9:00", "2026-12-19T08:00:59.999999Z"),
+            ("7 d ago", "2026-12-19T11:00:30.0Z"),
+            ("60 min ago", "2026-12-26T10:00:30.0Z"),
+            ("2026-12-25 08:02:03.000000 CET", "2026-12-25T07:02:03.0Z"),
+            ("2026-12-25 08:02:03 +03", "2026-12-25T05:02:03.999999Z"),
             ("7be1c09a44d2^", "7be1c09a44d2^"),
             ("2026-12-25T08:02:03.25Z", "2026-12-25T08:02:03.25Z"),
             ("2026-12-25 08:02:03 -0500", "2026-12-25T13:02:03.999999Z"),
@@ -305,6 +292,13 @@ mod tests {
     }
 
     #[test]
+    fn a_form_that_is_not_understood_gets_the_accepted_ones() {
+        for typed in ["Fri Dec 25 08:02:03 CET 2026", "12/24/2026", "noon", "@1798185723"] {
+            assert_eq!(read(typed).unwrap_err().hint.as_deref(), Some(FORMS), "{typed}");
+        }
+    }
+
+    #[test]
     fn a_refusal_names_its_reason() {
         for (typed, reason) in [
             ("2026-10-25 02:30", "ambiguous"),
@@ -314,7 +308,10 @@ mod tests {
             ("2026-12-25 08:02 PST", "not a valid date"),
             ("yesterday monday today", "not a block"),
             ("13pm", "not a block"),
-            ("@soon", "seconds"),
+            ("24.12.2026 14:00", "YEAR-MONTH-DAY"),
+            ("26-03-04", "YEAR-MONTH-DAY"),
+            ("Dec 31", "not a block"),
+            ("last week", "not a block"),
             ("2026-03-29 02:30", "did not exist"),
             ("2026-12-27", "in the future"),
             ("2027-01", "in the future"),

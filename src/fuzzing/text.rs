@@ -30,11 +30,8 @@ pub(super) fn when(_: &Path) -> Target {
         "2025-03-31T14:05:09.5+02:00",
         "yesterday 2pm",
         "monday 00:00",
-        "31.03.2025",
-        "Mon Mar 31 14:05:09 UTC 2025",
-        "@1700000000",
+        "2025-03-31 14:05:09 UTC",
         "2 days ago",
-        "last week",
         "2mo",
     ]);
 
