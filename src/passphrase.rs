@@ -1,5 +1,6 @@
 //! Reads a passphrase from a file, another program, or the terminal, and knows the forms in which it may have been used.
 
+mod stored;
 mod strength;
 
 pub(crate) use strength::weakness;
@@ -47,6 +48,8 @@ pub struct Passphrase {
     /// The text with those blanks.
     line: Zeroizing<String>,
     is_unicode: bool,
+    /// Its line is text without any guess about the encoding.
+    is_text: bool,
     /// Its file or program has more than the passphrase.
     is_followed: bool,
 }
@@ -54,9 +57,11 @@ pub struct Passphrase {
 impl Passphrase {
     /// Create a passphrase from the bytes `given`. Its text is the first line of `content`.
     pub fn new(given: Secret, content: &[u8]) -> Passphrase {
-        let (line, is_unicode) = text_file::first_line(content);
+        let (line, is_unicode) = stored::first_line(content);
         let text = Zeroizing::new(line.trim_end().to_owned());
-        let mut passphrase = Passphrase { given, text, line, is_unicode, is_followed: false };
+        let is_flawless = |line: &str| !line.contains(['\0', char::REPLACEMENT_CHARACTER]);
+        let is_text = Zeroizing::new(text_file::trimmed(content)).lines().next().is_none_or(is_flawless);
+        let mut passphrase = Passphrase { given, text, line, is_unicode, is_text, is_followed: false };
         passphrase.is_followed = match text_file::decode(content).map(Zeroizing::new) {
             Ok(all) => all.lines().skip(1).any(|line| !line.trim().is_empty()),
             Err(_) => passphrase.for_new().len() < content.trim_ascii_end().len(),
@@ -112,6 +117,20 @@ impl Passphrase {
         Err(first.expect("invariant: there is a form, and all were refused"))
     }
 
+    /// Refuse a new passphrase whose encoding would be a guess. Returns a warning if it is no text at all, such as a random key.
+    fn check_encoding(&self, from: &str) -> Result<Option<String>> {
+        if !self.is_unicode {
+            return Ok(Some(format!(
+                "{from} is not UTF-8, so only these very bytes are the passphrase. To be able to type it, save it as UTF-8"
+            )));
+        }
+        if !self.is_text {
+            let error = Error::new(Kind::Passphrase, format!("the first line of {from} is not UTF-8 text"));
+            return Err(error.hint("save it as UTF-8"));
+        }
+        Ok(None)
+    }
+
     fn composed(&self) -> Zeroizing<String> {
         Zeroizing::new(ComposingNormalizerBorrowed::new_nfc().normalize(&self.text).into_owned())
     }
@@ -163,9 +182,13 @@ impl PassArgs {
         let secret = first.for_new();
         let from =
             self.passfile.as_ref().map_or("the output of --extpass".to_owned(), |path| path.display().to_string());
+        let of_encoding = first.check_encoding(if self.is_given() { &from } else { "the terminal's input" })?;
         let of_rest = first.is_followed.then(|| strength::check_first_line(&secret, &from)).transpose()?;
         let out = Terminal::new(false, false);
-        [of_command, of_rest.as_deref()].into_iter().flatten().for_each(|warning| out.alert(warning));
+        [of_command, of_encoding.as_deref(), of_rest.as_deref()]
+            .into_iter()
+            .flatten()
+            .for_each(|warning| out.alert(warning));
         out.hear(weakness(&secret));
         Ok(first)
     }
@@ -266,7 +289,7 @@ fn ask(prompt: &str) -> std::io::Result<Result<Secret>> {
 fn first_line(bytes: Secret, from: &str) -> Result<Passphrase> {
     let line = bytes.split(|byte| *byte == b'\n').next().unwrap_or_default();
     let line = line.strip_suffix(b"\r").unwrap_or(line);
-    let (text, _) = text_file::first_line(&bytes);
+    let (text, _) = stored::first_line(&bytes);
     let none = |why: String| Err(Error::new(Kind::Passphrase, why));
     match text.len().min(line.len()) {
         0 if bytes.is_empty() => none(format!("{from} is empty: it has no passphrase")),
@@ -332,5 +355,19 @@ mod tests {
         // An ordinary passphrase has only one form, because each attempt is slow.
         assert_eq!(read(b"correct horse\n").forms().len(), 1);
         assert_eq!(*read(b"\x80\xff\x01 \n").for_new(), b"\x80\xff\x01 ", "random bytes are no text");
+    }
+
+    #[test]
+    fn utf16_without_a_mark_opens_what_it_has_encrypted_but_protects_nothing_new() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("p");
+        let args = PassArgs { passfile: Some(path.clone()), extpass: None };
+        for order in [u16::to_le_bytes, u16::to_be_bytes] {
+            std::fs::write(&path, "\u{fc}ber alles\r\n".encode_utf16().flat_map(order).collect::<Vec<u8>>()).unwrap();
+            let passphrase = args.read("x").unwrap();
+            assert!(passphrase.forms().iter().any(|form| **form == "\u{fc}ber alles".as_bytes()));
+            assert_eq!(*passphrase.for_new(), "\u{fc}ber alles".as_bytes(), "commands send this form to the node");
+            assert_eq!(args.read_new("x").unwrap_err().kind, Kind::Passphrase);
+        }
     }
 }

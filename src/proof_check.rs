@@ -148,10 +148,13 @@ pub fn check_consistency(file: &Path, proof: &str, policy: &Policy) -> Result<Ve
     let mut old = Vec::new();
     let read = File::open(file).and_then(|file| file.take(MOST_NOTE).read_to_end(&mut old));
     read.map_err(|e| missing(file, &e))?;
-    let old = text_file::tidy(&old);
+    let (flaw, old) = (text_file::flaw(&old), text_file::tidy(&old));
     let stated = policy.judge(&old).and_then(|_| Checkpoint::unchecked(&old));
     let continued = stated.map_err(ProofError::from).and_then(|stated| proof.check(&stated));
-    continued.map_err(|e| damaged(format!("the log in the proof does not continue {}: {e}", file.display())))?;
+    continued.map_err(|e| {
+        let why = flaw.unwrap_or_else(|| e.to_string());
+        damaged(format!("the log in the proof does not continue {}: {why}", file.display()))
+    })?;
     Ok(verified)
 }
 

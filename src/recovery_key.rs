@@ -49,7 +49,8 @@ pub(crate) fn parse(bytes: &[u8], from: &str) -> Result<BucketKey> {
     if bytes.starts_with(KEY_FILE_MAGIC) {
         return BucketKey::recovered(bytes, Path::new(from)).map_err(|_| none());
     }
-    let text = Zeroizing::new(text_file::decode(bytes).map_err(|_| none())?);
+    let not_text = |why| Error { message: format!("{from} is no recovery key, or is damaged; {why}"), ..none() };
+    let text = Zeroizing::new(text_file::decode(bytes).map_err(not_text)?);
     let typed = Zeroizing::new(text.chars().filter(|it| it.is_alphanumeric()).map(as_meant).collect::<String>());
     let start: String = PREFIX.chars().chain(['1']).map(as_meant).collect();
     let (_, data) = typed.split_once(&start).ok_or_else(none)?;

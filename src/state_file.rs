@@ -3,21 +3,29 @@
 use crate::atomic_file::replace_file;
 use crate::error::{Error, Kind, Result};
 use crate::name::pasted;
-use crate::text_file;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use std::fmt::Display;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
 /// Read a file. A missing one gives the default value; a damaged one is an error.
 pub(crate) fn load<T: DeserializeOwned + Default>(path: &Path) -> Result<T> {
+    load_with(path, |bytes| serde_json::from_slice(bytes))
+}
+
+/// As [`load`], with another parser, for a file that people may edit.
+pub(crate) fn load_with<T: Default, E: Display>(
+    path: &Path,
+    parse: impl Fn(&[u8]) -> std::result::Result<T, E>,
+) -> Result<T> {
     let bytes = match std::fs::read(path) {
         Ok(bytes) => bytes,
         Err(e) if e.kind() == ErrorKind::NotFound => return Ok(T::default()),
         Err(e) => return Err(Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e)),
     };
 
-    text_file::json(&bytes).map_err(|why| {
+    parse(&bytes).map_err(|why| {
         let error = Error::new(Kind::ConfigParse, format!("{} is damaged: {why}", path.display()));
         error.hint(format!("remove it: rm {}", pasted(path)))
     })

@@ -243,8 +243,9 @@ fn import(file: &Path, pass: &PassArgs) -> Result<(Wallet, Option<Secret>)> {
         }
         Err(_) => {}
     }
-    let secret = text_file::decode(&bytes).ok().map(Zeroizing::new).and_then(|text| api::unhex(text.trim()));
-    let wallet = secret.and_then(|secret| Wallet::from_secret(&secret));
+    let not_text = |why| Error::new(Kind::Usage, format!("{} is no private key, because {why}", file.display()));
+    let text = Zeroizing::new(text_file::decode(&bytes).map_err(not_text)?);
+    let wallet = api::unhex(text.trim()).and_then(|secret| Wallet::from_secret(&secret));
     let none =
         || Error::new(Kind::Usage, format!("{} does not contain a private key of 64 hex digits", file.display()));
     Ok((wallet.ok_or_else(none)?, None))

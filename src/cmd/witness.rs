@@ -93,7 +93,7 @@ fn witness(context: &Context, args: &Args, client: &Client) -> Result<()> {
 /// The content of the file; none if it does not exist. Do not read a pipe or a terminal, because that might block forever.
 fn kept(path: &Path) -> Result<Option<String>> {
     let read = std::fs::metadata(path).and_then(|found| match found.is_file() {
-        true => std::fs::read(path).map(|bytes| Some(text_file::tidy(&bytes))),
+        true => std::fs::read(path).map(Some),
         false => Ok(None),
     });
     match read {
@@ -103,7 +103,14 @@ fn kept(path: &Path) -> Result<Option<String>> {
             Err(error.hint("choose another name"))
         }
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => Ok(None),
-        text => text.map_err(|e| Error::io(Kind::FileMissing, format!("cannot read {}", path.display()), &e)),
+        Err(e) => Err(Error::io(Kind::FileMissing, format!("cannot read {}", path.display()), &e)),
+        Ok(Some(bytes)) => match text_file::flaw(&bytes) {
+            None => Ok(Some(text_file::tidy(&bytes))),
+            Some(flaw) => {
+                let text = format!("{} already exists and is not a checkpoint, because {flaw}", path.display());
+                Err(Error::new(Kind::FileExists, text).hint("if it is another file, choose another name"))
+            }
+        },
     }
 }
 

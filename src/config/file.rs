@@ -292,6 +292,18 @@ mod tests {
     }
 
     #[test]
+    fn a_file_that_is_not_utf8_is_named_and_kept() {
+        let root = tempfile::tempdir().unwrap();
+        for saved in [&b"{\"names\": [\"b\xfcro\"]}"[..], b"{\0}\0"] {
+            fs::write(path(root.path()), saved).unwrap();
+            let message = read(root.path()).unwrap_err().message;
+            assert!(message.contains(NAME) && message.contains("save it as UTF-8"), "{message}");
+            assert_eq!(change(root.path(), &[Setting::VerifyEvery(3)]).unwrap_err().kind, Kind::ConfigParse);
+            assert_eq!(fs::read(path(root.path())).unwrap(), saved);
+        }
+    }
+
+    #[test]
     fn a_wrong_value_is_reported_with_the_name_of_its_setting() {
         let root = tempfile::tempdir().unwrap();
         for saved in [r#"{"tls": true, "verify-every": "7"}"#, r#"{"TLS": true, "Verify_Every": "7"}"#] {

@@ -77,6 +77,9 @@ impl Credentials {
     /// # Errors
     /// Why the text has no key. It begins with "it".
     pub(crate) fn parse(bytes: &[u8], profile: Option<&str>) -> Result<Credentials, String> {
+        if let Some(flaw) = text_file::flaw(bytes) {
+            return Err(flaw);
+        }
         let text = Zeroizing::new(text_file::trimmed(bytes));
         if let Ok(json) = serde_json::from_str::<Value>(&text) {
             return Credentials::of_fields(&json_fields(&json)).ok_or_else(|| "it has no key".to_owned());

@@ -4,7 +4,6 @@ use super::Slot;
 use crate::config::{self, unreadable};
 use crate::error::{Error, Kind, Result};
 use crate::root::{Root, make_folder};
-use crate::text_file;
 use crate::web::{Certificates, is_loopback, web_url};
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -205,7 +204,7 @@ impl Settings {
     /// `None` if the slot has no store.
     pub(crate) fn load(root: &Root, slot: Slot) -> Result<Option<Settings>> {
         let path = slot.folder(root).join(FILE);
-        match std::fs::read(&path).map(|bytes| text_file::json::<Settings>(&bytes)) {
+        match std::fs::read(&path).map(|bytes| serde_json::from_slice::<Settings>(&bytes)) {
             Ok(Ok(settings)) if (1..=FORMAT).contains(&settings.version) => Ok(Some(Settings { slot, ..settings })),
             Ok(Ok(settings)) => {
                 Err(unreadable(&path, &format!("this program does not know version {}", settings.version)))

@@ -134,7 +134,11 @@ pub fn token(file: &Path) -> Result<String> {
     private(file)?;
     let bytes =
         fs::read(file).map_err(|e| Error::io(Kind::ConfigOpen, format!("cannot read {}", file.display()), &e))?;
-    let token = text_file::decode(&bytes).unwrap_or_default().trim().to_owned();
+    let not_text = |why| {
+        let error = Error::new(Kind::ConfigParse, format!("{} does not contain a token: {why}", file.display()));
+        error.hint("or remove the file, and wizefs creates a new one")
+    };
+    let token = text_file::decode(&bytes).map_err(not_text)?.trim().to_owned();
     if token.len() < TOKEN_LEAST || !token.bytes().all(|byte| byte.is_ascii_graphic()) {
         let is = if token.is_empty() { "is empty" } else { "does not contain a token" };
         let text = format!(

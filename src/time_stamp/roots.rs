@@ -58,5 +58,5 @@ fn certificates_in(file: &[u8]) -> std::result::Result<Vec<CertificateDer<'stati
     let text = text_file::trimmed(file).replace('\u{feff}', "").replace("----------BEGIN", "-----\n-----BEGIN");
     let found: Vec<_> =
         CertificateDer::pem_slice_iter(text.as_bytes()).collect::<std::result::Result<_, _>>().map_err(|_| DAMAGED)?;
-    if found.is_empty() { Err("it has no certificate in PEM or DER") } else { Ok(found) }
+    if found.is_empty() { Err("it has no certificate in DER, or in PEM that is saved as UTF-8") } else { Ok(found) }
 }

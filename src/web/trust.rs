@@ -31,7 +31,7 @@ impl Certificates {
 
         if found.is_empty() || found.len() > MAX_CERTIFICATES {
             let error = Error::new(Kind::Usage, format!("{from} has {} certificates", found.len()));
-            return Err(error.hint("give only the certificate of the server or of its CA, as PEM or DER"));
+            return Err(error.hint("give only the certificate of the server or of its CA, as PEM in UTF-8, or as DER"));
         }
         Ok(Certificates(found.iter().map(|certificate| STANDARD.encode(certificate)).collect()))
     }

@@ -34,15 +34,8 @@ REFUSALS = {"differs": "another content", "missing": "the file does not exist", 
 
 def decoded(data: bytes) -> str:
     """Section 8, "Saved forms"."""
-    even, odd = data[::2].count(0), data[1::2].count(0)
-    if data.startswith(codecs.BOM_UTF16_LE) or (even == 0 and 4 * odd > len(data)):
-        return data.decode("utf-16-le", "replace")
-    if data.startswith(codecs.BOM_UTF16_BE) or (odd == 0 and 4 * even > len(data)):
-        return data.decode("utf-16-be", "replace")
-    try:
-        return data.decode()
-    except UnicodeDecodeError:
-        return data.decode("cp1252", "replace")
+    is_utf16 = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+    return data.decode("utf-16" if is_utf16 else "utf-8", "replace")
 
 
 def tidy(text: str) -> str:

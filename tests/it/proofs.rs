@@ -77,6 +77,10 @@ fn proofs_and_keys_may_have_been_saved_by_any_editor() {
         let said = (verified["signer"].as_str(), verified["state"]["standing"].as_str());
         assert_eq!(said, (Some("trusted"), Some("current")));
     }
+    let (before, after) = texts[0].split_once('\u{2014}').unwrap();
+    fs::write(root.outside().join("ansi.p"), [before.as_bytes(), b"\x97", after.as_bytes()].concat()).unwrap();
+    let ansi = elsewhere(&root, "verify a.bin --proof ansi.p --policy keys");
+    assert!(ansi.code != 0 && ansi.stderr.contains("ansi.p: it is not UTF-8"), "{ansi:?}");
     fs::write(root.outside().join("none"), "# nobody yet\r\n").unwrap();
     let empty = elsewhere(&root, "verify a.bin --proof a.p --policy none").expect(27);
     assert!(empty.stderr.contains("names no log"), "{empty:?}");

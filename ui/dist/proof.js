@@ -3913,20 +3913,9 @@ var addressOf = (hashed) => {
 // src/proof/text.ts
 var encodingOf = (bytes) => {
   if (bytes[0] === 255 && bytes[1] === 254) return "utf-16le";
-  if (bytes[0] === 254 && bytes[1] === 255) return "utf-16be";
-  const zeros = (side) => bytes.filter((byte, at) => byte === 0 && at % 2 === side).length;
-  const [even, odd] = [zeros(0), zeros(1)];
-  if (even === 0 && 4 * odd > bytes.length) return "utf-16le";
-  return odd === 0 && 4 * even > bytes.length ? "utf-16be" : "utf-8";
+  return bytes[0] === 254 && bytes[1] === 255 ? "utf-16be" : "utf-8";
 };
-var decode = (bytes) => {
-  const encoding = encodingOf(bytes);
-  try {
-    return new TextDecoder(encoding, { fatal: encoding === "utf-8" }).decode(bytes);
-  } catch {
-    return new TextDecoder("windows-1252").decode(bytes);
-  }
-};
+var decode = (bytes) => new TextDecoder(encodingOf(bytes)).decode(bytes);
 var BLANKS = " 	 \uFEFF";
 var trim = (line2) => {
   let start = 0;
@@ -7316,12 +7305,20 @@ var DIRECTORY = 164;
 var URI = 134;
 var ADDRESS = 135;
 var lower = (text2) => text2.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
+var textOf = (tag, body) => {
+  if (tag === BMP_STRING) return new TextDecoder("utf-16be").decode(body);
+  try {
+    return new TextDecoder("utf-8", { fatal: true }).decode(body);
+  } catch {
+    return new TextDecoder("windows-1252").decode(body);
+  }
+};
 var attributesOf = (name) => listOf(name, SET).map(
   (set) => listOf(set, SEQUENCE).map((attribute) => {
     const fields2 = new Fields(attribute.body);
     const id = fields2.oid();
     const { tag, body } = fields2.take();
-    return [id, tag === BMP_STRING ? new TextDecoder("utf-16be").decode(body) : decode(body)];
+    return [id, textOf(tag, body)];
   })
 );
 var titleOf = (subject) => {

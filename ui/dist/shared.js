@@ -2849,20 +2849,9 @@ var ChangePassphrase = ({ bucket, close }) => {
 // src/proof/text.ts
 var encodingOf = (bytes) => {
   if (bytes[0] === 255 && bytes[1] === 254) return "utf-16le";
-  if (bytes[0] === 254 && bytes[1] === 255) return "utf-16be";
-  const zeros = (side) => bytes.filter((byte, at) => byte === 0 && at % 2 === side).length;
-  const [even, odd] = [zeros(0), zeros(1)];
-  if (even === 0 && 4 * odd > bytes.length) return "utf-16le";
-  return odd === 0 && 4 * even > bytes.length ? "utf-16be" : "utf-8";
+  return bytes[0] === 254 && bytes[1] === 255 ? "utf-16be" : "utf-8";
 };
-var decode2 = (bytes) => {
-  const encoding = encodingOf(bytes);
-  try {
-    return new TextDecoder(encoding, { fatal: encoding === "utf-8" }).decode(bytes);
-  } catch {
-    return new TextDecoder("windows-1252").decode(bytes);
-  }
-};
+var decode2 = (bytes) => new TextDecoder(encodingOf(bytes)).decode(bytes);
 var MOST_NOTE = 1 << 20;
 var MOST_SAVED_NOTE = 4 * MOST_NOTE;
 

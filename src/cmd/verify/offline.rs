@@ -85,7 +85,7 @@ pub(super) fn trusted(context: &Context, args: &Args, proof: &str) -> Result<Tru
 
 /// Trust the cosigners in a file: their keys, the lines of a policy, or what `witness for` prints.
 fn add_cosigners(witnesses: &mut Policy, path: &Path) -> Result<()> {
-    let text = text_file::trimmed(&read(path)?);
+    let text = text_file::trimmed(&read_saved(path)?);
     let lines = text.lines().filter(|line| !line.starts_with('#'));
     let words: Vec<&str> = lines.flat_map(str::split_whitespace).map(|word| word.trim_matches('\'')).collect();
     let refused = |why: &str| {
@@ -125,7 +125,7 @@ fn texts(path: &Path) -> Result<(String, Option<String>, Option<String>)> {
 
 fn read_policy(out: &Terminal, path: &Path) -> Result<Policy> {
     // An error names a line of the file, so the empty lines stay.
-    let text = text_file::trimmed(&read(path)?);
+    let text = text_file::trimmed(&read_saved(path)?);
     if text.lines().all(|line| line.is_empty() || line.starts_with('#')) {
         out.warn(&format!("{} names no log: it is empty, or has only comments", path.display()));
     }
@@ -155,8 +155,17 @@ fn read(path: &Path) -> Result<Vec<u8>> {
     Ok(bytes)
 }
 
+/// Read a file that should be text. Other bytes get only a warning, because all verifiers must come to the same verdict.
+fn read_saved(path: &Path) -> Result<Vec<u8>> {
+    let bytes = read(path)?;
+    if let Some(flaw) = text_file::flaw(&bytes) {
+        Terminal::new(false, false).alert(&format!("{}: {flaw}", path.display()));
+    }
+    Ok(bytes)
+}
+
 fn read_text(path: &Path) -> Result<String> {
-    read(path).map(|bytes| text_file::tidy(&bytes))
+    read_saved(path).map(|bytes| text_file::tidy(&bytes))
 }
 
 fn show(out: &Terminal, file: &Path, dated: &DatedVerdict, policy: &Policy, is_other: bool) -> Result<()> {

@@ -122,7 +122,9 @@ fn roots(path: &Path) -> Result<String> {
 }
 
 fn login(path: &Path) -> Result<String> {
-    Ok(text_file::first_line(&read(path)?).0.as_str().to_owned())
+    let text = text_file::decode(&read(path)?);
+    let text = text.map_err(|why| Error::new(Kind::Usage, format!("{}: {why}", path.display())))?;
+    Ok(text.lines().next().unwrap_or_default().to_owned())
 }
 
 fn entries(size: u64) -> String {

@@ -50,7 +50,7 @@ impl Settings {
             return Err(error.hint(format!("read the file, and then run: chmod 600 {}", pasted(path))));
         }
 
-        let settings: Settings = state_file::load(path).map_err(|error| {
+        let settings: Settings = state_file::load_with(path, crate::text_file::json).map_err(|error| {
             error.hint("repair the file; or remove it, and run wizefs notify and wizefs heartbeat again")
         })?;
         match settings.flaw() {

@@ -76,8 +76,7 @@ impl Store<'_> {
     }
 
     pub(super) fn about(&self, id: &str) -> Result<Option<About>> {
-        let about =
-            self.read(&format!("{id}/{ABOUT}"))?.map(|text| crate::text_file::json(text.as_bytes())).transpose();
+        let about = self.read(&format!("{id}/{ABOUT}"))?.map(|text| serde_json::from_str(&text)).transpose();
         about.map_err(|why| Error::new(Kind::ConfigParse, format!("{}/{id}/{ABOUT}: {why}", self.bucket)))
     }
 

@@ -17,7 +17,7 @@ impl Ui<'_> {
 
     /// The labels of those of these buckets that have one.
     pub(crate) fn labels<'a>(&self, names: impl Iterator<Item = &'a BucketName>) -> BTreeMap<BucketName, String> {
-        let read = |name| std::fs::read(self.label_file(name)).ok().map(|bytes| crate::text_file::trimmed(&bytes));
+        let read = |name| std::fs::read_to_string(self.label_file(name)).ok();
         let labelled = names.filter_map(|name| Some((name.clone(), read(name)?.lines().next()?.to_owned())));
         labelled.filter(|(_, label)| !label.is_empty()).collect()
     }

@@ -54,6 +54,9 @@ fn read_secret(path: &Path) -> Result<Zeroizing<String>> {
     let mut bytes = Zeroizing::new(Vec::new());
     let read = std::fs::File::open(path).and_then(|file| file.take(FILE_BYTES).read_to_end(&mut bytes));
     read.map_err(|e| Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e))?;
+    if let Some(flaw) = text_file::flaw(&bytes) {
+        return Err(config::unreadable(path, &flaw));
+    }
     secret_in(&Zeroizing::new(text_file::trimmed(&bytes))).map_err(|error| config::unreadable(path, &error))
 }
 

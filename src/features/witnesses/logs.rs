@@ -68,10 +68,10 @@ impl Witnesses<'_> {
         let unreadable = |problem: &str| {
             config::unreadable(&path, &problem).hint("wizefs witness for --again starts again with a new key")
         };
-        match std::fs::read(&path).map(|bytes| crate::text_file::json::<Log>(&bytes)) {
+        match std::fs::read(&path).map(|bytes| serde_json::from_slice::<Log>(&bytes)) {
             Ok(Ok(log)) if log.version == FORMAT => Ok(Some(log)),
             Ok(Ok(log)) => Err(unreadable(&format!("this program does not know version {}", log.version))),
-            Ok(Err(problem)) => Err(unreadable(&problem)),
+            Ok(Err(problem)) => Err(unreadable(&problem.to_string())),
             Err(e) if e.kind() == ErrorKind::NotFound => Ok(None),
             Err(e) => Err(Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e)),
         }

@@ -106,7 +106,7 @@ impl<'a> Backing<'a> {
 
     /// Whether the path leads to the very folder that a saved identity describes.
     pub(in crate::node) fn has_identity(&self, saved: &[u8]) -> bool {
-        match (crate::text_file::json::<Identity>(saved), Identity::of(&self.conf.originpath)) {
+        match (serde_json::from_slice::<Identity>(saved), Identity::of(&self.conf.originpath)) {
             (Ok(known), Ok(present)) => {
                 known.created.is_some() && (known.inode, known.created) == (present.inode, present.created)
             }
@@ -117,7 +117,7 @@ impl<'a> Backing<'a> {
     /// Where the disk of a saved identity was mounted, if nothing is mounted there now.
     pub(in crate::node) fn absent_disk(saved: &[u8]) -> Result<Option<PathBuf>> {
         // Older versions have saved none.
-        let Ok(known) = crate::text_file::json::<Identity>(saved) else { return Ok(None) };
+        let Ok(known) = serde_json::from_slice::<Identity>(saved) else { return Ok(None) };
         Ok((mountpoint::mounted_at(&known.disk)? == MountedThere::Nothing).then_some(known.disk))
     }
 

@@ -10,7 +10,6 @@ use crate::name::BucketName;
 use crate::node::Node;
 use crate::problem::Problem;
 use crate::runner::{Pace, Worker};
-use crate::text_file;
 use parking_lot::Mutex;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -66,7 +65,7 @@ impl<'n> HistoryMounts<'n> {
         let path = self.file(name);
         let text = std::fs::read(&path)
             .map_err(|e| Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e))?;
-        let request: MountRequest = text_file::json(&text).map_err(|problem| unreadable(&path, &problem))?;
+        let request: MountRequest = serde_json::from_slice(&text).map_err(|problem| unreadable(&path, &problem))?;
 
         match PastMounts::of(self.node).mount_history(name, &request) {
             // Another thread was quicker.

@@ -14,7 +14,6 @@ use crate::node::past::{Asked, PastFs, PastTree, Pause, Pending, Scope, Top};
 use crate::node::versions::{Versions, unwatched};
 use crate::node::{Node, errors};
 use crate::registry::text_of;
-use crate::text_file;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::io::Read;
@@ -472,7 +471,7 @@ impl<'n> PastMounts<'n> {
     /// At the start, detach the mounts that a killed node left.
     pub(in crate::node) fn clear_dead(&self) {
         let Ok(text) = std::fs::read(self.file()) else { return };
-        for noted in text_file::json::<Vec<Noted>>(&text).unwrap_or_default() {
+        for noted in serde_json::from_slice::<Vec<Noted>>(&text).unwrap_or_default() {
             let cleared = clear_stale_mount(&noted.mountpoint);
             remove_folder(&noted.mountpoint, mountpoint::is_default(&self.node.root, &noted.mountpoint));
             match cleared {

@@ -12,7 +12,6 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::Node;
 use crate::node::copies::Copies;
-use crate::text_file;
 use std::path::{Path, PathBuf};
 
 /// The mounts of a node that outlast it.
@@ -235,7 +234,7 @@ impl<'n> WantedMounts<'n> {
     fn saved(&self, name: &BucketName) -> Result<Option<MountRequest>> {
         let path = self.file(name);
         match std::fs::read(&path) {
-            Ok(text) => text_file::json(&text).map_err(|problem| unreadable(&path, &problem)),
+            Ok(text) => serde_json::from_slice(&text).map_err(|problem| unreadable(&path, &problem)),
             Err(e) if e.kind() == std::io::ErrorKind::NotFound => Ok(None),
             Err(e) => Err(Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e)),
         }

@@ -16,7 +16,6 @@ use crate::node::cluster::roles::{Roles, Step};
 use crate::node::copies::Copies;
 use crate::node::{PastMounts, errors, past};
 use crate::registry::BucketConf;
-use crate::text_file;
 use serde::{Deserialize, Serialize};
 use std::fs::{DirBuilder, File};
 use std::os::unix::fs::DirBuilderExt;
@@ -76,7 +75,7 @@ impl Settings {
     pub(super) fn load(folder: &Path, has_packs: bool) -> Settings {
         let path = folder.join(FILE);
         let is_automatic = folder.join(AUTOMATIC_FILE).exists();
-        let error = match std::fs::read(&path).map(|bytes| text_file::json::<Settings>(&bytes)) {
+        let error = match std::fs::read(&path).map(|bytes| serde_json::from_slice::<Settings>(&bytes)) {
             Ok(Ok(settings)) if settings.version == FORMAT => return Settings { is_automatic, ..settings },
             Ok(Ok(settings)) => unreadable(&path, &format!("this program does not know version {}", settings.version)),
             Ok(Err(problem)) => unreadable(&path, &problem),

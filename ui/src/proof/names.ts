@@ -1,7 +1,6 @@
 // The names in certificates, and the constraints that an issuer puts on them (RFC 5280, 4.2.1.10).
 import { type Der, FIELD, Fields, SEQUENCE, SET, listOf, only } from './der.ts';
 import { bytesOf, charsOf } from './path.ts';
-import { decode } from './text.ts';
 
 /** A name, in the form in which it is compared. A distinguished name has one line for each of its parts. */
 export type Name = { tag: number; text: string };
@@ -19,13 +18,23 @@ const ADDRESS = 0x87;
 
 const lower = (text: string): string => text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
 
+/** A string in a certificate that is not UTF-8 is a TeletexString, which issuers fill with Windows-1252. */
+const textOf = (tag: number, body: Uint8Array): string => {
+  if (tag === BMP_STRING) return new TextDecoder('utf-16be').decode(body);
+  try {
+    return new TextDecoder('utf-8', { fatal: true }).decode(body);
+  } catch {
+    return new TextDecoder('windows-1252').decode(body);
+  }
+};
+
 const attributesOf = (name: Der): [id: string, text: string][][] =>
   listOf(name, SET).map((set) =>
     listOf(set, SEQUENCE).map((attribute) => {
       const fields = new Fields(attribute.body);
       const id = fields.oid();
       const { tag, body } = fields.take();
-      return [id, tag === BMP_STRING ? new TextDecoder('utf-16be').decode(body) : decode(body)];
+      return [id, textOf(tag, body)];
     }),
   );
 

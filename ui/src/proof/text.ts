@@ -1,23 +1,12 @@
 // Texts as people save and mail them, and the proof in a saved page (docs/FORMAT.md, "Saved forms").
 
-/** Without a byte-order mark, UTF-16 shows in its zeros: one of the two bytes of most letters. */
+/** UTF-8, unless a byte-order mark says otherwise. */
 const encodingOf = (bytes: Uint8Array): string => {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'utf-16le';
-  if (bytes[0] === 0xfe && bytes[1] === 0xff) return 'utf-16be';
-  const zeros = (side: number): number => bytes.filter((byte, at) => byte === 0 && at % 2 === side).length;
-  const [even, odd] = [zeros(0), zeros(1)];
-  if (even === 0 && 4 * odd > bytes.length) return 'utf-16le';
-  return odd === 0 && 4 * even > bytes.length ? 'utf-16be' : 'utf-8';
+  return bytes[0] === 0xfe && bytes[1] === 0xff ? 'utf-16be' : 'utf-8';
 };
 
-export const decode = (bytes: Uint8Array): string => {
-  const encoding = encodingOf(bytes);
-  try {
-    return new TextDecoder(encoding, { fatal: encoding === 'utf-8' }).decode(bytes);
-  } catch {
-    return new TextDecoder('windows-1252').decode(bytes);
-  }
-};
+export const decode = (bytes: Uint8Array): string => new TextDecoder(encodingOf(bytes)).decode(bytes);
 
 const BLANKS = ' \t\u00a0\ufeff';
 

@@ -10,7 +10,6 @@ use crate::node::{Node, errors};
 use crate::offsite::format::SmallFile;
 use crate::offsite::small_files::{self, SmallFiles};
 use crate::registry::BucketConf;
-use crate::text_file;
 use crate::warning::{self, Warning};
 use std::ops::ControlFlow;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
@@ -72,7 +71,7 @@ pub(super) fn absent_disk(name: &BucketName, identity: &[u8]) -> Result<Option<W
 pub(super) fn restore_mount(node: &Node, conf: &BucketConf, file: &SmallFile) -> Result<Option<Warning>> {
     let name = &conf.origin;
     // The node reports a damaged file when it starts.
-    let request: MountRequest = text_file::json(&file.bytes).unwrap_or_default();
+    let request: MountRequest = serde_json::from_slice(&file.bytes).unwrap_or_default();
     if request.in_place && !conf.adopted {
         return Ok(None);
     }
