@@ -6,9 +6,9 @@ use std::error::Error;
 use std::path::Path;
 
 use axum::http::Method;
+use wizefs::api::{LogLine, Status};
 use wizefs::client::{Client, segment};
 use wizefs::config::{Config, ListenArgs};
-use wizefs::rest::wire::{LogLine, Status};
 
 fn main() -> Result<(), Box<dyn Error>> {
     let args: Vec<String> = std::env::args().skip(1).collect();

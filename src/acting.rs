@@ -1,8 +1,7 @@
 //! Carries the client of a request from its task to the threads that work for it.
 //!
 //! A thread acts for somebody while it serves a request: for a client here, and for a process in `fs/src/fuse/adapter.rs`. That
-//! is not a parameter, because released functions can get no further one. So work that moves to another thread needs `carry`, or
-//! it names nobody.
+//! is not a parameter, so work that moves to another thread needs `carry`, or it names nobody.
 
 use wizefs_fs::Actors;
 

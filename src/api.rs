@@ -88,6 +88,7 @@ use crate::error::{Error, Kind};
 use crate::name::{BucketKind, BucketName};
 use base64::Engine;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use wizefs_fs::BucketPath;
 
@@ -264,15 +265,36 @@ pub struct BucketStatus {
     /// Its import, until every file is recorded.
     #[serde(default)]
     pub importing: Option<Importing>,
+    /// What this machine keeps of it. Null if that cannot be read. Only the status has values for this and the following fields.
+    #[serde(default)]
+    pub(crate) versions: Option<VersionsState>,
+    /// Its last snapshot. Absent if it has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) snapshot: Option<Snapshot>,
+    /// The large files that are being hashed. Later changes become final after that. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) hashing: Vec<WirePath>,
 }
 
 /// `wizefs list`.
-#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Buckets {
     /// [`V`].
     pub v: u32,
     /// All buckets, sorted by name.
     pub buckets: Vec<BucketStatus>,
+    /// As in the status; absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) not_recording: Vec<NotRecording>,
+    /// What imports without a client have left out since the node started; absent if nothing.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) not_imported: Vec<NotImported>,
+    /// Adopted folders that are mounted at another place; absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) mounted_elsewhere: Vec<MountedElsewhere>,
+    /// The names under which the interface shows buckets; absent if there is none.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) labels: BTreeMap<BucketName, String>,
 }
 
 /// What close and fsync wait for; see docs/SEMANTICS.md.
@@ -357,6 +379,12 @@ pub struct Mounted {
     /// Programs that opened the folder before it was mounted over itself. They bypass the mount.
     #[serde(default)]
     pub bypassing: Vec<String>,
+    /// The moment, for a mount of the past.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) moment: Option<Moment>,
+    /// Of an adopted folder that is mounted elsewhere: its own path, in which changes are not recorded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) own_path: Option<String>,
 }
 
 /// The reply to an unmount.
@@ -495,7 +523,7 @@ pub struct Entry {
 }
 
 /// `wizefs sync`.
-#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Synced {
     /// [`V`].
     pub v: u32,
@@ -508,6 +536,18 @@ pub struct Synced {
     /// Files that are still being hashed, as `ORIGIN/PATH`: large ones that are almost all holes.
     #[serde(default)]
     pub hashing: Vec<String>,
+    /// As in the status. What programs have changed in these buckets is not final. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) not_recording: Vec<NotRecording>,
+    /// The buckets with contents that should be kept, and are not. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) not_kept: Vec<NotKept>,
+    /// What was dropped for room since the last `sync`. Absent if nothing.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) dropped: Vec<DroppedIn>,
+    /// The snapshots that contain everything done so far. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) snapshots: Vec<Snapshot>,
 }
 
 /// `wizefs compact ORIGIN`.

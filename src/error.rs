@@ -66,6 +66,8 @@ pub enum Kind {
     Passphrase,
     /// In use; try again later.
     Busy,
+    /// The ledger has this version, but this machine does not keep its content.
+    NotKept,
     /// A configuration file cannot be opened.
     ConfigOpen,
     /// A configuration file cannot be understood.
@@ -94,7 +96,7 @@ pub enum Kind {
     NotFinal,
     /// The caller may not do this.
     Unauthorised,
-    /// Interrupted by this signal; see also [`Kind::NOT_KEPT`].
+    /// Interrupted by this signal.
     Signal(u8),
 }
 
@@ -145,7 +147,7 @@ const TABLE: &[ErrorRow] = &[
     row(Kind::BadPath, "bad-path", 11, 400, 3, "a path is relative, and each part has 1 to 255 bytes and is not . or .."),
     row(Kind::Passphrase, "passphrase", 12, 401, 16, ""),
     row(Kind::Busy, "busy", 13, 423, 9, "close the programs that use it, and try again"),
-    row(Kind::NOT_KEPT, "not-kept", 14, 410, 5, "wizefs versions ORIGIN/PATH shows which versions are kept"),
+    row(Kind::NotKept, "not-kept", 14, 410, 5, "wizefs versions ORIGIN/PATH shows which versions are kept"),
     row(Kind::ConfigOpen, "config-open", 20, 500, 13, "check the owner and the permissions of the file"),
     row(Kind::ConfigParse, "config-parse", 21, 500, 13, "repair the file, or restore a copy; wizefs does not overwrite it"),
     row(Kind::ConfigSave, "config-save", 22, 500, 13, "check the free space and the permissions of the folder"),
@@ -194,15 +196,10 @@ pub const EXIT_CODES: &[(u8, &str)] = &[
 pub const EXIT_BY_SIGNAL: &str = "ended by signal n";
 
 impl Kind {
-    /// The ledger has this version, but this machine does not keep its content.
-    ///
-    /// It is not a variant, because other programs match all variants. No signal has this number.
-    pub const NOT_KEPT: Kind = Kind::Signal(129);
-
     /// The signal that interrupted the work, if that is the failure.
     pub(crate) fn signal(self) -> Option<u8> {
         match self {
-            Kind::Signal(number) if self != Kind::NOT_KEPT => Some(number),
+            Kind::Signal(number) => Some(number),
             _ => None,
         }
     }
@@ -329,7 +326,7 @@ mod tests {
         check(Kind::Unsupported, 9, 400);
         check(Kind::FileMissing, 11, 404);
         check(Kind::Busy, 13, 423);
-        check(Kind::NOT_KEPT, 14, 410);
+        check(Kind::NotKept, 14, 410);
         check(Kind::ConfigParse, 21, 500);
         check(Kind::Damaged, 26, 500);
         check(Kind::Background, 31, 500);

@@ -15,7 +15,7 @@ pub(crate) mod ui;
 pub(crate) mod values;
 pub(crate) mod witnesses;
 
-use crate::api::StatusReply;
+use crate::api::Status;
 use crate::error::Result;
 use crate::http::openapi::Routes;
 use crate::node::Node;
@@ -124,7 +124,7 @@ pub(crate) fn finish(node: &Node) {
 }
 
 /// Add the features to a status, and return their problems.
-fn inspect(node: &Node, status: &mut StatusReply) -> Vec<Problem> {
+fn inspect(node: &Node, status: &mut Status) -> Vec<Problem> {
     let results = [
         ("witness", "no witness is asked", witnesses::Witnesses::of(node).inspect(status)),
         ("shard", "nothing is anchored", shards::Shards::of(node).inspect(status)),

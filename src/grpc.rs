@@ -150,7 +150,7 @@ async fn count(State(node): State<Arc<Node>>, request: Request, next: Next) -> R
     // A successful call has its status after its messages, in the trailers.
     let code = Status::from_header_map(reply.headers()).map_or(Code::Ok, |status| status.code());
     let call = path.rsplit('/').next().unwrap_or_default();
-    node.counters.answered("grpc", call, u16::try_from(i32::from(code)).unwrap_or_default(), start.elapsed());
+    node.counters().answered("grpc", call, u16::try_from(i32::from(code)).unwrap_or_default(), start.elapsed());
     reply
 }
 

@@ -19,7 +19,6 @@ pub mod cmd;
 pub mod config;
 pub mod error;
 mod features;
-mod former_names;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
 pub mod grpc;
@@ -60,6 +59,3 @@ mod warning;
 mod web;
 mod when;
 mod who;
-
-#[doc(hidden)]
-pub use former_names::*;

@@ -2,12 +2,11 @@
 //!
 //! docs/MONITORING.md lists the names.
 
-use crate::api::{MountState, OffsiteStatus, StatusReply, VersionsState, Witness};
+use crate::api::{MountState, OffsiteStatus, Status, VersionsState, Witness};
 use crate::error::{Error, Kind, Result};
+use crate::node::Node;
 use crate::node::cluster::Cluster;
-pub use crate::node::counters::Counters;
-use crate::node::counters::{Request, Verified};
-use crate::node::{Node, WantedMounts};
+use crate::node::counters::{Counters, Request, Verified};
 use crate::problem::{Code, Problem};
 use prometheus_client::encoding::{EncodeMetric, MetricEncoder, NoLabelSet, text};
 use prometheus_client::metrics::MetricType;
@@ -21,16 +20,8 @@ use wizefs_fs::meter::{self, BOUNDS_US, Reading};
 /// The media type of [`text()`].
 pub const MEDIA_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
-/// All metrics in the text format of OpenMetrics.
-///
-/// # Errors
-/// As [`Node::status`].
-pub fn text(node: &Node) -> Result<String> {
-    text_of(node, WantedMounts::of(node).status()?)
-}
-
-/// As [`text()`], from a status that also has the features and the problems.
-pub(crate) fn text_of(node: &Node, status: StatusReply) -> Result<String> {
+/// All metrics in the text format of OpenMetrics, from a status that has the features and the problems.
+pub(crate) fn text(node: &Node, status: Status) -> Result<String> {
     let mut registry = Registry::default();
     let version = Info::new([("version", status.node.version.clone())]);
     registry.register("wizefs_build", "The program", version);
@@ -46,8 +37,8 @@ pub(crate) fn text_of(node: &Node, status: StatusReply) -> Result<String> {
     mounts(&mut registry);
     let received = Values::counter([(vec![], Cluster::of(node).links().received())]);
     registry.register("wizefs_copy_received_bytes", "Bytes of files that other machines have sent", received);
-    requests(&mut registry, &node.counters);
-    verified(&mut registry, *node.counters.verified.lock());
+    requests(&mut registry, node.counters());
+    verified(&mut registry, *node.counters().verified.lock());
     process(&mut registry, &status);
     let mut text = String::new();
     text::encode(&mut text, &registry)
@@ -68,7 +59,7 @@ fn problems(registry: &mut Registry, listed: &[Problem]) {
     registry.register("wizefs_problems", "1 for each open problem: see wizefs problems", Values::gauge(series));
 }
 
-fn ledger(registry: &mut Registry, status: &StatusReply) {
+fn ledger(registry: &mut Registry, status: &Status) {
     let ledger = &status.ledger;
     let mut gauge = |name: &str, help: &str, value: u64| {
         registry.register(name, help, Values::gauge([(vec![], value)]));
@@ -83,9 +74,9 @@ fn ledger(registry: &mut Registry, status: &StatusReply) {
     registry.register("wizefs_ledger_transactions", "Transactions in blocks", transactions);
 }
 
-fn buckets(registry: &mut Registry, status: &StatusReply) {
+fn buckets(registry: &mut Registry, status: &Status) {
     let each = |value: &dyn Fn(&crate::api::BucketStatus) -> u64| {
-        let labelled = status.buckets.iter().map(|b| (vec![("bucket", b.status.origin.to_string())], value(&b.status)));
+        let labelled = status.buckets.iter().map(|b| (vec![("bucket", b.origin.to_string())], value(b)));
         Values::gauge(labelled)
     };
     let mounted = each(&|bucket| u64::from(bucket.state == MountState::Mounted));
@@ -94,9 +85,9 @@ fn buckets(registry: &mut Registry, status: &StatusReply) {
     registry.register("wizefs_bucket_bytes", "Bytes of these files", each(&|bucket| bucket.bytes));
 }
 
-fn versions(registry: &mut Registry, status: &StatusReply) {
+fn versions(registry: &mut Registry, status: &Status) {
     let states: Vec<_> =
-        status.buckets.iter().filter_map(|bucket| Some((&bucket.status.origin, bucket.versions.as_ref()?))).collect();
+        status.buckets.iter().filter_map(|bucket| Some((&bucket.origin, bucket.versions.as_ref()?))).collect();
     let each = |value: fn(&VersionsState) -> u64| {
         Values::gauge(states.iter().map(|(name, state)| (vec![("bucket", name.to_string())], value(state))))
     };
@@ -165,7 +156,7 @@ fn verified(registry: &mut Registry, verified: Verified) {
 }
 
 /// Standard metrics of a process.
-fn process(registry: &mut Registry, status: &StatusReply) {
+fn process(registry: &mut Registry, status: &Status) {
     let since = status.node.since.as_deref().and_then(|since| since.parse::<jiff::Timestamp>().ok());
     let since = since.map_or(0.0, |since| since.as_millisecond() as f64 / 1e3);
     registry.register("process_start_time_seconds", "When the node started", ConstGauge::new(since));

@@ -48,8 +48,8 @@ pub(crate) use mounts::notes::MountNotes;
 pub(crate) use mounts::own_path::OWN_PATH_WATCHER;
 pub(crate) use mounts::past::{PastMounts, Shown};
 pub(crate) use mounts::wanted::WantedMounts;
-pub(crate) use sessions::Offered;
-pub use sessions::{Download, Sessions};
+pub(crate) use sessions::Download;
+pub use sessions::Sessions;
 
 use crate::api;
 use crate::config::Config;
@@ -144,8 +144,7 @@ pub struct Node {
     /// The node only creates these states, and hands them out.
     features: Features,
     weak: Weak<Node>,
-    /// Counters for the metrics.
-    pub counters: counters::Counters,
+    counters: counters::Counters,
     since: SystemTime,
     stop: watch::Sender<bool>,
     keys_changed: watch::Sender<()>,
@@ -345,6 +344,11 @@ impl Node {
         Ok((space.f_bavail.saturating_mul(space.f_frsize), uptime))
     }
 
+    /// Counters for the metrics.
+    pub(crate) fn counters(&self) -> &counters::Counters {
+        &self.counters
+    }
+
     /// Sessions of browsers.
     pub fn sessions(&self) -> &Arc<Sessions> {
         &self.sessions
@@ -392,7 +396,7 @@ impl Node {
         Some(first.message)
     }
 
-    /// The node at a glance.
+    /// The node at a glance, without what [`WantedMounts::status`] and the features add.
     ///
     /// # Errors
     /// The ledger or a bucket's configuration cannot be read.
@@ -437,6 +441,11 @@ impl Node {
             buckets,
             nodes: Cluster::of(self).nodes().nodes,
             requests: self.requests(),
+            not_recording: Vec::new(),
+            witnesses: Vec::new(),
+            shard: None,
+            offsite: None,
+            problems: None,
         })
     }
 

@@ -17,7 +17,7 @@ pub(crate) use stake::claims_stake;
 pub(crate) use time::{Trusted, confirmations, cosignature_in, dated_part, judge, stamped};
 
 use crate::api::log_line;
-use crate::api::{self, Standing, Verdict, Verified};
+use crate::api::{self, Standing, Verified};
 use crate::error::{Error, Kind, Result};
 use crate::name::escape;
 use crate::text_file;
@@ -76,12 +76,16 @@ pub fn opening_of(text: &str) -> Result<[u8; 32]> {
 }
 
 /// Check a file against a proof of any kind. FORMAT.md, "Verdicts", has the rules that all verifiers share.
-pub(crate) fn verdict(claim: &Claim<'_>) -> Result<Verdict> {
+///
+/// # Errors
+/// [`Kind::Damaged`] if anything is not valid; [`Kind::FileMissing`] if the file does not exist. An untrusted signer is not an
+/// error; the reply says so.
+pub(crate) fn verdict(claim: &Claim<'_>) -> Result<Verified> {
     let Claim { file, proof, policy, .. } = *claim;
     if ConsistencyFile::is_one(proof) {
-        Ok(Verdict { verified: check_consistency(file, proof, policy)?, compared: "checkpoint", cause: None })
+        check_consistency(file, proof, policy)
     } else if TokenProof::is_one(proof) {
-        Ok(Verdict { verified: check_token(file, proof, policy)?, compared: "content", cause: None })
+        check_token(file, proof, policy)
     } else if StateProof::is_one(proof) {
         state_verdict(claim)
     } else {
@@ -89,16 +93,7 @@ pub(crate) fn verdict(claim: &Claim<'_>) -> Result<Verdict> {
     }
 }
 
-/// Check a file against its proofs.
-///
-/// # Errors
-/// [`Kind::Damaged`] if anything is not valid; [`Kind::FileMissing`] if the file does not exist. An untrusted signer is not an
-/// error; the reply says so.
-pub fn check(claim: &Claim<'_>) -> Result<Verified> {
-    transaction_verdict(claim).map(|verdict| verdict.verified)
-}
-
-fn transaction_verdict(claim: &Claim<'_>) -> Result<Verdict> {
+fn transaction_verdict(claim: &Claim<'_>) -> Result<Verified> {
     let (proven, mut verified) = logged(claim.proof, claim.policy, claim.state.is_none())?;
     let change = proven.transaction.file().ok_or_else(|| uncompared("the transaction is not about a file"))?;
     let compared = match claim.state {
@@ -112,7 +107,7 @@ fn transaction_verdict(claim: &Claim<'_>) -> Result<Verdict> {
         None => Subject::of_change(change)?.compare(claim)?,
     };
     verified.range = claim.slice.map(|(_, first, last)| (first, last));
-    Ok(Verdict { verified, compared, cause: Some(log_line::cause_name(change.cause)) })
+    Ok(Verified { compared, cause: Some(log_line::cause_name(change.cause)), ..verified })
 }
 
 /// The transaction that a proof shows in a log, and who has signed that log. An earlier checkpoint vouches only for
@@ -155,16 +150,7 @@ pub fn check_consistency(file: &Path, proof: &str, policy: &Policy) -> Result<Ve
     Ok(verified)
 }
 
-/// Check a file against a state proof only: that it was at its path after a block, or that nothing was.
-///
-/// # Errors
-/// As [`check`].
-pub fn check_state(file: &Path, text: &str, policy: &Policy) -> Result<Verified> {
-    let claim = Claim { file, proof: text, state: None, slice: None, opening: None, policy };
-    state_verdict(&claim).map(|verdict| verdict.verified)
-}
-
-fn state_verdict(claim: &Claim<'_>) -> Result<Verdict> {
+fn state_verdict(claim: &Claim<'_>) -> Result<Verified> {
     let state = StateProof::parse(claim.proof).map_err(refuted)?;
     let found = state.check().map_err(refuted)?;
     let mut verified = judged_entry("state", claim.policy, &state.coinbase)?;
@@ -172,13 +158,13 @@ fn state_verdict(claim: &Claim<'_>) -> Result<Verdict> {
     verified.state = Some(standing_of(&state, &found));
     verified.range = claim.slice.map(|(_, first, last)| (first, last));
     let cause = found.entry.as_ref().and_then(Entry::leaf).map(|leaf| log_line::cause_name(leaf.cause));
-    Ok(Verdict { verified, compared, cause })
+    Ok(Verified { compared, cause, ..verified })
 }
 
 /// Check a file against the proof of who owns its content.
 ///
 /// # Errors
-/// As [`check`].
+/// As [`verdict`].
 pub fn check_token(file: &Path, text: &str, policy: &Policy) -> Result<Verified> {
     let proof = TokenProof::parse(text).map_err(refuted)?;
     let (token, key) = proof.check().map_err(refuted)?;
@@ -197,19 +183,14 @@ pub fn check_token(file: &Path, text: &str, policy: &Policy) -> Result<Verified>
         owner_key: key.to_string(),
         users: token.lent.iter().map(Into::into).collect(),
     });
-    Ok(verified)
+    Ok(Verified { compared: "content", ..verified })
 }
 
 /// Check that a small file, whose bytes are in memory, was the current version in the log of its proofs.
 ///
 /// # Errors
 /// [`Kind::Damaged`]. An untrusted signer is not an error; the reply says so.
-pub fn check_current(content: &[u8], proof: &str, state: &str, policy: &Policy) -> Result<Verified> {
-    current_verdict(content, proof, state, policy).map(|verdict| verdict.verified)
-}
-
-/// As [`check_current`], with the cause of the content.
-pub(crate) fn current_verdict(content: &[u8], proof: &str, state: &str, policy: &Policy) -> Result<Verdict> {
+pub(crate) fn check_current(content: &[u8], proof: &str, state: &str, policy: &Policy) -> Result<Verified> {
     let (proven, mut verified) = logged(proof, policy, false)?;
     let (_, standing) = standing(state, &proven)?;
     let change = proven.transaction.file().filter(|change| !change.is_sealed && standing.standing == CURRENT);
@@ -225,7 +206,7 @@ pub(crate) fn current_verdict(content: &[u8], proof: &str, state: &str, policy: 
         return Err(damaged("the file differs from the proven content".to_owned()));
     }
     verified.state = Some(standing);
-    Ok(Verdict { verified, compared: "content", cause: change.map(|change| log_line::cause_name(change.cause)) })
+    Ok(Verified { compared: "content", cause: change.map(|change| log_line::cause_name(change.cause)), ..verified })
 }
 
 /// As [`judged`], for the checkpoint of a proof or an earlier one that it carries.
@@ -270,6 +251,12 @@ pub(crate) fn judged(kind: &'static str, policy: &Policy, note: &str) -> Result<
         state: None,
         token: None,
         exit: if signer == "trusted" { 0 } else { Kind::Untrusted.exit() },
+        compared: "checkpoint",
+        cause: None,
+        confirmed: None,
+        witnesses: Vec::new(),
+        certified: None,
+        anchor: None,
     })
 }
 

@@ -25,18 +25,13 @@ mod visible;
 mod wallets;
 
 use crate::api;
+use crate::error::{Error, Kind};
 use crate::features::{self, dav, mail, values, witnesses};
 use crate::http::access::Need;
+use crate::http::auth::Guard;
 use crate::http::forward::Sender;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, json, openapi};
-// The former names of `api` and `api::lines`, which other programs may use.
-#[doc(hidden)]
-pub use crate::api as wire;
-#[doc(hidden)]
-pub use crate::api::lines as stream;
-use crate::error::{Error, Kind};
-pub use crate::http::auth::Guard;
 use crate::node::Node;
 use axum::Router;
 use axum::extract::{Request, State};

@@ -54,34 +54,23 @@ pub struct FirstMount {
     pub bucket: BucketName,
     /// Its options.
     pub request: api::MountRequest,
+    /// Only for a mount of the past.
+    pub(crate) when: Option<When>,
 }
-
-/// The first mount, and its moment if it is of the past.
-type First = (FirstMount, Option<When>);
 
 /// Run the node of a root until it is asked to stop, or until its last mount is gone. Returns the signal that ended it.
 ///
 /// # Errors
 /// [`Kind::RootLocked`], [`Kind::PortTaken`], and whatever prevents opening the root or mounting `first`. `reporter` has already
 /// reported it.
-pub fn run(config: &Config, first: Option<FirstMount>, reporter: &Reporter) -> Result<Option<u8>> {
-    run_at(config, first, None, reporter)
-}
-
-/// As [`run`]. With a WHEN, `first` is a mount of the past.
-pub(crate) fn run_at(
-    config: &Config,
-    first: Option<FirstMount>,
-    when: Option<When>,
-    reporter: &Reporter,
-) -> Result<Option<u8>> {
+pub(crate) fn run(config: &Config, first: Option<FirstMount>, reporter: &Reporter) -> Result<Option<u8>> {
     // The kernel says which permissions new files in a mount get. The node's own files have explicit modes.
     rustix::process::umask(rustix::fs::Mode::empty());
     let prepared = prepare(config, first.as_ref(), reporter);
     let has_opened = prepared.is_ok();
     let result = prepared.and_then(|(runtime, node)| {
         Health::of(&node).note_start();
-        let served = runtime.block_on(serve(config, &node, first.map(|first| (first, when)), reporter));
+        let served = runtime.block_on(serve(config, &node, first, reporter));
         node.runner().shut_down();
         runtime.shutdown_timeout(PATIENCE);
         // Closing first hashes files that were written a moment ago, so it may need more time.
@@ -181,7 +170,12 @@ fn listener(listen: Listen, hint: Option<&str>, note: impl FnOnce(SocketAddr)) -
     Ok(Some(listener))
 }
 
-async fn serve(config: &Config, node: &Arc<Node>, first: Option<First>, reporter: &Reporter) -> Result<Option<u8>> {
+async fn serve(
+    config: &Config,
+    node: &Arc<Node>,
+    first: Option<FirstMount>,
+    reporter: &Reporter,
+) -> Result<Option<u8>> {
     let mut signals = Signals::install()?;
     let tcp = listener(config.listen, None, |address| node.set_rest(address))?;
     let protection = Protection::of(config, node)?;
@@ -241,7 +235,7 @@ async fn serve(config: &Config, node: &Arc<Node>, first: Option<First>, reporter
 /// Unmount everything, and seal the changes of programs while this node is still connected with the others.
 async fn finish(node: &Arc<Node>, stop: Stop) {
     let last = Arc::clone(node);
-    if tokio::task::spawn_blocking(move || last.end_all_mounts(stop)).await.is_err() {
+    if tokio::task::spawn_blocking(move || last.unmount_all(stop)).await.is_err() {
         tracing::error!("unmounting failed");
     }
     let last = Arc::clone(node);
@@ -257,7 +251,7 @@ async fn finish(node: &Arc<Node>, stop: Stop) {
 
 /// Mount `first`, if there is one, and then the buckets that are wanted at each start. Returns the reply for the command that
 /// started this node.
-async fn begin(node: &Arc<Node>, first: Option<First>, reporter: &Reporter) -> Result<serde_json::Value> {
+async fn begin(node: &Arc<Node>, first: Option<FirstMount>, reporter: &Reporter) -> Result<serde_json::Value> {
     let mounted = match first {
         Some(first) => Some(mount_first(Arc::clone(node), first, reporter).await?),
         None => None,
@@ -278,8 +272,8 @@ async fn begin(node: &Arc<Node>, first: Option<First>, reporter: &Reporter) -> R
     }
 }
 
-async fn mount_first(node: Arc<Node>, first: First, reporter: &Reporter) -> Result<api::MountReply> {
-    let (FirstMount { bucket, request }, when) = first;
+async fn mount_first(node: Arc<Node>, first: FirstMount, reporter: &Reporter) -> Result<api::Mounted> {
+    let FirstMount { bucket, request, when } = first;
     reporter.phase(&format!("mounting {bucket}"));
     let working = match when {
         Some(_) => format!("reading the history of {bucket}"),

@@ -11,11 +11,6 @@ pub mod source;
 pub mod sums;
 pub(crate) mod surprises;
 
-/// Where fetched files wait.
-pub mod spool {
-    pub use crate::spool::{Spool, Spooled};
-}
-
 /// The largest site that is followed, in bytes.
 pub(crate) const MOST_BYTES: u64 = 1 << 30;
 

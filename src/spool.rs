@@ -12,14 +12,14 @@ use std::sync::Arc;
 const RESERVE: u64 = 16 << 20;
 
 /// Contents, one behind the other.
-pub struct Spool {
+pub(crate) struct Spool {
     file: Arc<File>,
     end: u64,
 }
 
 /// One of the contents.
 #[derive(Clone)]
-pub struct Spooled {
+pub(crate) struct Spooled {
     file: Arc<File>,
     at: u64,
     end: u64,
@@ -30,14 +30,14 @@ impl Spool {
     ///
     /// # Errors
     /// The file cannot be made.
-    pub fn new(folder: &Path) -> Result<Spool> {
+    pub(crate) fn new(folder: &Path) -> Result<Spool> {
         let file = nameless_file(folder)
             .map_err(|e| Error::io(Kind::Root, format!("cannot write in {}", folder.display()), &e))?;
         Ok(Spool { file: Arc::new(file), end: 0 })
     }
 
     /// How many bytes are in it.
-    pub fn length(&self) -> u64 {
+    pub(crate) fn length(&self) -> u64 {
         self.end
     }
 
@@ -45,7 +45,7 @@ impl Spool {
     ///
     /// # Errors
     /// [`Kind::NoSpace`].
-    pub fn write(&mut self, bytes: &[u8]) -> Result<()> {
+    pub(crate) fn write(&mut self, bytes: &[u8]) -> Result<()> {
         let written = self.file.write_all_at(bytes, self.end);
         written.map_err(|e| Error::io(Kind::Failed, "cannot keep what was fetched", &e))?;
         self.end += bytes.len() as u64;
@@ -53,7 +53,7 @@ impl Spool {
     }
 
     /// Everything that was written since the spool had this length.
-    pub fn since(&self, at: u64) -> Spooled {
+    pub(crate) fn since(&self, at: u64) -> Spooled {
         Spooled { file: Arc::clone(&self.file), at, end: self.end }
     }
 
@@ -61,7 +61,7 @@ impl Spool {
     ///
     /// # Errors
     /// Those of the disk.
-    pub fn clear(&mut self) -> Result<()> {
+    pub(crate) fn clear(&mut self) -> Result<()> {
         self.file.set_len(0).map_err(|e| Error::io(Kind::Failed, "cannot free space", &e))?;
         self.end = 0;
         Ok(())
@@ -82,7 +82,7 @@ impl Read for Spooled {
 ///
 /// # Errors
 /// [`Kind::NoSpace`].
-pub fn expect_room(root: &Path, bytes: u64) -> Result<()> {
+pub(crate) fn expect_room(root: &Path, bytes: u64) -> Result<()> {
     let Ok(disk) = rustix::fs::statvfs(root) else { return Ok(()) };
     let free = disk.f_bavail.saturating_mul(disk.f_frsize);
     if free >= bytes.saturating_add(RESERVE) {

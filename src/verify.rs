@@ -17,8 +17,7 @@ pub(crate) mod scheduled;
 
 pub(crate) use changes::{MOUNTER, accept_reviewed, look_for_changes, review};
 pub use kept::{begin, run_alone};
-pub use repair::repair;
-pub(crate) use repair::repair_all;
+pub(crate) use repair::repair;
 
 use crate::api::{self, VerifyLine, VerifyPath, VerifyProgress, VerifySummary};
 use crate::error::{Error, Kind, Result};

@@ -55,7 +55,6 @@ tests_near() {
         ;;
     tests/it/*/* | tests/it/*.rs) sed -E 's|tests/it/([^/.]*).*|module \1|' <<<"$1" ;;
     tests/data/behaviour/*) say "module behaviour" ;;
-    tests/released_api.rs) say "package wizefs" ;;
     packaging/*) say "module packaging" ;;
     README.md | docs/* | examples/* | tests/*)
         # These are read by the tests that have their name in a string.
@@ -91,7 +90,7 @@ test_changes() {
     rust_tests --tests -- "${words[@]}" --skip campaign --skip soak
     for name in "${unit_tests[@]}"; do
         case "$name" in
-        wizefs) rust_tests --package wizefs --lib --bins --test released_api -- ;;
+        wizefs) rust_tests --package wizefs --lib --bins -- ;;
         *) rust_tests --package "$name" --tests -- --skip campaign ;;
         esac
     done

@@ -17,7 +17,7 @@ check_python() {
     install_python lint ruff==0.17.8 mypy==2.5.0
     "$tools/lint/bin/ruff" check --quiet --no-cache .
     "${mypy[@]}" benches/versions tests/it/authority.py
-    "${mypy[@]}" benches/evidence/run.py scripts/released_api.py
+    "${mypy[@]}" benches/evidence/run.py
     "${mypy[@]}" benches/offsite tests/it/s3_server.py tests/it/year
     "${mypy[@]}" benches/snapshots
     "${mypy[@]}" benches/sustained

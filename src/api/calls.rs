@@ -1,6 +1,5 @@
 //! Types for calls between contacts. The browser carries sound and picture, and messages carry offer and answer.
 
-use super::{FileAt, Message, NewMessage};
 use serde::{Deserialize, Serialize};
 
 /// What a message does to a call.
@@ -38,18 +37,6 @@ impl Call {
     }
 }
 
-/// A message, or a step of a call.
-#[derive(Debug, Deserialize, utoipa::ToSchema)]
-pub(crate) struct NewMessageOrCall {
-    /// The message. A step of a call has nothing of it.
-    #[serde(flatten)]
-    pub(crate) message: NewMessage,
-    /// The step.
-    pub(crate) call: Option<Call>,
-    /// For an answer or an end: the id of the offer.
-    pub(crate) re: Option<String>,
-}
-
 /// What became of an offer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "lowercase")]
@@ -64,33 +51,6 @@ pub(crate) enum CallState {
     Declined,
     /// The caller has given up, or it is too old.
     Missed,
-}
-
-/// A message in its conversation.
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct MessageOrCall {
-    /// The message.
-    #[serde(flatten)]
-    pub(crate) message: Message,
-    /// Only if it is a step of a call.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) call: Option<Call>,
-    /// Only for an offer.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) call_state: Option<CallState>,
-}
-
-/// Messages with one person, oldest first.
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct Conversation {
-    /// [`super::V`].
-    pub(crate) v: u32,
-    /// The messages.
-    pub(crate) messages: Vec<MessageOrCall>,
-    /// What could not be read.
-    pub(crate) problems: Vec<String>,
-    /// The folder of the conversation. Recordings are stored there.
-    pub(crate) folder: Option<FileAt>,
 }
 
 /// A call of the last minutes.
@@ -136,7 +96,7 @@ pub(crate) struct NewRelay {
 }
 
 /// The relay as a browser needs it. The secret stays in the node.
-#[derive(Debug, Serialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct Relay {
     /// Its address.
     pub(crate) url: String,
@@ -148,14 +108,4 @@ pub(crate) struct Relay {
     pub(crate) credential: Option<String>,
     /// Why there is no login.
     pub(crate) problem: Option<String>,
-}
-
-/// What is in force, with the relay.
-#[derive(Debug, Serialize, utoipa::ToSchema)]
-pub(crate) struct SettingsReply {
-    /// The other settings.
-    #[serde(flatten)]
-    pub(crate) settings: super::Settings,
-    /// The relay for calls.
-    pub(crate) relay: Option<Relay>,
 }

@@ -1,6 +1,6 @@
 //! Types for `wizefs create`: the request, its progress and the result.
 
-use super::{BucketRole, ErrorBody, Passphrase, SiteNote, WirePath};
+use super::{BucketRole, ErrorBody, Passphrase, SiteNote, VersionsMode, WirePath};
 use crate::name::{BucketKind, BucketName};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
@@ -39,6 +39,12 @@ pub struct Create {
     /// What the node keeps in the bucket. Only the node itself says this.
     #[serde(skip)]
     pub role: Option<BucketRole>,
+    /// Patterns with the rules of gitignore. Such paths are not imported.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) exclude: Vec<String>,
+    /// Which contents to keep, instead of the default. A request has this in its query.
+    #[serde(skip)]
+    pub(crate) versions: Option<VersionsMode>,
 }
 
 impl Create {
@@ -54,6 +60,8 @@ impl Create {
             recovery: None,
             site: None,
             role: None,
+            exclude: Vec::new(),
+            versions: None,
         }
     }
 }

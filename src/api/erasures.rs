@@ -1,22 +1,8 @@
 //! Types for `forget`.
 
-use super::{Forgotten, LogLine, WirePath};
+use super::WirePath;
 use crate::name::BucketName;
 use serde::{Deserialize, Serialize};
-
-/// `wizefs forget TXID`.
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct ForgetReply {
-    /// The transaction.
-    #[serde(flatten)]
-    pub(crate) forgotten: Forgotten,
-    /// `ORIGIN/PATH` of another version with the same content, because of which that content stays.
-    #[serde(default)]
-    pub(crate) content_stays: Option<String>,
-    /// What the transaction says. Only a dry run has it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) transaction: Option<LogLine>,
-}
 
 /// `wizefs forget --content`.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]

@@ -22,16 +22,6 @@ pub(crate) struct ExclusionsReply {
     pub(crate) excluded_files: u64,
 }
 
-/// [`super::Create`] with the first exclusions.
-#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct CreateRequest {
-    #[serde(flatten)]
-    pub(crate) create: super::Create,
-    /// Patterns with the rules of gitignore. Such paths are not imported.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) exclude: Vec<String>,
-}
-
 /// The value of an `exclude/` record.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ExclusionsRecord {

@@ -1,6 +1,6 @@
 //! Types for the history: `log`, `verify`, `integrity`.
 
-use super::{TxStatus, WirePath};
+use super::{Actor, DocumentEvent, TxStatus, WirePath};
 use crate::name::BucketName;
 use serde::{Deserialize, Serialize};
 
@@ -65,6 +65,18 @@ pub struct LogLine {
     /// Address of the wallet that got a new key. A `rotate` without it came too late.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rotated: Option<String>,
+    /// The number of the change in its bucket, or of the one that a note is about.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) change: Option<u64>,
+    /// Who has made it, if that is recorded. Of the operation `who`: the names in the record.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) by: Vec<Actor>,
+    /// With `events`: what a final change means for its document.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) event: Option<DocumentEvent>,
+    /// The time that voters have signed for its block, if the author's time differs by more than an hour.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) block_time: Option<String>,
 }
 
 /// A line of `wizefs verify`.
@@ -217,4 +229,10 @@ pub struct Forgotten {
     /// True if nothing was erased, because of `dry_run`.
     #[serde(default)]
     pub dry_run: bool,
+    /// `ORIGIN/PATH` of another version with the same content, because of which that content stays.
+    #[serde(default)]
+    pub(crate) content_stays: Option<String>,
+    /// What the transaction says. Only a dry run has it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) transaction: Option<LogLine>,
 }

@@ -84,6 +84,10 @@ pub(crate) fn line(logged: &Logged, bucket: Option<String>) -> LogLine {
         to: Vec::new(),
         token: None,
         rotated: None,
+        change: None,
+        by: Vec::new(),
+        event: None,
+        block_time: None,
     };
     match logged.transaction.as_ref().map(|tx| &tx.envelope) {
         None => {}

@@ -1,6 +1,6 @@
 //! Types for contacts, messages and boxes: `contact`, `share`, `open`, `chat`, `box`.
 
-use super::Passphrase;
+use super::{Call, CallState, Passphrase};
 use crate::name::BucketName;
 use serde::{Deserialize, Serialize};
 
@@ -72,6 +72,9 @@ pub struct Contacts {
     pub v: u32,
     /// Contacts by name, then strangers.
     pub contacts: Vec<Contact>,
+    /// Why contacts that cannot be read are left out.
+    #[serde(default)]
+    pub(crate) problems: Vec<String>,
 }
 
 /// A contact that was added or removed.
@@ -110,6 +113,10 @@ pub struct NewMessage {
     /// For the recipient `passphrase`: the passphrase, in Base64.
     #[schema(value_type = Option<String>)]
     pub passphrase: Option<Passphrase>,
+    /// A step of a call, instead of text and files.
+    pub(crate) call: Option<Call>,
+    /// For an answer or an end: the id of the offer.
+    pub(crate) re: Option<String>,
 }
 
 /// How far a message has come.
@@ -178,6 +185,12 @@ pub struct Message {
     pub note: FileAt,
     /// The sealed file to pass on by hand. Remove it when you have fetched it.
     pub sealed: Option<FileAt>,
+    /// Only if it is a step of a call.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) call: Option<Call>,
+    /// Only for an offer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) call_state: Option<CallState>,
 }
 
 /// Messages, oldest first.
@@ -189,23 +202,15 @@ pub struct Messages {
     pub messages: Vec<Message>,
     /// What could not be read, sent or fetched.
     pub problems: Vec<String>,
-}
-
-/// `wizefs contact list`.
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct ContactsReply {
-    /// The contacts that can be read.
-    #[serde(flatten)]
-    pub(crate) list: Contacts,
-    /// Why others are left out.
-    #[serde(default)]
-    pub(crate) problems: Vec<String>,
+    /// Only for a conversation: its folder. Recordings are stored there.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) folder: Option<FileAt>,
 }
 
 impl Messages {
     /// These messages, without problems.
     pub fn of(messages: Vec<Message>) -> Messages {
-        Messages { v: super::V, messages, problems: Vec::new() }
+        Messages { v: super::V, messages, problems: Vec::new(), folder: None }
     }
 }
 

@@ -1,5 +1,7 @@
 //! Types for `invite`, `join`, `leave`, `nodes`, `hand` and `recover`.
 
+use super::LackLine;
+use crate::warning::Warning;
 use serde::{Deserialize, Serialize};
 
 /// `wizefs nodes`.
@@ -41,6 +43,9 @@ pub struct NodeLine {
     pub address: Option<String>,
     /// Address of its wallet, which signs what happens in its buckets.
     pub wallet: String,
+    /// Whether it comes and goes.
+    #[serde(default)]
+    pub(crate) roaming: bool,
 }
 
 /// The present role of a node.
@@ -120,33 +125,7 @@ pub struct InviteRequest {
     pub name: Option<String>,
     /// The machine never gets a vote, for example because it is often away.
     pub wallet: bool,
-}
-
-/// [`InviteRequest`], for a node.
-#[derive(Debug, Default, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(default)]
-pub(crate) struct InviteMachine {
-    #[serde(flatten)]
-    pub(crate) request: InviteRequest,
-    /// The machine comes and goes. It keeps copies, and has no vote while another one is always on.
-    pub(crate) roaming: bool,
-}
-
-/// [`NodeList`], with the mark of each node.
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct MachineList {
-    /// [`super::V`].
-    pub(crate) v: u32,
-    pub(crate) nodes: Vec<Machine>,
-}
-
-/// One node in [`MachineList`].
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct Machine {
-    #[serde(flatten)]
-    pub(crate) node: NodeLine,
-    /// Whether it comes and goes.
-    #[serde(default)]
+    /// The machine comes and goes. It keeps copies, and has no vote while another one is always on. It does not apply to a shard.
     pub(crate) roaming: bool,
 }
 
@@ -240,6 +219,14 @@ pub struct Handed {
     pub node: String,
     /// Number of files that were never copied to the new home. At least 1 if they cannot be counted.
     pub missing: u64,
+    /// The first paths that it lacks. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) lacking: Vec<LackLine>,
+    /// Which later changes were undone to reach a snapshot, and which rights differ. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(with = "crate::warning::messages")]
+    #[schema(value_type = Vec<String>)]
+    pub(crate) warnings: Vec<Warning>,
 }
 
 /// `wizefs repair`.
@@ -251,14 +238,6 @@ pub struct Repaired {
     pub bucket: crate::name::BucketName,
     /// The files that were damaged or missing, and have the recorded content again.
     pub repaired: Vec<super::WirePath>,
-}
-
-/// `wizefs repair`, with what it has saved and left.
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct RepairReply {
-    /// What was repaired.
-    #[serde(flatten)]
-    pub(crate) done: Repaired,
     /// The folder with the bytes that were replaced, on the machine that has answered.
     #[serde(default)]
     pub(crate) saved: Option<String>,
@@ -291,6 +270,9 @@ pub struct Copies {
     pub copies: u8,
     /// These machines, as far as the chain has so many.
     pub nodes: Vec<HolderLine>,
+    /// The first paths that each of them lacks. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) lacking: Vec<LackLine>,
 }
 
 /// A machine that must have the files of a bucket.

@@ -1,6 +1,6 @@
 //! Types for questions about the past: `versions`, `diff`, and the commands with `--at`.
 
-use super::{Entries, Entry, LogLine, Mounted, WirePath};
+use super::{Entries, Entry, LogLine, WirePath};
 use serde::{Deserialize, Serialize};
 
 /// The point in the history of a bucket that a WHEN means.
@@ -92,9 +92,6 @@ pub(crate) struct VersionLine {
     /// The transaction.
     #[serde(flatten)]
     pub(crate) put: LogLine,
-    /// The time that voters have signed for its block, if the author's time differs by more than an hour.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) block_time: Option<String>,
     /// Whether this machine keeps the content. The present version can be read even if it is not kept.
     pub(crate) kept: bool,
     /// Whether the file is this version now.
@@ -252,18 +249,4 @@ pub(crate) struct PastMountList {
     /// Where the history is mounted. Absent if it is not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) history: Option<String>,
-}
-
-/// `wizefs mount`.
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct MountReply {
-    /// The mount.
-    #[serde(flatten)]
-    pub(crate) mounted: Mounted,
-    /// The moment, for a mount of the past.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) moment: Option<Moment>,
-    /// Of an adopted folder that is mounted elsewhere: its own path, in which changes are not recorded.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) own_path: Option<String>,
 }

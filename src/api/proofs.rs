@@ -34,13 +34,6 @@ pub struct Proof {
     /// The files that the command wrote.
     #[serde(default)]
     pub files: Vec<String>,
-}
-
-/// A proof, and the dates that can be proven.
-#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct DatedProof {
-    #[serde(flatten)]
-    pub(crate) made: Proof,
     /// The time of the proven transaction, by the clock of its author.
     pub(crate) time: Option<String>,
     /// The time of an older transaction since which the content is unchanged. `first` proves that one.
@@ -94,7 +87,7 @@ pub struct Witnessed {
 }
 
 /// `wizefs verify FILE --proof P`.
-#[derive(Debug, Clone, Serialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, Serialize)]
 pub struct Verified {
     /// [`super::V`].
     pub v: u32,
@@ -140,27 +133,13 @@ pub struct Verified {
     pub token: Option<super::Ownership>,
     /// 0 or 27.
     pub exit: u8,
-}
-
-/// All that `wizefs verify FILE --proof P` has found. [`Verified`] cannot get more fields, because programs construct it.
-#[derive(Debug, Clone, Serialize)]
-pub(crate) struct Verdict {
-    #[serde(flatten)]
-    pub(crate) verified: Verified,
     /// What agrees with the proof: `content`, `link`, `folder`, `absence` or `checkpoint`.
     pub(crate) compared: &'static str,
     /// How the change came about, as in the log. `foreign` came from outside wizefs.
     pub(crate) cause: Option<&'static str>,
-}
-
-/// A verdict, and the times that witnesses confirm.
-#[derive(Debug, Clone, Serialize)]
-pub(crate) struct DatedVerdict {
-    #[serde(flatten)]
-    pub(crate) verdict: Verdict,
-    /// The earliest trusted one, or else the earliest.
+    /// Of the times that witnesses confirm: the earliest trusted one, or else the earliest.
     pub(crate) confirmed: Option<super::Confirmation>,
-    /// All, oldest first.
+    /// All those times, oldest first.
     pub(crate) witnesses: Vec<super::Confirmation>,
     /// Only if the signer is trusted because of a stake key.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -196,7 +175,7 @@ pub(crate) enum EntryPlace {
 }
 
 /// The state after a block.
-#[derive(Debug, Clone, Serialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, Serialize)]
 pub struct Standing {
     /// The block.
     pub block: u64,

@@ -1,11 +1,8 @@
 //! Types for folders whose changes are not recorded, and for what changed in them during that time.
 
-use super::{
-    BucketStatus, Buckets, LedgerStatus, NodeLine, NodeStatus, NotKept, Synced, Unread, VersionsState, WirePath,
-};
+use super::{Unread, WirePath};
 use crate::name::BucketName;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 
 /// A bucket in which programs' changes are not recorded now.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
@@ -42,98 +39,6 @@ pub(crate) enum NotRecordingReason {
     Elsewhere,
 }
 
-/// A bucket in `wizefs status`.
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct BucketReply {
-    /// The bucket.
-    #[serde(flatten)]
-    pub(crate) status: BucketStatus,
-    /// What this machine keeps of it. Null if that cannot be read.
-    #[serde(default)]
-    pub(crate) versions: Option<VersionsState>,
-    /// Its last snapshot. Absent if it has none.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) snapshot: Option<super::Snapshot>,
-    /// The large files that are being hashed. Later changes become final after that. Absent if there is none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) hashing: Vec<super::WirePath>,
-}
-
-/// `wizefs status`: all of [`super::Status`], and more.
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-#[schema(as = Status)]
-pub(crate) struct StatusReply {
-    /// [`super::V`].
-    pub(crate) v: u32,
-    /// The process.
-    pub(crate) node: NodeStatus,
-    /// The chain.
-    pub(crate) ledger: LedgerStatus,
-    /// The buckets.
-    pub(crate) buckets: Vec<BucketReply>,
-    /// The machines that keep the chain. Empty until another one joins.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) nodes: Vec<NodeLine>,
-    /// Requests of the kernel for each mount, by the names of FUSE. Reads and writes that bypass the node are not included.
-    #[serde(default)]
-    pub(crate) requests: BTreeMap<BucketName, BTreeMap<String, u64>>,
-    /// Adopted buckets that are not mounted, and those that should be mounted since the start.
-    #[serde(default)]
-    pub(crate) not_recording: Vec<NotRecording>,
-    /// Those who are asked to confirm the time.
-    #[serde(default)]
-    pub(crate) witnesses: Vec<super::Witness>,
-    /// Only if this history is a shard.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) shard: Option<super::ShardStatus>,
-    /// Only if this root has an offsite store.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) offsite: Option<super::OffsiteStatus>,
-    /// What needs attention, as in `/v1/problems`. Missing means unknown.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) problems: Option<Vec<crate::problem::Problem>>,
-}
-
-/// `wizefs sync`.
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct SyncReply {
-    /// What is final.
-    #[serde(flatten)]
-    pub(crate) synced: Synced,
-    /// As in the status. What programs have changed in these buckets is not final. Absent if there is none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) not_recording: Vec<NotRecording>,
-    /// The buckets with contents that should be kept, and are not. Absent if there is none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) not_kept: Vec<NotKept>,
-    /// What was dropped for room since the last `sync`. Absent if nothing.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) dropped: Vec<super::DroppedIn>,
-    /// The snapshots that contain everything done so far. Absent if there is none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) snapshots: Vec<super::Snapshot>,
-}
-
-/// `wizefs list`.
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct BucketsReply {
-    /// The buckets.
-    #[serde(flatten)]
-    pub(crate) list: Buckets,
-    /// As in the status; absent if there is none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) not_recording: Vec<NotRecording>,
-    /// What imports without a client have left out since the node started; absent if nothing.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) not_imported: Vec<NotImported>,
-    /// Adopted folders that are mounted at another place; absent if there is none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) mounted_elsewhere: Vec<MountedElsewhere>,
-    /// The names under which the interface shows buckets; absent if there is none.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) labels: BTreeMap<BucketName, String>,
-}
-
 /// The name under which the interface shows a bucket.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct NewLabel {
@@ -154,7 +59,7 @@ pub(crate) struct NewArchive {
 }
 
 /// An adopted folder that is not mounted over itself. Only changes at its mountpoint are recorded.
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct MountedElsewhere {
     /// The bucket.
     pub(crate) bucket: BucketName,

@@ -87,7 +87,7 @@ impl Skipped {
 
     /// Of several problems, the one with the lowest rank gives the exit code.
     pub(crate) fn rank(kind: Kind) -> usize {
-        let order = [Kind::Damaged, Kind::NOT_KEPT, Kind::Busy, Kind::FileExists];
+        let order = [Kind::Damaged, Kind::NotKept, Kind::Busy, Kind::FileExists];
         order.iter().position(|first| *first == kind).unwrap_or(order.len())
     }
 }

@@ -49,14 +49,6 @@ pub struct DownloadRequest {
     /// The file.
     #[serde(flatten)]
     pub path: WirePath,
-}
-
-/// A file to be fetched without a token, as it is or as it was.
-#[derive(Debug, Deserialize, utoipa::ToSchema)]
-pub(crate) struct DatedDownloadRequest {
-    /// The file.
-    #[serde(flatten)]
-    pub(crate) file: DownloadRequest,
     /// WHEN: fetch it as it was then.
     #[serde(default)]
     pub(crate) at: Option<String>,

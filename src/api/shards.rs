@@ -44,7 +44,7 @@ pub(crate) struct ShownBucket {
 }
 
 /// How far this history is anchored.
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct ShardStatus {
     /// [`super::V`].
     pub(crate) v: u32,

@@ -94,14 +94,6 @@ pub struct Published {
     pub removed: Option<u64>,
     /// The public address of the site, if its links lead there and not to the copy.
     pub links_to: Option<String>,
-}
-
-/// `wizefs publish`: all of [`Published`], and more.
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct PublishReply {
-    /// The site.
-    #[serde(flatten)]
-    pub(crate) published: Published,
     /// What will not work in the site, and why nobody can follow it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[serde(with = "crate::warning::messages")]

@@ -1,6 +1,6 @@
 //! Types for `status`.
 
-use super::BucketStatus;
+use super::{BucketStatus, NotRecording};
 use crate::name::BucketName;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -22,6 +22,21 @@ pub struct Status {
     /// Requests of the kernel for each mount, by the names of FUSE. Reads and writes that bypass the node are not included.
     #[serde(default)]
     pub requests: BTreeMap<BucketName, BTreeMap<String, u64>>,
+    /// Adopted buckets that are not mounted, and those that should be mounted since the start.
+    #[serde(default)]
+    pub(crate) not_recording: Vec<NotRecording>,
+    /// Those who are asked to confirm the time.
+    #[serde(default)]
+    pub(crate) witnesses: Vec<super::Witness>,
+    /// Only if this history is a shard.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) shard: Option<super::ShardStatus>,
+    /// Only if this root has an offsite store.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) offsite: Option<super::OffsiteStatus>,
+    /// What needs attention, as in `/v1/problems`. Missing means unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) problems: Option<Vec<crate::problem::Problem>>,
 }
 
 /// The process in [`Status`].

@@ -219,7 +219,7 @@ pub struct TokenEvents {
 }
 
 /// What a proof of ownership shows.
-#[derive(Debug, Clone, Serialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, Serialize)]
 pub struct Ownership {
     /// The block after which it was so.
     pub block: u64,

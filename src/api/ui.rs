@@ -1,6 +1,6 @@
 //! Types for the interface alone: the day of a node, what the doctor finds, and settings.
 
-use super::BlockEvent;
+use super::{BlockEvent, Relay};
 use crate::name::BucketName;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
@@ -101,6 +101,8 @@ pub struct Settings {
     pub verify_every: u32,
     /// Whether the node starts when its user logs in; null if this machine has no systemd.
     pub login: Option<bool>,
+    /// The relay for calls.
+    pub(crate) relay: Option<Relay>,
 }
 
 /// New settings; those that are left out stay as they are.

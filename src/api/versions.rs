@@ -118,7 +118,7 @@ pub(crate) struct VersionsRequest {
 }
 
 /// `wizefs verify --versions`, for one bucket.
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct PacksChecked {
     /// [`super::V`].
     pub(crate) v: u32,

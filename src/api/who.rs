@@ -1,6 +1,6 @@
 //! Types for who has made a change, and why: actors, notes and `user`. FORMAT.md section 13 describes the records.
 
-use super::{LogLine, WirePath};
+use super::WirePath;
 use crate::error::{Error, Kind};
 use serde::{Deserialize, Serialize};
 use wizefs_ledger::{BucketId, Hash, Pair};
@@ -169,27 +169,8 @@ impl NoteRecord {
     }
 }
 
-/// A line of `wizefs log`.
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct LogEntry {
-    #[serde(flatten)]
-    pub(crate) line: LogLine,
-    /// The number of the change in its bucket, or of the one that a note is about.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) change: Option<u64>,
-    /// Who has made it, if that is recorded. Of the operation `who`: the names in the record.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) by: Vec<Actor>,
-    /// With `events`: what a final change means for its document.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) event: Option<DocumentEvent>,
-    /// The time that voters have signed for its block, if the author's time differs by more than an hour.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) block_time: Option<String>,
-}
-
 /// A step in the life of a document.
-#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct DocumentEvent {
     /// What has happened.
     pub(crate) kind: EventKind,

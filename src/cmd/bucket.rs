@@ -5,8 +5,7 @@ pub(super) mod versions;
 
 use super::{Context, complete};
 use crate::api::{
-    CopiesReply, CopiesRequest, NewPassphrase, NewReaders, Passphrase, PassphraseChanged, Readers, Recovery,
-    RecoveryRequest,
+    Copies, CopiesRequest, NewPassphrase, NewReaders, Passphrase, PassphraseChanged, Readers, Recovery, RecoveryRequest,
 };
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
@@ -115,16 +114,15 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
 
 fn show_copies(context: &Context, name: &BucketName, wanted: Option<u8>) -> Result<()> {
     let uri = format!("/v1/buckets/{}/copies", segment(name.as_str().as_bytes()));
-    let reply: CopiesReply = context.with_node(|client| match wanted {
+    let reply: Copies = context.with_node(|client| match wanted {
         Some(copies) => client.call(Method::PUT, &uri, Some(&CopiesRequest { copies })),
         None => client.get(&uri),
     })?;
     if context.out.json {
         return context.out.document(&reply);
     }
-    let CopiesReply { copies, lacking } = reply;
-    for line in &copies.nodes {
-        let lacks: Vec<_> = lacking.iter().filter(|lack| lack.node == line.node).collect();
+    for line in &reply.nodes {
+        let lacks: Vec<_> = reply.lacking.iter().filter(|lack| lack.node == line.node).collect();
         let state = match (line.home, line.complete) {
             (true, _) if lacks.is_empty() => "changes it",
             (true, _) => "changes it, but lacks:",
@@ -138,7 +136,7 @@ fn show_copies(context: &Context, name: &BucketName, wanted: Option<u8>) -> Resu
             context.out.line(&format!("  {}: {}", lack.path, lack.reason))?;
         }
     }
-    let missing = u64::from(copies.copies).saturating_sub(copies.nodes.len().max(1) as u64);
+    let missing = u64::from(reply.copies).saturating_sub(reply.nodes.len().max(1) as u64);
     if missing > 0 {
         let missing = count(missing, "more machine");
         context.out.hint(&format!("{name} will also be copied to {missing}, once the chain has them: wizefs invite"));

@@ -2,7 +2,7 @@
 
 use super::sending::{self, conversation_uri, exchange};
 use super::{Context, complete};
-use crate::api::{Contacts, ContactsReply, Conversation, Message, Messages, NewMessage, Staying};
+use crate::api::{Contacts, Message, Messages, NewMessage, Staying};
 use crate::client::Client;
 use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result};
@@ -70,7 +70,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             if args.follow { follow(out, client, who) } else { talk(context, client, who) }
         });
     }
-    let found: Conversation =
+    let found: Messages =
         context.with_node(|client| exchange(client).and_then(|()| client.get(&conversation_uri(who))))?;
     if out.json {
         return out.document(&found).and(super::expect_complete(&found.problems));
@@ -78,17 +78,16 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     if found.messages.is_empty() && found.problems.is_empty() {
         out.hint(&format!("there are no messages yet: wizefs chat {who} TEXT"));
     }
-    found.messages.iter().try_for_each(|shown| print(out, &shown.message))?;
+    found.messages.iter().try_for_each(|message| print(out, message))?;
     super::expect_complete(&found.problems)
 }
 
 fn list(out: &Terminal, client: &Client) -> Result<()> {
     exchange(client)?;
-    let reply: ContactsReply = client.get("/v1/contacts")?;
+    let found: Contacts = client.get("/v1/contacts")?;
     if out.json {
-        return out.document(&reply).and(super::expect_complete(&reply.problems));
+        return out.document(&found).and(super::expect_complete(&found.problems));
     }
-    let ContactsReply { list: found, problems } = reply;
     let mut table = Table::new(&["WHO", "WHEN", "LAST MESSAGE"], &[]);
     for contact in &found.contacts {
         let cells = contact.last.as_ref().map_or([out.dash(), out.dash()].map(str::to_owned), |last| {
@@ -102,7 +101,7 @@ fn list(out: &Terminal, client: &Client) -> Result<()> {
         table.flush(out)?;
     }
     sending::hint_at_people(out, &found);
-    super::expect_complete(&problems)
+    super::expect_complete(&found.problems)
 }
 
 /// Print a message. Its text is indented, so that it cannot look like the head of another message.
@@ -125,12 +124,11 @@ pub(super) fn print(out: &Terminal, message: &Message) -> Result<()> {
 /// Print the newest messages, and then each new one and what becomes of your own.
 fn follow(out: &Terminal, client: &Client, who: &str) -> Result<()> {
     let (mut seen, mut printed) = (BTreeMap::new(), Ok(()));
-    client.watch(&format!("{}?n={FOLLOWED}", conversation_uri(who)), "message", |found: Conversation| {
-        printed = found.messages.iter().try_for_each(|shown| {
-            let message = &shown.message;
+    client.watch(&format!("{}?n={FOLLOWED}", conversation_uri(who)), "message", |found: Messages| {
+        printed = found.messages.iter().try_for_each(|message| {
             let state = sending::state(message);
             match seen.insert(message.id.clone(), state.clone()) {
-                None if out.json => out.document(shown),
+                None if out.json => out.document(message),
                 None => print(out, message),
                 Some(before) if before != state && message.mine && !out.json => {
                     let start: String = message.text.chars().take(PREVIEW / 2).collect();

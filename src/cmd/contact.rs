@@ -1,7 +1,7 @@
 //! `wizefs contact`.
 
 use super::{Context, complete, sending};
-use crate::api::{CardRequest, ContactChanged, Contacts, ContactsReply, NewContact, OwnCard};
+use crate::api::{CardRequest, ContactChanged, Contacts, NewContact, OwnCard};
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
 use crate::features::mail::format::box_protocol::host_address;
@@ -157,8 +157,8 @@ pub(super) fn small_text(path: &Path) -> Result<String> {
         .map_err(|why| Error::new(Kind::Usage, format!("{}: {why}", path.display())).without_hint())
 }
 
-fn list(out: &Terminal, reply: &ContactsReply) -> Result<()> {
-    if out.json { out.document(reply) } else { table(out, &reply.list) }?;
+fn list(out: &Terminal, reply: &Contacts) -> Result<()> {
+    if out.json { out.document(reply) } else { table(out, reply) }?;
     super::expect_complete(&reply.problems)
 }
 

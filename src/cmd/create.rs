@@ -91,6 +91,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         kind: args.kind,
         from: args.from.as_deref().map(absolute).transpose()?,
         copies: args.copies,
+        exclude: args.exclude.clone(),
         recovery: args.recovery.as_deref().map(absolute).transpose()?,
         ..Create::new(super::meant::new_bucket(&args.origin)?)
     };
@@ -160,8 +161,7 @@ fn create(context: &Context, client: &Client, request: &Create, args: &Args) -> 
     let mut created = None;
     let mode = args.versions.and_then(|mode| mode.to_possible_value());
     let uri = format!("/v1/buckets{}", mode.map_or_else(String::new, |mode| format!("?versions={}", mode.get_name())));
-    let body = api::CreateRequest { create: request.clone(), exclude: args.exclude.clone() };
-    let result = client.lines(Method::POST, &uri, Some(&body), |line: CreateLine, _| {
+    let result = client.lines(Method::POST, &uri, Some(request), |line: CreateLine, _| {
         match line {
             CreateLine::Progress { progress } => bar.set(progress.bytes, progress.files),
             CreateLine::Created(bucket) => created = Some(bucket),

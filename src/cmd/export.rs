@@ -77,7 +77,7 @@ fn expect_writable(wanted: &Path) -> io::Result<()> {
 /// Write the package, and print its transaction id. After a failure, nothing is left.
 ///
 /// # Errors
-/// [`Kind::FileExists`]; [`Kind::NOT_KEPT`], [`Kind::Damaged`] or [`Kind::Busy`] for a content that cannot be had.
+/// [`Kind::FileExists`]; [`Kind::NotKept`], [`Kind::Damaged`] or [`Kind::Busy`] for a content that cannot be had.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     let Target { bucket, path, .. } = super::real_path::target(context, &args.target)?;
     let (out, failed) = (&context.out, |error| cannot_write(&args.file, &error));

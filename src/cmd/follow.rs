@@ -331,7 +331,7 @@ fn keep_versions(context: &Context, client: &Client, name: &BucketName) -> Resul
     let reply: VersionsReply =
         client.work(Method::PUT, &format!("/v1/buckets/{name}/versions"), Some(&request), &progress)?;
     reply.state.problem.map_or(Ok(()), |problem| {
-        let error = Error::new(Kind::NOT_KEPT, format!("{name} cannot keep what it has: {problem}"));
+        let error = Error::new(Kind::NotKept, format!("{name} cannot keep what it has: {problem}"));
         Err(error.hint("the copy stays as it is"))
     })
 }
@@ -364,9 +364,8 @@ fn version(fetcher: &mut Fetcher, key: Option<String>) -> Result<Version> {
     let policy = Policy::of_key(&key)
         .ok_or_else(|| Error::new(Kind::Damaged, format!("{address}{KEY} is not a verifier key")).without_hint())?;
     let proof_text = text_file::tidy(&proof);
-    let verdict = proof_check::current_verdict(&sums, &proof_text, &text_file::tidy(&state), &policy)
+    let verified = proof_check::check_current(&sums, &proof_text, &text_file::tidy(&state), &policy)
         .map_err(|error| Error::new(error.kind, format!("{address}{SUMS}: {}", error.message)).hint(AGAIN))?;
-    let verified = verdict.verified;
     if verified.exit != 0 {
         let text = format!("{address} is signed with another key than {key}");
         return Err(Error::new(Kind::Untrusted, text)
@@ -383,7 +382,7 @@ fn version(fetcher: &mut Fetcher, key: Option<String>) -> Result<Version> {
         txid: verified.txid.unwrap_or_default(),
         time: verified.time,
         standing: verified.state,
-        is_foreign: verdict.cause == Some("foreign"),
+        is_foreign: verified.cause == Some("foreign"),
     })
 }
 

@@ -2,7 +2,7 @@
 
 use super::offsite::erased_where;
 use super::{Context, complete, confirm_erasure, moment};
-use crate::api::{ContentsErased, ErasedFile, ForgetReply, WhyKept};
+use crate::api::{ContentsErased, ErasedFile, Forgotten, WhyKept};
 use crate::client::Client;
 use crate::client::{route, segment};
 use crate::error::{Error, Kind, Result};
@@ -77,7 +77,7 @@ fn forget_transaction(context: &Context, args: &Args, txid: &str) -> Result<()> 
     }
     let ask = |client: &Client, dry_run: bool| {
         let uri = format!("/v1/transactions/{}/forget?dry_run={dry_run}", segment(txid.as_bytes()));
-        client.call::<ForgetReply>(Method::POST, &uri, None::<&()>)
+        client.call::<Forgotten>(Method::POST, &uri, None::<&()>)
     };
     if !args.yes && !args.dry_run {
         if out.is_interactive() {
@@ -90,14 +90,14 @@ fn forget_transaction(context: &Context, args: &Args, txid: &str) -> Result<()> 
     show_transaction(out, &reply)
 }
 
-fn show_transaction(out: &Terminal, reply: &ForgetReply) -> Result<()> {
+fn show_transaction(out: &Terminal, reply: &Forgotten) -> Result<()> {
     if out.json {
         return out.document(reply);
     }
 
-    let what = format!("transaction {} in block {}", reply.forgotten.index, reply.forgotten.block);
+    let what = format!("transaction {} in block {}", reply.index, reply.block);
     match &reply.transaction {
-        _ if !reply.forgotten.dry_run => out.done(&format!("{what} is erased")),
+        _ if !reply.dry_run => out.done(&format!("{what} is erased")),
         Some(line) if line.path.path.is_some() => {
             let bucket = line.bucket.as_deref().unwrap_or_default();
             out.line(&format!(

@@ -2,7 +2,7 @@
 
 use super::meant::{self, ForPart};
 use super::{Context, complete};
-use crate::api::{HandRequest, HandedReply};
+use crate::api::{HandRequest, Handed};
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
 use crate::terminal::count;
@@ -38,16 +38,15 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let name = meant::bucket(context, &args.origin, ForPart::WholeBucket)?;
     let uri = format!("/v1/buckets/{}/home", segment(name.as_str().as_bytes()));
     let request = HandRequest { node: args.node.clone(), force: args.force };
-    let reply: HandedReply = context.with_node(|client| client.call(Method::PUT, &uri, Some(&request)))?;
+    let handed: Handed = context.with_node(|client| client.call(Method::PUT, &uri, Some(&request)))?;
     if context.out.json {
-        context.out.document(&reply)?;
+        context.out.document(&handed)?;
     }
-    let HandedReply { handed, lacking, .. } = reply;
     context.out.done(&format!("{} is changed on {} from now on", handed.bucket, handed.node));
     if handed.missing == 0 {
         return Ok(());
     }
-    let text = if lacking.iter().any(|line| line.path == name.as_str()) {
+    let text = if handed.lacking.iter().any(|line| line.path == name.as_str()) {
         format!("{name} is handed over, but {} may lack files of it", handed.node)
     } else {
         format!("{name} is handed over without {} that had not been copied", count(handed.missing, "file"))

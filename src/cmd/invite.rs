@@ -1,7 +1,7 @@
 //! `wizefs invite`.
 
 use super::Context;
-use crate::api::{InviteMachine, InviteRequest, Invited};
+use crate::api::{InviteRequest, Invited};
 use crate::config::ListenArgs;
 use crate::error::Result;
 use axum::http::Method;
@@ -43,9 +43,12 @@ pub struct Args {
 /// # Errors
 /// As `Node::invite`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
-    let request =
-        InviteRequest { at: args.at.clone(), name: args.name.as_ref().map(Label::to_string), wallet: args.wallet };
-    let request = InviteMachine { request, roaming: args.roaming };
+    let request = InviteRequest {
+        at: args.at.clone(),
+        name: args.name.as_ref().map(Label::to_string),
+        wallet: args.wallet,
+        roaming: args.roaming,
+    };
     let uri = if args.shard { "/v1/shards" } else { "/v1/nodes/invite" };
     let invited: Invited =
         context.with_lasting_node(&args.listen, |client| client.call(Method::POST, uri, Some(&request)))?;

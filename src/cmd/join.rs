@@ -116,23 +116,24 @@ fn join(context: &Context, args: &Args, config: &Config) -> Result<Joined> {
     let listen = free_address(config.peer_listen, &args.invitation)?;
     let is_new = !root.log_key().exists();
     let name = given_name(args).or_else(|| args.again.then(|| peer::former_name(&root))?);
-    let joining = Joining { name: name.unwrap_or_else(crate::node::own_name), listen, again: args.again };
+    let joining =
+        Joining { name: name.unwrap_or_else(crate::node::own_name), listen, again: args.again, force: args.force };
     let bar = terminal::Progress::start(&context.out, "fetching the chain", Measure::Bytes, None);
     let heard = |bytes| bar.set(bytes, 0);
-    let work = peer::join_forcing(config, &args.invitation, &joining, args.force, &heard);
+    let work = peer::join(config, &args.invitation, &joining, &heard);
     let runtime = runtime().map_err(|e| Error::io(Kind::Internal, "cannot start", &e))?;
-    let (joined, lost_blocks) = runtime.block_on(async {
+    let joined = runtime.block_on(async {
         tokio::select! {
             joined = work => joined,
             signal = interrupted() => Err(signal.hint("run the same command again to continue")),
         }
     })?;
-    if lost_blocks > 0 {
+    if joined.lost_blocks > 0 {
         context.out.alert(&format!(
             "the recovery has given up {} that this machine had. It records its own file changes, its readers and all holds again. \
              Its saves in a bucket that another machine has taken over become versions when that bucket is handed back. Repeat \
              what the lost machines did in them, such as deletions and changes of readers or passphrases",
-            count(lost_blocks, "block")
+            count(joined.lost_blocks, "block")
         ));
     }
     config::file::change(root.path(), &[Setting::PeerListen(Some(listen))])?;
@@ -171,7 +172,7 @@ fn expect_admission(client: &Client, config: &Config, args: &Args) -> Result<()>
     let (Listen::On(listen), true) = (config.peer_listen, is_first_key) else { return Ok(()) };
 
     let name = given_name(args).or_else(|| label(&list.nodes.iter().find(|node| node.own)?.name).ok());
-    let joining = Joining { name: name.unwrap_or_else(crate::node::own_name), listen, again: true };
+    let joining = Joining { name: name.unwrap_or_else(crate::node::own_name), listen, again: true, force: args.force };
     let runtime = runtime().map_err(|e| Error::io(Kind::Internal, "cannot start", &e))?;
     runtime.block_on(peer::greet(&root, &args.invitation, &joining)).map(drop)
 }

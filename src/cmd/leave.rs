@@ -1,7 +1,7 @@
 //! `wizefs leave`.
 
 use super::Context;
-use crate::api::{Buckets, LeftNode, LeftShard, NodeList, StatusReply};
+use crate::api::{Buckets, LeftNode, LeftShard, NodeList, Status};
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
 use axum::http::Method;
@@ -78,7 +78,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
 }
 
 fn end_shard(context: &Context, args: &Args) -> Result<()> {
-    let own = context.with_node(|client| client.get::<StatusReply>("/v1/status"))?.shard.map(|shard| shard.name);
+    let own = context.with_node(|client| client.get::<Status>("/v1/status"))?.shard.map(|shard| shard.name);
     let other = args.node.as_ref().filter(|name| own.as_ref() != Some(name));
     let question = format!("end the anchoring of {}?", other.map_or("this history", String::as_str));
     if !args.yes && context.out.is_interactive() && !context.out.confirm(&question)? {

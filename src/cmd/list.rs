@@ -2,7 +2,7 @@
 
 use super::status::{bucket_table, last_findings};
 use super::{Context, complete, missing_root, moment};
-use crate::api::{self, Actor, Buckets, BucketsReply, Deletion, Entries, Entry, EntryState, PastEntries, PastEntry};
+use crate::api::{self, Actor, Buckets, Deletion, Entries, Entry, EntryState, PastEntries, PastEntry};
 use crate::client::{segment, segments};
 use crate::error::Result;
 use crate::name::{Target, escape, pasted};
@@ -54,30 +54,23 @@ impl Args {
 /// As `Node::list`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     let Some(target) = args.target.as_deref().map(|typed| super::real_path::target(context, typed)).transpose()? else {
-        let found: BucketsReply = match missing_root(context)? {
+        let found: Buckets = match missing_root(context)? {
             None => context.with_node(|client| client.get("/v1/buckets"))?,
             // Listing buckets must not create a root folder.
             Some(root) => {
                 context.out.warn(&format!("there is no root folder {}", root.display()));
-                let list = Buckets { v: api::V, buckets: Vec::new() };
-                BucketsReply {
-                    list,
-                    not_recording: Vec::new(),
-                    not_imported: Vec::new(),
-                    mounted_elsewhere: Vec::new(),
-                    labels: std::collections::BTreeMap::new(),
-                }
+                Buckets { v: api::V, ..Buckets::default() }
             }
         };
         if context.out.json {
             return context.out.document(&found);
         }
-        if found.list.buckets.is_empty() {
+        if found.buckets.is_empty() {
             context.out.hint("there are no buckets yet: wizefs create NAME");
             return Ok(());
         }
-        bucket_table(&context.out, &found.list.buckets, &found.not_recording)?;
-        super::problems::alert(&context.out, found.list.buckets.iter().filter_map(last_findings));
+        bucket_table(&context.out, &found.buckets, &found.not_recording)?;
+        super::problems::alert(&context.out, found.buckets.iter().filter_map(last_findings));
         found.not_recording.iter().filter_map(|one| one.hint.as_deref()).for_each(|hint| context.out.hint(hint));
         return Ok(());
     };

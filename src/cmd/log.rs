@@ -1,7 +1,7 @@
 //! `wizefs log`.
 
 use super::{Context, complete};
-use crate::api::{Actor, LogEntry, LogLine, Status, TokenEventKind};
+use crate::api::{Actor, LogLine, Status, TokenEventKind};
 use crate::client::route;
 use crate::error::{Kind, Result};
 use crate::name::Target;
@@ -51,7 +51,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     loop {
         let asked = context.with_node(|client| {
             let uri = format!("{scope}?{}", query(args, next, !client.is_own()));
-            client.lines(Method::GET, &uri, None::<&()>, |line: LogEntry, raw| {
+            client.lines(Method::GET, &uri, None::<&()>, |line: LogLine, raw| {
                 found = true;
                 if out.json {
                     return out.raw(&[raw, b"\n"].concat());
@@ -98,7 +98,7 @@ fn wallet_in(line: &LogLine) -> Option<String> {
     }
 }
 
-fn cells(out: &Terminal, LogEntry { line, by, block_time, .. }: &LogEntry, whole_chain: bool) -> Vec<String> {
+fn cells(out: &Terminal, line: &LogLine, whole_chain: bool) -> Vec<String> {
     let dash = || out.dash().to_owned();
     let bucket = line.bucket.as_deref().unwrap_or_default();
     let mut what = match (line.path.path.as_deref(), whole_chain) {
@@ -143,10 +143,10 @@ fn cells(out: &Terminal, LogEntry { line, by, block_time, .. }: &LogEntry, whole
     // Each machine has accounts of its own.
     let on_its_machine =
         |actor: &Actor| Actor { node: actor.node.clone().or_else(|| line.node.clone()), ..actor.clone() };
-    let by: Vec<Actor> = by.iter().map(on_its_machine).collect();
+    let by: Vec<Actor> = line.by.iter().map(on_its_machine).collect();
     vec![
         line.block.map_or("pending".to_owned(), |block| block.to_string()),
-        super::moment::time_cell(out, &line.time, block_time.as_deref()),
+        super::moment::time_cell(out, &line.time, line.block_time.as_deref()),
         if by.is_empty() { signer.map_or_else(dash, str::to_owned) } else { Actor::list(&by) },
         op,
         what,

@@ -53,7 +53,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             context.out.alert(&format!("{other} {what} when you log in; to end that: wizefs --root {other} login off"));
         }
     }
-    let is_on = autostart::is_on_for(&root) == Some(true);
+    let is_on = autostart::is_on(&root) == Some(true);
     if context.out.json {
         return context.out.document(&json!({"v": V, "login": is_on}));
     }
@@ -73,7 +73,7 @@ pub(super) fn advise_start_at_boot(context: &Context) -> Result<()> {
     }
     let how = if root == Path::new(SYSTEM_ROOT) && Path::new(SYSTEM_UNIT).exists() && autostart::has_systemd() {
         "systemctl enable wizefs-node".to_owned()
-    } else if autostart::is_on_for(&root).is_some() {
+    } else if autostart::is_on(&root).is_some() {
         format!("wizefs --root {} login on && loginctl enable-linger", word(&root))
     } else {
         let program = std::env::current_exe().unwrap_or_else(|_| "wizefs".into());

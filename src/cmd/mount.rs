@@ -5,9 +5,7 @@ mod system;
 
 use super::meant::{self, ForPart};
 use super::{Context, complete, moment};
-use crate::api::{
-    BucketStatus, Buckets, Checked, Durability, MountReply, MountRequest, MountState, Mounted, Passphrase, WantedBy,
-};
+use crate::api::{BucketStatus, Buckets, Checked, Durability, MountRequest, MountState, Mounted, Passphrase, WantedBy};
 use crate::client::{Client, segment};
 use crate::config::{Config, ListenArgs, autostart};
 use crate::error::{Error, Kind, Result};
@@ -131,7 +129,7 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
         passfile: args.passfile.as_deref().filter(|_| passphrase.is_none()).map(super::absolute).transpose()?,
         passphrase,
     };
-    let first = FirstMount { bucket, request };
+    let first = FirstMount { bucket, request, when: None };
 
     if args.new_backing {
         let mut uri = format!("/v1/buckets/{}/backing", first.bucket);
@@ -165,7 +163,7 @@ fn mount_past(context: &Context, args: &Args, first: FirstMount, when: When) -> 
             let uri = format!("/v1/buckets/{}/mounts?at={}", first.bucket, moment::query_of(&when));
             client.call(Method::POST, &uri, Some(&first.request))?
         }
-        None => become_node(context, &config, first, Some(when))?,
+        None => become_node(context, &config, FirstMount { when: Some(when), ..first })?,
     };
     print_result(context, &reply, args.notifypid)
 }
@@ -174,14 +172,14 @@ fn mount_history(context: &Context, args: &Args, first: &FirstMount) -> Result<(
     let (out, bucket) = (&context.out, &first.bucket);
     // A mistyped name must not start a node.
     context.with_node(|client| client.get::<Checked>(&format!("/v1/buckets/{bucket}/check")))?;
-    let reply: MountReply = context.with_lasting_node(&args.listen, |client| {
+    let reply: Mounted = context.with_lasting_node(&args.listen, |client| {
         args.listen.agree(|| client.get("/v1/status"))?;
         moment::find(out, client, moment::Question::ahead_of(bucket, &BucketPath::ROOT), &When::Now)?;
         let uri = format!("/v1/buckets/{bucket}/history?at_start={}", args.at_start);
         client.call(Method::POST, &uri, Some(&first.request))
     })?;
 
-    let Mounted { mountpoint, pid, .. } = &reply.mounted;
+    let Mounted { mountpoint, pid, .. } = &reply;
     out.done(&format!("the history of {bucket} is mounted at {} (read-only, pid {pid})", mountpoint.display()));
     if args.at_start {
         out.done("it is mounted again whenever the node starts");
@@ -203,7 +201,7 @@ fn mount_at_start(context: &Context, args: &Args, first: &FirstMount) -> Result<
     print_result(context, &mounted, args.notifypid)?;
     context.out.done(&format!("{bucket} is mounted again whenever the node starts"));
     let root = context.config()?.root;
-    if Unit::of(&root).is_none() && autostart::is_on_for(&root) == Some(false) {
+    if Unit::of(&root).is_none() && autostart::is_on(&root) == Some(false) {
         context.out.hint("wizefs login on starts the node when you log in");
     }
     Ok(())
@@ -234,7 +232,7 @@ fn passphrase(context: &Context, args: &Args, bucket: &BucketName) -> Result<Opt
 }
 
 /// A node ends with its last mount, so one that answers right after `umount` may be gone before the next request.
-fn retry_if_node_ends(attempt: impl Fn() -> Result<MountReply>) -> Result<MountReply> {
+fn retry_if_node_ends(attempt: impl Fn() -> Result<Mounted>) -> Result<Mounted> {
     match attempt() {
         Err(error) if error.kind == Kind::Unreachable => attempt(),
         result => result,
@@ -242,29 +240,29 @@ fn retry_if_node_ends(attempt: impl Fn() -> Result<MountReply>) -> Result<MountR
 }
 
 /// Mount through the running node. If there is none, start it.
-fn mount(context: &Context, args: &Args, first: &FirstMount) -> Result<MountReply> {
+fn mount(context: &Context, args: &Args, first: &FirstMount) -> Result<Mounted> {
     let config = context.serving_config(&args.listen)?;
     let Some(client) = context.running_node(&config)? else {
-        return become_node(context, &config, first.clone(), None);
+        return become_node(context, &config, first.clone());
     };
 
     args.listen.agree(|| client.get("/v1/status"))?;
     ask(&client, first, "")
 }
 
-/// Start the node in the background with its first mount, which is of the past if there is a WHEN.
-fn become_node(context: &Context, config: &Config, first: FirstMount, when: Option<When>) -> Result<MountReply> {
+/// Start the node in the background with its first mount.
+fn become_node(context: &Context, config: &Config, first: FirstMount) -> Result<Mounted> {
     let since = Instant::now();
     context.warn_of_owner(config);
     let slow = |text: &str| context.out.note(text);
     let ready = background::start(&Root::new(&config.root), &slow, |reporter| {
-        exit_code(server::run_at(config, Some(first), when, &reporter))
+        exit_code(server::run(config, Some(first), &reporter))
     });
     first_reply(context, ready.map_err(|e| quicker(e, since))?)
 }
 
 /// The reply of a node that has started with this mount. It comes through no client.
-fn first_reply(context: &Context, ready: serde_json::Value) -> Result<MountReply> {
+fn first_reply(context: &Context, ready: serde_json::Value) -> Result<Mounted> {
     context.out.hear(crate::api::warnings_in(ready.to_string().as_bytes()));
     serde_json::from_value(ready)
         .map_err(|e| Error::new(Kind::Internal, format!("the node's answer cannot be understood: {e}")))
@@ -279,7 +277,7 @@ fn quicker(error: Error, since: Instant) -> Error {
     }
 }
 
-fn ask(client: &Client, first: &FirstMount, query: &str) -> Result<MountReply> {
+fn ask(client: &Client, first: &FirstMount, query: &str) -> Result<Mounted> {
     let uri = format!("/v1/buckets/{}/mount?{query}", segment(first.bucket.as_str().as_bytes()));
     client.call(Method::POST, &uri, Some(&first.request))
 }
@@ -299,16 +297,15 @@ pub fn is_there(context: &Context, args: &Args) -> bool {
     client.get::<Buckets>("/v1/buckets").is_ok_and(|found| found.buckets.iter().any(is_it))
 }
 
-fn print_result(context: &Context, reply: &MountReply, notify: Option<i32>) -> Result<()> {
-    let MountReply { mounted, moment, own_path } = reply;
-    let Mounted { bucket, mountpoint, pid, recovered, .. } = mounted;
+fn print_result(context: &Context, reply: &Mounted, notify: Option<i32>) -> Result<()> {
+    let Mounted { bucket, mountpoint, pid, recovered, moment, own_path, .. } = reply;
     let (name, what) = match moment {
         Some(moment) => {
             (format!("{bucket}@{}", moment.block), format!("{bucket} as it was {}", moment::describe(moment)))
         }
         None => (bucket.to_string(), bucket.to_string()),
     };
-    if mounted.cleared_stale {
+    if reply.cleared_stale {
         context.out.warn(&format!("cleared a dead mount of {name}, left by a node that was killed"));
     }
     if *recovered > 0 {
@@ -318,7 +315,7 @@ fn print_result(context: &Context, reply: &MountReply, notify: Option<i32>) -> R
         ));
     }
 
-    let how = if mounted.read_only { "read-only" } else { "read-write" };
+    let how = if reply.read_only { "read-only" } else { "read-write" };
     context.out.done(&format!("{what} is mounted at {} ({how}, pid {pid})", mountpoint.display()));
     if own_path.is_none() {
         context.out.hint(&format!("wizefs unmount {name}"));

@@ -1,7 +1,7 @@
 //! `wizefs node`.
 
 use super::Context;
-use crate::api::{NotRecordingReason, StatusReply, Trace, TraceRequest};
+use crate::api::{NotRecordingReason, Status, Trace, TraceRequest};
 use crate::client::Client;
 use crate::config::{Config, ListenArgs};
 use crate::error::{Error, Kind, Result};
@@ -106,12 +106,12 @@ fn set_trace(context: &Context, client: &Client, filter: &str) -> Result<()> {
 }
 
 fn print_result(context: &Context, ready: serde_json::Value) -> Result<()> {
-    let reply: StatusReply = serde_json::from_value(ready)
+    let reply: Status = serde_json::from_value(ready)
         .map_err(|e| Error::new(Kind::Internal, format!("the node's answer cannot be understood: {e}")))?;
     if context.out.json {
         return context.out.document(&reply);
     }
-    let StatusReply { node, not_recording, .. } = reply;
+    let Status { node, not_recording, .. } = reply;
     let pid = node.pid.unwrap_or_default();
     let rest = node.rest.as_deref().unwrap_or("off");
     let grpc = node.grpc.as_deref().unwrap_or("off");

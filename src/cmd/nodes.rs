@@ -2,8 +2,7 @@
 
 use super::{Context, stake};
 use crate::api::{
-    AddressReply, AddressRequest, CopyList, CopyState, Machine, MachineList, NodeLine, NodePolicy, NodeRole,
-    RoamingRequest,
+    AddressReply, AddressRequest, CopyList, CopyState, NodeLine, NodeList, NodePolicy, NodeRole, RoamingRequest,
 };
 use crate::client::segment;
 use crate::error::Result;
@@ -58,7 +57,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     if let Some((name, at)) = args.node.as_ref().zip(args.at.as_ref()) {
         add_address(context, name, at)?;
     }
-    let list: MachineList = context.with_node(|client| match &args.node {
+    let list: NodeList = context.with_node(|client| match &args.node {
         Some(name) if args.roaming || args.always_on => {
             let uri = format!("/v1/nodes/{}/roaming", segment(name.as_bytes()));
             client.call(Method::PUT, &uri, Some(&RoamingRequest { roaming: args.roaming }))
@@ -78,11 +77,11 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let numbers = &["BLOCK", "BEHIND", "COPIES", "STAKE", "TODAY"][..if staked.is_some() { 5 } else { 3 }];
     let heads = [&["NODE", "ROLE", "STATE"], numbers, &["ADDRESS"]].concat();
     let mut table = Table::new(&heads, &[false, false, false, true, true, true, true, true][..heads.len() - 1]);
-    for Machine { node, roaming } in &list.nodes {
+    for node in &list.nodes {
         let number = |number: Option<u64>| number.map_or_else(|| out.dash().to_owned(), |number| number.to_string());
         let mut cells = vec![
             node.name.clone(),
-            if *roaming && node.role == NodeRole::Follower { "roaming" } else { node.role.as_str() }.to_owned(),
+            if node.roaming && node.role == NodeRole::Follower { "roaming" } else { node.role.as_str() }.to_owned(),
             state(node).to_owned(),
             number(node.height),
             number(node.behind),

@@ -8,7 +8,7 @@ mod restore;
 pub(super) use rescue::resume as resume_rescue;
 
 use super::Context;
-use crate::api::{OffsiteChecked, OffsiteRemoved, OffsiteStatus, OffsiteStore, OffsiteWaiting, StatusReply, is_about};
+use crate::api::{OffsiteChecked, OffsiteRemoved, OffsiteStatus, OffsiteStore, OffsiteWaiting, Status, is_about};
 use crate::client::Client;
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::BucketName;
@@ -124,7 +124,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     match &args.what {
         None => context.with_node(|client| {
             show(&context.out, &client.get("/v1/offsite")?)?;
-            let status: StatusReply = client.get("/v1/status")?;
+            let status: Status = client.get("/v1/status")?;
             if !context.out.json {
                 super::problems::alert_about(&context.out, &status, &["offsite"]);
             }
@@ -272,7 +272,7 @@ fn has(out: &Terminal, reach: Reach<'_>) -> String {
 }
 
 /// The lines of `wizefs status`.
-pub(super) fn show_status(out: &Terminal, status: &StatusReply) -> Result<()> {
+pub(super) fn show_status(out: &Terminal, status: &Status) -> Result<()> {
     let Some(store) = &status.offsite else {
         if !status.buckets.is_empty() {
             out.warn(&format!("{NO_BACKUP}: {HOW_TO_BACK_UP}"));
@@ -300,7 +300,7 @@ pub(super) fn sync(out: &Terminal, client: &Client, bucket: Option<&BucketName>)
     let lacks: BTreeSet<&String> = status.lacks.iter().chain(of_all).collect();
     let lacks: Vec<String> =
         lacks.into_iter().filter(|line| bucket.is_none_or(|name| is_about(line, name))).cloned().collect();
-    let error = Error::new(Kind::NOT_KEPT, format!("the rest is in the store, but it lacks {}", listed(&lacks)));
+    let error = Error::new(Kind::NotKept, format!("the rest is in the store, but it lacks {}", listed(&lacks)));
     if lacks.is_empty() { Ok(status) } else { Err(error.without_hint()) }
 }
 

@@ -1,7 +1,7 @@
 //! `wizefs problems`, and how other commands show that list.
 
 use super::Context;
-use crate::api::{Acknowledgement, ProblemList, StatusReply};
+use crate::api::{Acknowledgement, ProblemList, Status};
 use crate::error::{Error, Kind, Result};
 use crate::problem::{Problem, Severity};
 use crate::terminal::Terminal;
@@ -67,7 +67,7 @@ fn show(out: &Terminal, list: &ProblemList) -> Result<()> {
 }
 
 /// The problems in a status. A node that was started before an update has no list.
-pub(super) fn of(status: &StatusReply) -> Vec<Problem> {
+pub(super) fn of(status: &Status) -> Vec<Problem> {
     if let Some(problems) = &status.problems {
         return problems.clone();
     }
@@ -89,7 +89,7 @@ pub(super) fn alert(out: &Terminal, problems: impl IntoIterator<Item = Problem>)
 }
 
 /// Print the problems of some areas.
-pub(super) fn alert_about(out: &Terminal, status: &StatusReply, areas: &[&str]) {
+pub(super) fn alert_about(out: &Terminal, status: &Status, areas: &[&str]) {
     alert(
         out,
         of(status).into_iter().filter(|problem| status.problems.is_none() || areas.contains(&problem.area.as_str())),

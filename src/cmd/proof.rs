@@ -1,7 +1,7 @@
 //! `wizefs proof`.
 
 use super::{Context, complete, moment};
-use crate::api::{ConsistencyReply, DatedProof, Proof, ProvenPast};
+use crate::api::{ConsistencyReply, Proof, ProvenPast};
 use crate::atomic_file::Replacement;
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
@@ -122,7 +122,7 @@ fn prove(context: &Context, args: &Args, target: &Target, when: Option<&When>, c
         .transpose()?;
     let at = moment.map_or_else(String::new, |moment| format!("&at={}", moment::query(&moment)));
     let query = format!("state={}&open={}&first={}{at}", args.state, args.open, args.first);
-    let mut dated: DatedProof = client.get(&format!("/v1/buckets/{bucket}/proof/{path}?{query}"))?;
+    let mut dated: Proof = client.get(&format!("/v1/buckets/{bucket}/proof/{path}?{query}"))?;
     // A node that was started before an update ignores `first`.
     if args.first && dated.time.is_none() {
         let error = Error::new(Kind::Unsupported, "the running node is too old for --first");
@@ -132,12 +132,12 @@ fn prove(context: &Context, args: &Args, target: &Target, when: Option<&When>, c
         let slice =
             args.range.map(|(first, last)| format!("/v1/buckets/{bucket}/slice/{path}?first={first}&last={last}{at}"));
         let slice = slice.map(|uri| download(client, &uri)).transpose()?;
-        dated.made.files = write(output, &dated.made, slice)?;
+        dated.files = write(output, &dated, slice)?;
     }
     match &args.output {
         _ if context.out.json => return context.out.document(&dated),
         Some(_) => context.out.done(&result(&dated)),
-        None => context.out.raw(dated.made.proof.as_deref().unwrap_or_default().as_bytes())?,
+        None => context.out.raw(dated.proof.as_deref().unwrap_or_default().as_bytes())?,
     }
     advise(&context.out, &dated);
     Ok(())
@@ -179,7 +179,7 @@ fn write(output: &Path, proof: &Proof, slice: Option<Vec<u8>>) -> Result<Vec<Str
     Ok(files.iter().map(|file| file.display().to_string()).collect())
 }
 
-fn result(DatedProof { made: proof, past, .. }: &DatedProof) -> String {
+fn result(proof: &Proof) -> String {
     let subject = format!("{}/{}", proof.bucket, proof.path.text());
     let written = proof.files.join(", ");
     let is_there = || {
@@ -187,7 +187,8 @@ fn result(DatedProof { made: proof, past, .. }: &DatedProof) -> String {
         state.is_some_and(|state| state.entry.is_some())
     };
     let block = proof.state_block.unwrap_or_default();
-    let then = past.as_ref().map_or_else(String::new, |past| format!(" as it was {}", moment::describe(&past.moment)));
+    let then =
+        proof.past.as_ref().map_or_else(String::new, |past| format!(" as it was {}", moment::describe(&past.moment)));
     match proof.index {
         Some(index) => format!("{subject}{then} is entry {index} of {}: {written}", proof.log_size),
         None if is_there() => format!("{subject} is there at block {block}: {written}"),
@@ -196,7 +197,8 @@ fn result(DatedProof { made: proof, past, .. }: &DatedProof) -> String {
 }
 
 /// Say what the person who checks the proof will miss, and how to get a better one.
-fn advise(out: &Terminal, DatedProof { made, unchanged_since, past, .. }: &DatedProof) {
+fn advise(out: &Terminal, made: &Proof) {
+    let Proof { unchanged_since, past, .. } = made;
     if let Some(ProvenPast { moment, .. }) = past {
         let then = moment::describe(moment);
         match made.state_block {

@@ -1,7 +1,7 @@
 //! `wizefs publish`.
 
 use super::{Context, complete};
-use crate::api::{Proof, PublishReply, Published, Site, SiteChange, SiteChanged, Staying, Stored, V, unhex};
+use crate::api::{Proof, Published, Site, SiteChange, SiteChanged, Staying, Stored, V, unhex};
 use crate::client::{Client, segment};
 use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result, listed};
@@ -84,10 +84,8 @@ impl Source {
     fn files(&self, context: &Context, client: &Client) -> Result<Vec<SourceFile>> {
         let mut left_out = Vec::new();
         let files = match self {
-            Source::Folder(folder) => source::read_folder(folder, &mut left_out)?,
-            Source::Bucket(target) => {
-                source::read_bucket(client, &target.bucket, target.path.as_bytes(), &mut left_out)?
-            }
+            Source::Folder(folder) => source::of_folder(folder, &mut left_out)?,
+            Source::Bucket(target) => source::of_bucket(client, &target.bucket, target.path.as_bytes(), &mut left_out)?,
         };
         if !left_out.is_empty() {
             let mut names: Vec<String> =
@@ -183,8 +181,8 @@ fn print_result(context: &Context, site: &Site, done: Option<Done>) -> Result<()
         let (stored, removed) = done.as_ref().map(|done| (done.stored, done.removed)).unzip();
         let (name, url, txid) = (site.name.clone(), site.url.clone(), txid.map(str::to_owned));
         let (links_to, warnings) = done.map(|done| (done.links_to, done.warnings)).unwrap_or_default();
-        let published = Published { v: V, name, url, txid, files, stored, removed, links_to };
-        return context.out.document(&PublishReply { published, warnings });
+        let published = Published { v: V, name, url, txid, files, stored, removed, links_to, warnings };
+        return context.out.document(&published);
     }
     let what = match &done {
         None => site.name.to_string(),

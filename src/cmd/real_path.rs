@@ -2,7 +2,7 @@
 
 use super::Context;
 use super::meant::{self, ForPart};
-use crate::api::BucketsReply;
+use crate::api::Buckets;
 use crate::client::Client;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, Target, bucket_path, escape};
@@ -50,8 +50,8 @@ pub(super) fn certain_target(context: &Context, typed: &OsStr) -> Result<Target>
 
 /// Whether this machine has a bucket of this name.
 pub(super) fn is_bucket(client: &Client, name: &BucketName) -> Result<bool> {
-    let buckets: BucketsReply = client.get("/v1/buckets")?;
-    Ok(buckets.list.buckets.iter().any(|bucket| bucket.origin == *name))
+    let buckets: Buckets = client.get("/v1/buckets")?;
+    Ok(buckets.buckets.iter().any(|bucket| bucket.origin == *name))
 }
 
 /// `if_ambiguous` gets the first name of the text, if that has two meanings.
@@ -63,8 +63,8 @@ fn find_target(context: &Context, typed: &OsStr, if_ambiguous: &dyn Fn(&str) -> 
         return parsed;
     }
 
-    let buckets: BucketsReply = context.with_node(|client| client.get("/v1/buckets"))?;
-    if let Some(named) = buckets.list.buckets.iter().find(|bucket| Path::new(bucket.origin.as_str()) == first) {
+    let buckets: Buckets = context.with_node(|client| client.get("/v1/buckets"))?;
+    if let Some(named) = buckets.buckets.iter().find(|bucket| Path::new(bucket.origin.as_str()) == first) {
         let is_its_top = |here: PathBuf| find(&buckets, &here) == Some((named.origin.clone(), PathBuf::new()));
         if first.canonicalize().is_ok_and(|here| !is_its_top(here)) {
             if_ambiguous(named.origin.as_str())?;
@@ -102,8 +102,8 @@ pub(super) fn bucket(context: &Context, typed: &str) -> Result<BucketName> {
 }
 
 /// The innermost bucket that has an absolute path, and the path in it.
-fn find(buckets: &BucketsReply, path: &Path) -> Option<(BucketName, PathBuf)> {
-    let mounts = buckets.list.buckets.iter().filter_map(|it| Some((&it.origin, it.mountpoint.clone()?)));
+fn find(buckets: &Buckets, path: &Path) -> Option<(BucketName, PathBuf)> {
+    let mounts = buckets.buckets.iter().filter_map(|it| Some((&it.origin, it.mountpoint.clone()?)));
     let adopted = buckets.mounted_elsewhere.iter().map(|it| (&it.bucket, PathBuf::from(&it.folder)));
 
     let mut found: Vec<(BucketName, PathBuf)> = Vec::new();

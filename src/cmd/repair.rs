@@ -1,7 +1,7 @@
 //! `wizefs repair`.
 
 use super::{Context, complete};
-use crate::api::RepairReply;
+use crate::api::Repaired;
 use crate::client::route;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, Target};
@@ -38,7 +38,7 @@ pub struct Args {
 /// As `verify::repair`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     let Target { bucket, path, .. } = super::real_path::target(context, &args.target)?;
-    let reply: RepairReply = match &args.from {
+    let reply: Repaired = match &args.from {
         None => context.with_node(|client| client.call(Method::POST, &route(&bucket, "repair", &path), None::<&()>))?,
         Some(_) if path.is_root() => return Err(Error::new(Kind::Usage, "name the file that the copy replaces")),
         Some(copy) => {
@@ -62,8 +62,8 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     Err(error.hint(format!("wizefs accept {bucket} --all --dry-run lists what did not come through wizefs. If programs have written a damaged file, wizefs repair {bucket}/PATH returns to its last good version, and wizefs accept {bucket}/PATH keeps their work")))
 }
 
-fn print_result(context: &Context, bucket: &BucketName, reply: &RepairReply) {
-    let repaired = &reply.done.repaired;
+fn print_result(context: &Context, bucket: &BucketName, reply: &Repaired) {
+    let repaired = &reply.repaired;
     for path in repaired {
         context.out.done(&format!("{bucket}/{} has the recorded content again", path.text()));
     }

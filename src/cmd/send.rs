@@ -2,7 +2,7 @@
 
 use super::wallet::known;
 use super::{Context, complete, shards, standing};
-use crate::api::{NodeList, Sent, StatusReply, TransferBytes, TransferRequest};
+use crate::api::{NodeList, Sent, Status, TransferBytes, TransferRequest};
 use crate::client::Client;
 use crate::error::{Error, Kind, Result};
 use crate::passphrase::PassArgs;
@@ -102,7 +102,7 @@ fn receiver(client: &Client, name: &str, is_on_main: bool) -> Result<(String, bo
         if let Some(machine) = client.get::<NodeList>("/v1/nodes")?.nodes.into_iter().find(|node| node.name == name) {
             return Ok((machine.wallet, true));
         }
-        if !is_on_main && client.get::<StatusReply>("/v1/status")?.shard.is_some() {
+        if !is_on_main && client.get::<Status>("/v1/status")?.shard.is_some() {
             return Err(error.hint("to pay another shard, add --main"));
         }
         match shards::named(client, name) {

@@ -98,6 +98,7 @@ fn share(context: &Context, args: &Args, target: &OsStr) -> Result<()> {
         until: args.until.map(|until| until.strftime("%FT%TZ").to_string()),
         by_hand: args.output.is_some(),
         passphrase: args.passphrase.then(|| args.pass.read_exact("the sealed file")).transpose()?.map(Passphrase),
+        ..NewMessage::default()
     };
     context.with_node(|client| {
         sending::send(&context.out, client, &people, &new, args.output.as_deref())?;

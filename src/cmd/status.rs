@@ -2,8 +2,7 @@
 
 use super::{Context, agree, offsite, problems, shards, stake};
 use crate::api::{
-    BucketReply, BucketStatus, MountState, NodeLine, NodeRole, NotRecording, RequestList, Safety, SafetyState,
-    StatusReply, Witness,
+    BucketStatus, MountState, NodeLine, NodeRole, NotRecording, RequestList, Safety, SafetyState, Status, Witness,
 };
 use crate::error::{Result, listed};
 use crate::node::health::differing_files;
@@ -25,7 +24,7 @@ pub struct Args {}
 pub fn run(context: &Context, _args: &Args) -> Result<()> {
     let has_verdict = context.out.is_read_by_person() && !context.out.json;
     let (reply, safety) = context.with_node(|client| {
-        let reply: StatusReply = client.get("/v1/status")?;
+        let reply: Status = client.get("/v1/status")?;
         // A node of an earlier version has no such route.
         let safety = (has_verdict && !reply.buckets.is_empty()).then(|| client.get::<Safety>("/v1/safety").ok());
         Ok((reply, safety.flatten()))
@@ -78,7 +77,7 @@ fn nodes_line(nodes: &[NodeLine], is_staked: bool) -> String {
     if away.is_empty() { line } else { format!("{line}   away: {}", away.join(", ")) }
 }
 
-fn show(out: &Terminal, status: &StatusReply, is_staked: bool) -> Result<()> {
+fn show(out: &Terminal, status: &Status, is_staked: bool) -> Result<()> {
     let node = &status.node;
     match node.pid {
         Some(pid) => {
@@ -122,16 +121,11 @@ fn show(out: &Terminal, status: &StatusReply, is_staked: bool) -> Result<()> {
         return Ok(());
     }
     out.line("")?;
-    let buckets: Vec<BucketStatus> = status.buckets.iter().map(|bucket| bucket.status.clone()).collect();
-    bucket_table(out, &buckets, &status.not_recording)?;
+    bucket_table(out, &status.buckets, &status.not_recording)?;
     show_snapshots(out, status.buckets.iter().filter_map(|bucket| bucket.snapshot.as_ref()))?;
     for bucket in &status.buckets {
         for path in &bucket.hashing {
-            out.warn(&format!(
-                "hashing {}/{}; later changes become final after that",
-                bucket.status.origin,
-                path.text()
-            ));
+            out.warn(&format!("hashing {}/{}; later changes become final after that", bucket.origin, path.text()));
         }
     }
     show_versions(out, &status.buckets);
@@ -161,8 +155,8 @@ fn show_witnesses(out: &Terminal, witnesses: &[Witness]) -> Result<()> {
 }
 
 /// Name holds, and the first bucket whose owner has not chosen yet.
-fn show_versions(out: &Terminal, buckets: &[BucketReply]) {
-    let states = buckets.iter().filter_map(|bucket| Some((&bucket.status.origin, bucket.versions.as_ref()?)));
+fn show_versions(out: &Terminal, buckets: &[BucketStatus]) {
+    let states = buckets.iter().filter_map(|bucket| Some((&bucket.origin, bucket.versions.as_ref()?)));
     for (name, state) in states.clone() {
         if let Some(hold) = &state.hold {
             out.warn(&format!("{name} is under a hold: {}", hold.reason));

@@ -1,7 +1,7 @@
 //! `wizefs sync`.
 
 use super::{Context, complete};
-use crate::api::{OffsiteStatus, ShardStatus, SyncReply};
+use crate::api::{OffsiteStatus, ShardStatus, Synced};
 use crate::client::segment;
 use crate::error::Result;
 use crate::terminal::count;
@@ -43,7 +43,7 @@ pub struct Args {
 #[derive(serde::Serialize)]
 struct Printed<'r> {
     #[serde(flatten)]
-    reply: &'r SyncReply,
+    reply: &'r Synced,
     #[serde(skip_serializing_if = "Option::is_none")]
     shard: Option<ShardStatus>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -61,27 +61,27 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         bucket.as_ref().map_or_else(String::new, |name| format!("/buckets/{}", segment(name.as_str().as_bytes())));
     let copies = args.copies.map_or_else(String::new, |copies| format!("&copies={copies}"));
     let uri = format!("/v1{scope}/sync?strict={}{copies}", args.strict);
-    let (reply, offsite, shard): (SyncReply, _, Option<ShardStatus>) = context.with_node(|client| {
+    let (reply, offsite, shard): (Synced, _, Option<ShardStatus>) = context.with_node(|client| {
         // The stores come first, because a content that they have counts as kept.
         let send = || super::offsite::sync(&context.out, client, bucket.as_ref());
         let mut offsite = args.offsite.then(send);
-        let reply: SyncReply = client.call(Method::POST, &uri, None::<&()>)?;
-        if matches!(&offsite, Some(Ok(status)) if status.block < Some(reply.synced.height)) {
+        let reply: Synced = client.call(Method::POST, &uri, None::<&()>)?;
+        if matches!(&offsite, Some(Ok(status)) if status.block < Some(reply.height)) {
             offsite = Some(send());
         }
         let anchor = || client.call(Method::POST, "/v1/main/anchor", None::<&()>);
         Ok((reply, offsite, args.main.then(anchor).transpose()?))
     })?;
-    let SyncReply { synced, not_recording, snapshots, .. } = &reply;
+    let Synced { not_recording, snapshots, .. } = &reply;
     let offsite = offsite.transpose()?;
     if context.out.json {
         return context.out.document(&Printed { reply: &reply, shard, offsite });
     }
-    let transactions = count(synced.transactions, "transaction");
-    let is_all = synced.open_writers.is_empty() && synced.hashing.is_empty() && not_recording.is_empty();
+    let transactions = count(reply.transactions, "transaction");
+    let is_all = reply.open_writers.is_empty() && reply.hashing.is_empty() && not_recording.is_empty();
     let rest = if is_all { "" } else { " else" };
     let anchored = shard.map(|shard| format!(", and {} has anchored it", shard.main)).unwrap_or_default();
-    let (stored, height) = (if args.offsite { ", and in the store" } else { "" }, synced.height);
+    let (stored, height) = (if args.offsite { ", and in the store" } else { "" }, reply.height);
     context.out.done(&format!("everything{rest} up to block {height} is final ({transactions}){stored}{anchored}"));
     for snapshot in snapshots.iter().filter(|snapshot| snapshot.time.parse().is_ok_and(|time: Timestamp| time >= began))
     {

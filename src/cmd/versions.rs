@@ -59,7 +59,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
 fn cells(
     out: &Terminal,
     target: &Target,
-    VersionLine { put, kept, present, partial, damaged, block_time }: &VersionLine,
+    VersionLine { put, kept, present, partial, damaged }: &VersionLine,
 ) -> Vec<String> {
     let notes = [
         partial.then(|| "being written".to_owned()),
@@ -75,7 +75,7 @@ fn cells(
     vec![
         short(&put.txid).to_owned(),
         put.block.map_or_else(|| "pending".to_owned(), |block| block.to_string()),
-        super::moment::time_cell(out, &put.time, block_time.as_deref()),
+        super::moment::time_cell(out, &put.time, put.block_time.as_deref()),
         put.size.map_or_else(|| out.dash().to_owned(), size),
         if *kept { "yes" } else { "no" }.to_owned(),
         notes.into_iter().flatten().collect::<Vec<_>>().join(", "),

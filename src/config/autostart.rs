@@ -83,13 +83,8 @@ fn root_in(unit: &str) -> Option<PathBuf> {
     Some(path.replace("%%", "%").replace("$$", "$").replace("\\\"", "\"").replace("\\\\", "\\").into())
 }
 
-/// Whether the first root that was set starts at the login of this user; `None` if this machine has no systemd.
-pub fn is_on() -> Option<bool> {
-    units().map(|units| is_enabled(&units, UNIT))
-}
-
 /// Whether the node of this root starts at the login of this user; `None` if this machine has no systemd.
-pub(crate) fn is_on_for(root: &Path) -> Option<bool> {
+pub(crate) fn is_on(root: &Path) -> Option<bool> {
     units().map(|units| is_enabled(&units, &unit_name(&units, root)))
 }
 

@@ -71,7 +71,7 @@ impl Export {
     /// Find the moment, and refuse it if a content is not there.
     ///
     /// # Errors
-    /// As [`PastTree::at`]; [`Kind::NOT_KEPT`] or [`Kind::Busy`] unless the export may be partial.
+    /// As [`PastTree::at`]; [`Kind::NotKept`] or [`Kind::Busy`] unless the export may be partial.
     fn new(node: Arc<Node>, (name, path): (&BucketName, &BucketPath), query: &ExportQuery) -> Result<Export> {
         crate::root::trial::expect_original(node.root().path())?;
         let is_member = node.ledger().standing() != Standing::Gone;

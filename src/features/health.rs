@@ -20,7 +20,7 @@ pub(super) use heartbeat::HEARTBEAT;
 pub(super) use notify::NOTIFIER;
 pub(crate) use routes::routes;
 
-use crate::api::{self, Acknowledgement, ProblemList, StatusReply};
+use crate::api::{self, Acknowledgement, ProblemList, Status};
 use crate::clock::{MINUTE, SECOND};
 use crate::error::{Error, Result};
 use crate::name::BucketName;
@@ -104,9 +104,9 @@ impl<'a> Health<'a> {
     }
 
     /// The status of the node and its features, with their problems.
-    pub(crate) fn status(&self) -> Result<StatusReply> {
+    pub(crate) fn status(&self) -> Result<Status> {
         let (status, list) = self.inspect();
-        Ok(StatusReply { problems: Some(self.for_client(list.problems)), ..status? })
+        Ok(Status { problems: Some(self.for_client(list.problems)), ..status? })
     }
 
     /// The answers to "are my files safe?".
@@ -141,7 +141,7 @@ impl<'a> Health<'a> {
         }
     }
 
-    fn inspect(&self) -> (Result<StatusReply>, ProblemList) {
+    fn inspect(&self) -> (Result<Status>, ProblemList) {
         let node = self.node;
         let inspection = self.state.inspections.fetch_add(1, Ordering::AcqRel) + 1;
 

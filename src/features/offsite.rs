@@ -157,7 +157,7 @@ impl<'a> Offsite<'a> {
 
     fn expect_contents_sent(&self) -> Result<()> {
         let lacks = if self.is_used() { self.status()?.lacks } else { Vec::new() };
-        if lacks.is_empty() { Ok(()) } else { Err(Error::new(Kind::NOT_KEPT, crate::error::listed(&lacks))) }
+        if lacks.is_empty() { Ok(()) } else { Err(Error::new(Kind::NotKept, crate::error::listed(&lacks))) }
     }
 
     /// Upload a restriction at once. Returns a warning if a rescue would lift it.

@@ -4,7 +4,7 @@
 
 mod cache;
 mod pages;
-pub mod redirects;
+mod redirects;
 mod routes;
 mod upload;
 

@@ -15,7 +15,7 @@ use crate::http::places::place;
 use crate::http::{blocking, body, content_stream};
 use crate::name::{BucketName, bucket_path};
 use crate::node::buckets::removal::Deletion;
-use crate::node::{Node, Recorded};
+use crate::node::{Conditions, Node, PutOptions, Recorded};
 use axum::body::Body;
 use axum::http::Method;
 use bytes::Bytes;
@@ -91,9 +91,11 @@ impl Service {
             (None, Change::Put(content)) => {
                 let _place = place().await?;
                 let mut content = SyncIoBridge::new(StreamReader::new(content));
-                blocking(move || node.put(&name, &path, None, &mut content)).await?.txid
+                blocking(move || node.put(&Conditions::default(), &name, &path, PutOptions::default(), &mut content))
+                    .await?
+                    .txid
             }
-            (None, Change::Remove) => blocking(move || node.remove(&name, &path)).await?.txid,
+            (None, Change::Remove) => blocking(move || node.remove(&Conditions::default(), &name, &path)).await?.txid,
         };
         Ok(txid.unwrap_or_default())
     }

@@ -77,16 +77,6 @@ impl Guard {
         Guard { named: Some(named), ..self }
     }
 
-    /// Whether a request with this head has the token, one with a name, or that of a session.
-    pub fn knows_token(&self, headers: &HeaderMap) -> bool {
-        self.token.is_none()
-            || match self.identify(headers) {
-                Token::Missing | Token::Unknown => false,
-                Token::Unnamed => true,
-                Token::Named(user) => !user.removed && !user.expired,
-            }
-    }
-
     fn identify(&self, headers: &HeaderMap) -> Token {
         let Some(given) = token_in(headers) else { return Token::Missing };
         if self.token.is_some_and(|token| blake3::hash(&given) == token) {
@@ -479,9 +469,8 @@ mod tests {
         ];
         for (field, known) in fields {
             let headers = [(header::AUTHORIZATION, field.parse().unwrap())].into_iter().collect();
-            assert_eq!(guard.knows_token(&headers), known, "{field}");
+            assert_eq!(matches!(guard.identify(&headers), Token::Unnamed), known, "{field}");
         }
-        assert!(!guard.knows_token(&HeaderMap::new()));
-        assert!(Guard::default().knows_token(&HeaderMap::new()));
+        assert!(matches!(guard.identify(&HeaderMap::new()), Token::Missing));
     }
 }

@@ -191,11 +191,7 @@ impl Routes {
         let about = "Buckets, their files and the ledger of a wizefs node. Routes outside /v1 are its predecessor's.";
         let info = InfoBuilder::new().title("wizefs").version(env!("CARGO_PKG_VERSION")).description(Some(about));
         let bearer = SecurityScheme::Http(Http::new(HttpAuthScheme::Bearer));
-        let components = ComponentsBuilder::new()
-            .schemas_from_iter(schemas)
-            // Both names are released, and generated clients name a type after each.
-            .schema("StatusReply", Ref::from_schema_name("Status"))
-            .security_scheme(TOKEN, bearer);
+        let components = ComponentsBuilder::new().schemas_from_iter(schemas).security_scheme(TOKEN, bearer);
         let mut document = OpenApi::new(info.build(), paths);
         document.components = Some(components.build());
         // A node may or may not require a token.

@@ -9,7 +9,7 @@ use wizefs_fs::meter::Histogram;
 
 /// Counters of a running node.
 #[derive(Default)]
-pub struct Counters {
+pub(crate) struct Counters {
     /// Replies by service, method and code, and how long they took.
     pub(crate) requests: Mutex<BTreeMap<Request, Arc<Histogram>>>,
     pub(crate) verified: Mutex<Verified>,
@@ -57,7 +57,7 @@ pub(crate) struct Verified {
 
 impl Counters {
     /// Count a request that was answered.
-    pub fn answered(&self, service: &'static str, method: &str, code: u16, took: Duration) {
+    pub(crate) fn answered(&self, service: &'static str, method: &str, code: u16, took: Duration) {
         let method = METHODS.into_iter().find(|known| *known == method).unwrap_or("other");
         let request = Request { service, method, code };
         let histogram = Arc::clone(self.requests.lock().entry(request).or_default());
@@ -65,7 +65,7 @@ impl Counters {
     }
 
     /// Count a finished run of `verify`.
-    pub fn verified(&self, found: &VerifySummary) {
+    pub(crate) fn verified(&self, found: &VerifySummary) {
         let mut all = self.verified.lock();
         all.runs += 1;
         all.ok += found.ok;

@@ -34,55 +34,22 @@ use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind, FsError};
 use wizefs_ledger::{Hash, History, Logged, Order};
 
 /// What a put does, apart from storing the content.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct PutOptions {
+    /// Without it, a replaced file keeps its permission bits.
     pub(crate) mode: Option<u32>,
     pub(crate) mtime_ns: Option<i64>,
-    /// Whether the caller syncs later.
+    /// Whether the caller syncs later. Otherwise the change is final when the put returns.
     pub(crate) stays_pending: bool,
 }
 
 impl Node {
-    /// Store a file, or replace an existing one. Without a `mode`, a replaced file keeps its permission bits. The change is final
-    /// when this returns.
+    /// Store a file, or replace an existing one.
     ///
     /// # Errors
-    /// [`Kind::NotAFile`] if there is a directory at the path, [`Kind::NoSpace`], [`Kind::BucketUnknown`].
-    pub fn put(
-        &self,
-        name: &BucketName,
-        path: &BucketPath,
-        mode: Option<u32>,
-        content: &mut dyn Read,
-    ) -> Result<api::Stored> {
-        self.put_if(&Conditions::default(), name, path, mode, content)
-    }
-
-    /// Like [`Node::put`], but only if the conditions hold; otherwise [`Kind::Precondition`].
-    pub fn put_if(
-        &self,
-        conditions: &Conditions,
-        name: &BucketName,
-        path: &BucketPath,
-        mode: Option<u32>,
-        content: &mut dyn Read,
-    ) -> Result<api::Stored> {
-        self.store(conditions, name, path, PutOptions { mode, mtime_ns: None, stays_pending: false }, content)
-    }
-
-    /// Like [`Node::put_if`] for one of many files: the change stays pending, and the caller syncs after the last one.
-    pub fn put_pending(
-        &self,
-        conditions: &Conditions,
-        name: &BucketName,
-        path: &BucketPath,
-        mode: Option<u32>,
-        content: &mut dyn Read,
-    ) -> Result<api::Stored> {
-        self.store(conditions, name, path, PutOptions { mode, mtime_ns: None, stays_pending: true }, content)
-    }
-
-    pub(crate) fn store(
+    /// [`Kind::NotAFile`] if there is a directory at the path, [`Kind::Precondition`] if the conditions do not hold,
+    /// [`Kind::NoSpace`], [`Kind::BucketUnknown`].
+    pub(crate) fn put(
         &self,
         conditions: &Conditions,
         name: &BucketName,
@@ -95,7 +62,7 @@ impl Node {
         Ok(stored)
     }
 
-    /// As [`Node::store`], and say what has become of the former content.
+    /// As [`Node::put`], and say what has become of the former content.
     pub(crate) fn replace(
         &self,
         conditions: &Conditions,
@@ -159,19 +126,14 @@ impl Node {
     /// Remove a file or symbolic link. The change is final when this returns.
     ///
     /// # Errors
-    /// [`Kind::FileMissing`]; [`Kind::NotAFile`] for a directory.
-    pub fn remove(&self, name: &BucketName, path: &BucketPath) -> Result<api::Changed> {
-        self.remove_if(&Conditions::default(), name, path)
-    }
-
-    /// Like [`Node::remove`], but only if the conditions hold; otherwise [`Kind::Precondition`].
-    pub fn remove_if(&self, conditions: &Conditions, name: &BucketName, path: &BucketPath) -> Result<api::Changed> {
+    /// [`Kind::FileMissing`]; [`Kind::NotAFile`] for a directory; [`Kind::Precondition`] if the conditions do not hold.
+    pub fn remove(&self, conditions: &Conditions, name: &BucketName, path: &BucketPath) -> Result<api::Changed> {
         let (changed, fate) = self.remove_file(conditions, name, path)?;
         self.report_fate(name, path, &fate);
         Ok(changed)
     }
 
-    /// As [`Node::remove_if`], and say what has become of the content.
+    /// As [`Node::remove`], and say what has become of the content.
     pub(crate) fn remove_file(
         &self,
         conditions: &Conditions,
@@ -201,20 +163,12 @@ impl Node {
 
     /// Sign the current state of `path` as the user's own change: a file, a directory without its contents, a symbolic link, or
     /// the removal of what the ledger has there.
+    /// The warning says which content of an encrypted file is corrected or lost.
     ///
     /// # Errors
     /// [`Kind::FileMissing`] if the ledger has nothing there either; [`Kind::NotAFile`] for special files, which are never
     /// recorded; [`Kind::Busy`] while the file is being written.
-    pub fn accept(&self, name: &BucketName, path: &BucketPath) -> Result<api::Changed> {
-        self.accept_with_warning(name, path).map(|accepted| accepted.reply)
-    }
-
-    /// As [`Node::accept`]. The warning says which content of an encrypted file is corrected or lost.
-    pub(crate) fn accept_with_warning(
-        &self,
-        name: &BucketName,
-        path: &BucketPath,
-    ) -> Result<api::Warned<api::Changed>> {
+    pub(crate) fn accept(&self, name: &BucketName, path: &BucketPath) -> Result<api::Warned<api::Changed>> {
         let bucket = self.bucket(name)?;
         let mut warning = None;
         let number = self.accept_pending(&bucket, path, |fs, path| {

@@ -14,7 +14,7 @@ pub(crate) use buckets::differing_files;
 use super::cluster::Cluster;
 use super::copies::Copies;
 use super::{Node, Role};
-use crate::api::StatusReply;
+use crate::api::Status;
 use crate::clock::{MINUTE, SECOND, age, timestamp};
 use crate::error::Result;
 use crate::name::BucketName;
@@ -109,7 +109,7 @@ fn has_no_room(node: &Node) -> bool {
 }
 
 /// The problems of the core that `blockers` does not have.
-pub(crate) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
+pub(crate) fn inspect(node: &Node, status: &Status) -> Vec<Problem> {
     let mut found = root::problems::inspect(&node.root);
     let now_us = node.runner.now_us();
 
@@ -154,8 +154,8 @@ pub(crate) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
 }
 
 /// Removing files frees no room while they are kept, so the remedy for a full disk must say what does.
-pub(crate) fn name_deleted_bytes(found: &mut [Problem], status: &StatusReply) {
-    let hints = status.buckets.iter().filter_map(|bucket| bucket.versions.as_ref()?.how_to_free(&bucket.status.origin));
+pub(crate) fn name_deleted_bytes(found: &mut [Problem], status: &Status) {
+    let hints = status.buckets.iter().filter_map(|bucket| bucket.versions.as_ref()?.how_to_free(&bucket.origin));
     for hint in hints {
         for problem in found.iter_mut().filter(|problem| problem.is(Code::DISK_SPACE)) {
             problem.remedy = format!("{}; {hint}", problem.remedy);

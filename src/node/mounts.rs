@@ -194,6 +194,8 @@ impl Node {
             recovered: 0,
             rest: self.listeners().rest.map(|address| address.to_string()),
             bypassing: Vec::new(),
+            moment: None,
+            own_path: None,
         }
     }
 

@@ -20,18 +20,10 @@ const UNUSED: Duration = Duration::from_secs(12 * 3600);
 const MOST: usize = 256;
 
 /// A file that is fetched without a token, once.
-#[derive(Debug, Clone)]
-pub struct Download {
-    /// The bucket.
-    pub bucket: BucketName,
-    /// The file.
-    pub path: BucketPath,
-}
-
-/// A download with its circumstances.
 #[derive(Debug)]
-pub(crate) struct Offered {
-    pub(crate) download: Download,
+pub(crate) struct Download {
+    pub(crate) bucket: BucketName,
+    pub(crate) path: BucketPath,
     /// Its WHEN, if it is of the past.
     pub(crate) at: Option<String>,
     /// The token that has asked for it.
@@ -48,7 +40,7 @@ struct Kept {
     tickets: Vec<(blake3::Hash, Instant, bool, Actor)>,
     /// With when it was last used, and who has opened it.
     tokens: Vec<(blake3::Hash, Instant, Actor)>,
-    downloads: Vec<(blake3::Hash, Instant, Offered)>,
+    downloads: Vec<(blake3::Hash, Instant, Download)>,
     voided: Option<Instant>,
 }
 
@@ -80,15 +72,11 @@ fn secret() -> Result<(String, blake3::Hash)> {
 
 impl Sessions {
     /// A ticket that opens one session.
+    /// The session acts for `opener`.
     ///
     /// # Errors
     /// The kernel has no random numbers.
-    pub fn ticket(&self) -> Result<String> {
-        self.ticket_for(Actor::via("command"))
-    }
-
-    /// As [`Sessions::ticket`]. The session acts for `opener`.
-    pub(crate) fn ticket_for(&self, opener: Actor) -> Result<String> {
+    pub(crate) fn ticket(&self, opener: Actor) -> Result<String> {
         let ((text, hash), now) = (secret()?, Instant::now());
         let mut kept = self.0.lock();
         kept.forget_old(now);
@@ -126,11 +114,6 @@ impl Sessions {
         make_room(&mut kept.tokens, |(.., other)| other.token_name() == opener.token_name());
         kept.tokens.push((hash, now, opener));
         Ok(text)
-    }
-
-    /// Whether this is the token of a session, which is used now.
-    pub fn knows(&self, token: &[u8]) -> bool {
-        self.opener(token).is_some()
     }
 
     /// Who has opened the session with this token, which is used now.
@@ -186,26 +169,16 @@ impl Sessions {
     ///
     /// # Errors
     /// The kernel has no random numbers.
-    pub fn download(&self, download: Download) -> Result<String> {
-        self.offer(Offered { download, at: None, user: None })
-    }
-
-    /// As [`Sessions::download`], also for a file of the past, or for a named token.
-    pub(crate) fn offer(&self, offered: Offered) -> Result<String> {
+    pub(crate) fn offer(&self, download: Download) -> Result<String> {
         let ((text, hash), now) = (secret()?, Instant::now());
         let mut kept = self.0.lock();
         kept.forget_old(now);
-        kept.downloads.push((hash, now, offered));
+        kept.downloads.push((hash, now, download));
         Ok(text)
     }
 
     /// The file for such an id, which is used up.
-    pub fn take_download(&self, id: &str) -> Option<Download> {
-        self.take_offer(id).filter(|offered| offered.at.is_none()).map(|offered| offered.download)
-    }
-
-    /// As [`Sessions::take_download`], for any offer.
-    pub(crate) fn take_offer(&self, id: &str) -> Option<Offered> {
+    pub(crate) fn take_download(&self, id: &str) -> Option<Download> {
         let hash = blake3::hash(id.as_bytes());
         let mut kept = self.0.lock();
         kept.forget_old(Instant::now());
@@ -227,7 +200,7 @@ impl Sessions {
 
     /// End the downloads from a bucket that is removed.
     pub(super) fn forget_downloads(&self, bucket: &BucketName) {
-        self.0.lock().downloads.retain(|(.., offered)| offered.download.bucket != *bucket);
+        self.0.lock().downloads.retain(|(.., download)| download.bucket != *bucket);
     }
 }
 
@@ -238,22 +211,22 @@ mod tests {
     #[test]
     fn a_ticket_opens_one_session() {
         let sessions = Sessions::default();
-        let ticket = sessions.ticket().unwrap();
+        let ticket = sessions.ticket(Actor::via("command")).unwrap();
         let token = sessions.open(&ticket).unwrap();
-        assert!(sessions.knows(token.as_bytes()) && !sessions.knows(ticket.as_bytes()));
+        assert!(sessions.opener(token.as_bytes()).is_some() && sessions.opener(ticket.as_bytes()).is_none());
         assert_eq!(sessions.open(&ticket).unwrap_err().kind, Kind::Refused);
         assert_eq!(sessions.open("nonsense").unwrap_err().kind, Kind::Unauthorised);
         assert!(sessions.was_used(&ticket) && !sessions.was_used("nonsense"));
         assert_eq!(sessions.end_all(), 1);
-        assert!(!sessions.knows(token.as_bytes()));
+        assert!(sessions.opener(token.as_bytes()).is_none());
     }
 
     #[test]
     fn tickets_and_sessions_end_with_time() {
         let sessions = Sessions::default();
-        let (now, late) = (Instant::now(), sessions.ticket().unwrap());
+        let (now, late) = (Instant::now(), sessions.ticket(Actor::via("command")).unwrap());
         assert_eq!(sessions.open_at(&late, now + MOMENT * 2).unwrap_err().kind, Kind::Unauthorised);
-        let token = sessions.open_at(&sessions.ticket().unwrap(), now).unwrap();
+        let token = sessions.open_at(&sessions.ticket(Actor::via("command")).unwrap(), now).unwrap();
         assert!(sessions.opener_at(token.as_bytes(), now + UNUSED / 2).is_some());
         assert!(sessions.opener_at(token.as_bytes(), now + UNUSED).is_some(), "it was used in between");
         assert!(sessions.opener_at(token.as_bytes(), now + UNUSED * 2).is_none());
@@ -264,7 +237,9 @@ mod tests {
         let sessions = Sessions::default();
         let path = |number: usize| BucketPath::new(number.to_string().into_bytes()).unwrap();
         let bucket = BucketName::new("docs").unwrap();
-        let download = |number| sessions.download(Download { bucket: bucket.clone(), path: path(number) }).unwrap();
+        let download = |number| {
+            sessions.offer(Download { bucket: bucket.clone(), path: path(number), at: None, user: None }).unwrap()
+        };
         let first = download(0);
         assert_eq!(sessions.take_download(&first).unwrap().path, path(0));
         assert!(sessions.take_download(&first).is_none());

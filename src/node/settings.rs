@@ -55,7 +55,7 @@ impl Node {
         *self.chosen.0.lock() = Habits { mount, verify_every, users };
     }
 
-    /// What is in force.
+    /// What is in force, without the relay, which belongs to the interface.
     pub fn settings(&self) -> Settings {
         let Habits { mount, verify_every, users } = self.chosen.0.lock().clone();
         let listeners = self.listeners();
@@ -68,7 +68,8 @@ impl Node {
             users,
             mount,
             verify_every,
-            login: autostart::is_on_for(self.root.path()),
+            login: autostart::is_on(self.root.path()),
+            relay: None,
         }
     }
 
@@ -76,7 +77,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`]; [`Kind::ConfigParse`] or [`Kind::ConfigSave`] for `node.conf`.
-    pub fn change_settings(&self, change: &SettingsChange) -> Result<Settings> {
+    pub fn change_settings(&self, change: &SettingsChange) -> Result<()> {
         let known = self.chosen.mounts();
         if let Some(name) =
             change.mount.iter().flatten().find(|name| !known.contains(name) && !self.bucket_state(name).0)
@@ -99,16 +100,11 @@ impl Node {
         for name in known.iter().chain(change.mount.iter().flatten()) {
             wanted.follow_list(name);
         }
-        Ok(self.settings())
+        Ok(())
     }
 
     /// Days between two checks of a bucket; 0 for none.
     pub(crate) fn verify_every(&self) -> u32 {
         self.chosen.0.lock().verify_every
-    }
-
-    /// Mount the buckets that are wanted at each start. One that fails keeps no other from it.
-    pub fn mount_wanted(&self) {
-        WantedMounts::of(self).mount_all(&|_| ());
     }
 }

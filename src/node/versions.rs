@@ -239,13 +239,13 @@ impl<'n> Versions<'n> {
     /// Open a stored content. Each byte is compared with its hash.
     ///
     /// # Errors
-    /// [`Kind::NOT_KEPT`]; [`Kind::Damaged`].
+    /// [`Kind::NotKept`]; [`Kind::Damaged`].
     pub(crate) fn open(&self, id: &BucketId, size: u64, blake3: &[u8; 32]) -> Result<Verified> {
         self.open_anywhere(id, size, blake3)?.map_err(|error| match error {
             FsError::Damaged(why) => {
                 Error::new(Kind::Damaged, why).hint("wizefs verify --versions checks all kept contents")
             }
-            error if error.errno() == Errno::NODATA => Error::new(Kind::NOT_KEPT, "its content is not kept"),
+            error if error.errno() == Errno::NODATA => Error::new(Kind::NotKept, "its content is not kept"),
             error => errors::fs(error),
         })
     }

@@ -99,6 +99,8 @@ pub struct Joined {
     pub host: String,
     /// Height of the last block here.
     pub height: u64,
+    /// The number of its blocks that the chain has given up.
+    pub lost_blocks: u64,
 }
 
 /// How a machine joins.
@@ -110,6 +112,8 @@ pub struct Joining {
     pub listen: SocketAddr,
     /// It was a node of this chain before, and may have buckets.
     pub again: bool,
+    /// The root may still be a node of another chain, and one that joins again gets a new wallet.
+    pub force: bool,
 }
 
 /// Make this root a node of another machine's chain. The caller must hold the root's lock. `bytes` is called with the
@@ -118,19 +122,12 @@ pub struct Joining {
 /// # Errors
 /// [`Kind::ConfigChange`] if the root has buckets, unless it joins again; [`Kind::Unreachable`]; [`Kind::Unauthorised`] for an invalid
 /// invitation.
-pub async fn join(config: &Config, invitation: &Invitation, joining: &Joining, bytes: &dyn Fn(u64)) -> Result<Joined> {
-    join_forcing(config, invitation, joining, false, bytes).await.map(|(joined, _)| joined)
-}
-
-/// As [`join`]. With `force`, the root may still be a node of another chain, and one that joins again gets a new wallet.
-/// Also returns the number of its blocks that the chain has given up.
-pub(crate) async fn join_forcing(
+pub(crate) async fn join(
     config: &Config,
     invitation: &Invitation,
     joining: &Joining,
-    force: bool,
     bytes: &dyn Fn(u64),
-) -> Result<(Joined, u64)> {
+) -> Result<Joined> {
     if invitation.is_for_shard {
         return Err(Error::new(Kind::Usage, "this invitation is for a shard, which keeps its own history"));
     }
@@ -145,7 +142,7 @@ pub(crate) async fn join_forcing(
         (wallet, PeerKeys::of(&root)?)
     };
     let mut asking = Asking::new(invitation, joining, &wallet, &keys);
-    let kept_wallet = if joining.again && !force { rejoin::first_key(&root) } else { None };
+    let kept_wallet = if joining.again && !joining.force { rejoin::first_key(&root) } else { None };
     if let Some(first) = kept_wallet {
         asking.wallet = first.to_string();
     }
@@ -156,7 +153,7 @@ pub(crate) async fn join_forcing(
     addresses.insert(host_number, host);
     let folder = root.path().join(ARRIVING);
     let block = receive(&mut sender, &asking, &folder, &addresses, bytes).await?;
-    expect_free(&root, &block, force)?;
+    expect_free(&root, &block, joining.force)?;
 
     let nodes = rejoin::open_as_before(&root, &folder).and_then(|ledger| ledger.nodes()).unwrap_or_default();
     let was_listed = nodes.list.iter().any(|node| node.peer_key == keys.public());
@@ -169,7 +166,8 @@ pub(crate) async fn join_forcing(
         admitted.log_key.ok_or_else(|| Error::new(Kind::Failed, "the inviting node did not send the log key"))?;
     let log_key = LogKey::from_seed(&seed);
     let arrived = follow(&mut sender, &folder, &wallet, &log_key).await.map_err(|error| unfinished(&error))?;
-    let joined = Joined { name: admitted.name, host: admitted.host, height: block.header.height.max(admitted.height) };
+    let height = block.header.height.max(admitted.height);
+    let joined = Joined { name: admitted.name, host: admitted.host, height, lost_blocks: 0 };
 
     let own = rejoin::open_as_before(&root, &root.ledger())
         .filter(|own| was_listed && !joining.again && is_beginning_of(own, &arrived));
@@ -182,7 +180,7 @@ pub(crate) async fn join_forcing(
         drop(arrived);
         std::fs::remove_dir_all(&folder)
             .map_err(|e| Error::io(Kind::Root, format!("cannot remove {}", folder.display()), &e))?;
-        return Ok((joined, 0));
+        return Ok(joined);
     }
 
     let was_node = LogKey::load(&root.log_key()).is_ok_and(|known| known.public() == log_key.public());
@@ -203,7 +201,7 @@ pub(crate) async fn join_forcing(
     if joining.again {
         rejoin::use_new_keys(&root, kept_wallet.is_some())?;
     }
-    Ok((joined, lost_blocks))
+    Ok(Joined { lost_blocks, ..joined })
 }
 
 /// Whether the ledger of a node is sound, and differs from the arrived one only in how far it has come.

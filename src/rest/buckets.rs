@@ -12,7 +12,6 @@ use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{IF_WEAK, answer, bucket_at, warn_if_weak};
 use crate::name::BucketName;
-use crate::node::buckets::create::Keeping;
 use crate::node::buckets::removal::Deletion;
 use crate::node::copies::Copies;
 use crate::node::snapshots;
@@ -28,8 +27,8 @@ use utoipa::IntoParams;
 
 pub(super) fn routes() -> Routes {
     Routes::new()
-        .get("/v1/status", Need::Any, status, about("The node at a glance").reply::<api::StatusReply>())
-        .get("/v1/buckets", Need::ReadSome, list, about("All buckets").reply::<api::BucketsReply>())
+        .get("/v1/status", Need::Any, status, about("The node at a glance").reply::<api::Status>())
+        .get("/v1/buckets", Need::ReadSome, list, about("All buckets").reply::<api::Buckets>())
         .post(
             "/v1/buckets",
             Need::Owner,
@@ -37,7 +36,7 @@ pub(super) fn routes() -> Routes {
             create,
             about("Create a bucket; with `from`, lines of progress come first")
                 .query::<CreateQuery>()
-                .body::<api::CreateRequest>()
+                .body::<api::Create>()
                 .reply::<api::Created>()
                 .lines::<api::CreateLine>()
                 .warning(IF_WEAK),
@@ -96,7 +95,7 @@ pub(super) fn routes() -> Routes {
 }
 
 fn synced() -> crate::http::openapi::About {
-    about("Make everything done so far final").query::<SyncQuery>().reply::<api::SyncReply>()
+    about("Make everything done so far final").query::<SyncQuery>().reply::<api::Synced>()
 }
 
 async fn status(State(node): State<Arc<Node>>, access: Access) -> Response {
@@ -106,8 +105,8 @@ async fn status(State(node): State<Arc<Node>>, access: Access) -> Response {
 async fn list(State(node): State<Arc<Node>>, access: Access) -> Response {
     answer(move || {
         let reply = visible::buckets(&access, WantedMounts::of(&node).buckets()?);
-        let labels = Ui::of(&node).labels(reply.list.buckets.iter().map(|bucket| &bucket.origin));
-        Ok(api::BucketsReply { labels, ..reply })
+        let labels = Ui::of(&node).labels(reply.buckets.iter().map(|bucket| &bucket.origin));
+        Ok(api::Buckets { labels, ..reply })
     })
     .await
 }
@@ -119,8 +118,8 @@ async fn create(
     QueryParams(query): QueryParams<CreateQuery>,
     sent: Sent,
 ) -> Response {
-    let (request, keeping) = match sent.json() {
-        Ok(api::CreateRequest { create, exclude }) => (create, Keeping { versions: query.versions, exclude }),
+    let request = match sent.json() {
+        Ok(request) => api::Create { versions: query.versions, ..request },
         Err(error) => return error.into_response(),
     };
     if let Err(error) = access.require_for_paths(&[&request.from, &request.passfile, &request.recovery]) {
@@ -130,7 +129,7 @@ async fn create(
     let warned = move |line| warn_if_weak(line, passphrase.as_ref().map(api::Passphrase::bytes));
     if query.detached && request.from.is_some() {
         return answer(move || {
-            Ok(warned(match node.create_detached_keeping(request, keeping, query.mount)? {
+            Ok(warned(match node.create_detached(request, query.mount)? {
                 Started::Goes(progress) => api::CreateLine::Progress { progress },
                 Started::Done(created) => api::CreateLine::Created(*created),
             }))
@@ -138,12 +137,11 @@ async fn create(
         .await;
     }
     if request.from.is_none() {
-        let create = move || node.create_keeping(&request, &keeping, &mut |_| std::ops::ControlFlow::Continue(()));
+        let create = move || node.create(&request, &mut |_| std::ops::ControlFlow::Continue(()));
         return answer(move || create().map(api::CreateLine::Created).map(warned)).await;
     }
     lines::lines(move |lines| {
-        let created = node
-            .create_keeping(&request, &keeping, &mut |progress| lines.line(&api::CreateLine::Progress { progress }))?;
+        let created = node.create(&request, &mut |progress| lines.line(&api::CreateLine::Progress { progress }))?;
         // The bucket exists, even if nobody reads the last line.
         let _gone = lines.line(&warned(api::CreateLine::Created(created)));
         Ok(())
@@ -214,7 +212,7 @@ struct SyncQuery {
 }
 
 impl SyncQuery {
-    fn work(&self, node: &Node, name: Option<&BucketName>) -> Result<api::SyncReply> {
+    fn work(&self, node: &Node, name: Option<&BucketName>) -> Result<api::Synced> {
         let outdated = snapshots::request(node, name);
         let synced = node.sync(name, self.strict)?;
         if let Some(name) = Notary::take_refusal(node.ledger(), name.map(BucketName::as_str)).map_err(errors::ledger)? {
@@ -231,7 +229,7 @@ impl SyncQuery {
         not_kept.extend(gaps);
         if self.strict && !not_kept.is_empty() {
             let problems: Vec<String> = not_kept.iter().map(ToString::to_string).collect();
-            let error = Error::new(Kind::NOT_KEPT, format!("everything is final, but not kept: {}", listed(&problems)));
+            let error = Error::new(Kind::NotKept, format!("everything is final, but not kept: {}", listed(&problems)));
             return Err(match hint {
                 Some(hint) => error.hint(hint),
                 None => error.without_hint(),
@@ -242,12 +240,12 @@ impl SyncQuery {
         }
         let mut snapshots = snapshots::latest_of(node, name, u64::MAX)?;
         snapshots.retain(|snapshot| !outdated.contains(&snapshot.bucket));
-        Ok(api::SyncReply {
-            synced,
+        Ok(api::Synced {
             not_recording: WantedMounts::of(node).not_recording_of(name)?,
             not_kept,
             dropped: Versions::of(node).announce_drops(name),
             snapshots,
+            ..synced
         })
     }
 }

@@ -373,5 +373,5 @@ async fn one_block(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 
 async fn mine(State(node): State<Arc<Node>>) -> Response {
     let behind = wait_for_queued(&node, None).await;
-    (behind, answer(move || node.mine_now()).await).into_response()
+    (behind, answer(move || node.mine()).await).into_response()
 }

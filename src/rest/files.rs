@@ -92,7 +92,7 @@ pub(super) fn routes() -> Routes {
             restore,
             about("Replace a file with a copy, only if that has the recorded content")
                 .upload(BYTES)
-                .reply::<api::RepairReply>(),
+                .reply::<api::Repaired>(),
         )
         .post("/v1/buckets/{bucket}/batch", Need::Write, Changes::Bucket, batch, about_batch())
         .post("/v1/keep", Need::Path, Changes::NoBucket, keep, about_keep())
@@ -336,12 +336,12 @@ async fn batch(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response 
 
 fn about_repair() -> About {
     about("Replace damaged files with the recorded content from the kept versions or another node")
-        .reply::<api::RepairReply>()
+        .reply::<api::Repaired>()
 }
 
 async fn repair(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     match target(&uri) {
-        Ok((name, path)) => answer(move || verify::repair_all(&node, &name, &path).map(api::Warned::of)).await,
+        Ok((name, path)) => answer(move || verify::repair(&node, &name, &path).map(api::Warned::of)).await,
         Err(error) => error.into_response(),
     }
 }
@@ -364,7 +364,7 @@ async fn keep(State(node): State<Arc<Node>>, sent: Sent) -> Response {
 async fn accept(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap) -> Response {
     answer(move || {
         let (name, path) = target(&uri)?;
-        let accept = || node.accept_with_warning(&name, &path);
+        let accept = || node.accept(&name, &path);
         let accepted = noted(&node, (&name, &headers, false), accept, |accepted| {
             vec![(path.clone(), accepted.reply.txid.clone())]
         })?;

@@ -67,13 +67,13 @@ pub(super) fn routes() -> Routes {
             forget,
             about("Erase the content of a transaction")
                 .query::<ForgetQuery>()
-                .reply::<api::ForgetReply>()
+                .reply::<api::Forgotten>()
                 .warning(crate::http::ABOUT_STORE),
         )
 }
 
 fn logged() -> About {
-    about("List the transactions, newest first").query::<LogQuery>().query::<EventsQuery>().lines::<api::LogEntry>()
+    about("List the transactions, newest first").query::<LogQuery>().query::<EventsQuery>().lines::<api::LogLine>()
 }
 
 fn verified() -> About {
@@ -126,7 +126,7 @@ async fn log(
             let behind = wait_for_queued(&node, scope.clone()).await;
             let reply = lines::lines(move |lines| {
                 let scope = scope.as_ref().map(|(name, path)| (name, path));
-                node.log_with_events(scope, (query, events), lines)
+                node.log(scope, (query, events), lines)
             });
             (behind, reply).into_response()
         }
@@ -218,7 +218,7 @@ async fn forget(
         // It may be only the beginning of an id.
         let txid = match txid.parse::<wizefs_ledger::TxId>() {
             Ok(_) => txid,
-            Err(_) => node.forget_with_content(&txid, true)?.reply.forgotten.txid,
+            Err(_) => node.forget(&txid, true)?.reply.txid,
         };
         // Otherwise the holder of a token could erase its own name.
         let logged = txid.parse().ok().map(|txid| node.logged(&txid)).transpose()?.flatten();
@@ -227,7 +227,7 @@ async fn forget(
             owner?;
         }
 
-        let api::Warned { reply, warning_list, .. } = node.forget_with_content(&txid, query.dry_run)?;
+        let api::Warned { reply, warning_list, .. } = node.forget(&txid, query.dry_run)?;
         let bucket = match transaction.as_ref().and_then(|it| it.file()) {
             Some(change) => node.ledger().bucket(&change.bucket).map_err(crate::node::errors::ledger)?,
             None => None,
@@ -288,18 +288,18 @@ async fn search(
     if let Some(name) = &bucket {
         access.require(Need::Read, Some(name))?;
     }
-    node.check_search_as(&query, loose)?;
+    node.check_search(&query, loose)?;
     let behind = wait_for_queued(&node, bucket.map(|name| (name, BucketPath::ROOT))).await;
 
     if query.bucket.is_some() || !access.is_filtered() {
-        return Ok((behind, lines::lines(move |lines| node.search_as(&query, loose, lines))).into_response());
+        return Ok((behind, lines::lines(move |lines| node.search(&query, loose, lines))).into_response());
     }
     let reply = lines::lines(move |lines| {
         let mut result = Ok(());
         for name in node.bucket_names().into_iter().filter(|name| access.can_read(name)) {
             let in_one = SearchQuery { pattern: query.pattern.clone(), bucket: Some(name.to_string()) };
             // A locked bucket is named after the matches of the others.
-            result = result.and(node.search_as(&in_one, loose, lines));
+            result = result.and(node.search(&in_one, loose, lines));
         }
         result
     });

@@ -65,7 +65,7 @@ async fn check(State(public): State<Arc<Public>>, mut request: Request, next: Ne
             access.watch(pass(node, client, request, next).await)
         }
     };
-    node.counters.answered(service, method.as_str(), reply.status().as_u16(), start.elapsed());
+    node.counters().answered(service, method.as_str(), reply.status().as_u16(), start.elapsed());
     reply
 }
 
@@ -73,7 +73,7 @@ async fn check(State(public): State<Arc<Public>>, mut request: Request, next: Ne
 pub(super) async fn site(node: Arc<Node>, name: Option<String>, request: Request) -> Response {
     let (start, method) = (Instant::now(), request.method().clone());
     let reply = sites::serve(Arc::clone(&node), name, request).await;
-    node.counters.answered("site", method.as_str(), reply.status().as_u16(), start.elapsed());
+    node.counters().answered("site", method.as_str(), reply.status().as_u16(), start.elapsed());
     reply
 }
 

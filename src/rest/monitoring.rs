@@ -41,7 +41,7 @@ async fn readyz(State(node): State<Arc<Node>>, stranger: Option<Extension<Strang
 }
 
 async fn scrape(State(node): State<Arc<Node>>) -> Response {
-    match blocking(move || metrics::text_of(&node, Health::of(&node).status()?)).await {
+    match blocking(move || metrics::text(&node, Health::of(&node).status()?)).await {
         Ok(text) => ([(header::CONTENT_TYPE, metrics::MEDIA_TYPE)], text).into_response(),
         Err(error) => error.into_response(),
     }

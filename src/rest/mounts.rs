@@ -22,7 +22,7 @@ pub(super) fn routes() -> Routes {
             Need::Owner,
             Changes::LocalBucket,
             mount,
-            about("Mount a bucket").query::<MountQuery>().body::<api::MountRequest>().reply::<api::MountReply>(),
+            about("Mount a bucket").query::<MountQuery>().body::<api::MountRequest>().reply::<api::Mounted>(),
         )
         .post(
             "/v1/buckets/{bucket}/backing",

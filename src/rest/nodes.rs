@@ -21,7 +21,7 @@ pub(super) const LOSSES: &str = "What is lost by this step, and what to do next.
 pub(super) fn routes() -> Routes {
     let invitation = about("Invite another machine to be a node of the chain");
     Routes::new()
-        .get("/v1/nodes", Need::Owner, list, about("The chain's nodes").reply::<api::MachineList>())
+        .get("/v1/nodes", Need::Owner, list, about("The chain's nodes").reply::<api::NodeList>())
         .get("/v1/nodes/copies", Need::Owner, copies, about("Which nodes have which bucket").reply::<api::CopyList>())
         .get(
             "/v1/nodes/policy",
@@ -34,7 +34,7 @@ pub(super) fn routes() -> Routes {
             Need::Owner,
             Changes::NoBucket,
             invite,
-            invitation.body::<api::InviteMachine>().reply::<api::Invited>(),
+            invitation.body::<api::InviteRequest>().reply::<api::Invited>(),
         )
         .post(
             "/v1/nodes/recover",
@@ -48,22 +48,20 @@ pub(super) fn routes() -> Routes {
             Need::Owner,
             Changes::LocalBucket,
             hand,
-            about("Make another node the home of a bucket").body::<api::HandRequest>().reply::<api::HandedReply>(),
+            about("Make another node the home of a bucket").body::<api::HandRequest>().reply::<api::Handed>(),
         )
         .get(
             "/v1/buckets/{bucket}/copies",
             Need::Owner,
             copies_of_bucket,
-            about("The machines that have its files").reply::<api::CopiesReply>(),
+            about("The machines that have its files").reply::<api::Copies>(),
         )
         .put(
             "/v1/buckets/{bucket}/copies",
             Need::Owner,
             Changes::LocalBucket,
             set_copies,
-            about("Choose how many machines must have its files")
-                .body::<api::CopiesRequest>()
-                .reply::<api::CopiesReply>(),
+            about("Choose how many machines must have its files").body::<api::CopiesRequest>().reply::<api::Copies>(),
         )
         .post(
             "/v1/nodes/{name}/addresses",
@@ -77,7 +75,7 @@ pub(super) fn routes() -> Routes {
             Need::Owner,
             Changes::NoBucket,
             set_roaming,
-            about("Say whether a machine comes and goes").body::<api::RoamingRequest>().reply::<api::MachineList>(),
+            about("Say whether a machine comes and goes").body::<api::RoamingRequest>().reply::<api::NodeList>(),
         )
         .delete(
             "/v1/nodes/{name}",
@@ -89,7 +87,7 @@ pub(super) fn routes() -> Routes {
 }
 
 async fn list(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Ok(Cluster::of(&node).machines())).await
+    answer(move || Ok(Cluster::of(&node).nodes())).await
 }
 
 async fn copies(State(node): State<Arc<Node>>) -> Response {
@@ -112,11 +110,11 @@ async fn policy(State(node): State<Arc<Node>>, QueryParams(form): QueryParams<Po
 }
 
 async fn invite(State(node): State<Arc<Node>>, sent: Sent) -> Response {
-    let api::InviteMachine { request, roaming } = match sent.json() {
+    let request: api::InviteRequest = match sent.json() {
         Ok(request) => request,
         Err(error) => return error.into_response(),
     };
-    match Cluster::of(&node).invite(&request, if roaming { Guest::RoamingNode } else { Guest::Node }).await {
+    match Cluster::of(&node).invite(&request, if request.roaming { Guest::RoamingNode } else { Guest::Node }).await {
         Ok(invited) => json(&invited),
         Err(error) => error.into_response(),
     }

@@ -53,7 +53,7 @@ pub(super) fn routes() -> Routes {
             about("Mount a bucket as it was, read-only")
                 .query::<MomentQuery>()
                 .body::<api::MountRequest>()
-                .reply::<api::MountReply>(),
+                .reply::<api::Mounted>(),
         )
         .delete(
             "/v1/buckets/{bucket}/mounts/{block}",
@@ -74,7 +74,7 @@ fn history_routes() -> Routes {
             Need::Owner,
             Changes::LocalBucket,
             mount_history,
-            mounted.body::<api::MountRequest>().reply::<api::MountReply>(),
+            mounted.body::<api::MountRequest>().reply::<api::Mounted>(),
         )
         .delete("/v1/buckets/{bucket}/history", Need::Owner, Changes::LocalBucket, unmount_history, unmounted)
 }
@@ -149,9 +149,9 @@ async fn versions(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Q
                                                }| {
             let Some(fewer) = left.checked_sub(1) else { return Ok(ControlFlow::Break(())) };
             left = fewer;
+            let block_time = node.deviating_block_time(&logged)?;
             Ok(lines.line(&api::VersionLine {
-                put: names.line(&node, &logged)?,
-                block_time: node.deviating_block_time(&logged)?,
+                put: api::LogLine { block_time, ..names.line(&node, &logged)? },
                 kept: is_kept,
                 present: is_present,
                 partial: is_partial,

@@ -38,7 +38,7 @@ pub(super) fn routes() -> Routes {
             prove,
             about("A C2SP tlog-proof of the present content, or of an earlier one")
                 .query::<ProofQuery>()
-                .reply::<api::DatedProof>(),
+                .reply::<api::Proof>(),
         )
         .get(
             "/v1/buckets/{bucket}/slice/{*path}",
@@ -93,13 +93,13 @@ async fn prove(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Quer
             Some(when) => PastProof::of(&node, &final_tree(&node, &name, &path, &when)?, &path).answer(request),
             None => request.answer(&node, &name, &path),
         }?;
-        let api::Proof { proof, state, .. } = &mut dated.made;
+        let api::Proof { proof, state, .. } = &mut dated;
         let anchor = if anchor == Some(false) { Anchor::None } else { Anchor::usual(&node)? };
         let confirmed = evidence::finish(&node, &mut Vec::from_iter(proof.iter_mut().chain(&mut *state)), anchor)?;
         let last =
             proof.iter().chain(&*state).find_map(|text| Checkpoint::unchecked(&dated_part(text)?.checkpoint).ok());
-        dated.made.log_size = last.map_or(dated.made.log_size, |stated| stated.size);
-        let dated = api::DatedProof { confirmed: confirmed.is_confirmed, warnings: confirmed.warnings, ..dated };
+        dated.log_size = last.map_or(dated.log_size, |stated| stated.size);
+        let dated = api::Proof { confirmed: confirmed.is_confirmed, warnings: confirmed.warnings, ..dated };
         let warnings = dated.all_warnings(&format!("{name}/{path}"));
         Ok(api::Warned::plain(dated).listing(warnings))
     })

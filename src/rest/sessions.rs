@@ -9,7 +9,7 @@ use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{download_results, json, segment};
 use crate::name::bucket_path;
 use crate::node::past::Scope;
-use crate::node::{Download, Node, Offered};
+use crate::node::{Download, Node};
 use crate::rest::files::{self, FetchQuery};
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, Uri};
@@ -50,7 +50,7 @@ pub(super) fn routes() -> Routes {
             Need::ReadSome,
             Changes::NoBucket,
             offer,
-            download.body::<api::DatedDownloadRequest>().reply::<api::DownloadAddress>(),
+            download.body::<api::DownloadRequest>().reply::<api::DownloadAddress>(),
         )
         .get("/v1/downloads/{id}", Need::Any, fetch, files::about_content("Fetch a file from such an address"))
         .get(
@@ -66,7 +66,7 @@ fn reply<T: serde::Serialize>(made: Result<T>) -> Response {
 }
 
 async fn ticket(State(node): State<Arc<Node>>, Extension(opener): Extension<api::Actor>) -> Response {
-    reply(node.sessions().ticket_for(opener).map(|ticket| api::Ticket { v: api::V, ticket }))
+    reply(node.sessions().ticket(opener).map(|ticket| api::Ticket { v: api::V, ticket }))
 }
 
 async fn end(State(node): State<Arc<Node>>) -> Response {
@@ -93,10 +93,10 @@ async fn begin(State(node): State<Arc<Node>>, sent: Sent) -> Response {
 
 async fn offer(State(node): State<Arc<Node>>, access: Access, sent: Sent) -> Response {
     crate::http::answer(move || {
-        let api::DatedDownloadRequest { file: asked, at } = sent.json()?;
+        let asked: api::DownloadRequest = sent.json()?;
         access.require(Need::Read, Some(&asked.bucket))?;
         // The download has no token, so this refuses the moments of an earlier bucket of that name.
-        if let Some(when) = at.as_ref().filter(|_| access.is_filtered()) {
+        if let Some(when) = asked.at.as_ref().filter(|_| access.is_filtered()) {
             super::past::tree_at(&node, (&asked.bucket, Scope::Saves(&BucketPath::ROOT)), when)?;
         }
 
@@ -104,8 +104,9 @@ async fn offer(State(node): State<Arc<Node>>, access: Access, sent: Sent) -> Res
             Some(text) => STANDARD.decode(text).map_err(|_| Error::new(Kind::BadPath, "the path is not base64"))?,
             None => asked.path.text().as_bytes().to_vec(),
         };
-        let download = Download { bucket: asked.bucket, path: bucket_path(&bytes)? };
-        let id = node.sessions().offer(Offered { download, at, user: access.user().cloned() })?;
+        let download =
+            Download { bucket: asked.bucket, path: bucket_path(&bytes)?, at: asked.at, user: access.user().cloned() };
+        let id = node.sessions().offer(download)?;
         Ok(api::DownloadAddress { v: api::V, url: format!("/v1/downloads/{id}") })
     })
     .await
@@ -113,7 +114,7 @@ async fn offer(State(node): State<Arc<Node>>, access: Access, sent: Sent) -> Res
 
 async fn fetch(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap) -> Response {
     let id = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
-    let Some(Offered { download: Download { bucket, path }, at, user }) = node.sessions().take_offer(&id) else {
+    let Some(Download { bucket, path, at, user }) = node.sessions().take_download(&id) else {
         let error = Error::new(Kind::NotFound, "this address works once, and only for a minute");
         return error.hint("start the download again").into_response();
     };

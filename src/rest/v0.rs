@@ -14,8 +14,8 @@ use crate::http::places::place;
 use crate::http::v0_failure::failure;
 use crate::http::{blocking, bucket_at, content, json, rest_of};
 use crate::name::{BucketName, bucket_path};
-use crate::node::Node;
 use crate::node::buckets::removal::Deletion;
+use crate::node::{Conditions, Node, PutOptions};
 use crate::rest::files;
 use crate::rest::v0_put::{Text, TextPut};
 use axum::body::Body;
@@ -215,7 +215,7 @@ fn put_text(node: &Node, uri: &Uri, upload: &mut Upload) -> Result<(BucketName, 
     let name = bucket_at(uri, 1)?;
     let mut text = TextPut::open(upload)?;
     let path = bucket_path(text.name.as_bytes())?;
-    let stored = node.put(&name, &path, None, &mut text);
+    let stored = node.put(&Conditions::default(), &name, &path, PutOptions::default(), &mut text);
     match text.fault() {
         Some(fault) => Err(fault),
         None => stored.map(|_| (name, text.name)),
@@ -238,7 +238,8 @@ async fn put_file(Extract(node): Extract<Arc<Node>>, uri: Uri, headers: HeaderMa
     let file = form.name.clone();
     let (mut upload, rest) = form.content();
     let put = blocking(move || {
-        let stored = bucket_path(file.as_bytes()).and_then(|path| node.put(&name, &path, None, &mut upload));
+        let stored = bucket_path(file.as_bytes())
+            .and_then(|path| node.put(&Conditions::default(), &name, &path, PutOptions::default(), &mut upload));
         upload.settle(stored)?;
         Ok((name, file))
     });
@@ -265,7 +266,7 @@ async fn fetch(Extract(node): Extract<Arc<Node>>, uri: Uri, headers: HeaderMap) 
 async fn remove_file(Extract(node): Extract<Arc<Node>>, uri: Uri) -> Response {
     let removed = blocking(move || {
         let (name, path) = (bucket_at(&uri, 1)?, bucket_path(&rest_of(&uri, 3))?);
-        node.remove(&name, &path)?;
+        node.remove(&Conditions::default(), &name, &path)?;
         Ok((name, path))
     });
     let reply_of = |(name, path)| (StatusCode::OK, success(&format!("File {path} was removed from Bucket!"), &name));

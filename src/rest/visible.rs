@@ -2,16 +2,16 @@
 //!
 //! Each function names all fields or variants, so that a new one cannot slip through.
 
-use crate::api::{BucketsReply, Event, StatusReply, UserRole};
+use crate::api::{Buckets, Event, Status, UserRole};
 use crate::http::access::{Access, Need};
 use crate::name::BucketName;
 
-pub(super) fn status(access: &Access, mut reply: StatusReply) -> StatusReply {
+pub(super) fn status(access: &Access, mut reply: Status) -> Status {
     if !access.is_filtered() {
         return reply;
     }
 
-    let StatusReply {
+    let Status {
         v: _,
         ledger: _,
         nodes: _,
@@ -24,7 +24,7 @@ pub(super) fn status(access: &Access, mut reply: StatusReply) -> StatusReply {
         offsite,
         problems,
     } = &mut reply;
-    buckets.retain(|bucket| access.can_read(&bucket.status.origin));
+    buckets.retain(|bucket| access.can_read(&bucket.origin));
     requests.retain(|name, _| access.can_read(name));
     not_recording.retain(|stopped| access.can_read(&stopped.bucket));
 
@@ -39,9 +39,9 @@ pub(super) fn status(access: &Access, mut reply: StatusReply) -> StatusReply {
     reply
 }
 
-pub(super) fn buckets(access: &Access, mut reply: BucketsReply) -> BucketsReply {
-    let BucketsReply { list, not_recording, not_imported, mounted_elsewhere, labels } = &mut reply;
-    list.buckets.retain(|bucket| access.can_read(&bucket.origin));
+pub(super) fn buckets(access: &Access, mut reply: Buckets) -> Buckets {
+    let Buckets { v: _, buckets, not_recording, not_imported, mounted_elsewhere, labels } = &mut reply;
+    buckets.retain(|bucket| access.can_read(&bucket.origin));
     not_recording.retain(|one| access.can_read(&one.bucket));
     not_imported.retain(|one| access.can_read(&one.bucket));
     mounted_elsewhere.retain(|one| access.can_read(&one.bucket));

@@ -41,13 +41,8 @@ impl Base {
         links::finder_for(path).is_some()
     }
 
-    /// A page with links within the site instead of those to the public address.
-    pub fn rewritten(&self, text: &[u8]) -> Vec<u8> {
-        self.replace(text, links::in_page(text))
-    }
-
-    /// As [`Base::rewritten`], for the file at this path.
-    pub(super) fn rewritten_at(&self, path: &[u8], text: &[u8]) -> Vec<u8> {
+    /// The file at this path, with links within the site instead of those to the public address.
+    pub(super) fn rewritten(&self, path: &[u8], text: &[u8]) -> Vec<u8> {
         self.replace(text, links::finder_for(path).map(|find| find(text)).unwrap_or_default())
     }
 
@@ -79,12 +74,6 @@ impl Base {
     pub(super) fn has(&self, link: &[u8]) -> bool {
         self.below(link).is_some()
     }
-
-    /// How many links of a page lead to the public address.
-    pub fn links_in(&self, page: &[u8]) -> usize {
-        let is_shown = |link: &Link| matches!(link.purpose, Purpose::Followed | Purpose::Loaded);
-        links::in_page(page).into_iter().filter(|link| is_shown(link) && self.has(&page[link.range.clone()])).count()
-    }
 }
 
 fn after<'a>(text: &'a [u8], start: &str) -> Option<&'a [u8]> {
@@ -114,7 +103,7 @@ mod tests {
     fn links_to_the_public_address_stay_in_the_copy() {
         fn check(path: &str, text: &str) {
             let base = Base::parse("https://example.org/").unwrap();
-            let new = base.rewritten_at(path.as_bytes(), text.replace('@', "https://example.org/").as_bytes());
+            let new = base.rewritten(path.as_bytes(), text.replace('@', "https://example.org/").as_bytes());
             assert_eq!(String::from_utf8(new).unwrap(), text.replace('@', "/"));
         }
         check("a.html", "<a title='&lt; >'\r\nHREF = \"@posts/?a&amp;b\"><img src=@a.png srcset='@a 1x,@b 2x'>");
@@ -131,8 +120,11 @@ mod tests {
         );
         let below = Base::parse("https://me.github.io/docs").unwrap();
         let page = b"<a href=//me.github.io/docs><a href=http://me.github.io/docs//b><a href=https://me.github.io/b>";
-        assert_eq!(below.rewritten(page), b"<a href=/><a href=/b><a href=https://me.github.io/b>");
-        assert_eq!(below.rewritten(b"<img src=/docs/a><img src=/docs2/a>"), b"<img src=/a><img src=/docs2/a>");
+        assert_eq!(below.rewritten(b"a.html", page), b"<a href=/><a href=/b><a href=https://me.github.io/b>");
+        assert_eq!(
+            below.rewritten(b"a.html", b"<img src=/docs/a><img src=/docs2/a>"),
+            b"<img src=/a><img src=/docs2/a>"
+        );
         assert!(Base::parse("example.org").is_err() && Base::parse("https://").is_err());
     }
 
@@ -142,16 +134,16 @@ mod tests {
         let page = "Cite https://example.org/1 <!-- <a href=https://example.org/> --> &lt;a href=https://example.org/&gt;
             <script>id = '<a href=https://example.org/>'</script><textarea><img src=https://example.org/></textarea>
             <p data-id=https://example.org/ title='url(https://example.org/)'><link href=https://example.org/ rel=canonical>";
-        assert_eq!(String::from_utf8(base.rewritten(page.as_bytes())).unwrap(), page);
+        assert_eq!(String::from_utf8(base.rewritten(b"a.html", page.as_bytes())).unwrap(), page);
         assert!(!Base::is_for(b"data.json") && !Base::is_for(b"a.js"));
     }
 
     #[test]
-    fn a_site_says_where_it_is_and_how_often_it_leads_there() {
+    fn a_site_says_where_it_is() {
         let page = br#"<link rel="canonical" href="https://example.org/"><a href="https://example.org/a/">a</a>
             <img src=https://example.org/b.png><a href="/c/">c</a><a href="https://other.example/">d</a>"#;
         let base = Base::of_site(Some(page), None).unwrap();
-        assert_eq!((base.to_string().as_str(), base.links_in(page)), ("https://example.org/", 2));
+        assert_eq!(base.to_string(), "https://example.org/");
         let sitemap = b"<url><loc>https://example.org/x/</loc></url><url><loc>https://example.org/</loc></url>";
         assert_eq!(Base::of_site(Some(b"<p>"), Some(sitemap)), Some(base));
         assert_eq!(Base::of_site(None, None), None);

@@ -12,8 +12,6 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
-pub use crate::spool::expect_room;
-
 /// What is in a bucket or a folder of it.
 #[derive(Debug, Default)]
 pub struct Listing {

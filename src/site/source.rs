@@ -65,15 +65,11 @@ fn sorted(mut files: Vec<SourceFile>) -> Vec<SourceFile> {
 }
 
 /// The files of a folder in a bucket.
+/// `left_out` gets the paths that a site does not have.
 ///
 /// # Errors
 /// As `Node::list`.
-pub fn of_bucket(client: &Client, name: &BucketName, below: &[u8]) -> Result<Vec<SourceFile>> {
-    read_bucket(client, name, below, &mut Vec::new())
-}
-
-/// As [`of_bucket`]. `left_out` gets the paths that a site does not have.
-pub(crate) fn read_bucket(
+pub(crate) fn of_bucket(
     client: &Client,
     name: &BucketName,
     below: &[u8],
@@ -123,15 +119,11 @@ fn entry_of(name: &BucketName, path: &[u8]) -> String {
 type Left = (PathBuf, Vec<u8>, Vec<PathBuf>);
 
 /// The files of a folder of this machine. Links inside the folder are followed.
+/// `left_out` gets the paths that a site does not have.
 ///
 /// # Errors
 /// [`Kind::FileMissing`]; [`Kind::NotAFile`] for a link out of the folder, a loop of links, and whatever is not a file.
-pub fn of_folder(folder: &Path) -> Result<Vec<SourceFile>> {
-    read_folder(folder, &mut Vec::new())
-}
-
-/// As [`of_folder`]. `left_out` gets the paths that a site does not have.
-pub(crate) fn read_folder(folder: &Path, left_out: &mut Vec<Vec<u8>>) -> Result<Vec<SourceFile>> {
+pub(crate) fn of_folder(folder: &Path, left_out: &mut Vec<Vec<u8>>) -> Result<Vec<SourceFile>> {
     let cannot = |path: &Path, e: &std::io::Error| {
         Error::io(Kind::FileMissing, format!("cannot read {}", path.display()), e).without_hint()
     };
@@ -233,7 +225,7 @@ impl SourceFile {
         let most = if rewrites.is_some() { u64::MAX } else { SMALL };
         self.fill(&mut (&mut again).take(most), &mut text)?;
         if let Some(base) = rewrites {
-            text = base.rewritten_at(&self.path, &text);
+            text = base.rewritten(&self.path, &text);
         }
         let mut hash = Sha256::new_with_prefix(&text);
         if rewrites.is_some() || (text.len() as u64) < SMALL {
@@ -292,7 +284,7 @@ mod tests {
         std::fs::write(dir.path().join("private"), "private").unwrap();
         symlink("v2", site.join("latest")).unwrap();
         let paths = || {
-            let files = of_folder(&site)?;
+            let files = of_folder(&site, &mut Vec::new())?;
             Ok::<_, Error>(files.into_iter().map(|file| String::from_utf8(file.path).unwrap()).collect::<Vec<_>>())
         };
         let all = [

@@ -144,7 +144,7 @@ impl<'a> Pass<'a> {
         let failure = if bad { Some(Kind::Damaged) } else { left_out.as_ref().map(|error| error.kind) };
         summary.exit = failure.map_or(0, Kind::exit);
         summary.seconds = self.start.elapsed().as_secs_f64();
-        self.node.counters.verified(&summary);
+        self.node.counters().verified(&summary);
         // At the end, it makes no difference whether the reader is still there.
         let _ended = (self.emit)(&VerifyLine::Summary(summary));
 

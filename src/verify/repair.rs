@@ -16,15 +16,11 @@ use wizefs_fs::{AnyBucket, BucketPath};
 
 /// Compare a path with the ledger, and replace damaged and missing files. New files stay, and so do foreign ones that programs have written. What is replaced is saved
 /// below `ROOT/replaced` first.
+/// A file that fails keeps no other from its repair.
 ///
 /// # Errors
 /// As [`super::run`]; [`Kind::Unsupported`] if a node that is alone does not keep a content; [`Kind::Unreachable`].
-pub fn repair(node: &Node, name: &BucketName, path: &BucketPath) -> Result<api::Repaired> {
-    repair_all(node, name, path).map(|reply| reply.done)
-}
-
-/// As [`repair`], and say what was saved and left. A file that fails keeps no other from its repair.
-pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> Result<api::RepairReply> {
+pub(crate) fn repair(node: &Node, name: &BucketName, path: &BucketPath) -> Result<api::Repaired> {
     let _marked = crate::who::repairing().act();
     node.accept_recreated_backing(name)?;
     let bucket = node.stored_bucket(name)?;
@@ -92,8 +88,10 @@ pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> R
     }
     let repaired = confirm(node, name, &fetched, &mut failures);
     let foreign = foreign.into_iter().filter(|_| !is_copy).map(|one| one.path).collect();
-    let reply = api::RepairReply {
-        done: api::Repaired { v: api::V, bucket: name.clone(), repaired },
+    let reply = api::Repaired {
+        v: api::V,
+        bucket: name.clone(),
+        repaired,
         saved: replaced.folder(),
         foreign,
         versions,
@@ -137,12 +135,12 @@ fn other_names(bucket: &OpenBucket, found: &[Finding]) -> Result<Vec<BucketPath>
 }
 
 /// The error of a repair with failures. It has the kind of the first, and also says what was done.
-fn incomplete(reply: &api::RepairReply, failures: &[Error]) -> Option<Error> {
+fn incomplete(reply: &api::Repaired, failures: &[Error]) -> Option<Error> {
     let first = failures.first()?.clone();
     let reasons: Vec<String> = failures.iter().map(|error| error.message.clone()).collect();
     let mut parts = vec![listed(&reasons)];
-    if !reply.done.repaired.is_empty() {
-        parts.push(format!("others that were repaired: {}", reply.done.repaired.len()));
+    if !reply.repaired.is_empty() {
+        parts.push(format!("others that were repaired: {}", reply.repaired.len()));
     }
     parts.extend(reply.saved.as_ref().map(|folder| format!("the replaced bytes are saved in {folder}")));
     Some(Error { message: parts.join("; "), ..first })

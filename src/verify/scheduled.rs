@@ -2,7 +2,7 @@
 
 use super::resume::Position;
 use super::{Pass, Tell, kept, place_on_disk};
-use crate::api::{self, BucketStatus, StatusReply, VerifyLine};
+use crate::api::{self, BucketStatus, Status, VerifyLine};
 use crate::clock::{DAY, HOUR, MINUTE, WEEK, age, timestamp};
 use crate::config::file::VERIFY_EVERY;
 use crate::error::{Error, Kind, Result};
@@ -137,9 +137,9 @@ fn due(node: &Node, now_us: u64) -> Result<Vec<String>> {
     Ok(plans.iter().filter(|plan| plan.is_due(now_us)).map(|plan| plan.target.to_string()).collect())
 }
 
-pub(crate) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
+pub(crate) fn inspect(node: &Node, status: &Status) -> Vec<Problem> {
     let now_us = node.runner().now_us();
-    let plans = plans(node, status.buckets.iter().map(|bucket| &bucket.status));
+    let plans = plans(node, status.buckets.iter());
     let mut found: Vec<Problem> = plans.iter().filter_map(|plan| plan.overdue(now_us)).collect();
 
     if node.verify_every() == 0 {

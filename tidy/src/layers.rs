@@ -39,7 +39,7 @@ const BETWEEN_FEATURES: [(&str, &str, &str); 13] = [
 ];
 
 /// A piece of code, and the only places that may contain it.
-const OWNERS: [(&str, &[&str]); 11] = [
+const OWNERS: [(&str, &[&str]); 10] = [
     // A rule in one command would be missing for the interface and for other clients.
     ("/v1/offsite/flush", &["features/offsite/routes.rs"]),
     (".anchor_proofs(", &["features/evidence.rs"]),
@@ -54,8 +54,6 @@ const OWNERS: [(&str, &[&str]); 11] = [
     (".consensus()", &["node/cluster", "port/"]),
     // Without a mode, a file of the node can be changed by everybody. `replace_file` takes one.
     ("fs::write(", &["cmd/"]),
-    // The forwarders in former_names.rs are deprecated, so that the core cannot reach a feature through them.
-    ("(deprecated", &["features/mail/format/", "web/provider.rs"]),
 ];
 
 /// The files of the program: their paths below `src/`, and their text without tests.
@@ -84,7 +82,7 @@ fn named_after(code: &str, start: &str) -> Vec<String> {
 fn only_the_core_adds_methods_to_the_node() {
     let found = files_where(|path, code| {
         let has_own_type = ["node/cluster", "node/copies", "node/versions"].iter().any(|module| is_in(path, module));
-        let is_allowed = is_in(path, "node") && !has_own_type || path == "former_names.rs";
+        let is_allowed = is_in(path, "node") && !has_own_type;
         let is_for_node = |line: &str| line.ends_with(" Node {") || line.ends_with("::Node {");
         !is_allowed && code.lines().any(|line| line.starts_with("impl") && is_for_node(line))
     });
@@ -95,8 +93,8 @@ fn only_the_core_adds_methods_to_the_node() {
 fn the_fields_of_the_node_are_private() {
     let (_, text) = program().into_iter().find(|(path, _)| path == "node.rs").unwrap();
     let fields = text.lines().skip_while(|line| *line != "pub struct Node {").take_while(|line| *line != "}");
-    let public: Vec<&str> = fields.filter(|line| line.starts_with("    pub")).map(str::trim).collect();
-    assert_eq!(public, ["pub counters: counters::Counters,"], "only this field was released");
+    let public: Vec<String> = fields.filter(|line| line.starts_with("    pub")).map(str::to_owned).collect();
+    expect_none("other parts reach the node through its methods", public);
 }
 
 #[test]
@@ -137,14 +135,6 @@ fn features_use_each_other_only_where_that_is_listed() {
         }
     }
     assert_eq!(found, BETWEEN_FEATURES.map(|(from, to, _)| (from, to)).into());
-}
-
-#[test]
-fn the_program_uses_no_former_name() {
-    let program = program();
-    let is_module = |name: &String| name != "former_names" && program.iter().any(|(path, _)| is_in(path, name));
-    let found = files_where(|_, code| !named_after(code, "crate::").iter().all(is_module));
-    expect_none("a former path hides which part is used", found);
 }
 
 #[test]

@@ -2,9 +2,9 @@
 
 use super::Warns;
 use crate::api::{
-    AddressReply, ContentsErased, DatedProof, Difference, Exported, ForgetReply, HandedReply, Inexact, KeepReply,
-    Messages, Moment, MountReply, OffsiteAdded, OffsitePruned, OffsiteRemoved, PastFile, PublishReply, RepairReply,
-    Rescued, Restored, Snapshot, SyncReply, WhyKept, WirePath,
+    AddressReply, ContentsErased, Difference, Exported, Forgotten, Handed, Inexact, KeepReply, Messages, Moment,
+    Mounted, OffsiteAdded, OffsitePruned, OffsiteRemoved, PastFile, Proof, Published, Repaired, Rescued, Restored,
+    Snapshot, Synced, WhyKept, WirePath,
 };
 use crate::name::BucketName;
 use crate::warning::{self, Warning};
@@ -112,36 +112,35 @@ impl Warns for Restored {
     }
 }
 
-impl Warns for MountReply {
+impl Warns for Mounted {
     fn warnings(&self) -> Vec<Warning> {
-        let mounted = &self.mounted;
         let mut warnings: Vec<Warning> = Vec::new();
         if let Some(moment) = &self.moment {
-            warnings.extend(moment.warnings(&mounted.bucket));
+            warnings.extend(moment.warnings(&self.bucket));
             warnings.extend(moment.warnings_of_folder());
             warnings.extend(moment.snapshot.as_ref().and_then(of_snapshot));
         }
-        if !mounted.bypassing.is_empty() {
-            warnings.push(warning::mount_bypassed(&mounted.mountpoint.display(), &mounted.bypassing));
+        if !self.bypassing.is_empty() {
+            warnings.push(warning::mount_bypassed(&self.mountpoint.display(), &self.bypassing));
         }
-        warnings.extend(self.own_path.as_ref().map(|folder| warning::own_path_not_recorded(&mounted.bucket, folder)));
+        warnings.extend(self.own_path.as_ref().map(|folder| warning::own_path_not_recorded(&self.bucket, folder)));
         warnings
     }
 }
 
-impl Warns for SyncReply {
+impl Warns for Synced {
     fn warnings(&self) -> Vec<Warning> {
         let mut warnings = Vec::from_iter(self.snapshots.iter().filter_map(of_snapshot));
         warnings.extend(self.not_kept.iter().map(|it| warning::versions_missing(&it.bucket, &it.message)));
         warnings.extend(self.dropped.iter().map(|it| warning::versions_dropped(&it.bucket, &it.dropped)));
         warnings.extend(self.not_recording.iter().map(|it| warning::not_recording(&it.bucket, &it.message)));
-        warnings.extend(self.synced.open_writers.iter().map(|path| warning::still_written(path)));
-        warnings.extend(self.synced.hashing.iter().map(|path| warning::still_hashed(path)));
+        warnings.extend(self.open_writers.iter().map(|path| warning::still_written(path)));
+        warnings.extend(self.hashing.iter().map(|path| warning::still_hashed(path)));
         warnings
     }
 }
 
-impl DatedProof {
+impl Proof {
     /// `path` is `ORIGIN/PATH`.
     pub(crate) fn all_warnings(&self, path: &str) -> Vec<Warning> {
         let on_disk = self.on_disk.map(|difference| match difference {
@@ -158,9 +157,9 @@ impl DatedProof {
     }
 }
 
-impl Warns for RepairReply {
+impl Warns for Repaired {
     fn warnings(&self) -> Vec<Warning> {
-        let bucket = &self.done.bucket;
+        let bucket = &self.bucket;
         let mut warnings = of_inexact(&self.inexact);
         let unhealed = self.versions.as_ref().filter(|checked| checked.damaged == 0);
         warnings.extend(unhealed.map(|checked| warning::versions_damaged(&checked.damage())));
@@ -171,7 +170,7 @@ impl Warns for RepairReply {
     }
 }
 
-impl Warns for ForgetReply {
+impl Warns for Forgotten {
     fn warnings(&self) -> Vec<Warning> {
         Vec::from_iter(self.content_stays.as_ref().map(|other| warning::stays_in_other_file(other)))
     }
@@ -191,7 +190,7 @@ impl Warns for ContentsErased {
     }
 }
 
-impl Warns for HandedReply {
+impl Warns for Handed {
     fn warnings(&self) -> Vec<Warning> {
         let lacking = self.lacking.iter().map(|line| warning::home_lacks_file(&line.node, &line.path, &line.reason));
         self.warnings.iter().cloned().chain(lacking).collect()
@@ -263,7 +262,7 @@ impl Warns for KeepReply {
     }
 }
 
-impl Warns for PublishReply {
+impl Warns for Published {
     fn warnings(&self) -> Vec<Warning> {
         self.warnings.clone()
     }

@@ -117,7 +117,7 @@ pub(super) fn versions(context: &Context, args: &VersionsArgs) -> Result<()> {
     }
     match reply.state.problem {
         Some(problem) if is_change && reply.state.not_kept > 0 && reply.state.complete_since.is_none() => {
-            let error = Error::new(Kind::NOT_KEPT, format!("the settings of {name} are changed, but {problem}"));
+            let error = Error::new(Kind::NotKept, format!("the settings of {name} are changed, but {problem}"));
             return Err(error.without_hint());
         }
         Some(problem) => out.alert(&format!("{name}: {problem}")),

@@ -1,7 +1,7 @@
 //! Shows the node's list of problems as findings. An area without a problem gets a line that describes it.
 
 use super::{Finding, Outcome};
-use crate::api::{Alerts, ProblemList, Settings, StatusReply, VersionsMode};
+use crate::api::{Alerts, ProblemList, Settings, Status, VersionsMode};
 use crate::client::Client;
 use crate::cmd::offsite::{HOW_TO_BACK_UP, NO_BACKUP, SAME_DISK};
 use crate::cmd::problems;
@@ -45,7 +45,7 @@ pub(super) fn without_node(root: &Root) -> Vec<Finding> {
 }
 
 pub(super) fn of_node(client: &Client, root: &Root) -> Result<Vec<Finding>> {
-    let status: StatusReply = client.get("/v1/status")?;
+    let status: Status = client.get("/v1/status")?;
     let mut facts = Vec::from_iter(process(&status));
     if status.problems.is_none() {
         facts.extend(problems::of(&status).into_iter().map(Finding::from));
@@ -69,7 +69,7 @@ pub(super) fn of_node(client: &Client, root: &Root) -> Result<Vec<Finding>> {
     Ok(merge(facts, client.get("/v1/problems")?))
 }
 
-fn process(status: &StatusReply) -> Option<Finding> {
+fn process(status: &Status) -> Option<Finding> {
     let node = &status.node;
     let pid = node.pid?;
     if node.version != env!("CARGO_PKG_VERSION") {
@@ -92,7 +92,7 @@ fn root_facts(root: &Root) -> Vec<Finding> {
     facts
 }
 
-fn node_facts(status: &StatusReply) -> Vec<Finding> {
+fn node_facts(status: &Status) -> Vec<Finding> {
     let mut facts = vec![
         Finding::ok("ledger", format!("block {}, head {}", status.ledger.height, short(&status.ledger.head))),
         Finding::ok("buckets", format!("{}, all in order", count(status.buckets.len() as u64, "bucket"))),
@@ -121,7 +121,7 @@ fn node_facts(status: &StatusReply) -> Vec<Finding> {
 }
 
 /// A store that has no ledger yet is in the list of problems.
-fn backup(status: &StatusReply) -> Option<Finding> {
+fn backup(status: &Status) -> Option<Finding> {
     let Some(store) = &status.offsite else {
         let finding = Finding { status: Outcome::Advice, ..Finding::warning("offsite", NO_BACKUP, HOW_TO_BACK_UP) };
         return (!status.buckets.is_empty()).then_some(finding);

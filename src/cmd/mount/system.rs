@@ -1,7 +1,7 @@
 //! `wizefs mount` for a line of fstab or a unit, which put their mount on the node's list of wanted mounts.
 
 use super::{Args, Context, ask, become_node, is_there, print_result, retry_if_node_ends};
-use crate::api::{MountReply, WantedBy};
+use crate::api::{Mounted, WantedBy};
 use crate::error::Result;
 use crate::server::FirstMount;
 use crate::service::Unit;
@@ -23,13 +23,13 @@ pub(super) fn run(context: &Context, args: &Args, by: WantedBy, mut first: First
     }
 }
 
-fn request(context: &Context, args: &Args, by: WantedBy, first: &FirstMount) -> Result<MountReply> {
+fn request(context: &Context, args: &Args, by: WantedBy, first: &FirstMount) -> Result<Mounted> {
     let config = context.serving_config(&args.listen)?;
     let is_running = context.running_node(&config)?.is_some();
 
     // Such a node ends with its last mount. One that waits for a disk is started below.
     if !is_running
-        && let Err(error) = become_node(context, &config, first.clone(), None)
+        && let Err(error) = become_node(context, &config, first.clone())
         && !first.request.awaits_disk(&error)
     {
         return Err(error);

@@ -6,7 +6,7 @@ pub(in crate::cmd) use for_page::resume;
 
 use super::Access;
 use crate::api::Warns;
-use crate::api::{Rescued, StatusReply, Stopping};
+use crate::api::{Rescued, Status, Stopping};
 use crate::client::Client;
 use crate::cmd::{Context, integrity};
 use crate::config::ListenArgs;
@@ -74,7 +74,7 @@ fn expect_outside_buckets(root: &Path) -> Result<()> {
 /// Whether the history of a root is of no use: it has neither buckets nor other machines, or it is the damaged original of the store.
 fn is_dispensable(context: &Context, occupant: Occupant) -> Result<bool> {
     let ask = |client: &Client| -> Result<bool> {
-        let status: StatusReply = client.get("/v1/status")?;
+        let status: Status = client.get("/v1/status")?;
         let is_empty = status.buckets.is_empty() && status.nodes.iter().all(|node| node.own);
         Ok(is_empty || occupant == Occupant::Own && integrity::is_damaged(context, client)?)
     };
@@ -234,13 +234,13 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     let hint = "wizefs versions ORIGIN/PATH lists earlier versions for wizefs restore --at. If the packs come back: wizefs repair ORIGIN";
     expect_no_gap(rescued.gap.as_deref())?;
     if rescued.lacks.is_empty() && rescued.trial && rescued.incomplete {
-        let error = Error::new(Kind::NOT_KEPT, "the backup is incomplete");
+        let error = Error::new(Kind::NotKept, "the backup is incomplete");
         return Err(error.hint("on the original, remove the cause and run: wizefs sync --offsite"));
     }
     if rescued.lacks.is_empty() {
         return Ok(());
     }
-    Err(Error::new(if rescued.damaged { Kind::Damaged } else { Kind::NOT_KEPT }, missing()).hint(hint))
+    Err(Error::new(if rescued.damaged { Kind::Damaged } else { Kind::NotKept }, missing()).hint(hint))
 }
 
 pub(super) fn expect_no_gap(gap: Option<&str>) -> Result<()> {

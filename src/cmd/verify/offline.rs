@@ -1,7 +1,7 @@
 //! `wizefs verify --proof`: reads the files of a proof, and prints the verdict.
 
 use super::{Args, anchor, times};
-use crate::api::{CertifiedBlock, DatedVerdict, EntryPlace, Verdict};
+use crate::api::{CertifiedBlock, EntryPlace, Verified};
 use crate::cmd::proof::beside;
 use crate::cmd::{Context, token};
 use crate::config::file;
@@ -36,26 +36,26 @@ pub(super) fn run(context: &Context, args: &Args, file: &Path, path: &Path) -> R
     let confirmed = witnesses.iter().find(|one| one.trusted).or(witnesses.first()).cloned();
     let verdict = proof_check::verdict(&claim)?;
     let dates = Dates::of_proof(&proof, &policy)?;
-    let Dates { certified, anchor } = if verdict.verified.signer == "trusted" { dates } else { Dates::default() };
-    let mut dated = DatedVerdict { verdict, confirmed, witnesses, certified, anchor };
+    let Dates { certified, anchor } = if verdict.signer == "trusted" { dates } else { Dates::default() };
+    let mut dated = Verified { confirmed, witnesses, certified, anchor, ..verdict };
     let block = times::first_block(dated.certified.as_ref(), dated.anchor.as_ref());
     let unmet = before.filter(|before| !times::is_before(*before, times::confirmed(&dated), block));
     let mismatch = anchor::mismatch(args.shard.as_deref(), dated.anchor.as_ref());
     if unmet.is_some() || mismatch.is_some() {
-        dated.verdict.verified.ok = false;
-        dated.verdict.verified.exit = Kind::Untrusted.exit();
+        dated.ok = false;
+        dated.exit = Kind::Untrusted.exit();
     }
     if context.out.json {
         context.out.document(&dated)?;
     } else if !context.out.quiet {
         show(&context.out, file, &dated, &policy, mismatch.is_some())?;
-        warn_of_log_key(&context.out, &proof, &policy, (dated.verdict.verified.signer, &dated.verdict.verified.log));
+        warn_of_log_key(&context.out, &proof, &policy, (dated.signer, &dated.log));
     }
     mismatch.iter().filter(|_| !context.out.json).for_each(|mismatch| context.out.alert(mismatch));
     if let Some(before) = unmet.filter(|_| !context.out.json) {
         context.out.alert(&format!("no trusted witness confirms a time before {before}"));
     }
-    Ok(dated.verdict.verified.exit)
+    Ok(dated.exit)
 }
 
 /// Without a policy, a root folder believes its own log and its own witnesses.
@@ -159,34 +159,32 @@ fn read_text(path: &Path) -> Result<String> {
     read(path).map(|bytes| text_file::tidy(&bytes))
 }
 
-fn show(out: &Terminal, file: &Path, dated: &DatedVerdict, policy: &Policy, is_other: bool) -> Result<()> {
-    let verdict = &dated.verdict;
-    let verified = &verdict.verified;
+fn show(out: &Terminal, file: &Path, verified: &Verified, policy: &Policy, is_other: bool) -> Result<()> {
     // Any member could have made it.
     let is_unsigned = verified.signer == "unchecked" && policy.has_stake_for(&verified.log);
     let mark = if is_unsigned || is_other { "!" } else { out.mark(true) };
-    out.line(&format!("{mark} {}: {}", file.display(), finding(dated)))?;
+    out.line(&format!("{mark} {}: {}", file.display(), finding(verified)))?;
     if let Some(token) = &verified.token {
         out.line(&format!("  owned by {} at block {}", token.owner, token.block))?;
         token.users.iter().try_for_each(|user| out.line(&format!("  lent to {}", token::loan(user))))?;
     }
     if let Some(state) = &verified.state {
-        let is = match verdict.compared {
+        let is = match verified.compared {
             "absence" => "gone: there is no",
             "folder" => "there is a folder",
             _ => "the current version of",
         };
         out.line(&format!("  {is} {}/{} at block {}", state.bucket, state.path.text(), state.block))?;
     }
-    if let Some(anchor) = &dated.anchor {
+    if let Some(anchor) = &verified.anchor {
         verified.time.iter().try_for_each(|time| out.line(&format!("  recorded on {time}, by the owner's clock")))?;
         anchor::show(out, anchor)?;
     }
-    limits(verdict).try_for_each(|limit| out.line(&format!("! {limit}")))?;
-    if dated.certified.as_ref().is_some_and(|block| block.entry == EntryPlace::BeforeSwitch) {
+    limits(verified).try_for_each(|limit| out.line(&format!("! {limit}")))?;
+    if verified.certified.as_ref().is_some_and(|block| block.entry == EntryPlace::BeforeSwitch) {
         out.line("! this is from before the switch to stake, when the machines still trusted one another")?;
     }
-    times::show(out, dated)?;
+    times::show(out, verified)?;
     warn_of_signer(out, verified.signer, &verified.keys);
     Ok(())
 }
@@ -217,9 +215,8 @@ pub(super) fn warn_of_log_key(out: &Terminal, proof: &str, policy: &Policy, (sig
 }
 
 /// What the tick stands for.
-fn finding(
-    DatedVerdict { verdict: Verdict { verified, compared, .. }, certified, anchor, .. }: &DatedVerdict,
-) -> String {
+fn finding(verified: &Verified) -> String {
+    let Verified { compared, certified, anchor, .. } = verified;
     let mut up_to = certified.as_ref().map_or_else(String::new, |block| format!(", up to {}", times::signed(block)));
     up_to.extend(anchor.as_ref().map(|anchor| format!(", {}", anchor::place(anchor))));
     let start = match (*compared, verified.range) {
@@ -243,8 +240,8 @@ fn finding(
 }
 
 /// What the tick does not stand for.
-fn limits(Verdict { verified, compared, cause }: &Verdict) -> impl Iterator<Item = &'static str> {
-    let is_accepted = verified.op.as_deref() == Some("accept");
+fn limits(Verified { op, compared, cause, .. }: &Verified) -> impl Iterator<Item = &'static str> {
+    let is_accepted = op.as_deref() == Some("accept");
     let limits = [
         (*cause == Some("foreign"), "foreign: this came from outside wizefs, and nobody vouches for it"),
         (*cause == Some("recovered"), "this was found after a crash, and wizefs has not seen all of it being written"),

@@ -1,6 +1,6 @@
 //! Prints what witnesses and voters say about the time of a proof.
 
-use crate::api::{AnchorVerdict, CertifiedBlock, Confirmation, DatedVerdict, WitnessKind};
+use crate::api::{AnchorVerdict, CertifiedBlock, Confirmation, Verified, WitnessKind};
 use crate::error::Result;
 use crate::terminal::{Terminal, count};
 use jiff::{SignedDuration, Timestamp};
@@ -43,13 +43,13 @@ pub(super) fn show_chains(
 }
 
 /// The earliest time that a trusted witness confirms.
-pub(super) fn confirmed(dated: &DatedVerdict) -> Option<Timestamp> {
+pub(super) fn confirmed(dated: &Verified) -> Option<Timestamp> {
     dated.confirmed.as_ref().filter(|one| one.trusted)?.time.parse().ok()
 }
 
-pub(super) fn show(out: &Terminal, dated: &DatedVerdict) -> Result<()> {
+pub(super) fn show(out: &Terminal, dated: &Verified) -> Result<()> {
     show_chains(out, dated.certified.as_ref(), dated.anchor.as_ref())?;
-    let claim = if dated.verdict.compared == "absence" { "this was recorded" } else { "it existed" };
+    let claim = if dated.compared == "absence" { "this was recorded" } else { "it existed" };
     for witness @ Confirmation { time, problem, .. } in &dated.witnesses {
         match problem {
             None => show_confirmed(out, claim, witness)?,
@@ -63,7 +63,7 @@ pub(super) fn show(out: &Terminal, dated: &DatedVerdict) -> Result<()> {
     let independent = dated.witnesses.iter().find(|one| one.trusted && !one.from_owner);
     let other = earliest(independent.and_then(|one| one.time.parse().ok()), dated.anchor.as_ref());
     // The time of a certified block is printed instead of the owner's.
-    let own = dated.verdict.verified.time.as_deref().filter(|_| dated.certified.is_none() || other.is_some());
+    let own = dated.time.as_deref().filter(|_| dated.certified.is_none() || other.is_some());
     let own: Option<Timestamp> = own.and_then(|time| time.parse().ok());
     own.and_then(|own| doubt(own, other)).map_or(Ok(()), |doubt| out.line(&format!("! {doubt}")))
 }

@@ -19,7 +19,7 @@ pub(super) fn check(out: &Terminal, client: &Client, bucket: Option<&BucketName>
         let progress = Progress::start(out, format!("verifying the versions of {name}"), Measure::Bytes, None);
         let checked: PacksChecked = client.work(Method::POST, &uri, None::<&()>, &progress)?;
         drop(progress);
-        let lacking = checked.problem.as_ref().map(|_| Kind::NOT_KEPT);
+        let lacking = checked.problem.as_ref().map(|_| Kind::NotKept);
         worst = (checked.damaged > 0).then_some(Kind::Damaged).or(worst).or(lacking);
         match checked.damaged {
             _ if out.json => out.document(&checked)?,

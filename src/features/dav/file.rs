@@ -8,8 +8,8 @@ use crate::http::blocking;
 use crate::http::body::Upload;
 use crate::http::places::{Place, place};
 use crate::name::BucketName;
-use crate::node::Conditions;
 use crate::node::Node;
+use crate::node::{Conditions, PutOptions};
 use bytes::{Buf, Bytes};
 use dav_server::fs::{DavFile, DavMetaData, FsError, FsFuture, OpenOptions};
 use futures_util::{FutureExt, StreamExt};
@@ -143,7 +143,7 @@ impl Writing {
         });
         let mut upload = Upload::of_stream(pieces.boxed());
         let storing = tokio::task::spawn_blocking(crate::acting::carry(move || {
-            let stored = node.put_if(&conditions, &name, &path, None, &mut upload);
+            let stored = node.put(&conditions, &name, &path, PutOptions::default(), &mut upload);
             drop(upload);
             stored
         }));

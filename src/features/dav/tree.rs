@@ -6,7 +6,7 @@ use super::{MOST_LEVELS, access};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
-use crate::node::{Foreign, Node};
+use crate::node::{Conditions, Foreign, Node, PutOptions};
 use wizefs_fs::{BucketPath, FoundKind};
 
 /// A file, or a folder with everything in it.
@@ -99,7 +99,7 @@ impl<'a> Tree<'a> {
     fn remove_items(self, items: &[Item]) -> Result<()> {
         items.iter().rev().try_for_each(|item| match item.is_folder {
             true => self.node.remove_dir(self.name, &item.path),
-            false => self.node.remove(self.name, &item.path).map(drop),
+            false => self.node.remove(&Conditions::default(), self.name, &item.path).map(drop),
         })
     }
 
@@ -144,7 +144,8 @@ impl<'a> Tree<'a> {
             original.iter_mut().for_each(|file| file.mode &= 0o777);
 
             let mode = recorded.mode & if original.is_some() { 0o700 } else { 0o777 };
-            self.node.put(target.name, &path, Some(mode), &mut content.reader())?;
+            let options = PutOptions { mode: Some(mode), ..PutOptions::default() };
+            self.node.put(&Conditions::default(), target.name, &path, options, &mut content.reader())?;
         }
 
         if let Some(original) = &original {

@@ -233,7 +233,7 @@ impl Bag<'_> {
             let shown = || export.shown(path);
             if trail.tree.get(path).is_none_or(|derived| derived.put().map(|put| &put.content) != content) {
                 if content.is_some() {
-                    let erased = Error::new(Kind::NOT_KEPT, format!("a change that leads to {} is erased", shown()));
+                    let erased = Error::new(Kind::NotKept, format!("a change that leads to {} is erased", shown()));
                     export.leave_out(erased)?;
                     self.stated.list(Code::Unprovable, [shown()]);
                 }

@@ -63,7 +63,7 @@ impl Export {
                     listed(&gone)
                 );
                 let hint = self.home().map_or_else(|| PARTIAL.to_owned(), |home| format!("try it on {home}; or {PARTIAL}"));
-                Err(Error::new(Kind::NOT_KEPT, text).hint(hint))
+                Err(Error::new(Kind::NotKept, text).hint(hint))
             }
         }
     }
@@ -130,7 +130,7 @@ impl Export {
         let has_changed = || Foreign::of(&self.node, &self.then.name)?.has_changed_since(&path, entry);
         let has_versions = Versions::of(&self.node).mode(&self.then.id) != VersionsMode::Off;
         if error.kind == Kind::Damaged && !has_versions && matches!(has_changed(), Ok(true)) {
-            return Error::new(Kind::NOT_KEPT, format!("{path} changed during the export, and no versions are kept"));
+            return Error::new(Kind::NotKept, format!("{path} changed during the export, and no versions are kept"));
         }
         error
     }
@@ -166,7 +166,7 @@ impl Export {
     /// Leave out a content that cannot be had, if the export may be partial. Returns the reason.
     pub(super) fn leave_out(&self, error: Error) -> Result<Code> {
         match error.kind {
-            Kind::NOT_KEPT if self.is_partial => Ok(Code::NotKept),
+            Kind::NotKept if self.is_partial => Ok(Code::NotKept),
             Kind::Damaged if self.is_partial => Ok(Code::Damaged),
             _ => Err(refusal(error)),
         }
@@ -176,7 +176,7 @@ impl Export {
 /// The failure of the whole export because of one content.
 fn refusal(error: Error) -> Error {
     match error.kind {
-        Kind::NOT_KEPT | Kind::Damaged => {
+        Kind::NotKept | Kind::Damaged => {
             Error { message: format!("nothing is exported: {error}"), ..error }.hint(PARTIAL)
         }
         _ => error,

@@ -1,8 +1,8 @@
 //! Answers "are my files safe?" from the status and its problems.
 
 use crate::api::{
-    BucketStatus, BucketsReply, MountState, NotRecording, NotRecordingReason, OffsiteStatus, Safety, SafetyAnswer,
-    SafetyState, StatusReply, V, Witness,
+    BucketStatus, Buckets, MountState, NotRecording, NotRecordingReason, OffsiteStatus, Safety, SafetyAnswer,
+    SafetyState, Status, V, Witness,
 };
 use crate::problem::{Action, Code, Problem, Severity};
 use crate::terminal::count;
@@ -40,11 +40,11 @@ impl SafetyAnswer {
     }
 }
 
-pub(super) fn judge(status: &StatusReply, buckets: &BucketsReply, problems: &[Problem]) -> Safety {
+pub(super) fn judge(status: &Status, buckets: &Buckets, problems: &[Problem]) -> Safety {
     Safety {
         v: V,
         recording: recording(buckets, problems),
-        check: last_check(&buckets.list.buckets, problems),
+        check: last_check(&buckets.buckets, problems),
         backup: backup(status.offsite.as_ref(), &status.not_recording, problems),
         time: trusted_time(&status.witnesses, problems),
     }
@@ -54,7 +54,7 @@ fn is_any(problem: &Problem, codes: &[Code]) -> bool {
     codes.iter().any(|code| problem.is(*code))
 }
 
-fn recording(reply: &BucketsReply, problems: &[Problem]) -> SafetyAnswer {
+fn recording(reply: &Buckets, problems: &[Problem]) -> SafetyAnswer {
     const ABOUT_RECORDING: [Code; 5] =
         [Code::NOT_RECORDING, Code::STRAY_FILES, Code::MOUNT_DIFFERS, Code::MASS_CHANGE, Code::FILES_EXCLUDED];
 
@@ -70,7 +70,7 @@ fn recording(reply: &BucketsReply, problems: &[Problem]) -> SafetyAnswer {
         return SafetyAnswer::of_problem(problem);
     }
 
-    let buckets = &reply.list.buckets;
+    let buckets = &reply.buckets;
     let is_importing = buckets.iter().any(|bucket| bucket.importing.is_some());
     if is_importing || !reply.mounted_elsewhere.is_empty() || !reply.not_imported.is_empty() {
         return SafetyAnswer::new(SafetyState::Warn, "partial", "not all files are covered");

@@ -160,7 +160,11 @@ impl Store<'_> {
             address: card.map(|card| card.address.clone()),
             r#box: card.and_then(|card| card.r#box.clone()),
             code: card.map(|card| check_code(&card.key, own.public())),
-            last: self.conversation(person, None, 1)?.messages.pop().map(|shown| shown.message),
+            last: self.conversation(person, None, 1)?.messages.pop().map(|last| api::Message {
+                call: None,
+                call_state: None,
+                ..last
+            }),
         })
     }
 }
@@ -225,14 +229,14 @@ impl Mail<'_> {
     ///
     /// # Errors
     /// [`Kind::Passphrase`] while the bucket of messages is locked.
-    pub(crate) fn contacts(&self) -> Result<api::ContactsReply> {
+    pub(crate) fn contacts(&self) -> Result<api::Contacts> {
         let (mut contacts, mut problems) = (Vec::new(), Vec::new());
         if let Some(store) = self.message_store()? {
             let people;
             (people, problems) = store.people_and_problems()?;
             contacts = people.iter().map(|person| store.contact(person)).collect::<Result<_>>()?;
         }
-        Ok(api::ContactsReply { list: api::Contacts { v: api::V, contacts }, problems })
+        Ok(api::Contacts { v: api::V, contacts, problems })
     }
 
     /// The verifier key of the log on a contact's card.

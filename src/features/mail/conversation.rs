@@ -156,11 +156,13 @@ impl Store<'_> {
             removed: time_of(NoteKind::Removed)?,
             note: self.at(filed.path_of(NoteKind::Message)),
             sealed: (note.by_hand && self.has(&filed.path(SEALED))?).then(|| self.at(filed.path(SEALED))),
+            call: None,
+            call_state: None,
         })
     }
 
     /// The newest `most` messages after the one with the id `after`. A damaged message does not hide the others.
-    pub(super) fn conversation(&self, person: &Person, after: Option<&str>, most: usize) -> Result<api::Conversation> {
+    pub(super) fn conversation(&self, person: &Person, after: Option<&str>, most: usize) -> Result<api::Messages> {
         let stems = self.stems(person)?;
         let behind = |id| stems.iter().position(|stem| stem.ends_with(&format!("-{id}"))).ok_or_else(|| no_message(id));
         let first = after.map(behind).transpose()?.map_or(0, |at| at + 1).max(stems.len().saturating_sub(most));
@@ -170,7 +172,7 @@ impl Store<'_> {
                 Ok((message, filed)) => {
                     let call = filed.note.call().cloned();
                     steps.extend(call.is_some().then_some(filed));
-                    messages.push(api::MessageOrCall { message, call, call_state: None });
+                    messages.push(api::Message { call, ..message });
                 }
                 Err(error) => problems.push(error.message),
             }
@@ -179,7 +181,7 @@ impl Store<'_> {
         for (shown, step) in messages.iter_mut().filter(|shown| shown.call.is_some()).zip(&steps) {
             shown.call_state = Outcome::of(step, &steps, now).map(|outcome| outcome.state);
         }
-        Ok(api::Conversation { v: api::V, messages, problems, folder: Some(self.at(person.folder.clone())) })
+        Ok(api::Messages { v: api::V, messages, problems, folder: Some(self.at(person.folder.clone())) })
     }
 }
 
@@ -188,10 +190,10 @@ impl Mail<'_> {
     ///
     /// # Errors
     /// [`Kind::NotFound`] for the person or the id; [`Kind::Passphrase`] while the bucket of messages is locked.
-    pub(crate) fn messages(&self, who: &str, after: Option<&str>, most: usize) -> Result<api::Conversation> {
+    pub(crate) fn messages(&self, who: &str, after: Option<&str>, most: usize) -> Result<api::Messages> {
         let (store, person) = self.known_person(who)?;
         let mut found = store.conversation(&person, after, most)?;
-        found.messages.retain(|shown| shown.message.who == who);
+        found.messages.retain(|shown| shown.who == who);
         Ok(found)
     }
 
@@ -204,8 +206,7 @@ impl Mail<'_> {
         let Some(store) = self.message_store()? else { return Ok(all) };
         for person in store.people()?.into_iter().chain([Person::other(PASSPHRASE)]) {
             let found = store.conversation(&person, None, usize::MAX)?;
-            let messages = found.messages.into_iter().map(|shown| shown.message);
-            all.messages.extend(messages.filter(|message| message.mine && !message.files.is_empty()));
+            all.messages.extend(found.messages.into_iter().filter(|message| message.mine && !message.files.is_empty()));
             all.problems.extend(found.problems);
         }
         all.messages.sort_by(|one, other| one.time.cmp(&other.time));

@@ -32,7 +32,7 @@ pub(crate) async fn serve_public(node: Arc<Node>, request: Request) -> Response 
     let mut reply = route(Arc::clone(&node), request).await.unwrap_or_else(|error| failed(&error));
     reply.headers_mut().insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     reply.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    node.counters.answered("site", method.as_str(), reply.status().as_u16(), start.elapsed());
+    node.counters().answered("site", method.as_str(), reply.status().as_u16(), start.elapsed());
     reply
 }
 

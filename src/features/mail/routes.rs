@@ -22,7 +22,7 @@ pub(crate) fn routes() -> Routes {
     let own_card = about("Your card, which is made on first use").body::<api::CardRequest>();
     let new_contact = about("Add a contact; needs node.sock or a session").body::<api::NewContact>();
     let conversation = about("A conversation, oldest first").query::<MessagesQuery>();
-    let new_message = about("Send text and files, or a step of a call").body::<api::NewMessageOrCall>();
+    let new_message = about("Send text and files, or a step of a call").body::<api::NewMessage>();
     let letter = about("Open a sealed letter that came by hand").upload("application/octet-stream");
     let new_box = about("Keep a box for somebody; needs node.sock or a session").body::<api::NewBox>();
     let used_box = about("Fetch from a box; needs node.sock or a session").body::<api::BoxLine>();
@@ -32,7 +32,7 @@ pub(crate) fn routes() -> Routes {
             "/v1/contacts",
             Need::Owner,
             contacts,
-            about("Contacts, and strangers who have written").reply::<api::ContactsReply>(),
+            about("Contacts, and strangers who have written").reply::<api::Contacts>(),
         )
         .put("/v1/contacts/{who}", Need::Owner, Changes::NoBucket, add_contact, new_contact.reply::<ContactChanged>())
         .delete(
@@ -42,7 +42,7 @@ pub(crate) fn routes() -> Routes {
             remove_contact,
             about("Remove a contact").reply::<ContactChanged>(),
         )
-        .get("/v1/messages/{who}", Need::Owner, messages, conversation.reply::<api::Conversation>())
+        .get("/v1/messages/{who}", Need::Owner, messages, conversation.reply::<api::Messages>())
         .post(
             "/v1/messages/{who}",
             Need::Owner,
@@ -126,12 +126,12 @@ async fn messages(State(node): Shared, uri: Uri, QueryParams(query): QueryParams
 
 async fn send(State(node): Shared, uri: Uri, sent: Sent) -> Response {
     answer(move || {
-        let api::NewMessageOrCall { message: new, call, re } = sent.json()?;
+        let mut new: api::NewMessage = sent.json()?;
         let (mail, who) = (Mail::of(&node), text_at(&uri, 2));
-        let messages = match call {
+        let messages = match new.call.take() {
             None => mail.send_message(&who, &new)?,
             Some(call) if new.files.is_empty() && (new.text.is_empty() || new.text == text_of(call.step)) => {
-                mail.send_call(&who, call, re.as_deref())?
+                mail.send_call(&who, call, new.re.as_deref())?
             }
             Some(_) => return Err(Error::new(Kind::Usage, "a step of a call has no text and no files").without_hint()),
         };

@@ -5,7 +5,7 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::features::mail::format::letter::NOTE_BYTES;
 use crate::name::{BucketName, bucket_path};
-use crate::node::{Conditions, Node, errors};
+use crate::node::{Conditions, Node, PutOptions, errors};
 use std::io::Read;
 use wizefs_fs::listing::Part;
 use wizefs_fs::{FoundKind, Verified};
@@ -95,7 +95,8 @@ impl<'a> Store<'a> {
 
     pub(super) fn put_pending(&self, path: &str, content: &mut dyn Read) -> Result<()> {
         let path = bucket_path(path.as_bytes())?;
-        self.node.put_pending(&Conditions::default(), &self.bucket, &path, MODE, content).map(drop)
+        let options = PutOptions { mode: MODE, mtime_ns: None, stays_pending: true };
+        self.node.put(&Conditions::default(), &self.bucket, &path, options, content).map(drop)
     }
 
     /// Make the changes durable. Mail does not wait long for the other machines of a chain.

@@ -212,7 +212,7 @@ impl Backup<'_> {
         {
             checked.damaged.push(error.message.clone());
         }
-        let needs_base = rebuilt.as_ref().is_err_and(|error| matches!(error.kind, Kind::Damaged | Kind::NOT_KEPT));
+        let needs_base = rebuilt.as_ref().is_err_and(|error| matches!(error.kind, Kind::Damaged | Kind::NotKept));
         self.repair(stop, &suspects, needs_base, &mut checked)?;
         if needs_base && checked.problem.is_none() {
             (_, rebuilt) = self.test_ledger(stop, depth, &mut OffsiteChecked::default())?;
@@ -308,7 +308,7 @@ impl Backup<'_> {
 
         if position.base.is_none() || position.epoch == [0; 32] {
             return Err(
-                Error::new(Kind::NOT_KEPT, "the upload of the ledger is not finished").hint("wizefs sync --offsite")
+                Error::new(Kind::NotKept, "the upload of the ledger is not finished").hint("wizefs sync --offsite")
             );
         }
         let needed = MARGIN_BYTES + 4 * (position.base_bytes() + position.step_bytes);

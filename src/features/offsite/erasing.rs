@@ -43,7 +43,7 @@ impl Offsite<'_> {
     /// Delete a bucket, whose last files are uploaded first. The warning says what happens to its backup.
     pub(crate) fn delete_bucket(&self, name: &BucketName, how: Deletion) -> Result<Warned<api::Deleted>> {
         if !self.is_used() || !self.node.bucket_state(name).0 {
-            return self.node.delete_with(name, how);
+            return self.node.delete(name, how);
         }
         // A bucket that cannot be recorded or uploaded can still be deleted.
         let uploaded = crate::node::past::record(self.node, name).and_then(|()| self.flush());
@@ -51,7 +51,7 @@ impl Offsite<'_> {
         let lacks = self.status().map(|status| status.lacks).unwrap_or_default();
         let lacks = lacks.into_iter().find(|line| api::is_about(line, name));
         let key_row = self.key_row(name);
-        let deleted = self.node.delete_with(name, how)?;
+        let deleted = self.node.delete(name, how)?;
 
         // The packs have that key file too.
         drop(journal::write(self.node.ledger(), &Vec::from_iter(key_row.into_iter().flat_map(notes::backed_up))));

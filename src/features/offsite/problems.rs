@@ -1,7 +1,7 @@
 //! The problems of the offsite stores.
 
 use super::{Backup, Offsite, check};
-use crate::api::{ErrorBody, OffsiteStatus, StatusReply, is_about};
+use crate::api::{ErrorBody, OffsiteStatus, Status, is_about};
 use crate::clock::{DAY, HOUR, MINUTE, age, timestamp};
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::{BucketName, pasted};
@@ -41,7 +41,7 @@ impl Offsite<'_> {
     }
 
     /// Add the stores to a status, and return their problems.
-    pub(in crate::features) fn inspect(&self, status: &mut StatusReply) -> Result<Vec<Problem>> {
+    pub(in crate::features) fn inspect(&self, status: &mut Status) -> Result<Vec<Problem>> {
         let mut found = Vec::from_iter(self.lost_settings());
         let mut all: Vec<OffsiteStatus> = Vec::new();
         let mut every = Duration::MAX;

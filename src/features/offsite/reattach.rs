@@ -279,7 +279,7 @@ impl Backup<'_> {
         let lacking = warning::store_copy_lacks(lost.values().sum());
         if takeover == Takeover::None {
             return Err(
-                Error::new(Kind::NOT_KEPT, lacking.message).hint("finish the copy, or give them up with --take-over")
+                Error::new(Kind::NotKept, lacking.message).hint("finish the copy, or give them up with --take-over")
             );
         }
         lost.keys().try_for_each(|id| Holds::of(self.node).refuse(id)).map(|()| Some(lacking))

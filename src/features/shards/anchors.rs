@@ -67,7 +67,7 @@ fn failed(error: &Error) -> Problem {
 
 impl Shards<'_> {
     /// Add this shard to a status, and return its problems.
-    pub(in crate::features) fn inspect(&self, status: &mut api::StatusReply) -> Result<Vec<Problem>> {
+    pub(in crate::features) fn inspect(&self, status: &mut api::Status) -> Result<Vec<Problem>> {
         status.shard = self.status()?;
         let Some(shard) = &status.shard else { return Ok(Vec::new()) };
         let waits_since = first_change_since(self.node.ledger(), shard.transactions)?;

@@ -4,9 +4,9 @@ use crate::api::url::{segment, segments};
 use percent_encoding::{CONTROLS, percent_decode_str, utf8_percent_encode};
 
 /// The name of the file at the top of a site.
-pub const FILE: &str = "_redirects";
+pub(crate) const FILE: &str = "_redirects";
 /// The most bytes of it that are read.
-pub const MOST_BYTES: u64 = 1 << 20;
+pub(crate) const MOST_BYTES: u64 = 1 << 20;
 /// The statuses that a rule may give. 200 shows the other page at the old address.
 const STATUSES: [u16; 9] = [200, 301, 302, 303, 307, 308, 404, 410, 451];
 
@@ -44,7 +44,7 @@ enum Part {
 
 /// The rules of a site.
 #[derive(Debug, Default)]
-pub struct Redirects {
+pub(crate) struct Redirects {
     rules: Vec<Rule>,
     /// The numbers of the lines that are not understood, from 1. They have no effect.
     pub odd_lines: Vec<usize>,
@@ -52,7 +52,7 @@ pub struct Redirects {
 
 impl Redirects {
     /// Read the text of the file.
-    pub fn parse(text: &str) -> Redirects {
+    pub(crate) fn parse(text: &str) -> Redirects {
         let mut found = Redirects::default();
         for (number, line) in (1..).zip(text.lines()) {
             let words: Vec<&str> = line.split_whitespace().take_while(|word| !word.starts_with('#')).collect();
@@ -65,12 +65,7 @@ impl Redirects {
         found
     }
 
-    /// Where the first rule for this encoded path leads, and with which status.
-    pub fn find(&self, path: &str) -> Option<(String, u16)> {
-        self.lookup(path, "").map(|route| (route.to, route.status))
-    }
-
-    /// As [`Redirects::find`], for a request with a query. That is passed on, unless the rule deals with it.
+    /// Where the first rule for this encoded path leads. The query is passed on, unless the rule deals with it.
     pub(crate) fn lookup(&self, path: &str, query: &str) -> Option<Route> {
         let decoded = percent_decode_str(path).decode_utf8().ok()?;
         let parts: Vec<&str> = decoded.split('/').filter(|part| !part.is_empty()).collect();
@@ -178,8 +173,8 @@ mod tests {
     #[test]
     fn rules_lead_to_where_the_page_is_now() {
         fn check(rule: &str, path: &str, expect: Option<(&str, u16)>) {
-            let found = Redirects::parse(rule).find(path);
-            assert_eq!(found.as_ref().map(|(to, status)| (to.as_str(), *status)), expect, "{rule}: {path}");
+            let found = Redirects::parse(rule).lookup(path, "");
+            assert_eq!(found.as_ref().map(|route| (route.to.as_str(), route.status)), expect, "{rule}: {path}");
         }
         check("/old /new", "/old", Some(("/new", 301)));
         check("/old /new", "/old/", Some(("/new", 301)));
@@ -214,10 +209,10 @@ mod tests {
     fn nobody_is_led_to_another_host_by_a_rule_for_this_one() {
         let all = Redirects::parse("/* /:splat 302");
         for path in ["//evil.example", "/%2F%2Fevil.example", "/%2Fevil.example/x"] {
-            let (to, _) = all.find(path).unwrap();
+            let to = all.lookup(path, "").unwrap().to;
             assert!(to.starts_with("/evil"), "{path}: {to}");
         }
-        assert_eq!(all.find("//%5Cevil.example").unwrap().0, "/%5Cevil.example");
+        assert_eq!(all.lookup("//%5Cevil.example", "").unwrap().to, "/%5Cevil.example");
     }
 
     #[test]

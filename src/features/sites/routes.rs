@@ -29,7 +29,7 @@ pub(crate) fn routes() -> Routes {
             about("Publish the files of a form as a site; the name of each file is its percent-encoded path")
                 .query::<PublishQuery>()
                 .upload("multipart/form-data")
-                .reply::<api::PublishReply>(),
+                .reply::<api::Published>(),
         )
         .put(
             "/v1/buckets/{bucket}/site",

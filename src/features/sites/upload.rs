@@ -51,7 +51,7 @@ impl SiteUpload {
     }
 
     /// Replace the site by the files that have arrived.
-    pub(crate) fn publish(&self, base: Option<&str>) -> Result<api::PublishReply> {
+    pub(crate) fn publish(&self, base: Option<&str>) -> Result<api::Published> {
         let mut command = Command::new("/proc/self/exe");
         command.arg("--root").arg(&self.root).args(["--json", "publish"]);
         command.args(base.map(|base| format!("--base={base}"))).arg("--").arg(&self.folder).arg(self.name.as_str());

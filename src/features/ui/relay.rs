@@ -65,7 +65,7 @@ fn login(secret: &str, end: i64) -> (String, String) {
 
 impl Ui<'_> {
     /// The settings, with a new login for the relay.
-    pub(super) fn settings(&self) -> api::SettingsReply {
+    pub(super) fn settings(&self) -> api::Settings {
         let root = self.node.root().path();
         let without_login = |url, always, error: Error| api::Relay {
             url,
@@ -88,14 +88,14 @@ impl Ui<'_> {
             // The file may say `always`, so no call may go without the relay.
             Err(error) => Some(without_login(String::new(), true, error)),
         };
-        api::SettingsReply { settings: self.node.settings(), relay }
+        api::Settings { relay, ..self.node.settings() }
     }
 
     /// Name the relay, or use none.
     ///
     /// # Errors
     /// [`Kind::Usage`]; [`Kind::ConfigParse`] or [`Kind::ConfigSave`] for `node.conf`.
-    pub(super) fn set_relay(&self, new: Option<&api::NewRelay>) -> Result<api::SettingsReply> {
+    pub(super) fn set_relay(&self, new: Option<&api::NewRelay>) -> Result<api::Settings> {
         let root = self.node.root().path();
         let old = file::relay(root)?;
         let relay = |new: &api::NewRelay| {

@@ -53,16 +53,16 @@ pub(crate) fn routes() -> Routes {
             fix,
             about("Repair what is safe to repair").reply::<api::Doctor>(),
         )
-        .get("/v1/settings", Need::Owner, settings, about("The settings in force").reply::<api::SettingsReply>())
+        .get("/v1/settings", Need::Owner, settings, about("The settings in force").reply::<api::Settings>())
         .patch("/v1/settings", Need::Owner, Changes::NoBucket, change_settings, change.reply::<api::Settings>())
         .put(
             "/v1/relay",
             Need::Owner,
             Changes::NoBucket,
             set_relay,
-            naming.body::<api::NewRelay>().reply::<api::SettingsReply>(),
+            naming.body::<api::NewRelay>().reply::<api::Settings>(),
         )
-        .delete("/v1/relay", Need::Owner, Changes::NoBucket, remove_relay, unnaming.reply::<api::SettingsReply>())
+        .delete("/v1/relay", Need::Owner, Changes::NoBucket, remove_relay, unnaming.reply::<api::Settings>())
         .get(
             "/v1/places",
             Need::Path,
@@ -157,7 +157,7 @@ async fn remove_relay(State(node): State<Arc<Node>>, _: InPerson) -> Response {
 }
 
 async fn change_settings(State(node): State<Arc<Node>>, sent: Sent) -> Response {
-    answer(move || node.change_settings(&sent.json()?)).await
+    answer(move || node.change_settings(&sent.json()?).map(|()| Ui::of(&node).settings())).await
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]

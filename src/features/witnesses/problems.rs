@@ -1,7 +1,7 @@
 //! The problems of witnesses, and of the logs that this node cosigns.
 
 use super::Witnesses;
-use crate::api::StatusReply;
+use crate::api::Status;
 use crate::clock::{HOUR, MINUTE, age};
 use crate::error::Result;
 use crate::problem::Action;
@@ -17,7 +17,7 @@ pub(super) fn failed(name: &str, why: &str, hint: Option<&str>) -> Problem {
 
 impl Witnesses<'_> {
     /// Add the witnesses to a status, and return their problems.
-    pub(in crate::features) fn inspect(&self, status: &mut StatusReply) -> Result<Vec<Problem>> {
+    pub(in crate::features) fn inspect(&self, status: &mut Status) -> Result<Vec<Problem>> {
         status.witnesses = self.standings()?;
         let mut found = Vec::new();
 

@@ -43,7 +43,7 @@ pub(crate) async fn serve_public(node: Arc<Node>, request: Request) -> Response 
         tracing::warn!(%error, "cannot be a witness");
         refusal(StatusCode::INTERNAL_SERVER_ERROR, "this witness does not work")
     });
-    node.counters.answered("site", method.as_str(), status.as_u16(), start.elapsed());
+    node.counters().answered("site", method.as_str(), status.as_u16(), start.elapsed());
     let media = if status == StatusCode::CONFLICT { "text/x.tlog.size" } else { "text/plain; charset=utf-8" };
     let head = [
         (header::CONTENT_TYPE, media),

@@ -57,6 +57,9 @@ impl Node {
             importing: self.importing(&conf),
             checking,
             checked,
+            versions: None,
+            snapshot: None,
+            hashing: Vec::new(),
         })
     }
 

@@ -33,14 +33,6 @@ fn source_of(request: &api::Create) -> Option<PathBuf> {
     Rescue::of_request(request).map(|rescue| rescue.stored).or_else(|| request.from.clone())
 }
 
-/// What a new bucket keeps.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Keeping {
-    /// Instead of the default.
-    pub(crate) versions: Option<api::VersionsMode>,
-    pub(crate) exclude: Vec<String>,
-}
-
 impl Node {
     /// Create a bucket. If it adopts a directory or archive, its files are imported. `progress` may interrupt the import, and the
     /// same call resumes it.
@@ -48,23 +40,13 @@ impl Node {
     /// # Errors
     /// [`Kind::BucketExists`], [`Kind::FileMissing`] or [`Kind::ConfigChange`] for a directory or archive that cannot be adopted,
     /// [`Kind::Archive`] if the file is not an archive, [`Kind::Passphrase`] if the archive is locked.
-    pub fn create(
+    pub(crate) fn create(
         &self,
         request: &api::Create,
-        progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
-    ) -> Result<api::Created> {
-        self.create_keeping(request, &Keeping::default(), progress)
-    }
-
-    /// As [`Node::create`], with these settings.
-    pub(crate) fn create_keeping(
-        &self,
-        request: &api::Create,
-        keeping: &Keeping,
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<api::Created> {
         let kind = request.kind.unwrap_or_else(|| BucketKind::of_name(&request.origin));
-        Excluder::of(self, &request.origin).expect_possible(kind, &keeping.exclude)?;
+        Excluder::of(self, &request.origin).expect_possible(kind, &request.exclude)?;
         let _running = self.imports.begin(&request.origin);
         let is_new_copy = request.passphrase.is_some() && !self.registry.lock().contains(&request.origin);
         // This reads every folder, so it comes before the lock.
@@ -82,13 +64,13 @@ impl Node {
                     conf
                 }
                 Some(conf) => self.with_passfile(conf, request.passfile.as_deref())?,
-                None if request.passphrase.is_some() => self.create_encrypted(request, keeping)?,
-                None => self.create_new(request, keeping.versions, None)?,
+                None if request.passphrase.is_some() => self.create_encrypted(request)?,
+                None => self.create_new(request, None)?,
             }
         };
         self.seal_or_keep()?;
         if request.passphrase.is_none() {
-            self.exclude_first(&conf.origin, keeping)?;
+            self.exclude_first(&conf.origin, &request.exclude)?;
         }
         let imported = if conf.importing { self.import(&conf, progress) } else { Ok((None, Vec::new())) };
         if conf.source.is_some() {
@@ -110,8 +92,8 @@ impl Node {
     }
 
     /// An encrypted bucket must be unlocked.
-    pub(super) fn exclude_first(&self, name: &BucketName, keeping: &Keeping) -> Result<()> {
-        let request = api::ExclusionsRequest { add: keeping.exclude.clone(), remove: Vec::new() };
+    pub(super) fn exclude_first(&self, name: &BucketName, patterns: &[String]) -> Result<()> {
+        let request = api::ExclusionsRequest { add: patterns.to_vec(), remove: Vec::new() };
         if request.add.is_empty() { Ok(()) } else { Excluder::of(self, name).change(&request).map(drop) }
     }
 
@@ -135,12 +117,7 @@ impl Node {
     }
 
     /// A new bucket, encrypted with `key` if there is one. Then it adopts nothing: an existing folder is copied into it.
-    pub(super) fn create_new(
-        &self,
-        request: &api::Create,
-        versions: Option<api::VersionsMode>,
-        key: Option<BucketKey>,
-    ) -> Result<BucketConf> {
+    pub(super) fn create_new(&self, request: &api::Create, key: Option<BucketKey>) -> Result<BucketConf> {
         let name = &request.origin;
         let kind = request.kind.unwrap_or_else(|| BucketKind::of_name(name));
         let others = self.backings();
@@ -174,7 +151,7 @@ impl Node {
             request.copies.map_or(Ok(id), |copies| Copies::of(self).state_copies(id, copies).map(|()| id))
         })?;
         conf.id = id.to_string();
-        Versions::of(self).create(&conf, versions)?;
+        Versions::of(self).create(&conf, request.versions)?;
         if let (Some(key), Some(passphrase)) = (key, &request.passphrase) {
             self.keep_key(&conf, key, passphrase)?;
         }

@@ -99,11 +99,7 @@ fn may_encrypt(request: &api::Create, kind: BucketKind) -> Result<()> {
 impl Node {
     /// A new encrypted bucket, which is locked again: its owner unlocks it when it is mounted. One into which a folder is to be
     /// copied stays unlocked for that.
-    pub(super) fn create_encrypted(
-        &self,
-        request: &api::Create,
-        keeping: &super::create::Keeping,
-    ) -> Result<BucketConf> {
+    pub(super) fn create_encrypted(&self, request: &api::Create) -> Result<BucketConf> {
         let name = &request.origin;
         may_encrypt(request, request.kind.unwrap_or_else(|| BucketKind::of_name(name)))?;
         let rescue = Rescue::of_request(request);
@@ -113,10 +109,10 @@ impl Node {
             _ => BucketKey::generate().map_err(|error| failed(name, error))?,
         };
         new_recovery.map_or(Ok(()), |path| recovery_key::save(&key, path))?;
-        let created = self.create_new(request, keeping.versions, Some(key)).and_then(|conf| {
+        let created = self.create_new(request, Some(key)).and_then(|conf| {
             let bucket = self.bucket(name)?;
             self.restore_key_file(&conf, &bucket)?;
-            self.exclude_first(name, keeping)?;
+            self.exclude_first(name, &request.exclude)?;
             Ok(conf)
         });
         if !created.as_ref().is_ok_and(|conf| conf.importing) {

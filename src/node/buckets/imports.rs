@@ -1,6 +1,5 @@
 //! Imports that go on without the client that asked for them.
 
-use super::create::Keeping;
 use crate::api::{self, Importing, Progress};
 use crate::error::{Error, Result};
 use crate::name::BucketName;
@@ -77,21 +76,11 @@ impl Node {
     ///
     /// # Errors
     /// As [`Node::create`], if it fails before that.
-    pub fn create_detached(self: &Arc<Node>, request: api::Create, mount: bool) -> Result<Started> {
-        self.create_detached_keeping(request, Keeping::default(), mount)
-    }
-
-    /// As [`Node::create_detached`]. A new bucket gets these settings.
-    pub(crate) fn create_detached_keeping(
-        self: &Arc<Node>,
-        request: api::Create,
-        keeping: Keeping,
-        mount: bool,
-    ) -> Result<Started> {
+    pub(crate) fn create_detached(self: &Arc<Node>, request: api::Create, mount: bool) -> Result<Started> {
         let (sender, receiver) = sync_channel(1);
         let node = Arc::clone(self);
         let begun = std::thread::Builder::new().name("import".to_owned()).spawn(move || {
-            if node.run_import((&request, &keeping), mount, &sender) && mount {
+            if node.run_import(&request, mount, &sender) && mount {
                 node.want_at_start(&request.origin);
                 WantedMounts::of(&node).mount_imported(&request.origin, request.passphrase.clone());
             }
@@ -102,14 +91,9 @@ impl Node {
     }
 
     /// Returns whether the import is finished.
-    fn run_import(
-        &self,
-        (request, keeping): (&api::Create, &Keeping),
-        mount: bool,
-        sender: &SyncSender<Result<Started>>,
-    ) -> bool {
+    fn run_import(&self, request: &api::Create, mount: bool, sender: &SyncSender<Result<Started>>) -> bool {
         let name = &request.origin;
-        let done = self.create_keeping(request, keeping, &mut |progress| {
+        let done = self.create(request, &mut |progress| {
             if self.imports.unfinished.lock().insert(name.clone(), Ok(progress)).is_none() {
                 self.events.imported(self.height(), name, false);
                 if mount {

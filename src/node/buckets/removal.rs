@@ -34,13 +34,8 @@ impl Node {
     /// Delete an unmounted bucket. Its history stays on the ledger, and an adopted directory is left alone.
     ///
     /// # Errors
-    /// [`Kind::BucketUnknown`]; [`Kind::AlreadyMounted`] unless `unmount`, then [`Kind::Busy`].
-    pub fn delete(&self, name: &BucketName, unmount: bool) -> Result<api::Deleted> {
-        self.delete_with(name, Deletion { unmount, ..Deletion::default() }).map(|warned| warned.reply)
-    }
-
-    /// As [`Node::delete`].
-    pub(crate) fn delete_with(&self, name: &BucketName, how: Deletion) -> Result<api::Warned<api::Deleted>> {
+    /// [`Kind::BucketUnknown`]; [`Kind::AlreadyMounted`] unless `how.unmount`, then [`Kind::Busy`].
+    pub(crate) fn delete(&self, name: &BucketName, how: Deletion) -> Result<api::Warned<api::Deleted>> {
         let id = bucket_id(&self.conf_or_known(name)?.0)?;
         Copies::of(self).withdrawing(Some(id), || self.check_and_delete(name, how))
     }

@@ -2,7 +2,6 @@
 
 use super::history::Names;
 use super::notes::Notes;
-use super::waiting::Behind;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -15,16 +14,6 @@ use crate::when::When;
 use wizefs_ledger::{BucketId, Standing, Transaction, TxId};
 
 impl Node {
-    /// Erase the content of a transaction. With `dry_run`, only check whether that is possible.
-    ///
-    /// # Errors
-    /// [`Kind::Refused`] for a transaction that is unknown, pending, current or not about a file.
-    pub fn forget(&self, txid: &str, dry_run: bool) -> Result<api::Forgotten> {
-        let api::Warned { reply, mut warning_list, .. } = self.forget_with_content(txid, dry_run)?;
-        Behind(warning_list.pop()).log();
-        Ok(reply.forgotten)
-    }
-
     /// The name of the bucket of a transaction about a file, if that is open.
     fn open_bucket_of(&self, txid: &TxId) -> Result<Option<BucketName>> {
         let transaction = self.logged(txid)?.and_then(|logged| logged.transaction);
@@ -32,8 +21,11 @@ impl Node {
         Ok(bucket.map(|bucket| bucket.name.clone()))
     }
 
-    /// As [`Node::forget`], and say if the kept content stays for another version.
-    pub(crate) fn forget_with_content(&self, txid: &str, dry_run: bool) -> Result<api::Warned<api::ForgetReply>> {
+    /// Erase the content of a transaction. With `dry_run`, only check whether that is possible.
+    ///
+    /// # Errors
+    /// [`Kind::Refused`] for a transaction that is unknown, pending, current or not about a file.
+    pub(crate) fn forget(&self, txid: &str, dry_run: bool) -> Result<api::Warned<api::Forgotten>> {
         let txid = self.whole_id(txid)?;
         if self.ledger.standing() != Standing::Alone {
             let text = "nothing can be erased while several machines keep the history: the others would still have it";
@@ -57,8 +49,9 @@ impl Node {
         let logged = self.logged(&txid)?.filter(|_| dry_run);
         let transaction = logged.map(|logged| Names::default().line(self, &logged)).transpose()?;
         let reply = |(index, block), content_stays| {
-            let forgotten = api::Forgotten { v: api::V, txid: txid.to_string(), index, block, dry_run };
-            Ok(api::Warned::new(api::ForgetReply { forgotten, content_stays, transaction }, warning))
+            let forgotten =
+                api::Forgotten { v: api::V, txid: txid.to_string(), index, block, dry_run, content_stays, transaction };
+            Ok(api::Warned::new(forgotten, warning))
         };
         if let Some(place) = Notes::of(self).forget(&txid, dry_run)? {
             return reply(place, None);

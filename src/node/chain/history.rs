@@ -47,16 +47,11 @@ impl Node {
     /// Write the transactions of the whole chain, a bucket, or a path (through renames) to `lines`. By default, the newest come
     /// first, and pending ones are included. With `from`, only final ones are written, from that position on and the oldest
     /// first. With `follow`, new ones follow as they appear, until the reader goes away.
+    /// With `has_events`, the lines of a bucket say what they mean for its documents.
     ///
     /// # Errors
     /// [`crate::error::Kind::BucketUnknown`]; the ledger cannot be read.
-    pub fn log(&self, scope: Option<(&BucketName, &BucketPath)>, query: LogQuery, lines: &mut Lines) -> Result<()> {
-        self.wait_for_queued(scope).log();
-        self.log_with_events(scope, (query, false), lines)
-    }
-
-    /// As [`Node::log`], without a wait. With `has_events`, the lines of a bucket say what they mean for its documents.
-    pub(crate) fn log_with_events(
+    pub(crate) fn log(
         &self,
         scope: Option<(&BucketName, &BucketPath)>,
         (query, has_events): (LogQuery, bool),
@@ -392,19 +387,19 @@ type Known = (Option<String>, Option<Arc<BucketKeys>>);
 
 impl Names {
     /// The line with its actors.
-    fn entry(&mut self, node: &Node, logged: &Logged) -> Result<api::LogEntry> {
+    fn entry(&mut self, node: &Node, logged: &Logged) -> Result<api::LogLine> {
         let transaction = logged.transaction.as_ref();
         let pair = transaction.and_then(|transaction| transaction.pair());
         let of_note = || pair.and_then(api::NoteRecord::parse).map(|note| note.change).filter(|change| *change > 0);
         let change = transaction.and_then(|transaction| transaction.file()).map(|file| file.change).or_else(of_note);
         let record = self.actors.of(&node.attribution, logged).map_err(errors::ledger)?;
         let by = record.map(|record| record.by.clone()).or_else(|| Some(api::WhoRecord::parse(pair?)?.1));
-        Ok(api::LogEntry {
-            line: self.line(node, logged)?,
+        Ok(api::LogLine {
             change,
             by: by.unwrap_or_default(),
             event: self.event(node, logged)?,
             block_time: node.deviating_block_time(logged)?,
+            ..self.line(node, logged)?
         })
     }
 

@@ -106,11 +106,11 @@ impl ProofRequest {
     /// # Errors
     /// As [`Node::prove_opened`]. With `first`, [`Kind::Usage`] if `state` is asked for too, and [`Kind::NotAFile`] if no file or
     /// link is at the path.
-    pub(crate) fn answer(self, node: &Node, name: &BucketName, path: &BucketPath) -> Result<api::DatedProof> {
+    pub(crate) fn answer(self, node: &Node, name: &BucketName, path: &BucketPath) -> Result<api::Proof> {
         let subject = self.subject(node, name, path)?;
         let content = |entry: &Entry| present_content(node, name, path, entry);
         let dated = self.dated(node, name, path, subject, &content)?;
-        Ok(api::DatedProof { on_disk: Foreign::of(node, name)?.difference(path), ..dated })
+        Ok(api::Proof { on_disk: Foreign::of(node, name)?.difference(path), ..dated })
     }
 
     /// Refuse what cannot be proven of any path in this kind of bucket.
@@ -136,7 +136,7 @@ impl ProofRequest {
         path: &BucketPath,
         mut subject: Subject,
         content: &dyn Fn(&Entry) -> Option<Verified>,
-    ) -> Result<api::DatedProof> {
+    ) -> Result<api::Proof> {
         let first = unchanged_since(node, &subject, content)?;
         if self.first {
             let none = || Error::new(Kind::NotAFile, format!("no file is at {name}/{path}, so it has no first put"));
@@ -145,16 +145,7 @@ impl ProofRequest {
         let time = |logged: Logged| i64::try_from(logged.time_us).ok().map(api::time);
         let proven = subject.txid.map(|txid| node.logged(&txid)).transpose()?.flatten();
         let unchanged_since = first.filter(|first| Some(first.txid) != subject.txid).and_then(time);
-        let made = self.prove(node, name, path, subject)?;
-        Ok(api::DatedProof {
-            made,
-            time: proven.and_then(time),
-            unchanged_since,
-            on_disk: None,
-            past: None,
-            confirmed: false,
-            warnings: Vec::new(),
-        })
+        Ok(api::Proof { time: proven.and_then(time), unchanged_since, ..self.prove(node, name, path, subject)? })
     }
 
     fn subject(self, node: &Node, name: &BucketName, path: &BucketPath) -> Result<Subject> {
@@ -235,6 +226,12 @@ impl ProofRequest {
             state: state.map(|state| state.to_text()),
             open,
             files: Vec::new(),
+            time: None,
+            unchanged_since: None,
+            on_disk: None,
+            past: None,
+            confirmed: false,
+            warnings: Vec::new(),
         })
     }
 }

@@ -344,6 +344,7 @@ impl Cluster<'_> {
         let nodes = self.node.ledger.nodes().map(|nodes| nodes.list).unwrap_or_default();
         let own = self.node.wallet.public();
         let addresses = self.links().addresses();
+        let roaming = self.roaming();
         let line = |node: &NodeRecord| {
             let is_own = node.wallet == *own;
             let (is_heard, height) = self.links().heard(node.number);
@@ -365,6 +366,7 @@ impl Cluster<'_> {
                 behind: height.map(|height| tip.saturating_sub(height)),
                 address: address.map(|address| address.to_string()),
                 wallet: node.wallet.address().to_string(),
+                roaming: roaming.contains(&node.number),
             }
         };
         api::NodeList { v: api::V, nodes: nodes.iter().map(line).collect() }

@@ -60,13 +60,6 @@ impl Cluster<'_> {
         self.presence_of(self.node.wallet.public())
     }
 
-    /// List the nodes, each with its mark.
-    pub(crate) fn machines(&self) -> api::MachineList {
-        let roaming = self.roaming();
-        let machine = |node: api::NodeLine| api::Machine { roaming: roaming.contains(&node.number), node };
-        api::MachineList { v: api::V, nodes: self.nodes().nodes.into_iter().map(machine).collect() }
-    }
-
     /// Refuse a mark that would not count. Under stake, it only silences alarms, and nobody may silence those about another machine.
     pub(super) fn expect_markable(&self, wallet: Option<&PublicKey>) -> Result<()> {
         if self.node.ledger.has_strangers() && wallet != Some(self.node.wallet.public()) {
@@ -80,7 +73,7 @@ impl Cluster<'_> {
     ///
     /// # Errors
     /// [`Kind::NotFound`]; [`Kind::Unsupported`] with an older program; [`Kind::NotFinal`], and the mark then follows by itself.
-    pub(crate) fn set_presence(&self, name: &str, presence: Presence) -> Result<api::MachineList> {
+    pub(crate) fn set_presence(&self, name: &str, presence: Presence) -> Result<api::NodeList> {
         let nodes = self.node.ledger.nodes().unwrap_or_default();
         let node = nodes.list.iter().find(|node| node.name.as_str() == name).ok_or_else(|| no_node(name))?;
         self.expect_markable(Some(&node.wallet))?;
@@ -89,7 +82,7 @@ impl Cluster<'_> {
             Kind::NotFinal => error.hint("it takes effect when the machines with a vote are back, so wake them once"),
             _ => error,
         })?;
-        Ok(self.machines())
+        Ok(self.nodes())
     }
 
     /// State a mark, unless that is its last value already.

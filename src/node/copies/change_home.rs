@@ -35,7 +35,7 @@ impl Copies<'_> {
         node: &str,
         force: bool,
         cancel: CancellationToken,
-    ) -> Result<api::HandedReply> {
+    ) -> Result<api::Handed> {
         // Without a majority, the statement would stay pending, and take effect at any later time.
         Cluster::of(self.node).have_newest()?;
         let id = self.known(name)?.id;
@@ -61,7 +61,7 @@ impl Copies<'_> {
         Ok(())
     }
 
-    fn hand_over(&self, name: &BucketName, node: &str, force: bool) -> Result<api::HandedReply> {
+    fn hand_over(&self, name: &BucketName, node: &str, force: bool) -> Result<api::Handed> {
         let bucket = self.known(name)?;
         let nodes = self.node.ledger.nodes().map(|nodes| nodes.list).unwrap_or_default();
         let new = nodes.iter().find(|known| known.name.as_str() == node).ok_or_else(|| {
@@ -177,7 +177,7 @@ impl Copies<'_> {
     }
 
     /// The reply for a bucket that has its new home already. With `counts`, it says which files that lacks.
-    fn handed(&self, name: &BucketName, new: &NodeRecord, counts: bool) -> Result<api::HandedReply> {
+    fn handed(&self, name: &BucketName, new: &NodeRecord, counts: bool) -> Result<api::Handed> {
         let mut lacking = Lacking::default();
         if counts {
             self.wait_until_writable(name)?;
@@ -204,7 +204,7 @@ impl Copies<'_> {
         new: &NodeRecord,
         lacking: &Lacking,
         mut warnings: Vec<Warning>,
-    ) -> Result<api::HandedReply> {
+    ) -> Result<api::Handed> {
         let bucket = self.known(name)?;
         if bucket.record.owner != new.wallet {
             let error = Error::new(Kind::Busy, format!("another machine has taken {name} over at the same time"));
@@ -216,9 +216,14 @@ impl Copies<'_> {
         if new.wallet == *self.node.wallet.public() {
             warnings.extend(own);
         }
-        let handed =
-            api::Handed { v: api::V, bucket: name.clone(), node: new.name.to_string(), missing: lacking.count };
-        Ok(api::HandedReply { handed, lacking: self.lines(&bucket, new, lacking)?, warnings })
+        Ok(api::Handed {
+            v: api::V,
+            bucket: name.clone(),
+            node: new.name.to_string(),
+            missing: lacking.count,
+            lacking: self.lines(&bucket, new, lacking)?,
+            warnings,
+        })
     }
 
     /// Refuse to move the bucket of another machine, unless that may be gone and the new home may have the files.

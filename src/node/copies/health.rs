@@ -1,7 +1,7 @@
 //! The problems of the copies on this machine, and of the copies that the others keep for it.
 
 use super::Copies;
-use crate::api::{CopyState, StatusReply};
+use crate::api::{CopyState, Status};
 use crate::clock::MINUTE;
 use crate::error::{Kind, Result};
 use crate::node::cluster::Cluster;
@@ -33,7 +33,7 @@ pub(in crate::node) static SURVEY: Worker<Node> = Worker {
 };
 
 impl Copies<'_> {
-    pub(in crate::node) fn inspect(&self, status: &StatusReply) -> Result<Vec<Problem>> {
+    pub(in crate::node) fn inspect(&self, status: &Status) -> Result<Vec<Problem>> {
         let Some(nodes) = self.node.ledger.nodes() else { return Ok(Vec::new()) };
         let mut found = self.abandoned(&nodes)?;
         if !Cluster::of(self.node).has_others() {

@@ -95,7 +95,7 @@ impl Copies<'_> {
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`].
-    pub(crate) fn copies(&self, name: &BucketName) -> Result<api::CopiesReply> {
+    pub(crate) fn copies(&self, name: &BucketName) -> Result<api::Copies> {
         let bucket = self.known(name)?;
         let machines = self.machines_with_files(&bucket)?;
         let is_home = |node: &NodeRecord| node.wallet == bucket.record.owner;
@@ -126,8 +126,7 @@ impl Copies<'_> {
             let complete = answer.as_ref().map(|(complete, _)| *complete);
             nodes.push(api::HolderLine { node: node.name.to_string(), home: is_home(node), complete });
         }
-        let copies = api::Copies { v: api::V, bucket: name.clone(), copies: self.copies_wanted(&bucket)?, nodes };
-        Ok(api::CopiesReply { copies, lacking: lines })
+        Ok(api::Copies { v: api::V, bucket: name.clone(), copies: self.copies_wanted(&bucket)?, nodes, lacking: lines })
     }
 
     /// Get those of `paths` that the chain has, but this node does not, although it is the home.
@@ -147,7 +146,7 @@ impl Copies<'_> {
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`]; [`Kind::Refused`] for a copy; [`Kind::Usage`] for 0; [`Kind::NotFinal`].
-    pub(crate) fn set_copies(&self, name: &BucketName, copies: u8) -> Result<api::CopiesReply> {
+    pub(crate) fn set_copies(&self, name: &BucketName, copies: u8) -> Result<api::Copies> {
         let bucket = self.known(name)?;
         if self.is_private(&bucket)? {
             let error = Error::new(Kind::Refused, format!("only the readers of {name} keep its files"));

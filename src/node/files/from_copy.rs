@@ -93,7 +93,7 @@ impl<'n> FromCopy<'n> {
     /// # Errors
     /// [`Kind::Precondition`] if it has another content; [`Kind::FileMissing`] if there is nothing to compare it with. Then nothing
     /// has changed.
-    pub(crate) fn with_copy(&self, path: &BucketPath, copy: &mut dyn Read) -> Result<api::RepairReply> {
+    pub(crate) fn with_copy(&self, path: &BucketPath, copy: &mut dyn Read) -> Result<api::Repaired> {
         let name = &self.bucket.name;
         let Recorded { size, hashes, mode, mtime_ns } = self.recorded(path)?;
         let stored_path = self.bucket.stored_path(path)?;
@@ -127,10 +127,12 @@ impl<'n> FromCopy<'n> {
             let done = format!("{name}/{path} was restored, but that is not recorded yet");
             Error { message: format!("{done}: {error}{}", saved.unwrap_or_default()), ..error }
         })?;
-        let done = api::Repaired { v: api::V, bucket: name.clone(), repaired: vec![path.into()] };
-        self.node.forget_findings(name, &done.repaired);
-        Ok(api::RepairReply {
-            done,
+        let repaired = vec![path.into()];
+        self.node.forget_findings(name, &repaired);
+        Ok(api::Repaired {
+            v: api::V,
+            bucket: name.clone(),
+            repaired,
             saved: replaced.folder(),
             foreign: Vec::new(),
             versions: None,

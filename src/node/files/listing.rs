@@ -42,18 +42,10 @@ impl Node {
     /// # Errors
     /// [`BucketUnknown`](crate::error::Kind::BucketUnknown), [`FileMissing`](crate::error::Kind::FileMissing).
     pub fn list(&self, name: &BucketName, path: &BucketPath) -> Result<api::Entries> {
-        self.list_some(name, path, &ListQuery::default())
+        self.list_ordered(name, path, &ListQuery::default(), Order::default())
     }
 
-    /// As [`Node::list`], only the entries that are wanted.
-    ///
-    /// # Errors
-    /// As there.
-    pub fn list_some(&self, name: &BucketName, path: &BucketPath, query: &ListQuery) -> Result<api::Entries> {
-        self.list_ordered(name, path, query, Order::default())
-    }
-
-    /// As [`Node::list_some`], in an order for people.
+    /// As [`Node::list`], only the entries that are wanted, in an order for people.
     pub(crate) fn list_ordered(
         &self,
         name: &BucketName,

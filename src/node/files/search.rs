@@ -120,12 +120,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Usage`] for a bad pattern, [`Kind::BucketUnknown`].
-    pub fn check_search(&self, query: &SearchQuery) -> Result<()> {
-        self.check_search_as(query, false)
-    }
-
-    /// As [`Node::check_search`], for [`Node::search_as`].
-    pub(crate) fn check_search_as(&self, query: &SearchQuery, is_loose: bool) -> Result<()> {
+    pub(crate) fn check_search(&self, query: &SearchQuery, is_loose: bool) -> Result<()> {
         Pattern::of(&query.pattern, is_loose)?;
         if let Some(name) = &query.bucket {
             self.bucket_status(&BucketName::new(name)?)?;
@@ -134,17 +129,12 @@ impl Node {
     }
 
     /// Write the matches to `lines`: files that buckets contain now and, for a hash, files that they contained earlier.
+    /// If it `is_loose`, capitals and accents do not count, and names that are gone are found too.
     ///
     /// # Errors
     /// [`Kind::Usage`] for a bad pattern, [`Kind::BucketUnknown`]; the ledger cannot be read. [`Kind::Passphrase`] after the
     /// matches, if a bucket is locked.
-    pub fn search(&self, query: &SearchQuery, lines: &mut Lines) -> Result<()> {
-        self.wait_for_queued(None).log();
-        self.search_as(query, false, lines)
-    }
-
-    /// As [`Node::search`], without a wait. If it `is_loose`, capitals and accents do not count, and names that are gone are found too.
-    pub(crate) fn search_as(&self, query: &SearchQuery, is_loose: bool, lines: &mut Lines) -> Result<()> {
+    pub(crate) fn search(&self, query: &SearchQuery, is_loose: bool, lines: &mut Lines) -> Result<()> {
         let pattern = Pattern::of(&query.pattern, is_loose)?;
         let names = match &query.bucket {
             Some(name) => vec![self.bucket_status(&BucketName::new(name)?)?.origin],

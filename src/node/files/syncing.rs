@@ -47,7 +47,7 @@ impl Node {
             }
         }
         let (height, transactions) = (self.ledger.tip().header.height, self.ledger.size());
-        Ok(api::Synced { v: api::V, height, transactions, open_writers, hashing })
+        Ok(api::Synced { v: api::V, height, transactions, open_writers, hashing, ..api::Synced::default() })
     }
 
     /// As [`Node::sync`], only for the finished saves at or below a path. This starts no snapshot.

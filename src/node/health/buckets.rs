@@ -2,7 +2,7 @@
 
 use super::check_times::CheckTimes;
 use super::{backings, mass_changes};
-use crate::api::{BucketReply, NotRecording, NotRecordingReason, StatusReply};
+use crate::api::{BucketStatus, NotRecording, NotRecordingReason, Status};
 use crate::clock::MINUTE;
 use crate::error::{Kind, Result};
 use crate::name::BucketName;
@@ -16,27 +16,27 @@ use crate::problem::{Code, Problem};
 use wizefs_fs::AnyBucket;
 
 /// One look at a bucket.
-type Inspection = fn(&Node, &BucketReply) -> Result<Option<Problem>>;
+type Inspection = fn(&Node, &BucketStatus) -> Result<Option<Problem>>;
 
 /// Each with its area. One that fails hides no other.
 const INSPECTIONS: [(&str, Inspection); 10] = [
     ("buckets", structure),
-    ("buckets", |node, bucket| backings::inspect(node, &node.conf_or_known(&bucket.status.origin)?.0)),
-    ("buckets", |node, bucket| Guard::of(node, &bucket.status.origin).inspect()),
-    ("buckets", |node, bucket| Ok(WantedMounts::of(node).inspect(&bucket.status.origin))),
+    ("buckets", |node, bucket| backings::inspect(node, &node.conf_or_known(&bucket.origin)?.0)),
+    ("buckets", |node, bucket| Guard::of(node, &bucket.origin).inspect()),
+    ("buckets", |node, bucket| Ok(WantedMounts::of(node).inspect(&bucket.origin))),
     ("buckets", files),
-    ("buckets", |node, bucket| mass_changes::inspect(node, &bucket.status.origin)),
+    ("buckets", |node, bucket| mass_changes::inspect(node, &bucket.origin)),
     ("versions", versions),
     ("versions", dropped_versions),
     ("versions", crate::node::snapshots::inspect),
     ("buckets", hashing),
 ];
 
-pub(super) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
+pub(super) fn inspect(node: &Node, status: &Status) -> Vec<Problem> {
     let mut found: Vec<Problem> = status.not_recording.iter().map(not_recording).collect();
 
     for bucket in &status.buckets {
-        let name = &bucket.status.origin;
+        let name = &bucket.origin;
         for (area, inspection) in INSPECTIONS {
             match inspection(node, bucket) {
                 Ok(problem) => found.extend(problem),
@@ -61,13 +61,13 @@ fn not_recording(stopped: &NotRecording) -> Problem {
     }
 }
 
-fn is_importing(node: &Node, bucket: &BucketReply) -> bool {
-    bucket.status.importing.is_some() && node.imports.is_running(&bucket.status.origin)
+fn is_importing(node: &Node, bucket: &BucketStatus) -> bool {
+    bucket.importing.is_some() && node.imports.is_running(&bucket.origin)
 }
 
-fn structure(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
-    let name = &bucket.status.origin;
-    let flaws = node.flaws(&bucket.status)?;
+fn structure(node: &Node, bucket: &BucketStatus) -> Result<Option<Problem>> {
+    let name = &bucket.origin;
+    let flaws = node.flaws(bucket)?;
     let Some(first) = flaws.first().filter(|_| !is_importing(node, bucket)) else { return Ok(None) };
 
     let messages: Vec<&str> = flaws.iter().map(|flaw| flaw.message.as_str()).collect();
@@ -75,8 +75,8 @@ fn structure(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
     Ok(Some(Problem::new(Code::BUCKET_BROKEN, name, format!("{name}: {}", messages.join("; ")), remedy)))
 }
 
-fn files(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
-    let name = &bucket.status.origin;
+fn files(node: &Node, bucket: &BucketStatus) -> Result<Option<Problem>> {
+    let name = &bucket.origin;
     let open = node.open.lock().get(name).cloned();
     let has_notice = match open.as_ref().and_then(|open| open.fs_at_once()).as_deref() {
         Some(AnyBucket::Sealed(encrypted)) => encrypted.take_damage_notice(),
@@ -89,8 +89,8 @@ fn files(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
     Ok(differing_files(name, node.count_findings(name)?))
 }
 
-fn hashing(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
-    let name = &bucket.status.origin;
+fn hashing(node: &Node, bucket: &BucketStatus) -> Result<Option<Problem>> {
+    let name = &bucket.origin;
     let open = node.open.lock().get(name).cloned();
     let Some(why) = open.and_then(|open| open.fs_at_once()?.settle_failure()) else { return Ok(None) };
 
@@ -121,14 +121,14 @@ pub(crate) fn differing_files(name: &BucketName, counts: [u64; 3]) -> Option<Pro
 }
 
 /// A drop is over when it is reported. So it is listed for a week, and each new one is announced again.
-fn dropped_versions(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
+fn dropped_versions(node: &Node, bucket: &BucketStatus) -> Result<Option<Problem>> {
     let Some(dropped) = bucket.versions.as_ref().and_then(|state| state.dropped.as_ref()) else { return Ok(None) };
     let time_us = dropped.time.parse().map_or(0, |time: jiff::Timestamp| time.as_microsecond().unsigned_abs());
     if crate::clock::age(node.runner.now_us(), time_us) >= crate::clock::WEEK {
         return Ok(None);
     }
 
-    let name = &bucket.status.origin;
+    let name = &bucket.origin;
     if dropped.versions == 0 && !Versions::of(node).lacks_needed_copies(name)? {
         return Ok(None);
     }
@@ -141,9 +141,9 @@ fn dropped_versions(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>
     }))
 }
 
-fn versions(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
-    let name = &bucket.status.origin;
-    if is_importing(node, bucket) || bucket.status.problem.is_some() {
+fn versions(node: &Node, bucket: &BucketStatus) -> Result<Option<Problem>> {
+    let name = &bucket.origin;
+    if is_importing(node, bucket) || bucket.problem.is_some() {
         return Ok(None);
     }
 

@@ -267,11 +267,7 @@ impl Node {
     }
 
     /// Unmount all buckets when the node stops. Mounts in use are detached. [`Node::close`] records their changes.
-    pub fn unmount_all(&self) {
-        self.end_all_mounts(Stop::ByUser);
-    }
-
-    pub(crate) fn end_all_mounts(&self, stop: Stop) {
+    pub(crate) fn unmount_all(&self, stop: Stop) {
         let _one_at_a_time = self.lifecycle.lock();
         PastMounts::of(self).unmount_all();
 

@@ -79,7 +79,7 @@ impl<'n> HistoryMounts<'n> {
     ///
     /// # Errors
     /// As [`PastMounts::mount`]; [`Kind::ConfigSave`].
-    pub(crate) fn mount(&self, name: &BucketName, request: &MountRequest, at_start: bool) -> Result<api::MountReply> {
+    pub(crate) fn mount(&self, name: &BucketName, request: &MountRequest, at_start: bool) -> Result<api::Mounted> {
         let mounted = PastMounts::of(self.node).mount_history(name, request)?;
         if at_start {
             config::save(&self.file(name), format!("{:#}\n", options(request)).as_bytes(), 0o600).map_err(|error| {

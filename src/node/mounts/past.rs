@@ -154,7 +154,7 @@ impl<'n> PastMounts<'n> {
     ///
     /// # Errors
     /// As [`PastTree::at`] and [`Node::mount`]; [`Kind::Usage`] for options that the past does not have.
-    pub(crate) fn mount(&self, name: &BucketName, when: &str, request: &api::MountRequest) -> Result<api::MountReply> {
+    pub(crate) fn mount(&self, name: &BucketName, when: &str, request: &api::MountRequest) -> Result<api::Mounted> {
         if request.allow_other {
             let text = "the past cannot be mounted for other users, because old permissions may be wider than today's";
             return Err(Error::new(Kind::Usage, text)
@@ -167,7 +167,7 @@ impl<'n> PastMounts<'n> {
     }
 
     /// Mount the snapshots of a bucket as folders.
-    pub(super) fn mount_history(&self, name: &BucketName, request: &api::MountRequest) -> Result<api::MountReply> {
+    pub(super) fn mount_history(&self, name: &BucketName, request: &api::MountRequest) -> Result<api::Mounted> {
         let node = self.node;
         if request.allow_other {
             mountpoint::expect_others_allowed(name)?;
@@ -182,7 +182,7 @@ impl<'n> PastMounts<'n> {
         let newest = node.ledger.tip().header.height.to_string();
         let tree = PastTree::final_at(node, (name, Scope::Snapshot), (&newest, Pending::LeftOut), &mut unwatched)?;
         if !tree.is_here(node) || Versions::of(node).mode(&tree.id) == api::VersionsMode::Off {
-            let error = Error::new(Kind::NOT_KEPT, format!("this machine keeps no versions of {name}"));
+            let error = Error::new(Kind::NotKept, format!("this machine keeps no versions of {name}"));
             return Err(error.hint(format!("to keep them from now on: wizefs bucket versions {name} on")));
         }
         self.unlock_and_show(tree, request, |tree| Ok((tree, Top::Snapshots { is_shared: request.allow_other })))
@@ -194,7 +194,7 @@ impl<'n> PastMounts<'n> {
         tree: PastTree,
         request: &api::MountRequest,
         choose: impl FnOnce(PastTree) -> Result<(PastTree, Top)>,
-    ) -> Result<api::MountReply> {
+    ) -> Result<api::Mounted> {
         if request.in_place {
             return Err(Error::new(Kind::Usage, "the past cannot be mounted in place").hint("omit --in-place"));
         }
@@ -274,7 +274,7 @@ impl<'n> PastMounts<'n> {
         open_key(&tree.name, &tree.id, &bytes, passphrase)
     }
 
-    fn show(&self, tree: PastTree, top: Top, request: &api::MountRequest) -> Result<api::MountReply> {
+    fn show(&self, tree: PastTree, top: Top, request: &api::MountRequest) -> Result<api::Mounted> {
         let (node, bucket, moment) = (self.node, tree.name.clone(), tree.moment.clone());
         let is_history = top != Top::Files;
         let shown = if is_history { Shown::History } else { Shown::Block(moment.block) };
@@ -324,9 +324,11 @@ impl<'n> PastMounts<'n> {
             recovered: 0,
             rest: node.listeners().rest.map(|address| address.to_string()),
             bypassing: Vec::new(),
+            moment: (!is_history).then_some(moment),
+            own_path: None,
         };
         self.state.mounts.lock().push(Arc::new(Mounted { noted, fs, mount: Mutex::new(Some(mount)) }));
-        Ok(api::MountReply { mounted, moment: (!is_history).then_some(moment), own_path: None })
+        Ok(mounted)
     }
 
     /// Unmount `ORIGIN@BLOCK` or `ORIGIN@history`.

@@ -44,23 +44,23 @@ impl WantedMounts<'_> {
         for name in name.map_or_else(|| self.node.bucket_names(), |name| vec![name.clone()]) {
             self.node.look_at_own_path(&name)?;
             if let Some(bypassed) = self.node.bypassed(&name) {
-                return Err(Error { kind: Kind::NOT_KEPT, message: bypassed.to_string(), hint: bypassed.hint });
+                return Err(Error { kind: Kind::NotKept, message: bypassed.to_string(), hint: bypassed.hint });
             }
 
             let was_bypassed = self.node.with_mount(&name, |mounted| !mounted.bypassing.borrow().is_empty());
             if was_bypassed == Some(true) && Foreign::of(self.node, &name)?.keep_edits()? {
                 let text = format!("programs that were in {name} before its mount have changed it past the mount");
                 return Err(
-                    Error::new(Kind::NOT_KEPT, text).hint(format!("wizefs problems; wizefs accept {name} --all"))
+                    Error::new(Kind::NotKept, text).hint(format!("wizefs problems; wizefs accept {name} --all"))
                 );
             }
         }
         Ok(())
     }
 
-    pub(crate) fn reply(&self, mounted: api::Mounted) -> api::MountReply {
+    pub(crate) fn reply(&self, mounted: api::Mounted) -> api::Mounted {
         let own_path = self.elsewhere(&mounted.bucket).map(|elsewhere| elsewhere.folder);
-        api::MountReply { mounted, moment: None, own_path }
+        api::Mounted { own_path, ..mounted }
     }
 
     fn why(&self, bucket: &BucketStatus, is_wanted: bool) -> NotRecording {
@@ -159,48 +159,35 @@ impl WantedMounts<'_> {
     ///
     /// # Errors
     /// As [`Node::status`].
-    pub(crate) fn status(&self) -> Result<api::StatusReply> {
-        let api::Status { v, node, ledger, buckets, nodes, requests } = self.node.status()?;
-        let not_recording = self.all_not_recording(&buckets);
-        let with_versions = |status: BucketStatus| api::BucketReply {
-            versions: Versions::of(self.node).state(&status.origin).ok(),
+    pub(crate) fn status(&self) -> Result<api::Status> {
+        let mut status = self.node.status()?;
+        status.not_recording = self.all_not_recording(&status.buckets);
+        for bucket in &mut status.buckets {
+            bucket.versions = Versions::of(self.node).state(&bucket.origin).ok();
             // A ledger that cannot be read is a problem of its own.
-            snapshot: snapshots::latest_of(self.node, Some(&status.origin), u64::MAX).unwrap_or_default().pop(),
+            bucket.snapshot = snapshots::latest_of(self.node, Some(&bucket.origin), u64::MAX).unwrap_or_default().pop();
             // So is a backing that cannot be read.
-            hashing: snapshots::delaying_files(self.node, &status.origin).unwrap_or_default(),
-            status,
-        };
-        let buckets = buckets.into_iter().map(with_versions).collect();
-        Ok(api::StatusReply {
-            v,
-            node,
-            ledger,
-            buckets,
-            nodes,
-            requests,
-            not_recording,
-            witnesses: Vec::new(),
-            shard: None,
-            offsite: None,
-            problems: None,
-        })
+            bucket.hashing = snapshots::delaying_files(self.node, &bucket.origin).unwrap_or_default();
+        }
+        Ok(status)
     }
 
     /// The buckets of the node, with what it does not record.
     ///
     /// # Errors
     /// As [`Node::buckets`].
-    pub(crate) fn buckets(&self) -> Result<api::BucketsReply> {
-        let list = api::Buckets { v: api::V, buckets: self.node.buckets()? };
+    pub(crate) fn buckets(&self) -> Result<api::Buckets> {
+        let buckets = self.node.buckets()?;
         let not_imported = self.node.imports.not_imported();
-        let mounted = list.buckets.iter().filter(|bucket| bucket.state == MountState::Mounted);
+        let mounted = buckets.iter().filter(|bucket| bucket.state == MountState::Mounted);
         let mounted_elsewhere = mounted.filter_map(|bucket| self.elsewhere(&bucket.origin)).collect();
-        Ok(api::BucketsReply {
-            not_recording: self.all_not_recording(&list.buckets),
+        Ok(api::Buckets {
+            v: api::V,
+            not_recording: self.all_not_recording(&buckets),
             not_imported,
             mounted_elsewhere,
             labels: std::collections::BTreeMap::new(),
-            list,
+            buckets,
         })
     }
 

@@ -39,7 +39,7 @@ impl PastTree {
     /// The bytes of a file as they were stored.
     ///
     /// # Errors
-    /// [`Kind::NOT_KEPT`], [`Kind::Damaged`], [`Kind::NotAFile`].
+    /// [`Kind::NotKept`], [`Kind::Damaged`], [`Kind::NotAFile`].
     pub(crate) fn open_stored(&self, node: &Node, found: &PastFound) -> Result<Verified> {
         self.first_usable(node, found, &mut Ok)
     }
@@ -74,7 +74,7 @@ impl PastTree {
     /// The ledger's record of a file that was found for `path`, and what else a reader should know.
     ///
     /// # Errors
-    /// [`Kind::NotAFile`]; [`Kind::NOT_KEPT`] if it had no hashes.
+    /// [`Kind::NotAFile`]; [`Kind::NotKept`] if it had no hashes.
     pub(crate) fn recorded(
         &self,
         node: &Node,
@@ -139,8 +139,8 @@ impl PastTree {
         }
 
         let error = match present_error {
-            Some(error) if packs_error.kind == Kind::NOT_KEPT && error.kind != Kind::FileMissing => error,
-            _ if packs_error.kind == Kind::NOT_KEPT => return Err(self.not_kept(node, found)),
+            Some(error) if packs_error.kind == Kind::NotKept && error.kind != Kind::FileMissing => error,
+            _ if packs_error.kind == Kind::NotKept => return Err(self.not_kept(node, found)),
             _ => packs_error,
         };
         let message = format!("cannot read {} as it was {}: {error}", self.shown(found), self.moment);
@@ -159,7 +159,7 @@ impl PastTree {
                 return Error::new(Kind::NotAFile, format!("{path} was not a regular file {moment}"));
             }
             let error =
-                Error::new(Kind::NOT_KEPT, format!("{path} was being written {moment}, and had no content before"));
+                Error::new(Kind::NotKept, format!("{path} was being written {moment}, and had no content before"));
             error.hint(format!("wizefs versions {} shows its versions", pasted(&path)))
         })
     }
@@ -167,7 +167,7 @@ impl PastTree {
     /// The error for a content that this machine does not have. It has a hint only if it may still arrive, or a snapshot is near.
     pub(super) fn lacking(&self, node: &Node, content: &str) -> Error {
         if !Versions::of(node).is_fetching(&self.id) {
-            let error = Error::new(Kind::NOT_KEPT, format!("{content} is not kept"));
+            let error = Error::new(Kind::NotKept, format!("{content} is not kept"));
             // The error stands without this hint.
             let near = Versions::of(node).snapshots_near(&self.id, self.end).unwrap_or_default();
             if near.is_empty() {
@@ -176,7 +176,7 @@ impl PastTree {
             return error.hint(format!("this part of the history is thinned; try --at {}", near.join(" or --at ")));
         }
         let hint = format!("this copy still fetches versions from its home; see wizefs bucket versions {}", self.name);
-        Error::new(Kind::NOT_KEPT, format!("{content} is not kept on this copy so far")).hint(hint)
+        Error::new(Kind::NotKept, format!("{content} is not kept on this copy so far")).hint(hint)
     }
 
     fn not_kept(&self, node: &Node, found: &PastFound) -> Error {

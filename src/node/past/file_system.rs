@@ -268,7 +268,7 @@ impl PastFs {
 
     /// The kernel gets only a number, so the reason is logged.
     fn failed(&self, error: Error) -> FsError {
-        if error.kind == Kind::NOT_KEPT {
+        if error.kind == Kind::NotKept {
             return FsError::os(error.message, Errno::NODATA);
         }
         tracing::warn!(bucket = %self.tree.name, block = self.tree.moment.block, "{error}");

@@ -250,7 +250,7 @@ impl Search<'_, '_> {
     fn after_transaction(&mut self, digits: &str) -> Result<PastTree> {
         let (index, logged) = self.final_transaction(digits)?;
         if logged.transaction.is_none() {
-            return Err(Error::new(Kind::NOT_KEPT, format!("the transaction {digits} is erased")));
+            return Err(Error::new(Kind::NotKept, format!("the transaction {digits} is erased")));
         }
         let past = self.bucket(|other| Ok(other <= index))?;
         let mut tree = self.tree_after(past, &logged)?;

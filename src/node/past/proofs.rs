@@ -33,9 +33,9 @@ impl<'a> PastProof<'a> {
     /// Prove the transaction that stated what was there, or that removed it.
     ///
     /// # Errors
-    /// As [`ProofRequest::answer`]. [`Kind::NOT_KEPT`] for a file that had no hashes yet. [`Kind::Unsupported`] if the state is asked
+    /// As [`ProofRequest::answer`]. [`Kind::NotKept`] for a file that had no hashes yet. [`Kind::Unsupported`] if the state is asked
     /// for and cannot be proven.
-    pub(crate) fn answer(&self, request: ProofRequest) -> Result<api::DatedProof> {
+    pub(crate) fn answer(&self, request: ProofRequest) -> Result<api::Proof> {
         let PastProof { node, tree, path } = *self;
         request.check(&tree.name, path, tree.keys.is_some())?;
         let found = tree.find(node, path)?;
@@ -48,7 +48,7 @@ impl<'a> PastProof<'a> {
             past.was_open = found.was_open;
             past.is_partial = tree.is_partial(node, found)?;
         }
-        Ok(api::DatedProof { past: Some(past), ..dated })
+        Ok(api::Proof { past: Some(past), ..dated })
     }
 
     /// The bao slice of bytes `first..=last` of the content.

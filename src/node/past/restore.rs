@@ -84,7 +84,7 @@ impl Restore<'_> {
     /// Bring the path back, and make the changes final if that is possible.
     ///
     /// # Errors
-    /// Before anything is changed, unless it is forced: [`Kind::NOT_KEPT`], [`Kind::Busy`], and [`Kind::FileExists`] for bytes that
+    /// Before anything is changed, unless it is forced: [`Kind::NotKept`], [`Kind::Busy`], and [`Kind::FileExists`] for bytes that
     /// would be lost. The hint of a later failure says how to undo what was done.
     pub(crate) fn run(&self, report: Report<'_>) -> Result<api::Restored> {
         let (node, name) = (self.node, self.name);
@@ -503,7 +503,7 @@ fn refuse(problems: Vec<(String, Error)>) -> Result<()> {
         return Ok(());
     };
     let hint = match first.kind {
-        Kind::NOT_KEPT if first.hint.is_none() => Some("--force restores the rest".to_owned()),
+        Kind::NotKept if first.hint.is_none() => Some("--force restores the rest".to_owned()),
         Kind::Busy => Some("close the programs that use them, or skip these files with --force".to_owned()),
         Kind::FileExists => {
             Some("--to DIR restores into another folder, and --force gives these bytes up for good".to_owned())
@@ -529,7 +529,7 @@ fn refuse(problems: Vec<(String, Error)>) -> Result<()> {
 fn unavailable(node: &Node, then: &PastTree, wanted: &PastFound) -> Result<Option<Error>> {
     Ok(match content_of(&wanted.entry) {
         _ if is_unhashed(&wanted.entry) => {
-            Some(Error::new(Kind::NOT_KEPT, "only its size was recorded then").without_hint())
+            Some(Error::new(Kind::NotKept, "only its size was recorded then").without_hint())
         }
         Some(Content::File { .. }) if !then.has_content(node, wanted)? => match then.fetch(node, wanted) {
             Ok(true) => None,

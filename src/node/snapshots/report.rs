@@ -1,7 +1,7 @@
 //! Snapshots for `sync`, `status` and the list of problems.
 
 use super::{Record, Snapshot, Snapshots};
-use crate::api::{self, BucketReply, VersionsMode};
+use crate::api::{self, BucketStatus, VersionsMode};
 use crate::clock::MINUTE;
 use crate::error::Result;
 use crate::name::{BucketKind, BucketName, bucket_path};
@@ -160,10 +160,10 @@ pub(crate) fn delaying_files(node: &Node, name: &BucketName) -> Result<Vec<api::
 }
 
 /// Report a bucket of this node whose snapshots are missing or incomplete.
-pub(crate) fn inspect(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
-    let name = &bucket.status.origin;
+pub(crate) fn inspect(node: &Node, bucket: &BucketStatus) -> Result<Option<Problem>> {
+    let name = &bucket.origin;
     let has_versions = bucket.versions.as_ref().is_some_and(|versions| versions.mode != VersionsMode::Off);
-    if !has_versions || bucket.status.home.is_some() {
+    if !has_versions || bucket.home.is_some() {
         return Ok(None);
     }
 

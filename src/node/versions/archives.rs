@@ -88,7 +88,7 @@ impl<'n> Archives<'n> {
     /// Write the archive of a bucket to a path that is free, or has it already. Returns whether it is whole. Otherwise its lost
     /// parts are zeros, so that the other members can be read.
     pub(crate) fn write(&self, bucket: &BucketId, path: &Path) -> Result<bool> {
-        let kept = self.kept(bucket)?.ok_or_else(|| Error::new(Kind::NOT_KEPT, "the store lacks its archive"))?;
+        let kept = self.kept(bucket)?.ok_or_else(|| Error::new(Kind::NotKept, "the store lacks its archive"))?;
         if path.symlink_metadata().is_ok() {
             let is_same = path.is_file() && File::open(path).and_then(hash_of).is_ok_and(|hash| hash == kept.blake3);
             let taken = Error::new(Kind::FileExists, format!("{} exists", path.display()));

@@ -158,7 +158,7 @@ impl<'a, 'o> Sender<'a, 'o> {
             sender.intake.take_manifest(head)?;
         }
         if sender.has_come_early {
-            return Err(Error::new(Kind::NOT_KEPT, super::shortfall::STILL_STORING));
+            return Err(Error::new(Kind::NotKept, super::shortfall::STILL_STORING));
         }
         replica.save(&Sent { until: end, ..sender.sent })
     }

@@ -148,19 +148,19 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Refused`] for a wrong signature, after which the right one is still accepted; as [`Node::transfer`].
-    pub fn sign_transfer(&self, handle: &Hash, signature: Signature, mine_now: bool) -> Result<Option<api::Sent>> {
+    pub fn sign_transfer(&self, handle: &Hash, signature: Signature, mine: bool) -> Result<Option<api::Sent>> {
         let signed = self.prepared.sign(handle, signature)?;
-        signed.map(|bytes| self.transfer(bytes, mine_now)).transpose()
+        signed.map(|bytes| self.transfer(bytes, mine)).transpose()
     }
 
-    /// Accept a signed transfer. With `mine_now`, it is final when this returns, unless no block can be made at the moment.
+    /// Accept a signed transfer. With `mine`, it is final when this returns, unless no block can be made at the moment.
     /// Otherwise it is durable, and comes into the next block.
     ///
     /// # Errors
     /// [`Kind::Refused`] if it is not valid; [`Kind::Spent`] if another transfer has spent the coins.
-    pub fn transfer(&self, bytes: Vec<u8>, mine_now: bool) -> Result<api::Sent> {
+    pub fn transfer(&self, bytes: Vec<u8>, mine: bool) -> Result<api::Sent> {
         let txid = self.ledger.submit_transfer(bytes).map_err(errors::ledger)?;
-        let kept = if mine_now { self.seal_or_keep() } else { self.ledger.sync().map_err(errors::ledger) };
+        let kept = if mine { self.seal_or_keep() } else { self.ledger.sync().map_err(errors::ledger) };
         self.sealer.notice();
         // The transfer is accepted anyway, so repeating it would pay twice.
         kept.map_err(|mut error| {
@@ -180,14 +180,14 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Passphrase`] if the wallet has one; as [`Node::transfer`].
-    pub fn send(&self, from: &str, to: AddressHash, amount: u64, mine_now: bool) -> Result<api::Sent> {
+    pub fn send(&self, from: &str, to: AddressHash, amount: u64, mine: bool) -> Result<api::Sent> {
         let kept = self.kept_wallet(from)?;
         let WalletFile::Plain(wallet) = &kept.file else {
             return Err(Error::new(Kind::Passphrase, format!("wallet {} has a passphrase", kept.name)));
         };
         wallets::until_unspent(|| {
             let transaction = self.draft_transfer(wallet.public(), to, amount)?;
-            self.transfer(transaction.signed_by(wallet), mine_now)
+            self.transfer(transaction.signed_by(wallet), mine)
         })
     }
 
@@ -195,13 +195,7 @@ impl Node {
     ///
     /// # Errors
     /// As [`Node::seal`].
-    pub fn mine(&self) -> Result<api::Block> {
-        self.wait_for_queued(None).log();
-        self.mine_now()
-    }
-
-    /// As [`Node::mine`], without a wait.
-    pub(crate) fn mine_now(&self) -> Result<api::Block> {
+    pub(crate) fn mine(&self) -> Result<api::Block> {
         if Cluster::of(self).is_staked() {
             // No block has a stamp or a reward there.
             return self.seal_empty_block().and_then(|()| self.block(None));

@@ -330,7 +330,7 @@ fn note_problems(node: &Node, problems: &[(String, Error)], plan: &mut Plan, ski
             continue;
         }
         // Only other machines were left to ask.
-        let is_unkept = error.kind == Kind::NOT_KEPT || error.kind == Kind::Unreachable && passing.is_none();
+        let is_unkept = error.kind == Kind::NotKept || error.kind == Kind::Unreachable && passing.is_none();
         plan.lacks
             .insert(format!("{path}: {}", if is_unkept { "its content is not in the store" } else { &error.message }));
         plan.is_damaged |= error.kind == Kind::Damaged;

@@ -45,7 +45,7 @@ pub(super) fn steps_in(store: &Store, from: &Rescue) -> Result<BTreeSet<u64>> {
     })?;
     if let Some(last) = from.last_step {
         if !steps.contains(&last) {
-            let error = Error::new(Kind::NOT_KEPT, format!("{address} does not have the step {last}"));
+            let error = Error::new(Kind::NotKept, format!("{address} does not have the step {last}"));
             return Err(error.hint("check that the right disk is mounted, and that its notice is not over"));
         }
         steps.retain(|number| *number <= last);
@@ -55,7 +55,7 @@ pub(super) fn steps_in(store: &Store, from: &Rescue) -> Result<BTreeSet<u64>> {
         Some(step) if step.first > 0 => Ok(steps),
         Some(_) => {
             let text = format!("{address} has no ledger, because its first upload was never finished");
-            Err(Error::new(Kind::NOT_KEPT, text)
+            Err(Error::new(Kind::NotKept, text)
                 .hint("if the old machine still runs, upload there: wizefs sync --offsite"))
         }
         None if steps.is_empty() => {

@@ -152,7 +152,7 @@ impl Mirror<'_> {
         let is_last_hope = || self.copies.sources(self.bucket).is_ok_and(|others| others.is_empty());
         unpacked
             .map(Some)
-            .or_else(|error| if error.kind != Kind::NOT_KEPT && is_last_hope() { Err(error) } else { Ok(None) })
+            .or_else(|error| if error.kind != Kind::NotKept && is_last_hope() { Err(error) } else { Ok(None) })
     }
 
     fn read_kept(&self, item: &Item, wanted: Wanted, room: &Room<'_>) -> Result<Ready> {

@@ -53,7 +53,7 @@ impl<'a> Export<'a> {
     /// Send what `request` names. Each byte is compared with the ledger first.
     ///
     /// # Errors
-    /// Before the first entry, unless it is forced: [`Kind::NOT_KEPT`].
+    /// Before the first entry, unless it is forced: [`Kind::NotKept`].
     pub(crate) fn send(request: &'a Restore<'a>, has_links: bool, lines: &mut Lines) -> Result<()> {
         let node = request.node;
         let then = request.tree(&mut |_| lines.are_read())?;
