@@ -1,13 +1,13 @@
 // The changes of a folder in a period, with their notes, and the same as a table.
 import { namesOf, personOf } from './actors.ts';
-import type { LogEntry } from './api-types.ts';
+import type { LogLine } from './api-types.ts';
 import { lines } from './api.ts';
 import { pathCell, rowOf, textCell, timeCell } from './proof/package/cells.ts';
 import type { who } from './texts/en-who.ts';
 
 /** From and before these times, in milliseconds. */
 export type Period = { start: number; end: number };
-export type Change = { line: LogEntry; notes: LogEntry[] };
+export type Change = { line: LogLine; notes: LogLine[] };
 
 /** Clocks differ and can be wrong, so the reading ends only after this many older entries in a row. */
 const MAX_OLDER = 1000;
@@ -16,10 +16,10 @@ const MAX_OLDER = 1000;
 export const changesIn = async (url: string, { start, end }: Period, most = Infinity): Promise<Change[]> => {
   const reading = new AbortController();
   const found = new Map<string, Change>();
-  const notes = new Map<number, LogEntry[]>();
+  const notes = new Map<number, LogLine[]>();
   let older = 0;
   try {
-    for await (const line of lines<LogEntry>(url, { signal: reading.signal })) {
+    for await (const line of lines<LogLine>(url, { signal: reading.signal })) {
       const time = Date.parse(line.time);
       const number = line.change ?? 0;
       older = time < start ? older + 1 : 0;

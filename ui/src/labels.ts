@@ -1,6 +1,6 @@
 // The names under which folders are shown. The name on the ledger has only a few Latin characters.
 import { signal } from '@preact/signals';
-import type { BucketsReply } from './api-types.ts';
+import type { Buckets } from './api-types.ts';
 import { ask } from './api.ts';
 import { safe } from './format.ts';
 import { useData } from './live.ts';
@@ -10,9 +10,9 @@ const labels = signal(new Map<string, string>());
 let isAsked = false;
 
 /** Ask for the folders, and remember their labels. */
-export const loadBuckets = async (): Promise<BucketsReply> => {
+export const loadBuckets = async (): Promise<Buckets> => {
   isAsked = true;
-  const reply = await ask<BucketsReply>('/v1/buckets');
+  const reply = await ask<Buckets>('/v1/buckets');
   labels.value = new Map(Object.entries(reply.labels ?? {}));
   return reply;
 };

@@ -1,7 +1,7 @@
 // What the screens of the first load show only if other computers keep this history. A lone node loads nothing of it.
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import type { StatusReply } from './api-types.ts';
+import type { Status } from './api-types.ts';
 import { ask } from './api.ts';
 import { useData } from './live.ts';
 import { Trouble } from './parts.tsx';
@@ -11,9 +11,9 @@ export const hasOthers = signal(false);
 let isAsked = false;
 
 /** Ask for the status, and remember whether it names other computers. */
-export const loadStatus = async (): Promise<StatusReply> => {
+export const loadStatus = async (): Promise<Status> => {
   isAsked = true;
-  const status = await ask<StatusReply>('/v1/status');
+  const status = await ask<Status>('/v1/status');
   hasOthers.value = (status.nodes?.length ?? 0) > 1;
   return status;
 };

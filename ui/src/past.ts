@@ -1,6 +1,6 @@
 // Requests about the past of a folder, and about what it keeps.
 import { signal } from '@preact/signals';
-import type { BucketReply, LogEntry, Moment, Progress, StatusReply } from './api-types.ts';
+import type { BucketStatus, LogLine, Moment, Progress, Status } from './api-types.ts';
 import { Failure, type Request, all, ask, failureOf, lines } from './api.ts';
 import { local } from './format.ts';
 import { useData } from './live.ts';
@@ -38,7 +38,7 @@ const explained = async (failure: Failure, bucket: string, at: string): Promise<
   const time = Date.parse(at);
   if (time > Date.now()) return new Failure('in-future', failure.message);
 
-  const [creation] = await all<LogEntry>(`${routeOf(bucket, 'log', '')}?from=0&n=1`);
+  const [creation] = await all<LogLine>(`${routeOf(bucket, 'log', '')}?from=0&n=1`);
   if (creation && time < Date.parse(creation.time)) {
     return new Failure('before-folder', t.past.begins(local(creation.time)));
   }
@@ -54,13 +54,13 @@ export const momentOf = (bucket: string, at: string, watch: (entries: number) =>
   );
 
 /** A folder with what it keeps; null until that is known. */
-export const useFolder = (bucket: string): { folder: BucketReply | null; reload: () => void } => {
-  const { data, reload } = useData(() => ask<StatusReply>('/v1/status'), []);
+export const useFolder = (bucket: string): { folder: BucketStatus | null; reload: () => void } => {
+  const { data, reload } = useData(() => ask<Status>('/v1/status'), []);
   return { folder: data?.buckets.find(({ origin }) => origin === bucket) ?? null, reload };
 };
 
 /** Nothing can be brought back into an archive that can only be read. */
-export const canRestore = (folder: BucketReply | null): boolean => may('write') && !!folder && folder.kind !== 'zip';
+export const canRestore = (folder: BucketStatus | null): boolean => may('write') && !!folder && folder.kind !== 'zip';
 
 /** What somebody wants back. */
 export type Wanted = {

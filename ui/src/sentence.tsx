@@ -1,7 +1,7 @@
 // A transaction as a sentence: "report.txt in case-2291: content recorded, 13 B".
 import type { JSX } from 'preact';
 import { namesOf } from './actors.ts';
-import type { LogEntry, LogLine } from './api-types.ts';
+import type { LogLine } from './api-types.ts';
 import { number, safe, short, size } from './format.ts';
 import { labelOf } from './labels.ts';
 import { pathOf } from './path.ts';
@@ -45,7 +45,7 @@ export const What = ({ line, words }: { line: LogLine; words?: string | undefine
 );
 
 /** Who did it, if that is recorded. It continues a sentence. */
-export const By = ({ line }: { line: LogEntry }): JSX.Element | null => {
+export const By = ({ line }: { line: LogLine }): JSX.Element | null => {
   if (!line.by?.length) return null;
   const names = safe(namesOf(line.by, t.who));
   return <>{line.op === 'who' ? `: ${names}` : `, ${t.who.by(names)}`}</>;
@@ -56,7 +56,7 @@ const amountOf = (line: LogLine): number | null =>
   line.to?.length ? line.to.reduce((sum, { amount }) => sum + amount, 0) : (line.amount ?? null);
 
 /** The same with the file and its folder, for the whole ledger. What it is about comes first. */
-export const Sentence = ({ line }: { line: LogEntry }): JSX.Element => {
+export const Sentence = ({ line }: { line: LogLine }): JSX.Element => {
   const amount = amountOf(line);
   if (!line.bucket)
     return (

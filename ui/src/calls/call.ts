@@ -1,6 +1,6 @@
 // One call, from the first click to its end. Letters carry offer and answer, and the node says what became of them.
 import { signal } from '@preact/signals';
-import type { Boxes, Call as Step, Messages, RecentCall, SettingsReply } from '../api-types.ts';
+import type { Boxes, Messages, RecentCall, Settings, Call as Step } from '../api-types.ts';
 import { Failure, ask } from '../api.ts';
 import { listenHidden } from '../live.ts';
 import { notice } from '../session.ts';
@@ -125,7 +125,7 @@ export class Call {
     const own = await this.#capture(true, video);
     this.#microphone = new MediaStream(own.getAudioTracks());
     this.camera.value = video ? new MediaStream(own.getVideoTracks()) : null;
-    const { relay = null } = await ask<SettingsReply>('/v1/settings');
+    const { relay = null } = await ask<Settings>('/v1/settings');
     this.#goOn();
     this.connection = new Connection(relay, offer, {
       connected: (isConnected) => {

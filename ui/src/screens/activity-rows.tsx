@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { personOf } from '../actors.ts';
-import type { LogEntry } from '../api-types.ts';
+import type { LogLine } from '../api-types.ts';
 import type { Change } from '../changes.ts';
 import { clock, exact, local, number, safe } from '../format.ts';
 import { wanted } from '../past.ts';
@@ -25,7 +25,7 @@ export type Place = { bucket: string; folder: string; mayUndo: boolean; lastCros
 const above = (it: string | null | undefined): string => `${it}`.replace(/[^/]*$/, '');
 
 /** Whether a change may have moved something between a folder and the outside. No restore of that folder takes it back. */
-export const crosses = (folder: string, { op, path, from }: LogEntry): boolean => {
+export const crosses = (folder: string, { op, path, from }: LogLine): boolean => {
   const isInside = (it: string | null | undefined): boolean => `${it}/`.startsWith(`${decode(folder)}/`);
   if (!folder || op !== 'rename' || (isInside(path) && isInside(from))) return false;
 
@@ -33,18 +33,18 @@ export const crosses = (folder: string, { op, path, from }: LogEntry): boolean =
   return isInside(path) || isInside(from) || above(path) !== above(from);
 };
 
-const Clock = ({ line }: { line: LogEntry }): JSX.Element => (
+const Clock = ({ line }: { line: LogLine }): JSX.Element => (
   <time dateTime={line.time} title={exact(line.time)}>
     {clock(line.time)}
   </time>
 );
 
-const peopleIn = ({ by = [] }: LogEntry): string => {
+const peopleIn = ({ by = [] }: LogLine): string => {
   const people = new Set(by.map((actor) => personOf(actor, t.who)));
   return safe([...people].join(', ') || words.activity.somebody);
 };
 
-const Foreign = ({ line }: { line: LogEntry }): JSX.Element | null =>
+const Foreign = ({ line }: { line: LogLine }): JSX.Element | null =>
   line.cause === 'foreign' ? <> ({t.causeForeign})</> : null;
 
 type FoldedProps<T> = { summary: ComponentChildren; items: T[]; row: (item: T) => JSX.Element };
@@ -144,7 +144,7 @@ const Told = ({ bucket, story }: { bucket: string; story: Story }): JSX.Element 
   );
 };
 
-const notesOf = (stories: Story[]): LogEntry[] => {
+const notesOf = (stories: Story[]): LogLine[] => {
   const notes = stories.flatMap(({ changes }) => changes.flatMap((change) => change.notes));
   return [...new Map(notes.map((note) => [note.txid, note])).values()];
 };

@@ -1,6 +1,6 @@
 // After the first folder was chosen: files are counted while they are recorded, and what can be done next.
 import type { JSX } from 'preact';
-import type { BucketStatus, BucketsReply, Settings, StatusReply } from '../api-types.ts';
+import type { BucketStatus, Buckets, Settings, Status } from '../api-types.ts';
 import { ask } from '../api.ts';
 import { number, size } from '../format.ts';
 import { labelOf } from '../labels.ts';
@@ -19,8 +19,8 @@ const text = (bucket: BucketStatus): string => {
 };
 
 export const Begun = ({ bucket: name }: { bucket: string }): JSX.Element => {
-  const { data, failure, reload } = useData(() => ask<BucketsReply>('/v1/buckets'), []);
-  const { data: status } = useData(() => ask<StatusReply>('/v1/status'), []);
+  const { data, failure, reload } = useData(() => ask<Buckets>('/v1/buckets'), []);
+  const { data: status } = useData(() => ask<Status>('/v1/status'), []);
   const bucket = data?.buckets.find((one) => one.origin === name);
   const isDone = !!bucket && !bucket.importing;
   const stopped = data?.not_recording?.find((one) => one.bucket === name && one.reason === 'failed');

@@ -1,7 +1,7 @@
 // "Check a proof": the same checker as in check.html, and a kept checkpoint against today's log.
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Consistency, StatusReply } from '../api-types.ts';
+import type { Consistency, Status } from '../api-types.ts';
 import { Failure, ask } from '../api.ts';
 import { number } from '../format.ts';
 import { Mark, Title, Trouble, useWork } from '../parts.tsx';
@@ -62,7 +62,7 @@ const Kept = (): JSX.Element => {
     setResult(null);
     run(async () => {
       const { compareKept } = await load();
-      const { ledger } = await ask<StatusReply>('/v1/status');
+      const { ledger } = await ask<Status>('/v1/status');
       setResult(
         await compareKept(new Uint8Array(await file.slice(0, MOST_SAVED_NOTE).arrayBuffer()), ledger.vkey, since),
       );

@@ -1,6 +1,6 @@
 // A checkpoint to keep elsewhere, and when the last one was saved.
 import type { JSX } from 'preact';
-import type { StatusReply } from '../api-types.ts';
+import type { Status } from '../api-types.ts';
 import { request } from '../api.ts';
 import { number } from '../format.ts';
 import { Mark, Time, Trouble, useWork } from '../parts.tsx';
@@ -9,7 +9,7 @@ import { saveAs } from '../save.ts';
 import { t } from '../texts.ts';
 
 /** A node can rewrite its own history, unless somebody else has a checkpoint of it. */
-export const Checkpoint = ({ status, done }: { status: StatusReply; done: () => void }): JSX.Element | null => {
+export const Checkpoint = ({ status, done }: { status: Status; done: () => void }): JSX.Element | null => {
   const { busy, failure, run } = useWork();
   const { witnessed, witnessed_time: time } = status.ledger;
   const keep = (): void =>

@@ -1,7 +1,7 @@
 // The computers that keep one history together: which there are, whether they can be reached, and how one is added.
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { Machine, MachineList, NodeLine, StakeReply, StatusReply } from '../api-types.ts';
+import type { NodeLine, NodeList, StakeReply, Status } from '../api-types.ts';
 import { ask, post } from '../api.ts';
 import { number } from '../format.ts';
 import { type Loaded, useData, useProgress } from '../live.ts';
@@ -16,8 +16,8 @@ import { Shards } from './shards.tsx';
 import { Abstains, Stake, StandsStill } from './stake.tsx';
 
 export const Computers = (): JSX.Element => {
-  const { data, failure, reload } = useData(() => ask<MachineList>('/v1/nodes'), []);
-  const { data: status, reload: reloadStatus } = useData(() => ask<StatusReply>('/v1/status'), []);
+  const { data, failure, reload } = useData(() => ask<NodeList>('/v1/nodes'), []);
+  const { data: status, reload: reloadStatus } = useData(() => ask<Status>('/v1/status'), []);
   const [invites, setInvites] = useState(false);
   // Nothing tells the page that a computer was switched off.
   useProgress(true, reload);
@@ -58,7 +58,7 @@ const useStake = (nodes: NodeLine[]): Loaded<StakeReply | null> => {
   return loaded;
 };
 
-type SeveralProps = { nodes: Machine[]; loaded: Loaded<StakeReply | null>; pending: number; done: () => void };
+type SeveralProps = { nodes: NodeLine[]; loaded: Loaded<StakeReply | null>; pending: number; done: () => void };
 
 const Several = ({ nodes, loaded, pending, done }: SeveralProps): JSX.Element | null => {
   const { data: stake, failure, reload } = loaded;
@@ -98,7 +98,7 @@ const Finality = ({ pending }: { pending: number }): JSX.Element => {
   return <Mark state="ok">{t.allFinal}</Mark>;
 };
 
-const StateOf = ({ node }: { node: Machine }): JSX.Element => {
+const StateOf = ({ node }: { node: NodeLine }): JSX.Element => {
   if (node.own) return <Mark state="ok">{t.thisComputer}</Mark>;
   if (!node.reachable && node.roaming) return <>{t.isAway}</>;
   if (!node.reachable) return <Mark state="bad">{t.isAway}</Mark>;
@@ -106,7 +106,7 @@ const StateOf = ({ node }: { node: Machine }): JSX.Element => {
   return <Mark state="ok">{t.hasHistory}</Mark>;
 };
 
-const Card = ({ node, mayMark, done }: { node: Machine; mayMark: boolean; done: () => void }): JSX.Element => {
+const Card = ({ node, mayMark, done }: { node: NodeLine; mayMark: boolean; done: () => void }): JSX.Element => {
   const [leaves, setLeaves] = useState(false);
   const { busy, failure, run } = useWork();
   const mark = (roaming: boolean): void =>

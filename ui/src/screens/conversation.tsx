@@ -1,7 +1,7 @@
 // The conversation with one person.
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Contact, Contacts, FileAt, Conversation as Talk } from '../api-types.ts';
+import type { Contact, Contacts, FileAt, Messages as Talk } from '../api-types.ts';
 import { ask, post } from '../api.ts';
 import { present } from '../calls/call.ts';
 import { Ask } from '../form.tsx';

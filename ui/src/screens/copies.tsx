@@ -1,7 +1,7 @@
 // Which computer has which folder, and moving a folder to another one.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { BucketCopies, BucketStatus, Buckets, CopyLine, CopyList, HandedReply, NodeLine } from '../api-types.ts';
+import type { BucketCopies, BucketStatus, Buckets, CopyLine, CopyList, Handed, NodeLine } from '../api-types.ts';
 import { ask, post } from '../api.ts';
 import { safe } from '../format.ts';
 import { labelOf } from '../labels.ts';
@@ -77,7 +77,7 @@ type RowProps = { bucket: BucketCopies; nodes: NodeLine[]; isStaked: boolean; do
 
 const Row = ({ bucket, nodes, isStaked, done }: RowProps): JSX.Element => {
   const [hands, setHands] = useState(false);
-  const [taken, setTaken] = useState<HandedReply | null>(null);
+  const [taken, setTaken] = useState<Handed | null>(null);
   const home = nodes.find((node) => node.name === bucket.home);
   const others = nodes.filter((node) => node !== home && node.reachable);
   // Under stake, a folder is taken only from a computer that was removed.
@@ -180,7 +180,7 @@ const HandOver = ({ bucket, others, close, done }: HandOverProps): JSX.Element =
   );
 };
 
-type TakeOverProps = { bucket: BucketCopies; own: string; close: () => void; done: (reply: HandedReply) => void };
+type TakeOverProps = { bucket: BucketCopies; own: string; close: () => void; done: (reply: Handed) => void };
 
 /** The computer that changed a folder is lost, so this one continues with the copy. */
 const TakeOver = ({ bucket, own, close, done }: TakeOverProps): JSX.Element => {
@@ -188,7 +188,7 @@ const TakeOver = ({ bucket, own, close, done }: TakeOverProps): JSX.Element => {
   const take = (): void =>
     run(async () => {
       const json = { node: own, force: true };
-      const reply = await ask<HandedReply>(`/v1/buckets/${bucket.bucket}/home`, { method: 'PUT', json });
+      const reply = await ask<Handed>(`/v1/buckets/${bucket.bucket}/home`, { method: 'PUT', json });
       close();
       done(reply);
     });
@@ -211,7 +211,7 @@ const TakeOver = ({ bucket, own, close, done }: TakeOverProps): JSX.Element => {
 };
 
 /** The files that had not been copied when a folder was taken over. */
-const Missing = ({ taken, close }: { taken: HandedReply; close: () => void }): JSX.Element => (
+const Missing = ({ taken, close }: { taken: Handed; close: () => void }): JSX.Element => (
   <Dialog title={t.takenWithout(labelOf(taken.bucket), taken.missing)} close={close}>
     <ul>
       {taken.lacking?.map(({ path }) => (

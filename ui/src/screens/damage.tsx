@@ -1,7 +1,7 @@
 // What a check has found in a file: the damaged bytes, and what can be done.
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import type { Entry, RepairReply } from '../api-types.ts';
+import type { Entry, Repaired } from '../api-types.ts';
 import { Failure, failureOf, post, upload } from '../api.ts';
 import { number, safe } from '../format.ts';
 import { Mark, Trouble, useWork } from '../parts.tsx';
@@ -49,7 +49,7 @@ const Difference = ({ entry }: { entry: Entry }): JSX.Element => {
 /** The node compares the copy with the ledger, and saves the present bytes. Returns where. */
 const restoreWith = async (bucket: string, path: string, copy: File): Promise<string | null> => {
   try {
-    return (JSON.parse(await upload(`/v1/buckets/${bucket}/restore/${path}`, copy)) as RepairReply).saved ?? null;
+    return (JSON.parse(await upload(`/v1/buckets/${bucket}/restore/${path}`, copy)) as Repaired).saved ?? null;
   } catch (error) {
     throw failureOf(error).kind === 'precondition' ? new Failure('other-copy', copy.name) : error;
   }
@@ -57,7 +57,7 @@ const restoreWith = async (bucket: string, path: string, copy: File): Promise<st
 
 /** Put the recorded content back, from the versions or from another computer. Returns where the present bytes are saved. */
 export const repair = async (bucket: string, path: string): Promise<string | null> =>
-  (await post<RepairReply>(`/v1/buckets/${bucket}/repair/${path}`)).saved ?? null;
+  (await post<Repaired>(`/v1/buckets/${bucket}/repair/${path}`)).saved ?? null;
 
 export const Saved = ({ place }: { place: string | null }): JSX.Element =>
   place ? (

@@ -1,7 +1,7 @@
 // One file: what is in it, its state, and its history through renames.
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Entries, Entry, Findings, LogEntry, Match, VersionLine } from '../api-types.ts';
+import type { Entries, Entry, Findings, LogLine, Match, VersionLine } from '../api-types.ts';
 import { all, ask, post, request } from '../api.ts';
 import { Tick } from '../form.tsx';
 import { safe, size } from '../format.ts';
@@ -191,12 +191,12 @@ const Actions = ({ bucket, path, entry, begin }: FileProps & { entry: Entry }): 
 };
 
 /** The transactions of this history that have recorded the content of a copy. */
-const versionsOf = async (bucket: string, history: LogEntry[], copy: File): Promise<string[]> => {
+const versionsOf = async (bucket: string, history: LogLine[], copy: File): Promise<string[]> => {
   const sha256 = await digest(copy);
   // The ledger has no SHA-256 of an encrypted file. The node compares its commitments with the key.
   const isEncrypted = history.some((line) => line.blake3 && !line.sha256);
   const found = isEncrypted ? await all<Match>(`/v1/search?pattern=${sha256}&bucket=${bucket}`) : [];
-  const isSame = (line: LogEntry): boolean =>
+  const isSame = (line: LogLine): boolean =>
     line.sha256 === sha256 || found.some((one) => one.txid === line.txid && !one.path?.includes(sha256));
   return history.filter(isSame).map((line) => line.txid);
 };
@@ -208,10 +208,10 @@ const ROWS = 200;
  * The versions among the rows of a history. Asking for them records a file that is being written, which adds a row.
  * So they are asked for again only if a row needs it.
  */
-const useVersions = (bucket: string, path: string, history: LogEntry[], most: number): VersionLine[] => {
+const useVersions = (bucket: string, path: string, history: LogLine[], most: number): VersionLine[] => {
   const url = `${routeOf(bucket, 'versions', path)}?n=${most}`;
   const { data, failure, reload } = useData(() => all<VersionLine>(url), [url], false);
-  const isKnown = (line: LogEntry): boolean => !!data?.some(({ txid }) => txid === line.txid);
+  const isKnown = (line: LogLine): boolean => !!data?.some(({ txid }) => txid === line.txid);
   const newest = history.find((line) => line.op !== 'put' || !!line.blake3 || !!line.target);
   const unknown = (data ?? failure) && newest && !isKnown(newest) ? newest.txid : null;
   useEffect(() => {
@@ -226,7 +226,7 @@ type OldCopy = { name: string; versions: string[] };
 type RowsProps = {
   bucket: string;
   path: string;
-  history: LogEntry[];
+  history: LogLine[];
   versions: VersionLine[];
   mayRestore: boolean;
   old: OldCopy | null;
@@ -235,11 +235,11 @@ type RowsProps = {
 };
 
 /** A save through a temporary file ends with a rename, but people know it as a save. */
-const asSave = (line: LogEntry): LogEntry =>
+const asSave = (line: LogLine): LogLine =>
   line.op === 'rename' && line.event?.kind === 'saved' ? { ...line, op: 'put', from: null } : line;
 
 /** What a person calls the putting of a content. */
-const wordsFor = (line: LogEntry): string | undefined =>
+const wordsFor = (line: LogLine): string | undefined =>
   line.op === 'put'
     ? words.versions[markOf(line) ?? (line.event?.kind === 'touched' ? 'touched' : 'saved')]
     : undefined;
@@ -251,13 +251,13 @@ const FIRST_ROWS = 4;
 const HistoryRows = ({ bucket, path, history, versions, mayRestore, old, children }: RowsProps): JSX.Element => {
   const [showsAll, setShowsAll] = useState(false);
   const [isLong, setLong] = useState(false);
-  const isStep = (line: LogEntry): boolean =>
+  const isStep = (line: LogLine): boolean =>
     line.event?.kind === 'temporary' && !versions.some(({ txid }) => txid === line.txid);
   const steps = history.filter(isStep).length;
   const shown = showsAll ? history : history.filter((line) => !isStep(line));
 
   const notes = history.filter(isNote).toReversed();
-  const row = (line: LogEntry): JSX.Element => (
+  const row = (line: LogLine): JSX.Element => (
     <li key={line.txid} class={old?.versions.includes(line.txid) ? 'found' : ''}>
       <Moment of={line.time} />
       <br />
@@ -280,7 +280,7 @@ const HistoryRows = ({ bucket, path, history, versions, mayRestore, old, childre
       )}
     </li>
   );
-  const lone = (note: LogEntry): JSX.Element | false =>
+  const lone = (note: LogLine): JSX.Element | false =>
     !shown.some((line) => isAbout(note, line)) && (
       <li key={note.txid}>
         <OneNote line={note} />
@@ -306,7 +306,7 @@ const HistoryRows = ({ bucket, path, history, versions, mayRestore, old, childre
 export const History = ({ bucket, path }: { bucket: string; path: string }): JSX.Element => {
   const [most, setMost] = useState(ROWS);
   const url = `${routeOf(bucket, 'log', path)}?n=${most}&events=true`;
-  const { data, failure, reload } = useData(() => all<LogEntry>(url), [url]);
+  const { data, failure, reload } = useData(() => all<LogLine>(url), [url]);
   const changes = data?.filter((line) => !isNote(line)) ?? [];
   const versions = useVersions(bucket, path, changes, most);
   const { folder } = useFolder(bucket);

@@ -2,15 +2,14 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type {
-  BucketReply,
   BucketStatus,
-  BucketsReply,
+  Buckets,
   CheckSummary,
   Checked,
   NotImported,
   NotRecording,
   Review,
-  StatusReply,
+  Status,
   VersionsState,
 } from '../api-types.ts';
 import { ask, goneSince, post } from '../api.ts';
@@ -87,7 +86,7 @@ export const Folders = (): JSX.Element => {
   );
 };
 
-type OverviewProps = { folders: BucketsReply | null; status: Loaded<StatusReply>; reload: () => void };
+type OverviewProps = { folders: Buckets | null; status: Loaded<Status>; reload: () => void };
 
 /** An answer that could not be renewed is not shown. */
 const Overview = ({ folders, status, reload }: OverviewProps): JSX.Element => {
@@ -171,7 +170,7 @@ const FolderState = ({ bucket, isRecording }: { bucket: BucketStatus; isRecordin
   );
 };
 
-type CardProps = Facts & { kept: BucketReply | undefined; reload: () => void };
+type CardProps = Facts & { kept: BucketStatus | undefined; reload: () => void };
 
 const Card = ({ bucket, stopped, left, bypass, kept, reload }: CardProps): JSX.Element => {
   const { busy, failure, run } = useWork();

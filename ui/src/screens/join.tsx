@@ -1,7 +1,7 @@
 // This computer joins the history of another one, with the line that is shown there.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Buckets, JoinBegun, StatusReply } from '../api-types.ts';
+import type { Buckets, JoinBegun, Status } from '../api-types.ts';
 import { type Failure, ask, awaited, post } from '../api.ts';
 import { useData } from '../live.ts';
 import { Command, Mark, Trouble, useWork } from '../parts.tsx';
@@ -30,7 +30,7 @@ export const isForShard = (invitation: string): boolean => {
 type Begun = { host: string; pid: number | null };
 
 export const Join = (): JSX.Element => {
-  const { data: status } = useData(() => ask<StatusReply>('/v1/status'), []);
+  const { data: status } = useData(() => ask<Status>('/v1/status'), []);
   const { data } = useData(() => ask<Buckets>('/v1/buckets'), []);
   const [begun, setBegun] = useState<Begun | null>(null);
   const pid = status?.node.pid ?? null;

@@ -1,7 +1,7 @@
 // What a folder's card and page say about its versions: a problem, a hold, or the invitation to keep them.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { BucketReply, Progress, VersionsReply, VersionsRequest } from '../api-types.ts';
+import type { BucketStatus, Progress, VersionsReply, VersionsRequest } from '../api-types.ts';
 import { safe, size } from '../format.ts';
 import { Mark, Said, Trouble, useWork } from '../parts.tsx';
 import { work } from '../past.ts';
@@ -43,7 +43,7 @@ export const NotKept = ({ bucket, problem }: { bucket: string; problem: string }
   </>
 );
 
-export const Keeping = ({ folder, done }: { folder: BucketReply; done: () => void }): JSX.Element => {
+export const Keeping = ({ folder, done }: { folder: BucketStatus; done: () => void }): JSX.Element => {
   const { origin, versions } = folder;
   const { busy, state, change } = useChange(origin, done);
   // An archive that can only be read has nothing to lose.

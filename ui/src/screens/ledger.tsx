@@ -6,10 +6,9 @@ import type {
   Forgotten,
   Heads,
   Integrity,
-  LogEntry,
   LogLine,
   Replayed,
-  StatusReply,
+  Status,
   TransactionDetails,
 } from '../api-types.ts';
 import { all, ask, lines, post } from '../api.ts';
@@ -29,14 +28,14 @@ export const Ledger = ({ kind, id }: { kind: string; id: string }): JSX.Element 
 };
 
 /** Transactions counted from the newest one, which may be another by now. */
-const newest = async (from: number, count: number): Promise<LogEntry[]> => {
-  const { ledger } = await ask<StatusReply>('/v1/status');
-  return all<LogEntry>(`/v1/log?before=${ledger.transactions - from}&n=${count}`);
+const newest = async (from: number, count: number): Promise<LogLine[]> => {
+  const { ledger } = await ask<Status>('/v1/status');
+  return all<LogLine>(`/v1/log?before=${ledger.transactions - from}&n=${count}`);
 };
 
 const Newest = (): JSX.Element => {
   const { data, failure, reload } = useData(() => ask<Heads>('/v1/heads?n=12'), []);
-  const { data: status } = useData(() => ask<StatusReply>('/v1/status'), []);
+  const { data: status } = useData(() => ask<Status>('/v1/status'), []);
   const total = status?.ledger.transactions ?? 0;
   return (
     <>
@@ -82,7 +81,7 @@ const Newest = (): JSX.Element => {
   );
 };
 
-const LogRow = ({ line }: { line: LogEntry }): JSX.Element => (
+const LogRow = ({ line }: { line: LogLine }): JSX.Element => (
   <tr>
     <td>
       <Sentence line={line} />
@@ -177,7 +176,7 @@ const OneBlock = ({ id }: { id: string }): JSX.Element => {
 const detailsOf = async (id: string): Promise<TransactionDetails> => {
   const details = await ask<TransactionDetails>(`/v1/transactions/${id}`);
   const { index, txid } = details.line;
-  const [entry] = typeof index === 'number' ? await all<LogEntry>(`/v1/log?before=${index + 1}&n=1`) : [];
+  const [entry] = typeof index === 'number' ? await all<LogLine>(`/v1/log?before=${index + 1}&n=1`) : [];
   return entry?.txid === txid ? { ...details, line: { ...details.line, ...entry } } : details;
 };
 

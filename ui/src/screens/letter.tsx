@@ -1,7 +1,7 @@
 // One message of a conversation: its text, its files, and how far it has come.
 import { Fragment, type JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { FileAt, Message, MessageFile, MessageOrCall } from '../api-types.ts';
+import type { FileAt, Message, MessageFile } from '../api-types.ts';
 import { ask, fileUrl, request } from '../api.ts';
 import { recorded } from '../calls/recording.ts';
 import { Ask } from '../form.tsx';
@@ -73,7 +73,7 @@ const Recording = ({ file, folder }: { file: MessageFile; folder: FileAt | null 
 };
 
 /** A call is one line. The notes of its answer and its end only change what that line says. */
-export const CallLine = ({ message }: { message: MessageOrCall }): JSX.Element | null => {
+export const CallLine = ({ message }: { message: Message }): JSX.Element | null => {
   const { who, mine, call, call_state: state, time, note } = message;
   if (!state) return null;
   const isMissed = state === 'missed';

@@ -1,7 +1,7 @@
 // "Make a proof": files for anybody who has wizefs or the page that checks proofs, or one page that holds everything.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { DatedProof, Proof, StakeReply, StatusReply } from '../api-types.ts';
+import type { Proof, StakeReply, Status } from '../api-types.ts';
 import { Failure, ask, request } from '../api.ts';
 import { Tick } from '../form.tsx';
 import { exact, local, safe } from '../format.ts';
@@ -31,35 +31,35 @@ const onePage = async (name: string, proof: Proof, vkey: string): Promise<string
   return page.replace('<div id="checker">', () => `${given}${shown}<div id="checker">`);
 };
 
-type Made = { vkey: string; newest: DatedProof; first: DatedProof | null };
+type Made = { vkey: string; newest: Proof; first: Proof | null };
 
 /** An earlier version: its WHEN, the put that the person sees, and whether the ledger can show that it was current then. */
 type Past = { at: string; txid: string; hasState: boolean };
 
-const ofPast = async (url: string, { at, txid, hasState }: Past): Promise<DatedProof> => {
-  const proof = await ask<DatedProof>(`${url}&${atQuery(at)}&state=${hasState}`, SHOWN);
+const ofPast = async (url: string, { at, txid, hasState }: Past): Promise<Proof> => {
+  const proof = await ask<Proof>(`${url}&${atQuery(at)}&state=${hasState}`, SHOWN);
   if (proof.txid !== txid) throw new Failure('internal', `the proof is about ${proof.txid}, and not about ${txid}`);
   return proof;
 };
 
 /** The proof of the current or an earlier version, and that of an older date if there is one. In an encrypted folder, each has its opening. */
 const make = async (bucket: string, path: string, past: Past | undefined): Promise<Made> => {
-  const { ledger, buckets, nodes = [] } = await ask<StatusReply>('/v1/status');
+  const { ledger, buckets, nodes = [] } = await ask<Status>('/v1/status');
   // Under stake, every member has the key of the log.
   const vkey = (nodes.length > 1 && (await ask<StakeReply>('/v1/stake')).key) || ledger.vkey;
   const isEncrypted = buckets.some(({ origin, locked }) => origin === bucket && typeof locked === 'boolean');
   const url = `/v1/buckets/${bucket}/proof/${path}?open=${isEncrypted}`;
   if (past) return { vkey, newest: await ofPast(url, past), first: null };
-  const newest = await ask<DatedProof>(`${url}&state=true`, SHOWN);
+  const newest = await ask<Proof>(`${url}&state=true`, SHOWN);
   return {
     vkey,
     newest,
-    first: newest.unchanged_since ? await ask<DatedProof>(`${url}&first=true`, SHOWN) : null,
+    first: newest.unchanged_since ? await ask<Proof>(`${url}&first=true`, SHOWN) : null,
   };
 };
 
 /** Whether a witness confirms the proof, and what else the node has to say about it. */
-const Confirmed = ({ proof }: { proof: DatedProof & Warned }): JSX.Element => (
+const Confirmed = ({ proof }: { proof: Proof & Warned }): JSX.Element => (
   <>
     {proof.confirmed ? (
       <p>

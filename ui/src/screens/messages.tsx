@@ -1,7 +1,7 @@
 // Messages: the people, the files that they were given, and what is needed before others can write.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Boxes, Contact, ContactsReply, Messages as Letters, OwnCard } from '../api-types.ts';
+import type { Boxes, Contact, Contacts, Messages as Letters, OwnCard } from '../api-types.ts';
 import { Failure, ask, post, upload } from '../api.ts';
 import { Ask, Choose, type Fields } from '../form.tsx';
 import { safe } from '../format.ts';
@@ -19,7 +19,7 @@ const openSealed = async (file: File): Promise<void> => {
 };
 
 export const Messages = (): JSX.Element => {
-  const { data, failure, reload } = useData(() => ask<ContactsReply>('/v1/contacts'), []);
+  const { data, failure, reload } = useData(() => ask<Contacts>('/v1/contacts'), []);
   const { busy, failure: unopened, run } = useWork();
   const [asks, setAsks] = useState<'card' | 'contact' | null>(null);
   const close = (): void => setAsks(null);

@@ -1,6 +1,6 @@
 // Notes in the history of a file: the field for a new one, and those that are there.
 import type { JSX } from 'preact';
-import type { Changed, LogEntry } from '../api-types.ts';
+import type { Changed, LogLine } from '../api-types.ts';
 import { post, fileUrl } from '../api.ts';
 import { local } from '../format.ts';
 import { Mark, Moment, Trouble, useWork } from '../parts.tsx';
@@ -12,12 +12,12 @@ import { useDraft } from '../drafts.ts';
 
 const MOST_BYTES = 1024;
 
-export const isNote = (line: LogEntry): boolean => line.op === 'note';
+export const isNote = (line: LogLine): boolean => line.op === 'note';
 
-export const isAbout = (note: LogEntry, line: LogEntry): boolean =>
+export const isAbout = (note: LogLine, line: LogLine): boolean =>
   isNote(note) && !isNote(line) && !!note.change && note.change === line.change;
 
-export const OneNote = ({ line }: { line: LogEntry }): JSX.Element => (
+export const OneNote = ({ line }: { line: LogLine }): JSX.Element => (
   <p class="note">
     <What line={line} />
     <br />
@@ -31,7 +31,7 @@ export const OneNote = ({ line }: { line: LogEntry }): JSX.Element => (
 );
 
 /** `changes` are those of the history, the newest first. */
-type Props = { bucket: string; path: string; changes: LogEntry[]; done: () => void };
+type Props = { bucket: string; path: string; changes: LogLine[]; done: () => void };
 
 export const NewNote = ({ bucket, path, changes, done }: Props): JSX.Element => {
   const [text, setText] = useDraft<string>(`${fileUrl(bucket, path)}/note`, '');

@@ -1,7 +1,7 @@
 // The offsite store: what it has, and since when.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ErrorFields, OffsiteChecked, OffsiteStatus, OffsiteStore, Progress, StatusReply } from '../api-types.ts';
+import type { ErrorFields, OffsiteChecked, OffsiteStatus, OffsiteStore, Progress, Status } from '../api-types.ts';
 import { all, lines } from '../api.ts';
 import { Ask, Tick } from '../form.tsx';
 import { safe, safeText, size } from '../format.ts';
@@ -16,7 +16,7 @@ import { loadStatus } from '../others.tsx';
 import { care } from '../texts/care.ts';
 import { Rehearsal } from './rescue.tsx';
 
-type Props = { status: StatusReply; isStale: boolean; reload: () => void };
+type Props = { status: Status; isStale: boolean; reload: () => void };
 
 export const Backup = (): JSX.Element => {
   const { data, failure, reload } = useData(loadStatus, []);
@@ -76,7 +76,7 @@ const Offsite = ({ status, isStale, reload }: Props): JSX.Element => {
   );
 };
 
-type StandingProps = { store: OffsiteStatus; status: StatusReply };
+type StandingProps = { store: OffsiteStatus; status: Status };
 
 /** The tick needs all blocks, all contents, and no listed problem. */
 const Standing = ({ store, status }: StandingProps): JSX.Element => {

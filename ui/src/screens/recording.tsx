@@ -1,7 +1,7 @@
 // Whether a folder is recording, why it is not, and what its import has left out.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { NotImported, NotRecording, Settings, StatusReply } from '../api-types.ts';
+import type { NotImported, NotRecording, Settings, Status } from '../api-types.ts';
 import { ask, post } from '../api.ts';
 import { number, safe } from '../format.ts';
 import { useData } from '../live.ts';
@@ -13,7 +13,7 @@ export const connect = (bucket: string, key: { passphrase?: string } = {}): Prom
   post(`/v1/buckets/${bucket}/mount?at_start=true`, key);
 
 /** Whether programs may be changing files that wizefs does not see. Nobody can change a locked folder. */
-export const missesChanges = (status: StatusReply): boolean =>
+export const missesChanges = (status: Status): boolean =>
   !!status.not_recording?.some(({ reason }) => reason !== 'passphrase');
 
 export const Stopped = ({ why }: { why: NotRecording }): JSX.Element => (

@@ -1,7 +1,7 @@
 // Settings of this browser and of the node. What can only be set where the node is started is shown to read.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Buckets, SettingsReply as NodeSettings } from '../api-types.ts';
+import type { Buckets, Settings as NodeSettings } from '../api-types.ts';
 import { ask } from '../api.ts';
 import { labelOf } from '../labels.ts';
 import { useData } from '../live.ts';

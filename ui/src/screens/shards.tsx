@@ -1,7 +1,7 @@
 // Shards: histories of their own that a main chain anchors. This history is a shard, or it may have some.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ErrorFields, LeftShard, NodePolicy, ShardList, ShardStatus, StatusReply } from '../api-types.ts';
+import type { ErrorFields, LeftShard, NodePolicy, ShardList, ShardStatus, Status } from '../api-types.ts';
 import { ask, post } from '../api.ts';
 import { number, safe, safeText } from '../format.ts';
 import { useData, useProgress } from '../live.ts';
@@ -13,7 +13,7 @@ import { Invite } from './invite.tsx';
 import { JoinMain, Leave, isAway } from './shard-dialogs.tsx';
 import { AllShards, LastAnchor, Restarts, ShardCards } from './shard-list.tsx';
 
-type Props = { status: StatusReply; isStaked: boolean; reload: () => void };
+type Props = { status: Status; isStaked: boolean; reload: () => void };
 
 export const Shards = ({ status, isStaked, reload }: Props): JSX.Element => {
   const { shard, ledger } = status;

@@ -1,7 +1,7 @@
 // "Be a witness for somebody else": the logs that this node cosigns.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Contacts, StatusReply, WitnessFor, WitnessedLog, Witnesses } from '../api-types.ts';
+import type { Contacts, Status, WitnessFor, WitnessedLog, Witnesses } from '../api-types.ts';
 import { ask, failureOf, post } from '../api.ts';
 import { Ask, type Fields, Tick } from '../form.tsx';
 import { safe } from '../format.ts';
@@ -13,7 +13,7 @@ const witnessFor = (json: WitnessFor): Promise<WitnessedLog> => post('/v1/witnes
 
 export const Witnessing = (): JSX.Element => {
   const { data, failure, reload } = useData(() => ask<Witnesses>('/v1/witnesses'), []);
-  const { data: status } = useData(() => ask<StatusReply>('/v1/status'), []);
+  const { data: status } = useData(() => ask<Status>('/v1/status'), []);
   const [isAdding, setIsAdding] = useState(false);
   const [shown, setShown] = useState<WitnessedLog | null>(null);
   const show = (log: WitnessedLog): void => {
