@@ -30,6 +30,7 @@ use serde::de::DeserializeOwned;
 use std::future::Future;
 use std::io::Read;
 use std::os::unix::net::UnixStream;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::runtime::Runtime;
@@ -405,6 +406,11 @@ impl Client {
 
     /// Run `work` until it ends or a signal arrives. Dropping it stops it in the node too.
     fn block_on<T>(&self, work: impl Future<Output = Result<T>>) -> Result<T> {
+        self.run(pin!(work))
+    }
+
+    /// This takes a `dyn`, because tokio's code is compiled again for each type of future.
+    fn run<T>(&self, work: Pin<&mut dyn Future<Output = Result<T>>>) -> Result<T> {
         self.runtime.block_on(async {
             tokio::select! {
                 result = work => result,

@@ -127,10 +127,20 @@ impl Context {
     /// # Errors
     /// Those of `work`, or what kept the temporary node from sealing.
     pub fn with_node<T>(&self, work: impl FnOnce(&Client) -> Result<T>) -> Result<T> {
+        let client = self.client()?;
+        let result = work(&client);
+        let closed = client.close();
+        let value = result?;
+        closed?;
+        Ok(value)
+    }
+
+    /// A client of the running node, or of a temporary one.
+    fn client(&self) -> Result<Client> {
         let config = self.config()?;
         if config.peer_listen != Listen::Off {
             // With several nodes, a change becomes final only while this node is connected with the others.
-            return self.with_lasting_node(&ListenArgs::default(), work);
+            return self.lasting_client(&ListenArgs::default());
         }
         Unit::wait_if_starting(&config.root);
         let client = Client::open(&config)?;
@@ -138,11 +148,7 @@ impl Context {
             self.warn_of_owner(&config);
         }
         client.notes().iter().for_each(|note| self.out.warn(note));
-        let result = work(&client);
-        let closed = client.close();
-        let value = result?;
-        closed?;
-        Ok(value)
+        Ok(client)
     }
 }
 
@@ -163,21 +169,21 @@ impl Context {
     /// # Errors
     /// Those of `work`; the node cannot start.
     fn with_lasting_node<T>(&self, listen: &ListenArgs, work: impl FnOnce(&Client) -> Result<T>) -> Result<T> {
+        work(&self.lasting_client(listen)?)
+    }
+
+    /// A client of the running node, which is started if there is none.
+    fn lasting_client(&self, listen: &ListenArgs) -> Result<Client> {
         let config = self.serving_config(listen)?;
-        let client = match Client::running(&config)? {
-            Some(client) => client,
-            None => {
-                self.start_node(listen)?;
-                let gone = || {
-                    Error::new(Kind::Unreachable, "the node stopped right after its start")
-                        .hint("see node.log in the root folder")
-                };
-                Client::running(&config)?.ok_or_else(gone)?
-            }
+        if let Some(client) = Client::running(&config)? {
+            return Ok(client);
+        }
+        self.start_node(listen)?;
+        let gone = || {
+            Error::new(Kind::Unreachable, "the node stopped right after its start")
+                .hint("see node.log in the root folder")
         };
-        let result = work(&client);
-        client.close()?;
-        result
+        Client::running(&config)?.ok_or_else(gone)
     }
 
     /// Start the background node, in a process without threads.

@@ -14,6 +14,7 @@ pub(crate) mod download_results;
 pub(crate) mod form;
 pub(crate) mod forward;
 pub(crate) mod gate;
+pub(crate) mod handler;
 mod hot_files;
 mod logins;
 pub(crate) mod offers;
@@ -28,22 +29,25 @@ use crate::error::{Error, Kind, Result};
 use axum::body::Bytes;
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
-use parking_lot::Mutex;
 use percent_encoding::percent_decode_str;
 use serde::{Deserialize, Serialize};
-use std::sync::Arc;
+use std::any::Any;
 
 /// The largest JSON body, in bytes. The content of a `put` is streamed instead.
 const JSON_LIMIT: usize = 2 << 20;
 
+/// One type for the work of all requests, so that the code which runs it is compiled once.
+type Work<T> = Box<dyn FnOnce() -> Result<T> + Send>;
+
 /// Run a blocking call of the node on a worker thread and answer with its result as JSON.
-pub(crate) async fn answer<T: Serialize + Send + 'static>(
+pub(crate) fn answer<T: Serialize>(
     work: impl FnOnce() -> Result<T> + Send + 'static,
-) -> Response {
-    match blocking(work).await {
-        Ok(value) => json(&value),
-        Err(error) => error.into_response(),
-    }
+) -> impl Future<Output = Response> {
+    respond(Box::new(move || work().map(|value| json(&value))))
+}
+
+async fn respond(work: Work<Response>) -> Response {
+    blocking(work).await.into_response()
 }
 
 /// How the OpenAPI document describes the warning of [`warn_if_weak`].
@@ -57,17 +61,20 @@ pub(crate) fn warn_if_weak<T>(reply: T, passphrase: Option<&[u8]>) -> crate::api
 }
 
 /// Run a blocking call of the node on a worker thread.
-pub(crate) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
-    let result = Arc::new(Mutex::new(None));
-    let slot = Arc::clone(&result);
-    on_worker(Box::new(move || *slot.lock() = Some(work()))).await?;
-    result.lock().take().unwrap_or_else(|| Err(Error::new(Kind::Internal, "a request ended without a result")))
+pub(crate) fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T> + Send + 'static,
+) -> impl Future<Output = Result<T>> {
+    unboxed(Box::new(move || Ok(Box::new(work()?))))
 }
 
-/// One type for all work, because tokio's code for a task is compiled again for each type that it runs.
-async fn on_worker(work: Box<dyn FnOnce() + Send>) -> Result<()> {
+async fn unboxed<T: 'static>(work: Work<Box<dyn Any + Send>>) -> Result<T> {
+    Ok(*on_worker(work).await?.downcast().expect("invariant: the work has boxed a value of this type"))
+}
+
+/// This is not generic, because tokio's code for a task is compiled again for each type that it runs.
+async fn on_worker(work: Work<Box<dyn Any + Send>>) -> Result<Box<dyn Any + Send>> {
     let done = tokio::task::spawn_blocking(crate::acting::carry(work)).await;
-    done.map_err(|e| Error::new(Kind::Internal, format!("a request failed: {e}")))
+    done.map_err(|e| Error::new(Kind::Internal, format!("a request failed: {e}")))?
 }
 
 /// Parse the JSON body of a request. The content type is ignored, because curl sends that of a form.

@@ -36,31 +36,35 @@ pub(crate) fn try_map<I, T: Send, E: Send>(
     let queue = Mutex::new(Some(items.enumerate()));
     let next = || queue.lock().as_mut()?.next();
 
-    let share = || {
-        let mut results = Vec::new();
+    let results = Mutex::new(Vec::new());
+    on_threads(threads, &|| {
+        let mut own = Vec::new();
         while let Some((index, item)) = next() {
             let result = work(item);
             if result.is_err() {
                 *queue.lock() = None;
             }
-            results.push((index, result));
+            own.push((index, result));
         }
-        results
-    };
-
-    let mut results = std::thread::scope(|scope| {
-        // This thread works too, so it does not matter if another one cannot be started.
-        let spawn = |_| std::thread::Builder::new().spawn_scoped(scope, acting::carry(share)).ok();
-        let others: Vec<_> = (1..threads).filter_map(spawn).collect();
-
-        let mut results = share();
-        for other in others {
-            results.extend(other.join().unwrap_or_else(|panic| resume_unwind(panic)));
-        }
-        results
+        results.lock().append(&mut own);
     });
+
+    let mut results = results.into_inner();
     results.sort_by_key(|(index, _)| *index);
     results.into_iter().map(|(_, result)| result).collect()
+}
+
+/// Call `work` once on each of at most this many threads. This is not generic, so that it is compiled once.
+fn on_threads(threads: usize, work: &(dyn Fn() + Sync)) {
+    std::thread::scope(|scope| {
+        // This thread works too, so it does not matter if another one cannot be started.
+        let spawn = |_| std::thread::Builder::new().spawn_scoped(scope, acting::carry(work)).ok();
+        let others: Vec<_> = (1..threads).filter_map(spawn).collect();
+        work();
+        for other in others {
+            other.join().unwrap_or_else(|panic| resume_unwind(panic));
+        }
+    });
 }
 
 #[cfg(test)]

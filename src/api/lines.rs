@@ -25,6 +25,9 @@ pub(crate) const MIXED: &str = "application/octet-stream";
 /// The most streamed replies at once, because each needs a worker thread while its client reads.
 static STREAMS: Semaphore = Semaphore::const_new(128);
 
+/// One type for the work of all replies, so that the code which runs it is compiled once.
+type Work = Box<dyn FnOnce(&mut Lines) -> Result<()> + Send>;
+
 /// Where a worker writes its lines. `Break` means that the client is gone and the work should stop.
 pub struct Lines {
     sender: Sender<Result<Bytes>>,
@@ -78,15 +81,15 @@ impl std::io::Write for Lines {
 
 /// Reply with the lines that `work` writes on a worker thread. A failure becomes the last line.
 pub(crate) fn lines(work: impl FnOnce(&mut Lines) -> Result<()> + Send + 'static) -> Response {
-    with_last_line("application/x-ndjson", work)
+    with_last_line("application/x-ndjson", Box::new(work))
 }
 
 /// As [`lines`], but a line may announce bytes that follow it.
 pub(crate) fn mixed(work: impl FnOnce(&mut Lines) -> Result<()> + Send + 'static) -> Response {
-    with_last_line(MIXED, work)
+    with_last_line(MIXED, Box::new(work))
 }
 
-fn with_last_line(kind: &'static str, work: impl FnOnce(&mut Lines) -> Result<()> + Send + 'static) -> Response {
+fn with_last_line(kind: &'static str, work: Work) -> Response {
     let work = move |lines: &mut Lines| {
         let flow = work(lines).map_or_else(|error| lines.line(&ErrorBody::from(&error)), ControlFlow::Continue);
         if flow.is_break() {
@@ -135,6 +138,10 @@ pub(crate) fn document(work: impl FnOnce(&mut Lines) -> serde_json::Result<()> +
 
 /// Reply with the bytes that `work` writes on a worker thread. A failure cuts them off.
 pub(crate) fn streamed(kind: &'static str, work: impl FnOnce(&mut Lines) -> Result<()> + Send + 'static) -> Response {
+    start(kind, Box::new(work))
+}
+
+fn start(kind: &'static str, work: Work) -> Response {
     let Ok(place) = STREAMS.try_acquire() else {
         return Error::new(Kind::Overloaded, "too many streamed replies at once").into_response();
     };

@@ -4,7 +4,7 @@
 
 mod cache;
 mod pages;
-mod redirects;
+pub(crate) mod redirects;
 mod routes;
 mod upload;
 

@@ -2,13 +2,16 @@
 
 use super::access::{Access, Need};
 use super::body::Upload;
+use super::handler::{BoxedHandler, NodeHandler};
 use super::{bucket_at, v0_failure};
 use crate::error::{Error, Result};
+use crate::node::Node;
 use axum::extract::Request;
 use axum::handler::Handler;
 use axum::response::{IntoResponse, Response};
-use futures_util::future::{BoxFuture, Either};
+use futures_util::future::BoxFuture;
 use std::convert::Infallible;
+use std::sync::Arc;
 
 #[derive(Clone, Copy)]
 pub(super) struct Gate {
@@ -19,7 +22,7 @@ pub(super) struct Gate {
 
 /// A handler behind its gate. A layer would cost allocations for each request.
 #[derive(Clone)]
-pub(super) struct Gated<H>(Gate, H);
+pub(super) struct Gated(Gate, BoxedHandler);
 
 pub(super) fn bucket_segment(route: &str) -> Option<usize> {
     route.split('/').skip(1).position(|part| part == "{bucket}")
@@ -30,8 +33,8 @@ impl Gate {
         Gate { need, segment: bucket_segment(route) }
     }
 
-    pub(super) fn before<H>(self, handler: H) -> Gated<H> {
-        Gated(self, handler)
+    pub(super) fn before<T: 'static>(self, handler: impl NodeHandler<T>) -> Gated {
+        Gated(self, BoxedHandler::new(handler))
     }
 
     pub(super) fn check(self, request: &Request) -> Result<()> {
@@ -42,13 +45,13 @@ impl Gate {
     }
 }
 
-impl<H: Handler<T, S>, T, S> Handler<T, S> for Gated<H> {
-    type Future = Either<H::Future, BoxFuture<'static, Response>>;
+impl Handler<(), Arc<Node>> for Gated {
+    type Future = BoxFuture<'static, Response>;
 
-    fn call(self, request: Request, state: S) -> Self::Future {
+    fn call(self, request: Request, node: Arc<Node>) -> Self::Future {
         match self.0.check(&request) {
-            Ok(()) => Either::Left(self.1.call(request, state)),
-            Err(error) => Either::Right(refuse(request, error)),
+            Ok(()) => self.1.call(request, node),
+            Err(error) => refuse(request, error),
         }
     }
 }

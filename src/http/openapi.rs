@@ -5,13 +5,13 @@
 use super::access::Need;
 use super::forward::{Sender, route_at_home};
 use super::gate::{Gate, bucket_segment, refuse};
+use super::handler::NodeHandler;
 use super::v0_failure::{self, Failed};
 use crate::api::ErrorBody;
 use crate::node::Node;
 use crate::warning::Warning;
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, Request};
-use axum::handler::Handler;
 use axum::middleware::from_fn;
 use axum::routing::{self, MethodRouter};
 use futures_util::FutureExt;
@@ -20,7 +20,7 @@ use utoipa::openapi::path::{HttpMethod, Operation, OperationBuilder, ParameterBu
 use utoipa::openapi::request_body::RequestBodyBuilder;
 use utoipa::openapi::schema::{AllOfBuilder, ComponentsBuilder, ObjectBuilder, Schema, SchemaFormat, SchemaType, Type};
 use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityRequirement, SecurityScheme};
-use utoipa::openapi::{Content, InfoBuilder, KnownFormat, OpenApi, Ref, RefOr, Required, ResponseBuilder};
+use utoipa::openapi::{Content, InfoBuilder, KnownFormat, OpenApi, RefOr, Required, ResponseBuilder};
 use utoipa::{IntoParams, ToSchema};
 
 /// The name of the token scheme in the document.
@@ -66,13 +66,7 @@ impl Routes {
         Routes::default()
     }
 
-    pub(crate) fn get<H: Handler<T, Arc<Node>>, T: 'static>(
-        self,
-        path: &str,
-        need: Need,
-        handler: H,
-        about: About,
-    ) -> Routes {
+    pub(crate) fn get<H: NodeHandler<T>, T: 'static>(self, path: &str, need: Need, handler: H, about: About) -> Routes {
         self.add(
             HttpMethod::Get,
             path,
@@ -83,7 +77,7 @@ impl Routes {
         )
     }
 
-    pub(crate) fn put<H: Handler<T, Arc<Node>>, T: 'static>(
+    pub(crate) fn put<H: NodeHandler<T>, T: 'static>(
         self,
         path: &str,
         need: Need,
@@ -94,7 +88,7 @@ impl Routes {
         self.add(HttpMethod::Put, path, need, changes, routing::put(Gate::new(need, path).before(handler)), about)
     }
 
-    pub(crate) fn post<H: Handler<T, Arc<Node>>, T: 'static>(
+    pub(crate) fn post<H: NodeHandler<T>, T: 'static>(
         self,
         path: &str,
         need: Need,
@@ -105,7 +99,7 @@ impl Routes {
         self.add(HttpMethod::Post, path, need, changes, routing::post(Gate::new(need, path).before(handler)), about)
     }
 
-    pub(crate) fn patch<H: Handler<T, Arc<Node>>, T: 'static>(
+    pub(crate) fn patch<H: NodeHandler<T>, T: 'static>(
         self,
         path: &str,
         need: Need,
@@ -116,7 +110,7 @@ impl Routes {
         self.add(HttpMethod::Patch, path, need, changes, routing::patch(Gate::new(need, path).before(handler)), about)
     }
 
-    pub(crate) fn delete<H: Handler<T, Arc<Node>>, T: 'static>(
+    pub(crate) fn delete<H: NodeHandler<T>, T: 'static>(
         self,
         path: &str,
         need: Need,

@@ -54,6 +54,8 @@ fn left_until(until: Instant) -> Duration {
 
 /// Run work that may wait for the disk or for other nodes, without blocking the runtime.
 pub(super) async fn beside<T: Send + 'static>(work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
+    // Without the box, tokio's code for a task is compiled again for each caller.
+    let work: Box<dyn FnOnce() -> Result<T> + Send> = Box::new(work);
     let done = tokio::task::spawn_blocking(work).await;
     done.map_err(|e| Error::new(Kind::Internal, format!("it ended early: {e}")))?
 }

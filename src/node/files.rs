@@ -162,8 +162,7 @@ impl Node {
     }
 
     /// Sign the current state of `path` as the user's own change: a file, a directory without its contents, a symbolic link, or
-    /// the removal of what the ledger has there.
-    /// The warning says which content of an encrypted file is corrected or lost.
+    /// the removal of what the ledger has there. The warning says which content of an encrypted file is corrected or lost.
     ///
     /// # Errors
     /// [`Kind::FileMissing`] if the ledger has nothing there either; [`Kind::NotAFile`] for special files, which are never

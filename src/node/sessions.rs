@@ -71,8 +71,7 @@ fn secret() -> Result<(String, blake3::Hash)> {
 }
 
 impl Sessions {
-    /// A ticket that opens one session.
-    /// The session acts for `opener`.
+    /// A ticket that opens one session, which acts for `opener`.
     ///
     /// # Errors
     /// The kernel has no random numbers.

@@ -3,6 +3,7 @@
 use super::guards::{self, Caller, hash_in};
 use crate::error::{Error, Kind, Result};
 use crate::http::forward::{LIMITED_PREFIX, LIMITS_FIELD};
+use crate::http::handler::{get, post};
 use crate::http::{blocking, rest_of, segment};
 use crate::node::cluster::Cluster;
 use crate::node::cluster::roles::Roles;
@@ -19,7 +20,7 @@ use axum::extract::{DefaultBodyLimit, Path, Query, Request, State};
 use axum::http::Uri;
 use axum::middleware::from_fn_with_state;
 use axum::response::{IntoResponse, Response};
-use axum::routing::{any, get, post};
+use axum::routing::any;
 use axum::{Extension, Json, Router};
 use serde::Deserialize;
 use std::convert::Infallible;

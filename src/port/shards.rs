@@ -5,11 +5,11 @@ use crate::error::{Error, Kind, Result};
 use crate::features::shards::MainChain;
 use crate::features::shards::wire::{Accepted, Application, JOIN_ROUTE, MAX_QUESTION, Question, route_of};
 use crate::http::blocking;
+use crate::http::handler::post;
 use crate::node::Node;
 use axum::body::{Body, to_bytes};
 use axum::extract::{DefaultBodyLimit, Path, State};
 use axum::response::{IntoResponse, Response};
-use axum::routing::post;
 use axum::{Extension, Json, Router};
 use std::sync::Arc;
 

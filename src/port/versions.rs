@@ -3,13 +3,13 @@
 use super::guards::{Caller, hash_in};
 use crate::error::Result;
 use crate::http::blocking;
+use crate::http::handler::{get, post};
 use crate::node::Node;
 use crate::node::copies::Copies;
 use crate::node::versions::Versions;
 use crate::peer::copying::{Item, decode, encode};
 use axum::body::Bytes;
 use axum::extract::{DefaultBodyLimit, Path, State};
-use axum::routing::{get, post};
 use axum::{Extension, Router};
 use std::sync::Arc;
 

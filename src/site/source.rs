@@ -186,7 +186,7 @@ impl SourceFile {
     ///
     /// # Errors
     /// It cannot be read, or differs from the ledger; [`Kind::Busy`] if a program keeps writing to it.
-    pub fn read(&self, client: &Client, spool: &mut Spool, base: Option<&Base>) -> Result<Content> {
+    pub(crate) fn read(&self, client: &Client, spool: &mut Spool, base: Option<&Base>) -> Result<Content> {
         for _ in 0..LOOKS {
             let before = self.stamp();
             let content = self.read_once(client, spool, base)?;

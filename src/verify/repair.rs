@@ -15,8 +15,7 @@ use std::collections::BTreeSet;
 use wizefs_fs::{AnyBucket, BucketPath};
 
 /// Compare a path with the ledger, and replace damaged and missing files. New files stay, and so do foreign ones that programs have written. What is replaced is saved
-/// below `ROOT/replaced` first.
-/// A file that fails keeps no other from its repair.
+/// below `ROOT/replaced` first. A file that fails keeps no other from its repair.
 ///
 /// # Errors
 /// As [`super::run`]; [`Kind::Unsupported`] if a node that is alone does not keep a content; [`Kind::Unreachable`].
@@ -88,15 +87,8 @@ pub(crate) fn repair(node: &Node, name: &BucketName, path: &BucketPath) -> Resul
     }
     let repaired = confirm(node, name, &fetched, &mut failures);
     let foreign = foreign.into_iter().filter(|_| !is_copy).map(|one| one.path).collect();
-    let reply = api::Repaired {
-        v: api::V,
-        bucket: name.clone(),
-        repaired,
-        saved: replaced.folder(),
-        foreign,
-        versions,
-        inexact: repairs.inexact,
-    };
+    let (saved, inexact) = (replaced.folder(), repairs.inexact);
+    let reply = api::Repaired { v: api::V, bucket: name.clone(), repaired, saved, foreign, versions, inexact };
     incomplete(&reply, &failures).map_or(Ok(reply), Err)
 }
 

@@ -33,7 +33,7 @@ pub(super) fn run(context: &Context, args: &Args, first: FirstMount) -> Result<u
         Err(error) if matches!(error.kind, Kind::Unreachable | Kind::Stopping) => {
             // A node that is still hashing has already unmounted.
             let _may_time_out = client.wait_for_end();
-            if our_mounts()?.contains(&reply.mounted.mountpoint) {
+            if our_mounts()?.contains(&reply.mountpoint) {
                 let error = Error::new(Kind::Unreachable, "the node has ended without unmounting");
                 return Err(error.hint(format!("see node.log; wizefs mount {}", first.bucket)));
             }

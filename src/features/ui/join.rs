@@ -33,7 +33,7 @@ impl Ui<'_> {
             return Err(error.hint(by_hand));
         }
         self.expect_replaceable().map_err(|error| error.hint(by_hand))?;
-        let joining = Joining { name, listen: peer::listen_for(Some(&invitation.address)), again: false };
+        let joining = Joining { name, listen: peer::listen_for(Some(&invitation.address)), again: false, force: false };
         let host = peer::greet(self.node.root(), &invitation, &joining).await?;
         let node = self.node.to_arc();
         blocking(move || Ui::of(&node).run_join(&invitation, &joining.name)).await?;

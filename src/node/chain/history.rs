@@ -46,8 +46,8 @@ pub struct LogQuery {
 impl Node {
     /// Write the transactions of the whole chain, a bucket, or a path (through renames) to `lines`. By default, the newest come
     /// first, and pending ones are included. With `from`, only final ones are written, from that position on and the oldest
-    /// first. With `follow`, new ones follow as they appear, until the reader goes away.
-    /// With `has_events`, the lines of a bucket say what they mean for its documents.
+    /// first. With `follow`, new ones follow as they appear, until the reader goes away. With `has_events`, the lines of a
+    /// bucket say what they mean for its documents.
     ///
     /// # Errors
     /// [`crate::error::Kind::BucketUnknown`]; the ledger cannot be read.
@@ -394,12 +394,13 @@ impl Names {
         let change = transaction.and_then(|transaction| transaction.file()).map(|file| file.change).or_else(of_note);
         let record = self.actors.of(&node.attribution, logged).map_err(errors::ledger)?;
         let by = record.map(|record| record.by.clone()).or_else(|| Some(api::WhoRecord::parse(pair?)?.1));
+        let line = self.line(node, logged)?;
         Ok(api::LogLine {
             change,
             by: by.unwrap_or_default(),
             event: self.event(node, logged)?,
             block_time: node.deviating_block_time(logged)?,
-            ..self.line(node, logged)?
+            ..line
         })
     }
 

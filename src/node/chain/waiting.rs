@@ -17,15 +17,6 @@ const PATIENCE: Duration = Duration::from_secs(5);
 #[derive(Debug)]
 pub(crate) struct Behind(pub(crate) Option<Warning>);
 
-impl Behind {
-    /// For a caller that has no place for a warning.
-    pub(in crate::node) fn log(self) {
-        if let Some(warning) = self.0 {
-            tracing::warn!("{warning}");
-        }
-    }
-}
-
 impl Node {
     /// Wait briefly for the queued changes of a path, or of all buckets.
     pub(crate) fn wait_for_queued(&self, scope: Option<(&BucketName, &BucketPath)>) -> Behind {
