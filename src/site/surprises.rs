@@ -75,7 +75,9 @@ impl<'a> Surprises<'a> {
     fn has(&self, address: &str) -> bool {
         let path: Vec<u8> = percent_decode_str(address.trim_matches('/')).collect();
         let is_there = |ending: &str| self.paths.contains([&path, ending.as_bytes()].concat().as_slice());
-        path.is_empty() || ["", ".html", "/index.html"].into_iter().any(is_there) || self.rules.find(address).is_some()
+        path.is_empty()
+            || ["", ".html", "/index.html"].into_iter().any(is_there)
+            || self.rules.lookup(address, "").is_some()
     }
 
     /// The public address, if links lead there.
@@ -89,7 +91,7 @@ impl<'a> Surprises<'a> {
             (!names.is_empty()).then(|| warn(&Vec::from_iter(names.iter().cloned())))
         };
         let lines: Vec<String> = self.rules.odd_lines.iter().map(ToString::to_string).collect();
-        let has_top = self.paths.contains(&b"index.html"[..]) || self.rules.find("/").is_some();
+        let has_top = self.paths.contains(&b"index.html"[..]) || self.rules.lookup("/", "").is_some();
         let sums: usize = self.paths.iter().map(|path| path.len() + LINE_BYTES).sum();
         let is_higher_up = |path: &String| path.match_indices('/').any(|(at, _)| self.has(&path[at..]));
         let is_for_subfolder = self.missing.iter().all(is_higher_up);
