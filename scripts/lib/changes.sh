@@ -54,7 +54,6 @@ tests_near() {
         module_named_like "$1"
         ;;
     tests/it/*/* | tests/it/*.rs) sed -E 's|tests/it/([^/.]*).*|module \1|' <<<"$1" ;;
-    tests/released_api.rs) say "package wizefs" ;;
     packaging/*) say "module packaging" ;;
     README.md | docs/* | examples/* | tests/*)
         # These are read by the tests that have their name in a string.
@@ -90,7 +89,7 @@ test_changes() {
     rust_tests --tests -- "${words[@]}"
     for name in "${unit_tests[@]}"; do
         case "$name" in
-        wizefs) rust_tests --package wizefs --lib --bins --test released_api -- ;;
+        wizefs) rust_tests --package wizefs --lib --bins -- ;;
         *) rust_tests --package "$name" --tests -- ;;
         esac
     done

@@ -1,7 +1,7 @@
 //! `wizefs problems`, and how other commands show that list.
 
 use super::Context;
-use crate::api::{Acknowledgement, ProblemList, StatusReply};
+use crate::api::{Acknowledgement, ProblemList, Status};
 use crate::error::{Kind, Result};
 use crate::problem::{Problem, Severity};
 use crate::terminal::Terminal;
@@ -75,6 +75,6 @@ pub(super) fn alert(out: &Terminal, problems: impl IntoIterator<Item = Problem>)
 }
 
 /// Print the problems of some areas.
-pub(super) fn alert_about(out: &Terminal, status: &StatusReply, areas: &[&str]) {
+pub(super) fn alert_about(out: &Terminal, status: &Status, areas: &[&str]) {
     alert(out, status.problems.iter().flatten().filter(|problem| areas.contains(&problem.area.as_str())).cloned());
 }

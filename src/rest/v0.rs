@@ -14,8 +14,8 @@ use crate::http::places::place;
 use crate::http::v0_failure::failure;
 use crate::http::{blocking, bucket_at, content, json, rest_of};
 use crate::name::{BucketName, bucket_path};
-use crate::node::Node;
 use crate::node::buckets::removal::Deletion;
+use crate::node::{Conditions, Node, PutOptions};
 use crate::rest::files;
 use crate::rest::v0_put::{Text, TextFile};
 use axum::body::Body;
@@ -175,7 +175,8 @@ async fn put(Extract(node): Extract<Arc<Node>>, uri: Uri, headers: HeaderMap, co
 fn put_text(node: &Node, uri: &Uri, headers: &HeaderMap, upload: &mut Upload) -> Result<(BucketName, String)> {
     let name = bucket_at(uri, 1)?;
     let file = TextFile::read(headers, upload)?;
-    node.put(&name, &bucket_path(file.name.as_bytes())?, None, &mut file.content.as_bytes())?;
+    let path = bucket_path(file.name.as_bytes())?;
+    node.put(&Conditions::default(), &name, &path, PutOptions::default(), &mut file.content.as_bytes())?;
     Ok((name, file.name))
 }
 
@@ -195,7 +196,8 @@ async fn put_file(Extract(node): Extract<Arc<Node>>, uri: Uri, headers: HeaderMa
     let file = form.name.clone();
     let (mut upload, rest) = form.content();
     let put = blocking(move || {
-        let stored = bucket_path(file.as_bytes()).and_then(|path| node.put(&name, &path, None, &mut upload));
+        let stored = bucket_path(file.as_bytes())
+            .and_then(|path| node.put(&Conditions::default(), &name, &path, PutOptions::default(), &mut upload));
         upload.settle(stored)?;
         Ok((name, file))
     });
@@ -222,7 +224,7 @@ async fn fetch(Extract(node): Extract<Arc<Node>>, uri: Uri, headers: HeaderMap) 
 async fn remove_file(Extract(node): Extract<Arc<Node>>, uri: Uri) -> Response {
     let removed = blocking(move || {
         let (name, path) = (bucket_at(&uri, 1)?, bucket_path(&rest_of(&uri, 3))?);
-        node.remove(&name, &path)?;
+        node.remove(&Conditions::default(), &name, &path)?;
         Ok((name, path))
     });
     let reply_of = |(name, path)| (StatusCode::OK, success(&format!("File {path} was removed from Bucket!"), &name));
