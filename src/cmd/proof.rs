@@ -1,7 +1,7 @@
 //! `wizefs proof`.
 
 use super::{Context, complete, moment};
-use crate::api::{Consistency, Proof, Proof, ProvenPast};
+use crate::api::{Consistency, Proof, ProvenPast};
 use crate::atomic_file::Replacement;
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};

@@ -298,7 +298,8 @@ catalogue! {
     site_for_subfolder(items: Items<'_>) =>
         ("pages load files that the site lacks, as if it was built for a subfolder: {}", listed(items));
     redirects_too_large(bytes: u64) => ("_redirects has no effect, because it has more than {}", size(bytes));
-    redirects_ignored(items: Items<'_>) => ("these lines of _redirects have no effect: {}", listed(items));
+    redirects_ignored(items: Items<'_>) =>
+        ("these lines of _redirects have no effect: {}. Check their form, and that the file is UTF-8", listed(items));
     site_too_large(bytes: u64) => ("nobody can follow this site, because it has more than {}", size(bytes));
     site_too_many_files() => ("nobody can follow this site, because the list of its files is too long");
     receiver_on_other_chain(name: Text<'_>) =>

@@ -2,9 +2,9 @@
 
 use super::Warns;
 use crate::api::{
-    AddressReply, ContentsErased, Proof, Difference, Exported, Forgotten, Handed, Inexact, Messages,
-    Moment, Mounted, OffsiteAdded, OffsitePruned, OffsiteRemoved, PastFile, Published, Repaired, Rescued,
-    Restored, Snapshot, Synced, WhyKept, WirePath,
+    AddressReply, ContentsErased, Difference, Exported, Forgotten, Handed, Inexact, Messages, Moment, Mounted,
+    OffsiteAdded, OffsitePruned, OffsiteRemoved, PastFile, Proof, Published, Repaired, Rescued, Restored, Snapshot,
+    Synced, WhyKept, WirePath,
 };
 use crate::name::BucketName;
 use crate::warning::{self, Warning};

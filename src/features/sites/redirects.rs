@@ -96,6 +96,10 @@ fn part_of(text: &str) -> Option<Part> {
 
 fn rule(words: &[&str]) -> Option<Rule> {
     let is_address = |to: &str| to.starts_with("https://") || to.starts_with("http://");
+    // Such a rule was saved in another encoding than UTF-8, and would never match.
+    if words.iter().any(|word| word.contains(char::REPLACEMENT_CHARACTER)) {
+        return None;
+    }
     let (from, words) = words.split_first()?;
     let (query, words) = words.split_at(words.iter().position(|word| word.starts_with('/') || is_address(word))?);
     let (to, status) = match words {
@@ -219,5 +223,11 @@ mod tests {
     fn lines_that_are_not_understood_are_named() {
         let odd = "# fine\n\n/a /b 301 Country=de\n/a b\n/a /b 500\n/x/*/y /b\n/a //evil.example\n/a https://b.example 200\n/a\n/a /b c d";
         assert_eq!(Redirects::parse(odd).odd_lines, [3, 4, 5, 6, 7, 8, 9, 10]);
+    }
+
+    #[test]
+    fn a_rule_that_is_not_utf8_is_reported_and_such_a_comment_is_not() {
+        let rules = Redirects::parse(&crate::text_file::trimmed(b"# f\xfcr alle\n/\xfcber /about\n/a /b\n"));
+        assert_eq!(rules.odd_lines, [2]);
     }
 }
