@@ -3,7 +3,7 @@
 use super::guards::{Caller, hash_in};
 use crate::error::Result;
 use crate::http::blocking;
-use crate::http::handler::{get, post};
+use crate::http::handler::post;
 use crate::node::Node;
 use crate::node::copies::Copies;
 use crate::peer::copying::{Item, decode, encode};
