@@ -67,7 +67,7 @@ fn file(path: &str, content: &[u8]) -> Result<Put, Box<dyn Error>> {
     let hashes = Hashes { blake3: blake3::hash(content).into(), sha256: Hash::of(&[content]).0 };
     Ok(Put {
         path: TreePath::new(path)?,
-        content: Content::File { size: content.len() as u64, hashes: Some(hashes) },
+        content: Content::File { size: content.len() as u64, hashes: Some(hashes), is_sealed: false },
         mode: 0o644,
         uid: 1000,
         gid: 1000,

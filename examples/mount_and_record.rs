@@ -6,7 +6,7 @@ use std::error::Error;
 use std::sync::Arc;
 
 use wizefs::notary::Notary;
-use wizefs_fs::{Bucket, BucketOptions, Durability, MountOptions};
+use wizefs_fs::{BucketOptions, Durability, LoopbackBucket, MountOptions};
 use wizefs_ledger::{
     BucketKind, Content, Draft, FileOp, Hash, History, Label, Ledger, LogKey, OpenOptions, Order, Statement, Wallet,
 };
@@ -36,7 +36,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         read_only: false,
         durability: Durability::Relaxed,
     };
-    let (bucket, _recovery) = Bucket::open(options, notary)?;
+    let (bucket, _recovery) = LoopbackBucket::open(options, notary)?;
     let options = MountOptions { name: "docs".into(), allow_other: false, noexec: false, read_only: false, threads: 2 };
     let mount = bucket.mount(&folder("mountpoint")?, options)?;
     println!("mounted at {}", mount.mountpoint().display());
@@ -72,10 +72,10 @@ fn main() -> Result<(), Box<dyn Error>> {
 fn describe(op: &FileOp) -> String {
     match op {
         FileOp::Put(put) => match &put.content {
-            Content::File { size, hashes: Some(hashes) } => {
+            Content::File { size, hashes: Some(hashes), .. } => {
                 format!("put {:?}, {size} bytes, sha256 {}", put.path, Hash(hashes.sha256))
             }
-            Content::File { size, hashes: None } => format!("put {:?}, {size} bytes, still written", put.path),
+            Content::File { size, hashes: None, .. } => format!("put {:?}, {size} bytes, still written", put.path),
             Content::Symlink { target } => format!("put {:?} -> {}", put.path, String::from_utf8_lossy(target)),
         },
         FileOp::Rename { from, to } => format!("rename {from:?} -> {to:?}"),

@@ -191,15 +191,11 @@ impl ChangeSink for Notary {
         }
     }
 
-    fn submit(&self, changes: &[Change], rows: &[Row]) -> Result<(), SinkError> {
-        self.submit_by(changes, &[], rows)
-    }
-
     fn records_actors(&self) -> bool {
         self.attribution.as_ref().is_some_and(|(attribution, _)| attribution.is_on())
     }
 
-    fn submit_by(&self, changes: &[Change], by: &[Actors], rows: &[Row]) -> Result<(), SinkError> {
+    fn submit(&self, changes: &[Change], by: &[Actors], rows: &[Row]) -> Result<(), SinkError> {
         if !changes.is_empty() {
             self.check_known()?;
         }
@@ -290,6 +286,7 @@ fn put(put: &wizefs_fs::Put) -> Result<wizefs_ledger::Put, SinkError> {
             wizefs_fs::Content::File { size, hashes } => wizefs_ledger::Content::File {
                 size: *size,
                 hashes: hashes.map(|h| wizefs_ledger::Hashes { blake3: h.blake3, sha256: h.sha256 }),
+                is_sealed: false,
             },
             wizefs_fs::Content::Symlink { target } => wizefs_ledger::Content::Symlink { target: target.clone() },
         },

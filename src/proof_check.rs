@@ -212,7 +212,7 @@ pub fn check_current(content: &[u8], proof: &str, state: &str, policy: &Policy) 
 pub(crate) fn current_verdict(content: &[u8], proof: &str, state: &str, policy: &Policy) -> Result<Verdict> {
     let (proven, mut verified) = logged(proof, policy, false)?;
     let (_, standing) = standing(state, &proven)?;
-    let change = proven.transaction.file().filter(|change| !change.is_sealed && standing.standing == CURRENT);
+    let change = proven.transaction.file().filter(|change| !change.op.is_sealed() && standing.standing == CURRENT);
     let hashes = change.and_then(|change| match &change.op {
         FileOp::Put(Put { content: Content::File { hashes, .. }, .. })
         | FileOp::Accept(Put { content: Content::File { hashes, .. }, .. }) => *hashes,

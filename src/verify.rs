@@ -502,7 +502,7 @@ impl Check<'_> {
         {
             return Ok(verdict);
         }
-        let Content::File { size, hashes } = &leaf.content else {
+        let Content::File { size, hashes, .. } = &leaf.content else {
             return Ok(Verdict::Damaged {
                 fields: vec!["kind"],
                 expected: "symlink".to_owned(),

@@ -71,7 +71,6 @@ impl Cluster {
     }
 
     /// Whether this node has heard of a master with a majority since its start.
-    #[doc(hidden)]
     pub fn has_seen_majority(&self) -> bool {
         self.contacts.has_seen_majority()
     }

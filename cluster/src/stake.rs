@@ -38,7 +38,6 @@ use std::time::Duration;
 
 /// Both clocks of a node at one moment.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct Now {
     /// The time since some moment. It never goes back.
     pub elapsed: Duration,

@@ -2,7 +2,7 @@
 //! `cargo run --release -p wizefs-fs --example mount_only BACKING MOUNTPOINT`. Ends with the mount.
 
 use std::sync::Arc;
-use wizefs_fs::{Bucket, BucketOptions, Durability, MemorySink, MountOptions};
+use wizefs_fs::{BucketOptions, Durability, LoopbackBucket, MemorySink, MountOptions};
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let mut args = std::env::args_os().skip(1);
@@ -19,7 +19,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         durability: Durability::Relaxed,
     };
     let sink = Arc::new(MemorySink::default());
-    let (bucket, _) = Bucket::open(options, sink.clone())?;
+    let (bucket, _) = LoopbackBucket::open(options, sink.clone())?;
     let options =
         MountOptions { name: "example".into(), allow_other: false, noexec: false, read_only: false, threads: 3 };
     let mut mount = bucket.mount(mountpoint.as_ref(), options)?;

@@ -20,7 +20,6 @@ thread_local! {
 
 /// One who has taken part in a change.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum Actor {
     /// A process in the mount.
     Process {

@@ -6,7 +6,7 @@ use crate::bucket::{ContentCheck, Level, LoopbackBucket, SyncReport, Waited};
 use crate::change::ChangeSink;
 use crate::error::{FsError, FsResult};
 use crate::import::{ImportProgress, Unread, Watch};
-use crate::lz::{Committed, LzBucket, Problem};
+use crate::lz::LzBucket;
 use crate::packs::Packs;
 use crate::path::BucketPath;
 use crate::recorder::Purpose;
@@ -16,6 +16,7 @@ use crate::vfs::{CachePolicy, Kernel, Vfs};
 use crate::zip::{ArchiveCheck, ZipBucket};
 use rustix::io::Errno;
 use std::sync::Arc;
+use wizefs_zip::archive::{Committed, Problem};
 
 /// An open bucket. Operations that its kind does not support fail with `EOPNOTSUPP`.
 #[derive(Debug, Clone)]
@@ -164,16 +165,11 @@ impl AnyBucket {
         self.inner().map_or(Ok(Vec::new()), |bucket| bucket.written())
     }
 
-    /// Does nothing, because a mount closes its files when it ends. Programs may still call it.
-    #[doc(hidden)]
-    pub fn release_if_closed(&self) {}
-
     /// Send all further changes to the sink that `next` returns, and set [`read_only`](crate::BucketOptions::read_only) as it says.
     /// It is called when the present sink has all changes. Both sinks must have the same rows.
     ///
     /// # Errors
     /// The present sink does not accept its changes, or `next` fails. The sink is not replaced then.
-    #[doc(hidden)]
     pub fn replace_sink(&self, next: &dyn Fn() -> FsResult<(Arc<dyn ChangeSink>, bool)>) -> FsResult<()> {
         match self.inner() {
             Some(bucket) => bucket.replace_sink(next),
@@ -386,7 +382,6 @@ impl AnyBucket {
     }
 
     /// Return when the automatic snapshot that is due has been taken. For tests that have moved the clock.
-    #[doc(hidden)]
     pub fn take_due_snapshot(&self) {
         if let Some(bucket) = self.inner() {
             bucket.recorder().take_due_snapshot();
@@ -395,7 +390,6 @@ impl AnyBucket {
     }
 
     /// End the pause after each `close` and `fsync` so far, which makes them saves. For tests.
-    #[doc(hidden)]
     pub fn end_pauses(&self) {
         if let Some(bucket) = self.inner() {
             bucket.recorder().end_pauses();
@@ -448,13 +442,6 @@ impl AnyBucket {
         }
     }
 
-    /// Give the ledger the changes that wait only because programs are busy. Returns at `deadline` at the latest.
-    #[doc(hidden)]
-    pub fn deliver_postponed(&self, deadline: std::time::Instant) {
-        // This level has no errors.
-        drop(self.wait_for(&BucketPath::ROOT, Level::Queued(deadline)));
-    }
-
     /// As [`LoopbackBucket::persist`].
     ///
     /// # Errors
@@ -492,7 +479,6 @@ impl AnyBucket {
     }
 
     /// Why a changed file cannot be hashed, if there is one.
-    #[doc(hidden)]
     pub fn settle_failure(&self) -> Option<rustix::io::Errno> {
         self.inner()?.recorder().settle_failures.lock().values().next().copied()
     }

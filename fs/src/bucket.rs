@@ -23,10 +23,6 @@ pub(crate) use put::Kept;
 pub use put::Stored;
 pub use waiting::Level;
 
-// The former name, which programs may still use.
-#[doc(hidden)]
-pub use self::LoopbackBucket as Bucket;
-
 use crate::change::ChangeSink;
 use crate::content::Outboards;
 use crate::descriptors::open_dir;

@@ -39,7 +39,6 @@ pub enum Cause {
 
 /// Where a content came from, if not simply from a program or a command. A later one is trusted less.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Mark {
     /// It has no mark.
     #[default]
@@ -56,7 +55,6 @@ pub enum Mark {
 
 /// What a sink has accepted for a file or a symbolic link.
 #[derive(Debug, Clone, Copy, Default)]
-#[non_exhaustive]
 pub struct LedgerEntry {
     /// Size in bytes.
     pub size: u64,
@@ -248,23 +246,15 @@ pub trait ChangeSink: Send + Sync {
     fn admits(&self) -> Result<(), SinkError>;
 
     /// Accept `changes`, whose numbers follow [`ChangeSink::last_number`], and `rows`: all of them or none. Blocks while the sink
-    /// is full.
+    /// is full. `by` has the actors of each change, or is empty.
     ///
     /// # Errors
     /// [`SinkError`]. Nothing was accepted.
-    fn submit(&self, changes: &[Change], rows: &[Row]) -> Result<(), SinkError>;
+    fn submit(&self, changes: &[Change], by: &[Actors], rows: &[Row]) -> Result<(), SinkError>;
 
-    /// Whether [`ChangeSink::submit_by`] has a use for actors.
+    /// Whether [`ChangeSink::submit`] has a use for actors.
     fn records_actors(&self) -> bool {
         false
-    }
-
-    /// As [`ChangeSink::submit`], with the actors of each change.
-    ///
-    /// # Errors
-    /// As there.
-    fn submit_by(&self, changes: &[Change], _by: &[Actors], rows: &[Row]) -> Result<(), SinkError> {
-        self.submit(changes, rows)
     }
 
     /// The row under `key`.
@@ -330,11 +320,6 @@ pub trait ChangeSink: Send + Sync {
     /// A writer for a content that is about to be hashed and reported, if the sink keeps contents.
     fn content_writer(&self) -> Option<Arc<dyn ContentWriter>> {
         None
-    }
-
-    /// Whether the next content of a file shall get no writer, because that file takes the room of all others.
-    fn declines(&self, _path: &dyn Fn() -> Option<BucketPath>) -> bool {
-        false
     }
 
     /// Whether a content is kept, after its writer has finished.

@@ -13,8 +13,10 @@ pub(crate) use name::looks_stored;
 pub(crate) use record::{Record, Sealer, id_of, is_hole, text};
 
 pub use keys::{BucketKeys, KEY_FILE_MAGIC, commitment};
-pub use name::{Label, SealedName, is_carrier};
-pub use record::{FileId, NotOpened, Opener, RECORD_BYTES, TEXT_BYTES, opened_size, stored_size};
+pub(crate) use name::Label;
+pub use name::{SealedName, is_carrier};
+pub(crate) use record::{FileId, Opener, stored_size};
+pub use record::{NotOpened, RECORD_BYTES, TEXT_BYTES, opened_size};
 
 /// The name of the bucket's key file, which lies among its files and is shown to nobody in the mount.
 pub const KEY_FILE: &str = "wizefs.key";

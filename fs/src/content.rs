@@ -3,7 +3,7 @@
 //! The inner hashes of the BLAKE3 tree (the outboard) are stored beside the bucket, so that damage can be narrowed down to byte
 //! ranges (crate bao-tree).
 
-use crate::change::{ChangeSink, ContentWriter, Hashes};
+use crate::change::{ChangeSink, ContentWriter};
 use crate::cipher::BucketKeys;
 use crate::error::{FsError, FsResult};
 use crate::hashing::{Filled, Hashed, Hashing};
@@ -43,7 +43,7 @@ const NEW: &str = "new";
 ///
 /// # Errors
 /// The file cannot be read, or the inner hashes cannot be written.
-pub fn hash<W: Write>(
+pub(crate) fn hash<W: Write>(
     file: &File,
     size: u64,
     keep_going: &mut dyn FnMut() -> bool,
@@ -106,12 +106,12 @@ pub(crate) fn hash_data(file: &File, size: u64, keep_going: &mut dyn FnMut() -> 
 }
 
 /// Whether content of `size` bytes has inner hashes. A single group has none.
-pub fn has_inner_hashes(size: u64) -> bool {
+pub(crate) fn has_inner_hashes(size: u64) -> bool {
     size > GROUP_BYTES
 }
 
 /// The inner hashes of the files of a bucket, one file for each inode.
-pub struct Outboards {
+pub(crate) struct Outboards {
     dir: PathBuf,
     /// Of an encrypted bucket, whose second hashes are of what is in its files.
     keys: OnceLock<Arc<BucketKeys>>,
@@ -138,7 +138,7 @@ impl Outboards {
     ///
     /// # Errors
     /// The directory cannot be created.
-    pub fn new(dir: PathBuf) -> FsResult<Self> {
+    pub(crate) fn new(dir: PathBuf) -> FsResult<Self> {
         std::fs::create_dir_all(dir.join(NEW))?;
         Ok(Self { dir, keys: OnceLock::new(), sink: None })
     }
@@ -175,7 +175,7 @@ impl Outboards {
     }
 
     /// Remove the files of a process that was killed while hashing. No other thread may hash here at the same time.
-    pub fn sweep(&self) {
+    pub(crate) fn sweep(&self) {
         for left in std::fs::read_dir(self.dir.join(NEW)).into_iter().flatten().flatten() {
             discard(&left.path());
         }
@@ -186,7 +186,7 @@ impl Outboards {
     }
 
     /// Start a pass whose inner hashes stay in a temporary file until [`Outboards::keep`].
-    pub fn hashing(&self) -> Hashing<Aside> {
+    pub(crate) fn hashing(&self) -> Hashing<Aside> {
         self.recording(self.aside(), KeptAs::RepairCopy)
     }
 
@@ -216,7 +216,7 @@ impl Outboards {
 
     /// Store the inner hashes that were computed for inode `ino`. If that fails, for example because the disk is full, damage
     /// cannot be narrowed down to byte ranges later. This is not an error.
-    pub fn keep(&self, ino: u64, hashed: Hashed<Aside>) {
+    pub(crate) fn keep(&self, ino: u64, hashed: Hashed<Aside>) {
         let path = self.path(ino);
         let is_wanted = hashed.inner.is_wanted;
         if let Err(error) = hashed.inner.place(&hashed.hashes.blake3, hashed.size, &path) {
@@ -225,26 +225,6 @@ impl Outboards {
         if !is_wanted {
             self.forget(ino, hashed.size);
         }
-    }
-
-    /// Hash as [`hash`] does, and store the inner hashes for inode `ino`.
-    ///
-    /// # Errors
-    /// `file` cannot be read; [`FsError::Damaged`] for a file of an encrypted bucket that does not open.
-    pub fn hash(
-        &self,
-        ino: u64,
-        file: &File,
-        size: u64,
-        keep_going: &mut dyn FnMut() -> bool,
-    ) -> FsResult<Option<Hashes>> {
-        let Some(hashed) = self.hash_aside(file, size, keep_going)? else { return Ok(None) };
-        if !hashed.is_opened {
-            return Err(FsError::Damaged("it was not stored by this bucket, or is damaged".into()));
-        }
-        let hashes = hashed.hashes;
-        self.keep(ino, hashed);
-        Ok(Some(hashes))
     }
 
     /// Hash as [`hash`] does. The inner hashes stay in a temporary file until [`Outboards::keep`].
@@ -298,7 +278,7 @@ impl Outboards {
     ///
     /// # Errors
     /// [`FsError::Damaged`] if they are lost and the content is not as expected, or the error of reading.
-    pub fn inner_hashes(&self, ino: u64, file: &File, size: u64, expected: &[u8; 32]) -> FsResult<InnerHashes> {
+    pub(crate) fn inner_hashes(&self, ino: u64, file: &File, size: u64, expected: &[u8; 32]) -> FsResult<InnerHashes> {
         self.inner_hashes_by(ino, size, expected, |aside| hash(file, size, &mut || true, aside))
     }
 
@@ -339,7 +319,7 @@ impl Outboards {
     }
 
     /// Remove the inner hashes of `ino`, whose content had `size` bytes.
-    pub fn forget(&self, ino: u64, size: u64) {
+    pub(crate) fn forget(&self, ino: u64, size: u64) {
         if !has_inner_hashes(size) {
             return;
         }
@@ -351,7 +331,7 @@ impl Outboards {
     }
 
     /// The file with inode number `from` now has the number `to`.
-    pub fn moved(&self, from: u64, to: u64) {
+    pub(crate) fn moved(&self, from: u64, to: u64) {
         if let Err(error) = std::fs::rename(self.path(from), self.path(to))
             && error.kind() != io::ErrorKind::NotFound
         {
@@ -364,7 +344,7 @@ impl Outboards {
     ///
     /// # Errors
     /// The error of reading.
-    pub fn damaged_ranges(&self, ino: u64, file: &File, expected: &[u8; 32]) -> FsResult<Vec<(u64, u64)>> {
+    pub(crate) fn damaged_ranges(&self, ino: u64, file: &File, expected: &[u8; 32]) -> FsResult<Vec<(u64, u64)>> {
         let size = file.metadata()?.len();
         let Some(tree) = self.load(ino, expected) else {
             return Ok(if size == 0 { vec![] } else { vec![(0, size - 1)] });
@@ -410,7 +390,7 @@ fn kept_for(path: &Path, size: u64, root: &[u8; 32]) -> Option<File> {
 /// Writes inner hashes to a temporary file, which is created for the first of them. An error is kept until `place`. The file is
 /// removed unless it was moved to its final path.
 #[derive(Debug)]
-pub struct Aside {
+pub(crate) struct Aside {
     path: PathBuf,
     /// If not, they are dropped.
     is_wanted: bool,
@@ -532,7 +512,9 @@ mod tests {
         std::fs::write(&path, &bytes).unwrap();
         let boards = Outboards::new(dir.path().join("outboards")).unwrap();
         let file = File::open(&path).unwrap();
-        let hashes = boards.hash(7, &file, size as u64, &mut || true).unwrap().unwrap();
+        let hashed = boards.hash_aside(&file, size as u64, &mut || true).unwrap().unwrap();
+        let hashes = hashed.hashes;
+        boards.keep(7, hashed);
         assert_eq!(hashes.blake3, *blake3::hash(&bytes).as_bytes());
         edit(&mut bytes);
         std::fs::write(&path, &bytes).unwrap();
@@ -547,7 +529,9 @@ mod tests {
         let boards = Outboards::new(dir.path().into()).unwrap();
         std::fs::write(dir.path().join("f"), content(100_000)).unwrap();
         let file = File::open(dir.path().join("f")).unwrap();
-        let hashes = boards.hash(7, &file, 100_000, &mut || true).unwrap().unwrap();
+        let hashed = boards.hash_aside(&file, 100_000, &mut || true).unwrap().unwrap();
+        let hashes = hashed.hashes;
+        boards.keep(7, hashed);
         std::fs::write(dir.path().join(NEW).join("ThreadId(9)"), "half").unwrap();
         boards.sweep();
         assert_eq!(std::fs::read_dir(dir.path().join(NEW)).unwrap().count(), 0);

@@ -92,7 +92,7 @@ pub(crate) fn with_reserve<T>(mut open: impl FnMut() -> FsResult<T>) -> FsResult
 ///
 /// # Errors
 /// The error of the system call.
-pub fn reopen(fd: impl AsFd, flags: OFlags) -> FsResult<File> {
+pub(crate) fn reopen(fd: impl AsFd, flags: OFlags) -> FsResult<File> {
     // This is faster than procfs, but needs the permission to search the directory.
     if flags.contains(OFlags::DIRECTORY)
         && let Ok(dir) = rustix::fs::openat(&fd, ".", flags | OFlags::CLOEXEC, Mode::empty())
@@ -124,7 +124,7 @@ pub(crate) fn open_dir(path: &Path) -> FsResult<OwnedFd> {
 ///
 /// # Errors
 /// The same errors.
-pub fn reopen_noatime(fd: impl AsFd, flags: OFlags) -> FsResult<File> {
+pub(crate) fn reopen_noatime(fd: impl AsFd, flags: OFlags) -> FsResult<File> {
     match reopen(&fd, flags | OFlags::NOATIME) {
         Err(error) if error.errno() == Errno::PERM => reopen(fd, flags),
         opened => opened,

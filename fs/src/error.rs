@@ -6,7 +6,7 @@ use rustix::io::Errno;
 use std::path::PathBuf;
 use wizefs_zip::ZipError;
 
-pub use wizefs_zip::error::ErrnoLike;
+pub(crate) use wizefs_zip::error::ErrnoLike;
 
 /// Why an operation on a bucket failed, grouped by what the caller can do.
 #[derive(Debug, thiserror::Error)]

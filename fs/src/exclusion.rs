@@ -9,7 +9,6 @@ use std::sync::Arc;
 
 /// A pattern that cannot be used.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct BadPattern {
     /// Its place in the list, from 0.
     pub index: usize,
@@ -19,7 +18,6 @@ pub struct BadPattern {
 
 /// The excluded paths of a bucket.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Exclusion {
     patterns: Gitignore,
     /// Whether a pattern names an entry together with a folder above it.

@@ -18,7 +18,7 @@ const NEVER: u64 = u64::MAX;
 
 /// An open regular file.
 #[derive(Debug)]
-pub struct FileHandle {
+pub(crate) struct FileHandle {
     /// The inode.
     pub inode: Arc<Inode>,
     /// The backing file. It is opened when it is needed, which is rare if the kernel reads and writes it itself.
@@ -70,7 +70,7 @@ impl FileHandle {
     }
 
     /// Whether it was opened for writing.
-    pub fn writable(&self) -> bool {
+    pub(crate) fn writable(&self) -> bool {
         self.flags & libc::O_ACCMODE != libc::O_RDONLY
     }
 
@@ -80,7 +80,7 @@ impl FileHandle {
     }
 
     /// Whether its `close` matters, because the file may have changed.
-    pub fn changes(&self) -> bool {
+    pub(crate) fn changes(&self) -> bool {
         changes(self.flags)
     }
 
@@ -88,7 +88,7 @@ impl FileHandle {
     ///
     /// # Errors
     /// The error of the system call.
-    pub fn file(&self) -> FsResult<&File> {
+    pub(crate) fn file(&self) -> FsResult<&File> {
         if let Some(file) = self.file.get() {
             return Ok(file);
         }
@@ -127,7 +127,7 @@ pub(crate) fn open_backing(inode: &Inode, flags: i32) -> FsResult<File> {
 
 /// An open directory. It keeps its entries as they were when reading began, so that positions stay valid.
 #[derive(Debug)]
-pub struct DirHandle {
+pub(crate) struct DirHandle {
     /// The directory.
     pub inode: Arc<Inode>,
     /// Read at the first `readdir` and again after a rewind.

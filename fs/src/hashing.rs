@@ -79,7 +79,7 @@ pub fn plain() -> Hashing<io::Sink> {
 
 impl<W: Write> Hashing<W> {
     /// Start without any bytes.
-    pub fn new(inner: W) -> Self {
+    pub(crate) fn new(inner: W) -> Self {
         Self::of(Content::Plain(Box::default()), inner)
     }
 

@@ -23,7 +23,7 @@ const HOLES_SMALL: u64 = 64 << 20;
 impl Recorder {
     /// Whether the size of `inode` is recorded before its hashes, because almost all of it is holes. Never true for an archive,
     /// which needs every hash.
-    pub fn is_hollow(&self, inode: &Inode) -> bool {
+    pub(crate) fn is_hollow(&self, inode: &Inode) -> bool {
         let Ok(stat) = inode.stat() else { return false };
         self.behind.get().is_none()
             && stat.holes() > HOLES_SMALL.max(stat.size / 2)

@@ -43,7 +43,7 @@ pub struct Unread {
 }
 
 /// Called after each file. Break to stop the import.
-pub type Watch<'a> = &'a mut dyn FnMut(&ImportProgress) -> ControlFlow<()>;
+pub(crate) type Watch<'a> = &'a mut dyn FnMut(&ImportProgress) -> ControlFlow<()>;
 
 impl LoopbackBucket {
     /// Record every file of the backing whose current state is not recorded yet. Returns when the changes are pending in the

@@ -8,12 +8,8 @@ mod table;
 mod view;
 
 pub(crate) use edits::{EditState, Edits, Frozen, Keeping, LARGE_BYTES, Occasion, Pass, Routes, Tracking};
-pub use table::InodeTable;
+pub(crate) use table::InodeTable;
 pub(crate) use view::View;
-
-// The former name, which programs may still use.
-#[doc(hidden)]
-pub use self::Inode as Node;
 
 use crate::descriptors::{reopen, reopen_noatime, with_reserve};
 use crate::error::{FsError, FsResult};
@@ -36,7 +32,7 @@ static OPEN_DESCRIPTORS: AtomicUsize = AtomicUsize::new(0);
 
 /// One inode of the backing.
 #[derive(Debug)]
-pub struct Inode {
+pub(crate) struct Inode {
     /// Its inode number for the kernel.
     pub ino: Ino,
     /// Its identity in the table and in intents.
@@ -65,9 +61,6 @@ pub struct Inode {
     pub(crate) was_excluded: AtomicBool,
     /// Whether the file is known to have no capabilities. The kernel asks for them before the first write.
     pub(crate) capabilities: Capabilities,
-    /// When the first of the latest refusals of a lease came, if none was granted since. [`Writing`] is released, and
-    /// cannot get this field.
-    refused_since: Mutex<Option<Instant>>,
     /// Set when the file is first written.
     pub(crate) edits: OnceLock<Box<Edits>>,
     pub(crate) routes: Mutex<Routes>,
@@ -113,7 +106,7 @@ impl Capabilities {
 
 /// A directory and a name in it.
 #[derive(Debug, Clone)]
-pub struct Name {
+pub(crate) struct Name {
     /// The directory.
     pub parent: Arc<Inode>,
     /// The name.
@@ -126,7 +119,7 @@ pub(crate) const BRIEF_WRITER: Duration = Duration::from_secs(1);
 
 /// Everything about writes to a regular file.
 #[derive(Debug, Default)]
-pub struct Writing {
+pub(crate) struct Writing {
     /// Handles open for writing.
     pub writers: u32,
     /// How many of them were flushed after their last write. The program has closed these, and the kernel will release them soon.
@@ -137,6 +130,8 @@ pub struct Writing {
     pub hashing: Option<Arc<AtomicBool>>,
     /// The last lease was refused, because another program has the file open for writing.
     pub refused: bool,
+    /// When the first of the latest refusals of a lease came, if none was granted since.
+    pub(crate) refused_since: Option<Instant>,
     /// Since the last report, the file was opened in a way that can change attributes without a request: through a mapping, or by
     /// a write that clears set-id bits.
     pub moves_unseen: bool,
@@ -148,7 +143,7 @@ pub struct Writing {
 
 impl Writing {
     /// Whether it has never been opened for writing through the bucket.
-    pub fn is_untouched(&self) -> bool {
+    pub(crate) fn is_untouched(&self) -> bool {
         self.is_at_rest() && self.reports == 0
     }
 
@@ -160,7 +155,7 @@ impl Writing {
 
 /// What is known about unreported content.
 #[derive(Debug)]
-pub struct Dirty {
+pub(crate) struct Dirty {
     /// Intents that end when this is reported.
     pub intents: Vec<u64>,
     /// Cause of the next put.
@@ -182,7 +177,7 @@ pub struct Dirty {
 /// Content that was hashed while it was received. The hashes are valid while no program writes, and size and change time stay the
 /// same.
 #[derive(Debug, Clone, Copy)]
-pub struct Received {
+pub(crate) struct Received {
     /// Size in bytes.
     pub size: u64,
     /// Change time after the file got its name, in nanoseconds since 1970.
@@ -193,7 +188,7 @@ pub struct Received {
 
 impl Inode {
     /// Lock the write state. If the file is being hashed, stop that first.
-    pub fn lock_unhashed(&self) -> MutexGuard<'_, Writing> {
+    pub(crate) fn lock_unhashed(&self) -> MutexGuard<'_, Writing> {
         let mut writing = self.writing.lock();
         while let Some(flag) = &writing.hashing {
             flag.store(true, Ordering::Release);
@@ -228,7 +223,6 @@ impl Inode {
             is_implied: AtomicBool::new(false),
             was_excluded: AtomicBool::new(false),
             capabilities: Capabilities::default(),
-            refused_since: Mutex::default(),
             edits: OnceLock::new(),
             routes: Mutex::default(),
             is_unlinked: AtomicBool::new(false),
@@ -261,24 +255,18 @@ impl Inode {
         self.edits.get_or_init(Box::default)
     }
 
-    /// Note whether the last attempt to settle the file was refused.
-    pub(crate) fn note_refusal(&self, is_refused: bool) {
-        let mut since = self.refused_since.lock();
-        *since = is_refused.then(|| since.unwrap_or_else(Instant::now));
-    }
-
     /// How much longer an unknown writer may be a brief one. A worker may have met it just before the caller.
     pub(crate) fn brief_writer_left(&self) -> Duration {
-        BRIEF_WRITER.saturating_sub(self.refused_since.lock().map_or(Duration::ZERO, |since| since.elapsed()))
+        BRIEF_WRITER.saturating_sub(self.writing.lock().refused_since.map_or(Duration::ZERO, |since| since.elapsed()))
     }
 
     /// Whether `stat` belongs to this inode, and not to a newer one with the same number.
-    pub fn is(&self, stat: &Stat) -> bool {
+    pub(crate) fn is(&self, stat: &Stat) -> bool {
         (stat.dev, stat.ino, stat.btime_ns) == (self.backing.0, self.backing.1, self.btime_ns)
     }
 
     /// The generation number that goes with the inode number. The kernel expects 0 for the root.
-    pub fn generation(&self) -> u64 {
+    pub(crate) fn generation(&self) -> u64 {
         if self.ino == Ino::ROOT { 0 } else { self.btime_ns.unsigned_abs() }
     }
 
@@ -286,7 +274,7 @@ impl Inode {
     ///
     /// # Errors
     /// `ESTALE` if it is closed and the file is no longer at any known name.
-    pub fn fd(&self) -> FsResult<Arc<OwnedFd>> {
+    pub(crate) fn fd(&self) -> FsResult<Arc<OwnedFd>> {
         if let Some(fd) = &*self.fd.lock() {
             return Ok(fd.clone());
         }
@@ -311,7 +299,7 @@ impl Inode {
     }
 
     /// Whether its descriptor is open.
-    pub fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         self.fd.lock().is_some()
     }
 
@@ -319,7 +307,7 @@ impl Inode {
     ///
     /// # Errors
     /// The error of the system call, or `ESTALE` as for [`Inode::fd`].
-    pub fn open(&self, flags: OFlags) -> FsResult<File> {
+    pub(crate) fn open(&self, flags: OFlags) -> FsResult<File> {
         let held = self.fd.lock().clone();
         let fd = match held {
             Some(fd) => fd,
@@ -370,7 +358,7 @@ impl Inode {
     ///
     /// # Errors
     /// The error of the system call.
-    pub fn stat(&self) -> FsResult<Stat> {
+    pub(crate) fn stat(&self) -> FsResult<Stat> {
         let stat = Stat::of_fd(self.fd()?)?;
         Ok(if self.is_given_away.load(Ordering::Acquire) { Stat { nlink: 0, ..stat } } else { stat })
     }
@@ -380,7 +368,7 @@ impl Inode {
     ///
     /// # Errors
     /// Any other error of the system call.
-    pub fn stat_named(&self) -> FsResult<Option<Stat>> {
+    pub(crate) fn stat_named(&self) -> FsResult<Option<Stat>> {
         match self.stat() {
             Err(error) if matches!(error.errno(), Errno::NOENT | Errno::STALE) => self.stat_by_name(),
             stat => Ok(Some(stat?).filter(|stat| stat.nlink > 0)),
@@ -410,7 +398,7 @@ impl Inode {
     }
 
     /// The known names.
-    pub fn names(&self) -> Vec<Name> {
+    pub(crate) fn names(&self) -> Vec<Name> {
         self.names.lock().clone()
     }
 
@@ -419,7 +407,7 @@ impl Inode {
     }
 
     /// Remember a name.
-    pub fn add_name(&self, parent: &Arc<Inode>, name: &OsStr) {
+    pub(crate) fn add_name(&self, parent: &Arc<Inode>, name: &OsStr) {
         let mut names = self.names.lock();
         if !names.iter().any(|known| known.is(parent.ino, name)) {
             // A directory has only one name, so an older one is out of date.
@@ -449,7 +437,7 @@ impl Inode {
     }
 
     /// Forget a name.
-    pub fn drop_name(&self, parent: Ino, name: &OsStr) {
+    pub(crate) fn drop_name(&self, parent: Ino, name: &OsStr) {
         self.names.lock().retain(|known| !known.is(parent, name));
     }
 
@@ -480,7 +468,7 @@ impl Name {
     ///
     /// # Errors
     /// The error of the system call.
-    pub fn holds(&self, inode: &Inode) -> FsResult<bool> {
+    pub(crate) fn holds(&self, inode: &Inode) -> FsResult<bool> {
         let found = Stat::of_name_opt(self.parent.fd()?, &self.name)?;
         Ok(found.is_some_and(|stat| inode.is(&stat)))
     }

@@ -8,10 +8,6 @@ mod record;
 pub(crate) use record::is_other_version;
 pub use record::{At, Intent, Record};
 
-// The former name, which programs may still use.
-#[doc(hidden)]
-pub use self::UnfinishedIntent as Found;
-
 use crate::error::{FsError, FsResult};
 use crate::heartbeat::Heartbeat;
 use borsh::BorshDeserialize;
@@ -178,14 +174,14 @@ impl Intents {
     }
 
     /// End these intents at once, because their operation failed or found nothing to report.
-    pub fn end_now(&self, ids: &[u64]) {
+    pub(crate) fn end_now(&self, ids: &[u64]) {
         if !ids.is_empty() {
             self.state.lock().end(ids);
         }
     }
 
     /// End these intents when change `number` is in a sealed block, which may already be the case.
-    pub fn end_after(&self, number: u64, ids: Vec<u64>) {
+    pub(crate) fn end_after(&self, number: u64, ids: Vec<u64>) {
         let mut state = self.state.lock();
         if number <= state.sealed {
             state.end(&ids);
@@ -224,7 +220,7 @@ impl Intents {
     ///
     /// # Errors
     /// The error of the file system. The intents may still be in the file.
-    pub fn erase_ended(&self) -> FsResult<()> {
+    pub(crate) fn erase_ended(&self) -> FsResult<()> {
         let mut state = self.state.lock();
         if state.bytes > MAGIC.len() as u64 + state.live_bytes { state.rewrite(&self.path) } else { Ok(()) }
     }
@@ -238,7 +234,7 @@ impl Intents {
     }
 
     /// Number of intents that have not ended.
-    pub fn live(&self) -> usize {
+    pub(crate) fn live(&self) -> usize {
         self.state.lock().live.len()
     }
 

@@ -9,7 +9,6 @@ thread_local! {
 }
 
 /// Do `work`, in which a check of a content fails with [`crate::FsError::Interrupted`] as soon as `must_stop` holds.
-#[doc(hidden)]
 pub fn interruptible<T>(must_stop: impl Fn() -> bool + 'static, work: impl FnOnce() -> T) -> T {
     /// Restores the earlier condition even if the work panics.
     struct Restore(Option<Condition>);

@@ -1,10 +1,6 @@
 //! Read leases of the kernel (`fcntl(2)`, `F_SETLEASE`): the only exact way to know that no program can write to a file.
 
-// The former name, which programs may still use.
-#[doc(hidden)]
-pub use self::LeaseAnswer as Asked;
-
-pub use crate::descriptors::{reopen, reopen_noatime};
+pub(crate) use crate::descriptors::{reopen, reopen_noatime};
 use crate::error::{FsError, FsResult};
 use crate::inode::{BRIEF_WRITER, Inode};
 use crate::owner_access::granted;
@@ -18,7 +14,7 @@ use std::os::fd::{AsFd, AsRawFd};
 use std::time::{Duration, Instant};
 
 /// Keep a broken lease from ending the process: the kernel sends SIGIO, which is fatal by default.
-pub fn ignore_lease_signal() {
+pub(crate) fn ignore_lease_signal() {
     // SAFETY: SIG_IGN installs no handler that could run.
     unsafe {
         libc::signal(libc::SIGIO, libc::SIG_IGN);
@@ -27,7 +23,7 @@ pub fn ignore_lease_signal() {
 
 /// The answer to a request for a lease.
 #[derive(Debug)]
-pub enum LeaseAnswer<'a> {
+pub(crate) enum LeaseAnswer<'a> {
     /// No program has the file open for writing or mapped writable. A new writer waits until this is dropped.
     Granted(ReadLease<'a>),
     /// A program has the file open for writing.
@@ -38,7 +34,7 @@ pub enum LeaseAnswer<'a> {
 
 /// A held lease on a file opened read-only. Dropping it lets writers in.
 #[derive(Debug)]
-pub struct ReadLease<'a> {
+pub(crate) struct ReadLease<'a> {
     file: &'a File,
 }
 
@@ -47,7 +43,7 @@ impl<'a> ReadLease<'a> {
     ///
     /// # Errors
     /// Errors other than "there is a writer" and "not supported".
-    pub fn ask(file: &'a File) -> FsResult<LeaseAnswer<'a>> {
+    pub(crate) fn ask(file: &'a File) -> FsResult<LeaseAnswer<'a>> {
         match set_lease(file, libc::F_RDLCK) {
             Ok(()) => Ok(LeaseAnswer::Granted(Self { file })),
             Err(Errno::AGAIN) => Ok(LeaseAnswer::Writers),
@@ -59,7 +55,7 @@ impl<'a> ReadLease<'a> {
     }
 
     /// Whether no program has tried to write since it was granted.
-    pub fn is_held(&self) -> bool {
+    pub(crate) fn is_held(&self) -> bool {
         // SAFETY: plain fcntl on an open descriptor.
         let lease = unsafe { libc::fcntl(self.file.as_raw_fd(), libc::F_GETLEASE) };
         lease == libc::F_RDLCK
@@ -83,7 +79,7 @@ fn set_lease(file: &File, kind: i32) -> Result<(), Errno> {
 /// The disks of a backing on which a lease proves that no program writes. NFS and CIFS refuse leases even if there is no writer,
 /// and overlayfs grants them even if there is one.
 #[derive(Debug)]
-pub struct Leases {
+pub(crate) struct Leases {
     /// By device number; that of the top directory comes first.
     sound: RwLock<Vec<(u64, bool)>>,
 }
@@ -93,13 +89,13 @@ impl Leases {
     ///
     /// # Errors
     /// As [`leases_are_sound`].
-    pub fn new(top: impl AsFd) -> FsResult<Self> {
+    pub(crate) fn new(top: impl AsFd) -> FsResult<Self> {
         let dev = Stat::of_fd(&top)?.dev;
         Ok(Self { sound: RwLock::new(vec![(dev, leases_are_sound(top)?)]) })
     }
 
     /// Whether a lease on `inode` is reliable.
-    pub fn are_sound_for(&self, inode: &Inode) -> bool {
+    pub(crate) fn are_sound_for(&self, inode: &Inode) -> bool {
         let dev = inode.backing.0;
         let known = |sound: &[(u64, bool)]| sound.iter().find(|(known, _)| *known == dev).map(|(_, sound)| *sound);
         if let Some(sound) = known(&self.sound.read()) {
@@ -126,7 +122,7 @@ impl Leases {
 ///
 /// # Errors
 /// The nameless file cannot be created.
-pub fn leases_are_sound(dir: impl AsFd) -> FsResult<bool> {
+pub(crate) fn leases_are_sound(dir: impl AsFd) -> FsResult<bool> {
     let flags = OFlags::TMPFILE | OFlags::RDWR | OFlags::CLOEXEC;
     let created = granted(&dir, || Ok(rustix::fs::openat(&dir, ".", flags, Mode::RUSR | Mode::WUSR)?));
     let file = match created.map_err(|error| error.errno()) {

@@ -4,20 +4,19 @@
 //! programs make in it become a stream of numbered [`change::Change`]s without gaps, which goes to a [`change::ChangeSink`]. This
 //! crate does not know the ledger, an async runtime or the network.
 //!
-//! Read in this order: [`vfs`] (what a file system must do), [`loopback`] (the first kind), [`zip`] (the second), [`change`]
-//! (what is reported), [`intent`] and [`settle`] (how no change is missed), [`bucket`] (everything together), [`fuse`] (the
+//! Read in this order: [`vfs`] (what a file system must do), [`loopback`] (the first kind), [`ZipBucket`] (the second), [`change`]
+//! (what is reported), [`intent`] and `settle` (how no change is missed), [`LoopbackBucket`] (everything together), [`fuse`] (the
 //! kernel).
 
 pub mod actor;
-pub mod any_bucket;
+mod any_bucket;
 mod baseline;
-pub mod bucket;
-#[doc(hidden)]
+mod bucket;
 pub mod busy;
 mod case_sensitivity;
 pub mod change;
 pub mod cipher;
-pub mod content;
+mod content;
 mod descriptors;
 pub mod error;
 mod exclusion;
@@ -26,8 +25,8 @@ pub mod handle;
 pub mod hashing;
 mod heartbeat;
 mod holes;
-pub mod import;
-pub mod inode;
+mod import;
+mod inode;
 pub mod intent;
 mod interrupt;
 pub mod lease;
@@ -36,7 +35,7 @@ pub mod loopback;
 pub mod lz;
 pub mod manifest;
 mod mark;
-pub mod memory;
+mod memory;
 mod metadata;
 pub mod meter;
 mod noatime;
@@ -46,28 +45,27 @@ pub mod packs;
 mod privilege;
 mod procfs;
 mod ranges;
-pub mod read_only;
+mod read_only;
 mod read_twice;
-pub mod recorder;
+mod recorder;
 pub mod recover;
 mod removed;
 mod replaceable_sink;
 mod restoring;
 pub mod sealed;
-pub mod settle;
+mod settle;
 mod sha256;
 pub mod sparse;
 pub mod stat;
-pub mod stream;
-pub mod sync_errors;
+mod stream;
+mod sync_errors;
 pub mod table;
-#[doc(hidden)]
 pub mod threads;
 mod upload;
-pub mod verified;
+mod verified;
 pub mod vfs;
-pub mod writers;
-pub mod zip;
+mod writers;
+mod zip;
 
 #[cfg(test)]
 #[path = "../../tests/it/seed.rs"]
@@ -102,13 +100,6 @@ pub use recover::Recovery;
 pub use restoring::{Observed, Replacing, Restoring, Source};
 pub use upload::uploading;
 pub use verified::{PIECE_BYTES, Piece, Pieces, Verified};
-pub use wizefs_zip::path::{self, BucketPath, PathError};
+pub(crate) use wizefs_zip::path;
+pub use wizefs_zip::path::{BucketPath, PathError};
 pub use zip::{ArchiveCheck, ZipBucket, ZipFs, ZipOptions};
-
-// The former names, which programs may still use.
-#[doc(hidden)]
-pub use any_bucket as any;
-#[doc(hidden)]
-pub use bucket::LoopbackBucket as Bucket;
-#[doc(hidden)]
-pub use case_sensitivity::expect_case_sensitive as expect_names_told_apart;

@@ -16,7 +16,7 @@ use std::os::unix::ffi::{OsStrExt, OsStringExt};
 
 /// A name in a directory.
 #[derive(Debug)]
-pub struct Listed {
+pub(crate) struct Listed {
     /// Inode number in the backing.
     pub ino: u64,
     /// File type, if the backing reports it.
@@ -42,7 +42,7 @@ impl Part<'_> {
 
     /// Take this part of `names`, sorted by their bytes. Also returns how many there are without the limits. Only the names
     /// of the part are sorted, because a folder may have very many.
-    pub fn of_names(&self, mut names: Vec<OsString>) -> (Vec<OsString>, usize) {
+    pub(crate) fn of_names(&self, mut names: Vec<OsString>) -> (Vec<OsString>, usize) {
         names.retain(|name| (self.wants)(name));
         let total = names.len();
         if self.skip >= total || self.most == 0 {
@@ -79,11 +79,11 @@ const STAGED: &[u8] = b".wizefs-put-";
 
 /// Temporary names of files that are still being received. Listings do not show them.
 #[derive(Debug, Default)]
-pub struct Staged(Mutex<HashSet<OsString>>);
+pub(crate) struct Staged(Mutex<HashSet<OsString>>);
 
 /// One of [`Staged`]. It ends when this is dropped.
 #[derive(Debug)]
-pub struct StagedName<'a> {
+pub(crate) struct StagedName<'a> {
     all: &'a Staged,
     /// The name.
     pub name: OsString,
@@ -94,7 +94,7 @@ impl Staged {
     ///
     /// # Errors
     /// The kernel has no random numbers.
-    pub fn new_name(&self) -> FsResult<StagedName<'_>> {
+    pub(crate) fn new_name(&self) -> FsResult<StagedName<'_>> {
         let mut random = [0; 8];
         rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())?;
         let number = format!("{:016x}", u64::from_le_bytes(random));
@@ -104,7 +104,7 @@ impl Staged {
     }
 
     /// Whether `name` is one of them.
-    pub fn has(&self, name: &OsStr) -> bool {
+    pub(crate) fn has(&self, name: &OsStr) -> bool {
         name.as_bytes().starts_with(STAGED) && self.0.lock().contains(name)
     }
 }
@@ -119,7 +119,7 @@ impl Drop for StagedName<'_> {
 ///
 /// # Errors
 /// The error of the system call.
-pub fn entries(dir: impl AsFd) -> FsResult<Vec<Listed>> {
+pub(crate) fn entries(dir: impl AsFd) -> FsResult<Vec<Listed>> {
     // Open it again, because a descriptor has only one position for all its users.
     read_entries(reopen_noatime(dir, OFlags::RDONLY | OFlags::DIRECTORY)?)
 }
@@ -148,7 +148,7 @@ pub(crate) fn read_entries(dir: File) -> FsResult<Vec<Listed>> {
 ///
 /// # Errors
 /// The error of the system call.
-pub fn names(dir: impl AsFd) -> FsResult<Vec<OsString>> {
+pub(crate) fn names(dir: impl AsFd) -> FsResult<Vec<OsString>> {
     let mut names = unsorted_names(dir)?;
     names.sort_unstable();
     Ok(names)
@@ -158,7 +158,7 @@ pub fn names(dir: impl AsFd) -> FsResult<Vec<OsString>> {
 ///
 /// # Errors
 /// The error of the system call.
-pub fn unsorted_names(dir: impl AsFd) -> FsResult<Vec<OsString>> {
+pub(crate) fn unsorted_names(dir: impl AsFd) -> FsResult<Vec<OsString>> {
     let all = entries(dir)?.into_iter().map(|entry| entry.name);
     Ok(all.filter(|name| name != "." && name != "..").collect())
 }
@@ -167,7 +167,7 @@ pub fn unsorted_names(dir: impl AsFd) -> FsResult<Vec<OsString>> {
 ///
 /// # Errors
 /// The error of the system call.
-pub fn names_in(dir: &Inode) -> FsResult<Vec<OsString>> {
+pub(crate) fn names_in(dir: &Inode) -> FsResult<Vec<OsString>> {
     names(dir.open(OFlags::RDONLY | OFlags::DIRECTORY)?)
 }
 

@@ -51,13 +51,13 @@ pub struct LoopbackFs {
 
 impl LoopbackFs {
     /// Serve the directory that is the root inode of `recorder`.
-    pub fn new(recorder: Arc<Recorder>) -> Self {
+    pub(crate) fn new(recorder: Arc<Recorder>) -> Self {
         let (files, dirs) = (HandleTable::default(), HandleTable::default());
         Self { recorder, files, dirs, twice: Twice::default() }
     }
 
     /// The directory has been mounted at `mountpoint`.
-    pub fn mounted(&self, mountpoint: &Path) {
+    pub(crate) fn mounted(&self, mountpoint: &Path) {
         self.recorder.inodes.expect_many();
         if self.recorder.shared {
             self.twice.mounted(self.recorder.inodes.root(), mountpoint);

@@ -28,7 +28,6 @@ mod plan;
 mod repair;
 mod reserved_space;
 mod stage;
-pub mod standalone;
 mod unstaged;
 mod unsynced_dirs;
 mod view;
@@ -37,10 +36,4 @@ mod xattrs;
 pub use bucket::LzBucket;
 pub use numbered::LzFs;
 pub use stage::{expect_stage, has_stage};
-pub use standalone::{
-    Archive, Committed, Edit, Edits, MemberId, MemberInfo, NewMember, Pin, Policy, Problem, Source, Strategy,
-};
-
-// The former name, which programs may still use.
-#[doc(hidden)]
-pub use standalone as archive;
+pub use wizefs_zip::Archive;

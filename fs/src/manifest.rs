@@ -25,7 +25,6 @@ pub(crate) type Key = [u8; 16];
 
 /// What a manifest has about one name.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[non_exhaustive]
 pub struct Entry {
     /// In a page, it has the ACLs but no other extended attributes.
     pub metadata: Metadata,
@@ -39,7 +38,6 @@ pub struct Entry {
 
 /// A pipe or a device.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[non_exhaustive]
 pub struct Special {
     /// Its stored name.
     pub name: Vec<u8>,

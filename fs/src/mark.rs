@@ -25,7 +25,6 @@ impl Mark {
 
 /// What this machine knows about a foreign content, beyond the cause in the ledger. It is a row of the bucket's table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Provenance {
     /// It differs from the last good content by damage, and not by an edit.
     pub is_damaged: bool,
@@ -84,7 +83,6 @@ pub(crate) struct Completion {
 
 /// Something that the owner must learn about a path. It is a row of the bucket's table, until the node has listed it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Notice {
     /// It has bytes from outside wizefs.
     Foreign = 0,

@@ -58,7 +58,6 @@ impl ContentWriter for Writer {
 
 impl MemorySink {
     /// A sink that asks for snapshots and a version of each save, and keeps all contents and the tree.
-    #[doc(hidden)]
     pub fn with_versions() -> Self {
         let mut kept = Kept { has_versions: true, ..Kept::default() };
         kept.last();
@@ -66,7 +65,6 @@ impl MemorySink {
     }
 
     /// The kept content with this BLAKE3.
-    #[doc(hidden)]
     pub fn content(&self, blake3: &[u8; 32]) -> Option<Arc<[u8]>> {
         self.kept.lock().contents.get(blake3).cloned()
     }
@@ -135,7 +133,7 @@ impl ChangeSink for MemorySink {
         self.kept.lock().problem.clone().map_or(Ok(()), Err)
     }
 
-    fn submit(&self, changes: &[Change], rows: &[Row]) -> Result<(), SinkError> {
+    fn submit(&self, changes: &[Change], _by: &[crate::Actors], rows: &[Row]) -> Result<(), SinkError> {
         let mut kept = self.kept.lock();
         while kept.held_back && kept.problem.is_none() {
             self.released.wait(&mut kept);

@@ -37,7 +37,6 @@ pub struct Attributes {
 
 /// A user or a group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct Account {
     /// Otherwise it is a user.
     pub is_group: bool,
@@ -59,7 +58,6 @@ impl Account {
 
 /// The metadata of a file, folder or symbolic link.
 #[derive(Debug, Clone, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[non_exhaustive]
 pub struct Metadata {
     /// The identity of the inode, which hard links share.
     pub inode: u64,

@@ -27,7 +27,7 @@ pub struct Reading {
 
 impl Histogram {
     /// An empty histogram.
-    pub const fn new() -> Histogram {
+    pub(crate) const fn new() -> Histogram {
         Histogram { counts: [const { AtomicU64::new(0) }; BOUNDS_US.len() + 1], sum_us: AtomicU64::new(0) }
     }
 
@@ -53,7 +53,7 @@ impl Default for Histogram {
 }
 
 /// The operations that are counted, as FUSE names them.
-pub const OPERATIONS: [&str; 33] = [
+pub(crate) const OPERATIONS: [&str; 33] = [
     "access",
     "copy_file_range",
     "create",
@@ -99,7 +99,7 @@ pub static SETTLE_LAG: Histogram = Histogram::new();
 pub static HASHED_BYTES: AtomicU64 = AtomicU64::new(0);
 
 /// Count a reply to an operation of the kernel.
-pub fn answered(operation: &str, took: Duration) {
+pub(crate) fn answered(operation: &str, took: Duration) {
     if let Ok(at) = OPERATIONS.binary_search(&operation) {
         ANSWERS[at].observe(took);
     }

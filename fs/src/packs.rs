@@ -39,7 +39,6 @@ pub(crate) use claim::{Claim, Receiving};
 pub(crate) use record::Entry;
 
 use crate::error::{FsError, FsResult};
-use crate::path::BucketPath;
 use allowance::{LAST_BYTES, Room};
 use index::{Index, Indexed, Location, PackKey};
 use parking_lot::{Condvar, Mutex, MutexGuard, RecursiveRwLock, RwLock};
@@ -47,7 +46,7 @@ use record::{HEADER_BYTES, Id, Record};
 use remote::{Place, Remote};
 use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
 use rustix::io::Errno;
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap};
 use std::fs::{DirBuilder, File};
 use std::io::{self, ErrorKind};
 use std::os::fd::BorrowedFd;
@@ -91,8 +90,6 @@ pub struct Packs {
     lacks_reflinks: AtomicBool,
     /// The number of contents that are being copied from views.
     receiving: AtomicU32,
-    /// The paths whose new contents are not wanted.
-    declined: RwLock<HashSet<BucketPath>>,
     folder: PathBuf,
     index: Index,
     /// Held while rows are written, before `state`.
@@ -112,8 +109,6 @@ pub struct Packs {
 struct State {
     /// The most bytes that new contents may bring the packs to. `None` if none are wanted.
     limit: Option<u64>,
-    /// The bytes below that limit which no pass may take.
-    reserve: u64,
     allowance: Allowance,
     packs: BTreeMap<PackKey, Pack>,
     /// The sum of their lengths.
@@ -196,17 +191,11 @@ impl std::fmt::Debug for Packs {
 impl Packs {
     /// Open the packs in `folder`, which need not exist yet. They take no new contents until [`Packs::set_limit`].
     ///
-    /// # Errors
-    /// The folder, a pack or the rows cannot be read.
-    pub fn open(folder: PathBuf, rows: Box<dyn PackRows>) -> FsResult<Arc<Self>> {
-        Self::open_stored(folder, rows, &[])
-    }
-
-    /// As [`Packs::open`], with the names and sizes of the packs that a store has.
+    /// `stored` has the names and sizes of the packs that a store has.
     ///
     /// # Errors
-    /// The same errors.
-    pub fn open_stored(folder: PathBuf, rows: Box<dyn PackRows>, stored: &[(String, u64)]) -> FsResult<Arc<Self>> {
+    /// The folder, a pack or the rows cannot be read.
+    pub fn open(folder: PathBuf, rows: Box<dyn PackRows>, stored: &[(String, u64)]) -> FsResult<Arc<Self>> {
         let packs = Self {
             are_on: AtomicBool::new(false),
             keeps_replaced: AtomicBool::new(false),
@@ -214,7 +203,6 @@ impl Packs {
             may_have_loose: AtomicBool::new(false),
             lacks_reflinks: AtomicBool::new(false),
             receiving: AtomicU32::new(0),
-            declined: RwLock::default(),
             folder,
             index: Index::new(rows),
             indexing: Mutex::default(),
@@ -288,29 +276,9 @@ impl Packs {
         self.keeps_replaced.store(keeps_replaced, Ordering::Release);
     }
 
-    /// Leave these bytes below the limit to [`Packs::store`], whose caller knows what a content is worth.
-    pub fn set_reserve(&self, bytes: u64) {
-        self.state.lock().reserve = bytes;
-    }
-
     /// Close packs at 1 MiB, so that an erasure rewrites and uploads little.
     pub fn set_short_packs(&self, are_short: bool) {
         self.state.lock().has_short_packs = are_short;
-    }
-
-    /// Name the files whose new contents the passes shall not store. A folder stands for the files directly in it.
-    pub fn set_declined(&self, paths: HashSet<BucketPath>) {
-        *self.declined.write() = paths;
-    }
-
-    /// Whether a file is one of those. Its path is looked up only if there are any.
-    pub fn declines(&self, path: &dyn Fn() -> Option<BucketPath>) -> bool {
-        if self.declined.read().is_empty() {
-            return false;
-        }
-        let Some(path) = path() else { return false };
-        let declined = self.declined.read();
-        declined.contains(&path) || path.split_last().is_some_and(|(folder, _)| declined.contains(&folder))
     }
 
     /// What [`Packs::set_keeps_replaced`] has said.

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 /// Returns `EROFS` for every change.
 #[derive(Debug)]
-pub struct ReadOnly<T>(pub Arc<T>);
+pub(crate) struct ReadOnly<T>(pub Arc<T>);
 
 fn refused<T>() -> FsResult<T> {
     Err(Errno::ROFS.into())

@@ -10,7 +10,6 @@ mod examine;
 mod excluded;
 mod folder_checks;
 mod foreign;
-mod former_names;
 mod found;
 mod found_names;
 mod freezing;
@@ -40,7 +39,7 @@ pub(crate) use keeping::Shelf;
 pub(crate) use loss::{Loss, Secured};
 pub(crate) use observed::{Expected, Observation, changed_meanwhile};
 pub(crate) use puts::Puts;
-pub use queue::Queue;
+pub(crate) use queue::Queue;
 
 use crate::actor::Actors;
 use crate::change::{Cause, Op, Row};
@@ -85,7 +84,7 @@ pub(crate) fn if_short(path: Result<BucketPath, PathError>) -> Result<Option<Buc
 
 /// Shared by the operations and the workers of one bucket.
 #[derive(Debug)]
-pub struct Recorder {
+pub(crate) struct Recorder {
     /// The inodes in use.
     pub inodes: InodeTable,
     /// The numbered changes.
@@ -182,7 +181,7 @@ impl std::fmt::Debug for OnDemand {
 
 /// Proof that the caller holds the namespace lock: names do not change, and changes get their numbers in order.
 #[derive(Debug)]
-pub struct Namespace<'a>(MutexGuard<'a, ()>);
+pub(crate) struct Namespace<'a>(MutexGuard<'a, ()>);
 
 impl Namespace<'_> {
     /// Release the lock to a thread that waits. After a plain drop, a loop would get it again first.
@@ -193,7 +192,7 @@ impl Namespace<'_> {
 
 /// The parts of a recorder.
 #[derive(Debug)]
-pub struct Parts {
+pub(crate) struct Parts {
     /// The inodes, with an open root.
     pub inodes: InodeTable,
     /// The stream, already started.
@@ -214,7 +213,7 @@ pub struct Parts {
 
 impl Recorder {
     /// A recorder with these parts.
-    pub fn new(parts: Parts) -> Self {
+    pub(crate) fn new(parts: Parts) -> Self {
         Self {
             inodes: parts.inodes,
             stream: parts.stream,
@@ -308,7 +307,7 @@ impl Recorder {
     }
 
     /// Take the namespace lock.
-    pub fn lock_names(&self) -> Namespace<'_> {
+    pub(crate) fn lock_names(&self) -> Namespace<'_> {
         Namespace(self.namespace.lock())
     }
 
@@ -317,12 +316,12 @@ impl Recorder {
     }
 
     /// Hold this while creating a file: see [`Recorder::wait_for_files`].
-    pub fn making(&self) -> RwLockReadGuard<'_, ()> {
+    pub(crate) fn making(&self) -> RwLockReadGuard<'_, ()> {
         self.making.read()
     }
 
     /// Wait until every new file in the backing is known to be unreported.
-    pub fn wait_for_files(&self) {
+    pub(crate) fn wait_for_files(&self) {
         drop(self.making.write());
     }
 
@@ -330,7 +329,7 @@ impl Recorder {
     ///
     /// # Errors
     /// The error of the sink.
-    pub fn inode_row(&self, id: Id) -> FsResult<Option<InodeRow>> {
+    pub(crate) fn inode_row(&self, id: Id) -> FsResult<Option<InodeRow>> {
         let Some(bytes) = self.stream.row(&table::inode_key(id))? else {
             return Ok(None);
         };
@@ -341,7 +340,7 @@ impl Recorder {
     ///
     /// # Errors
     /// The error of the sink.
-    pub fn name_row(&self, dir: Id, name: &OsStr) -> FsResult<Option<NameRow>> {
+    pub(crate) fn name_row(&self, dir: Id, name: &OsStr) -> FsResult<Option<NameRow>> {
         let bytes = self.stream.row(&table::name_key(dir, name))?;
         Ok(bytes.map(|bytes| table::decode(&bytes)).transpose()?)
     }
@@ -350,7 +349,7 @@ impl Recorder {
     ///
     /// # Errors
     /// `ESTALE` if it was moved or removed behind the mount.
-    pub fn dir_path(&self, dir: &Arc<Inode>) -> FsResult<BucketPath> {
+    pub(crate) fn dir_path(&self, dir: &Arc<Inode>) -> FsResult<BucketPath> {
         let mut names: Vec<Name> = Vec::new();
         let mut at = dir.clone();
         while at.ino != Ino::ROOT {
@@ -366,7 +365,7 @@ impl Recorder {
     ///
     /// # Errors
     /// As [`Recorder::dir_path`], and for a path too long to be recorded.
-    pub fn path(&self, dir: &Arc<Inode>, name: &OsStr) -> FsResult<BucketPath> {
+    pub(crate) fn path(&self, dir: &Arc<Inode>, name: &OsStr) -> FsResult<BucketPath> {
         Ok(self.dir_path(dir)?.join(name)?)
     }
 
@@ -374,14 +373,14 @@ impl Recorder {
     ///
     /// # Errors
     /// As [`Recorder::dir_path`].
-    pub fn recorded_path(&self, dir: &Arc<Inode>, name: &OsStr) -> FsResult<Option<BucketPath>> {
+    pub(crate) fn recorded_path(&self, dir: &Arc<Inode>, name: &OsStr) -> FsResult<Option<BucketPath>> {
         match self.dir_path(dir) {
             Err(FsError::Path(PathError::PathTooLong)) => Ok(None),
             dir => Ok(if_short(dir?.join(name))?),
         }
     }
 
-    /// Start the pass that hashes the next version of a file. It also keeps the content, unless the sink declines that.
+    /// Start the pass that hashes the next version of a file. It also keeps the content, unless the file is excluded or too large.
     pub(crate) fn hashing_version(
         &self,
         inode: &Inode,
@@ -389,12 +388,10 @@ impl Recorder {
         size: u64,
         kept_as: KeptAs,
     ) -> FsResult<Hashing<Aside>> {
-        // A file whose name has just gone is kept.
-        let path = || inode.names().iter().find_map(|name| self.path(&name.parent, &name.name).ok());
         // The beginning of a file that cannot fit would only take the room of others.
         let is_hopeless =
             kept_as == KeptAs::RepairCopy && self.shelf.get().is_some_and(|it| it.packs.is_too_large_to_copy(size));
-        if is_hopeless || self.is_excluded(inode) || self.stream.sink().declines(&path) {
+        if is_hopeless || self.is_excluded(inode) {
             return self.outboards.hashing_unkept(file, size);
         }
         self.outboards.hashing_for(file, size, kept_as)
@@ -402,7 +399,7 @@ impl Recorder {
 
     /// Store rows that belong to no change. The intents end when the ledger has these rows and all changes before them. Otherwise
     /// a later foreign change could be attributed to the intents.
-    pub fn note(&self, rows: Vec<Row>, intents: Vec<u64>) {
+    pub(crate) fn note(&self, rows: Vec<Row>, intents: Vec<u64>) {
         if intents.is_empty() {
             return self.stream.note(rows);
         }
@@ -415,7 +412,7 @@ impl Recorder {
     ///
     /// # Errors
     /// The error of the sink.
-    pub fn end_sealed(&self) -> FsResult<()> {
+    pub(crate) fn end_sealed(&self) -> FsResult<()> {
         let _same_sink = self.numbering.lock();
         let delivered = self.stream.delivered();
         let mut waits = false;
@@ -427,12 +424,12 @@ impl Recorder {
     }
 
     /// Report `op` under the namespace lock. The intents end when it is sealed.
-    pub fn emit(&self, names: &Namespace<'_>, cause: Cause, op: Op, rows: Vec<Row>, intents: Vec<u64>) -> u64 {
+    pub(crate) fn emit(&self, names: &Namespace<'_>, cause: Cause, op: Op, rows: Vec<Row>, intents: Vec<u64>) -> u64 {
         self.emit_all(names, cause, vec![op], rows, intents)
     }
 
     /// Report `ops` together: the ledger gets all of them or none.
-    pub fn emit_all(
+    pub(crate) fn emit_all(
         &self,
         names: &Namespace<'_>,
         cause: Cause,
@@ -472,11 +469,11 @@ impl Recorder {
         if let Some(behind) = self.behind.get() {
             (behind.reported)(&ops);
         }
-        self.stream.emit_by(self.marking_excluded(by, cause, &ops), cause, ops, rows, pending)
+        self.stream.emit(self.marking_excluded(by, cause, &ops), cause, ops, rows, pending)
     }
 }
 
 /// A name in the form that intents and rows use.
-pub fn at_of(name: &Name) -> At {
+pub(crate) fn at_of(name: &Name) -> At {
     (name.parent.id.0, name.name.as_bytes().to_vec())
 }

@@ -11,7 +11,8 @@ mod replay;
 mod report;
 mod session;
 
-pub use session::{Left, Session};
+pub(crate) use session::Left;
+pub use session::Session;
 
 use crate::error::{FsError, FsResult};
 use crate::intent::{Intent, UnfinishedIntent};
@@ -39,7 +40,7 @@ pub struct Recovery {
 ///
 /// # Errors
 /// The backing or the sink cannot be read.
-pub fn recover(recorder: &Arc<Recorder>, found: &[UnfinishedIntent], left: &Left) -> FsResult<Recovery> {
+pub(crate) fn recover(recorder: &Arc<Recorder>, found: &[UnfinishedIntent], left: &Left) -> FsResult<Recovery> {
     let mut recovery = Recovery { unclean: left.unclean(), ..Recovery::default() };
     if found.is_empty() && !left.machine_went_down() {
         return Ok(recovery);

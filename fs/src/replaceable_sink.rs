@@ -33,16 +33,12 @@ impl ChangeSink for ReplaceableSink {
         self.current().admits()
     }
 
-    fn submit(&self, changes: &[Change], rows: &[Row]) -> Result<(), SinkError> {
-        self.current().submit(changes, rows)
-    }
-
     fn records_actors(&self) -> bool {
         self.current().records_actors()
     }
 
-    fn submit_by(&self, changes: &[Change], by: &[Actors], rows: &[Row]) -> Result<(), SinkError> {
-        self.current().submit_by(changes, by, rows)
+    fn submit(&self, changes: &[Change], by: &[Actors], rows: &[Row]) -> Result<(), SinkError> {
+        self.current().submit(changes, by, rows)
     }
 
     fn row(&self, key: &[u8]) -> Result<Option<Vec<u8>>, SinkError> {
@@ -87,10 +83,6 @@ impl ChangeSink for ReplaceableSink {
 
     fn content_writer(&self) -> Option<Arc<dyn ContentWriter>> {
         self.current().content_writer()
-    }
-
-    fn declines(&self, path: &dyn Fn() -> Option<BucketPath>) -> bool {
-        self.current().declines(path)
     }
 
     fn keeps(&self, size: u64, blake3: &[u8; 32]) -> bool {

@@ -4,7 +4,6 @@
 //! as the caller has observed it. Write protection is ignored. The changes do not wait for the ledger or for an archive, so the
 //! caller syncs the bucket after the last one.
 
-mod former_names;
 mod write;
 
 pub use write::{Replacing, Source};
@@ -215,7 +214,6 @@ impl Restoring {
     ///
     /// # Errors
     /// As utimensat(2); the ledger accepts nothing.
-    #[doc(hidden)]
     pub fn set_modified(&self, path: &BucketPath, time_ns: i64) -> FsResult<()> {
         self.change(path, |_, _| {
             let set = SetAttr { mtime: Some(SetTime::At(time_ns)), ..SetAttr::default() };
@@ -265,7 +263,7 @@ impl Restoring {
         }
         self.inner.admit_change(true)?;
         let expected = Expected::Unchanged(&old.inode);
-        self.change(path, |dir, name| self.inner.vfs().remove_if(dir, name, Cause::Put, expected)).map(drop)
+        self.change(path, |dir, name| self.inner.vfs().remove_in(dir, name, Cause::Put, expected)).map(drop)
     }
 
     /// Record the removal of something that the ledger has, and the backing lacks.

@@ -28,4 +28,4 @@ mod stream;
 pub use bucket::{KEY_FILE, SealedBucket, has_stored_names, is_key_of};
 pub use detect::{find_stored, is_record_of, is_stored, key_files_of, top_of};
 pub use fs::SealedFs;
-pub use stored::{is_all_recorded, open_stored, recorded_metadata, stored_metadata};
+pub use stored::{is_all_recorded, open_stored, recorded_metadata};

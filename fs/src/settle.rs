@@ -6,8 +6,6 @@
 
 mod reporting;
 
-pub use crate::recorder::Queue;
-
 use crate::change::{Cause, Evidence, Hashes, Row};
 use crate::content::KeptAs;
 use crate::content::{self, Aside};
@@ -37,7 +35,7 @@ const REFUSED_LAST: Duration = Duration::from_secs(5);
 
 /// Result of an attempt to settle a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Outcome {
+pub(crate) enum Outcome {
     /// It was reported with this number, or there was nothing to report.
     Done(Option<u64>),
     /// A program is writing it. The next attempt starts when that ends.
@@ -64,7 +62,7 @@ struct Established {
 
 impl Recorder {
     /// Process the queue until it stops. Runs at a lower priority than the programs in the mount.
-    pub fn work(&self) {
+    pub(crate) fn work(&self) {
         crate::stream::yield_to_programs();
         let mut pauses: BTreeMap<u64, Duration> = BTreeMap::new();
         while let Some((inode, since)) = self.queue.pop() {
@@ -119,7 +117,7 @@ impl Recorder {
     ///
     /// # Errors
     /// The backing or the table cannot be read. The content stays unreported, and its intents stay valid.
-    pub fn settle(&self, inode: &Arc<Inode>, in_close: bool) -> FsResult<Outcome> {
+    pub(crate) fn settle(&self, inode: &Arc<Inode>, in_close: bool) -> FsResult<Outcome> {
         self.hash_views(inode);
         let flag = Arc::new(AtomicBool::new(false));
         {
@@ -145,7 +143,7 @@ impl Recorder {
         let mut writing = inode.writing.lock();
         writing.hashing = None;
         writing.refused = matches!(outcome, Ok(Outcome::Refused) | Err(_));
-        inode.note_refusal(writing.refused);
+        writing.refused_since = writing.refused.then(|| writing.refused_since.unwrap_or_else(Instant::now));
         if matches!(outcome, Ok(Outcome::Refused)) && writing.writers == 0 {
             self.track_refusal(inode);
         }
@@ -406,7 +404,7 @@ impl Recorder {
     ///
     /// # Errors
     /// As [`Recorder::settle`].
-    pub fn report_received(
+    pub(crate) fn report_received(
         &self,
         names: &Namespace<'_>,
         inode: &Arc<Inode>,

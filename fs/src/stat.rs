@@ -19,7 +19,7 @@ pub struct Id(pub u64);
 
 impl Id {
     /// The root directory of a bucket, independent of its inode.
-    pub const ROOT: Self = Self(1);
+    pub(crate) const ROOT: Self = Self(1);
 
     /// The id of the inode `number` with the birth time `btime_ns`, in nanoseconds since 1970.
     pub fn of(number: u64, btime_ns: i64) -> Self {
@@ -47,7 +47,7 @@ pub enum Fixed {
 
 impl Fixed {
     /// Whether it may be opened with these `O_*` flags.
-    pub fn allows(self, flags: i32) -> bool {
+    pub(crate) fn allows(self, flags: i32) -> bool {
         let writes = flags & libc::O_ACCMODE != libc::O_RDONLY;
         match self {
             Self::No => true,
@@ -112,7 +112,7 @@ impl Stat {
     ///
     /// # Errors
     /// The error of the system call.
-    pub fn of_name(dir: impl AsFd, name: &OsStr) -> FsResult<Self> {
+    pub(crate) fn of_name(dir: impl AsFd, name: &OsStr) -> FsResult<Self> {
         let stat = || Ok(outside_grants(|| rustix::fs::statx(&dir, name, NAMED, MASK))?.into());
         // A path is not in `dir`, but somewhere outside the backing.
         if name.as_bytes().contains(&b'/') { stat() } else { granted(&dir, stat) }
@@ -122,7 +122,7 @@ impl Stat {
     ///
     /// # Errors
     /// Errors other than "no such file".
-    pub fn of_name_opt(dir: impl AsFd, name: &OsStr) -> FsResult<Option<Self>> {
+    pub(crate) fn of_name_opt(dir: impl AsFd, name: &OsStr) -> FsResult<Option<Self>> {
         match Self::of_name(dir, name) {
             Err(error) if error.errno() == rustix::io::Errno::NOENT => Ok(None),
             stat => stat.map(Some),
@@ -130,23 +130,23 @@ impl Stat {
     }
 
     /// Whether size and times show no write since `other`.
-    pub fn same_times(&self, other: &Self) -> bool {
+    pub(crate) fn same_times(&self, other: &Self) -> bool {
         (self.size, self.ctime_ns, self.mtime_ns) == (other.size, other.ctime_ns, other.mtime_ns)
     }
 
     /// Whether a change from now on would get a later time. The clock for change times moves in steps of up to 10 ms.
-    pub fn shows_changes(&self) -> bool {
+    pub(crate) fn shows_changes(&self) -> bool {
         const STEP_NS: i64 = 20_000_000;
         change_clock_ns() >= self.ctime_ns.saturating_add(STEP_NS)
     }
 
     /// Number of bytes in holes, which take no space on the disk and are read as zeros.
-    pub fn holes(&self) -> u64 {
+    pub(crate) fn holes(&self) -> u64 {
         self.size.saturating_sub(self.blocks.saturating_mul(512))
     }
 
     /// Whether this is the same file as `other`, perhaps at another time or under another name.
-    pub fn same_file(&self, other: &Self) -> bool {
+    pub(crate) fn same_file(&self, other: &Self) -> bool {
         (self.dev, self.ino, self.btime_ns) == (other.dev, other.ino, other.btime_ns)
     }
 }
@@ -168,7 +168,7 @@ const OVERLAY: i64 = 0x794c_7630;
 ///
 /// # Errors
 /// The error of the system call.
-pub fn know_births(of: impl AsFd) -> FsResult<()> {
+pub(crate) fn know_births(of: impl AsFd) -> FsResult<()> {
     let dev = Stat::of_fd(&of)?.dev;
     // The type of this number differs between machines.
     #[allow(clippy::unnecessary_cast, reason = "i64 here, u32 elsewhere")]

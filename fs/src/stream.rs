@@ -37,7 +37,7 @@ const RETRY: Duration = Duration::from_millis(250);
 
 /// Numbers the changes and sends them to the sink in order. It uses its own thread, because signing takes longer than most
 /// operations.
-pub struct Stream {
+pub(crate) struct Stream {
     /// While somebody has a clone of this, a sink that is down to its reserve admits all changes.
     pub(crate) reserve_users: Arc<()>,
     sink: Arc<ReplaceableSink>,
@@ -106,7 +106,7 @@ impl std::fmt::Debug for Stream {
 }
 
 /// Microseconds since 1970.
-pub fn now_us() -> u64 {
+pub(crate) fn now_us() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |d| u64::try_from(d.as_micros()).unwrap_or(u64::MAX))
 }
 
@@ -123,7 +123,7 @@ impl Stream {
     ///
     /// # Errors
     /// The sink cannot be read, or the thread cannot be started.
-    pub fn start(sink: Arc<dyn ChangeSink>) -> FsResult<Arc<Self>> {
+    pub(crate) fn start(sink: Arc<dyn ChangeSink>) -> FsResult<Arc<Self>> {
         let last = sink.last_number()?;
         let stream = Arc::new(Self {
             sink: Arc::new(ReplaceableSink::new(sink)),
@@ -142,7 +142,7 @@ impl Stream {
     }
 
     /// The sink behind the stream. Rows not yet delivered are not visible there.
-    pub fn sink(&self) -> &dyn ChangeSink {
+    pub(crate) fn sink(&self) -> &dyn ChangeSink {
         &*self.sink
     }
 
@@ -176,7 +176,7 @@ impl Stream {
     ///
     /// # Errors
     /// The error of the sink.
-    pub fn unsealed(&self, visit: &mut dyn FnMut(&BucketPath)) -> Result<(), SinkError> {
+    pub(crate) fn unsealed(&self, visit: &mut dyn FnMut(&BucketPath)) -> Result<(), SinkError> {
         // Visit the queue first. If a change is delivered after that, the sink visits it.
         let state = self.state.lock();
         state
@@ -194,7 +194,7 @@ impl Stream {
     ///
     /// # Errors
     /// The problem that prevents delivery.
-    pub fn admit(&self, frees: bool) -> FsResult<()> {
+    pub(crate) fn admit(&self, frees: bool) -> FsResult<()> {
         self.expect_running()?;
         if !frees {
             self.removed.free();
@@ -241,19 +241,8 @@ impl Stream {
 
     /// Give each of `ops` the next number. The sink gets them and their `rows` together, or nothing. Returns the last number. The
     /// caller holds the namespace lock.
-    pub fn emit(&self, cause: Cause, ops: Vec<Op>, rows: Vec<Row>) -> u64 {
-        self.emit_by(Actors::default(), cause, ops, rows, None)
-    }
-
-    /// As [`Stream::emit`], with those who have made the changes.
-    pub(crate) fn emit_by(
-        &self,
-        by: Actors,
-        cause: Cause,
-        ops: Vec<Op>,
-        rows: Vec<Row>,
-        pending: Option<Pending>,
-    ) -> u64 {
+    /// `by` are those who have made the changes.
+    pub(crate) fn emit(&self, by: Actors, cause: Cause, ops: Vec<Op>, rows: Vec<Row>, pending: Option<Pending>) -> u64 {
         let mut state = self.state.lock();
         let time_us = now_us();
         let mut changes = Vec::with_capacity(ops.len());
@@ -267,7 +256,7 @@ impl Stream {
     }
 
     /// Send rows that belong to no change, in order with the others.
-    pub fn note(&self, rows: Vec<Row>) {
+    pub(crate) fn note(&self, rows: Vec<Row>) {
         if !rows.is_empty() {
             self.push(&mut self.state.lock(), Item { rows, ..Item::default() }, None);
         }
@@ -275,7 +264,7 @@ impl Stream {
 
     /// As [`Stream::note`]. When the sink has these rows and all before them, `then` is called with the number of the last change
     /// before them. It must not block.
-    pub fn note_then(&self, rows: Vec<Row>, then: impl FnOnce(u64) + Send + 'static) {
+    pub(crate) fn note_then(&self, rows: Vec<Row>, then: impl FnOnce(u64) + Send + 'static) {
         let mut state = self.state.lock();
         let last = state.last;
         let then: Then = Box::new(move || then(last));
@@ -303,7 +292,7 @@ impl Stream {
     ///
     /// # Errors
     /// The error of the sink.
-    pub fn row(&self, key: &[u8]) -> Result<Option<Vec<u8>>, SinkError> {
+    pub(crate) fn row(&self, key: &[u8]) -> Result<Option<Vec<u8>>, SinkError> {
         if let Some((_, value)) = self.state.lock().unwritten.get(key) {
             return Ok(value.clone());
         }
@@ -314,7 +303,7 @@ impl Stream {
     ///
     /// # Errors
     /// The error of the sink.
-    pub fn rows(&self, prefix: &[u8]) -> Result<BTreeMap<Vec<u8>, Vec<u8>>, SinkError> {
+    pub(crate) fn rows(&self, prefix: &[u8]) -> Result<BTreeMap<Vec<u8>, Vec<u8>>, SinkError> {
         // Read the queue first. If a row is delivered after that, the sink has it too.
         let unwritten: Vec<_> = {
             let state = self.state.lock();
@@ -336,29 +325,29 @@ impl Stream {
     }
 
     /// Whether a row with one of these keys is not in the sink yet.
-    pub fn is_unwritten(&self, keys: &[Vec<u8>]) -> bool {
+    pub(crate) fn is_unwritten(&self, keys: &[Vec<u8>]) -> bool {
         let state = self.state.lock();
         keys.iter().any(|key| state.unwritten.contains_key(key))
     }
 
     /// Whether the sink has every row and change.
-    pub fn is_drained(&self) -> bool {
+    pub(crate) fn is_drained(&self) -> bool {
         let state = self.state.lock();
         state.written == state.handed
     }
 
     /// The number of the last change.
-    pub fn last(&self) -> u64 {
+    pub(crate) fn last(&self) -> u64 {
         self.state.lock().last
     }
 
     /// The number of the last change that the sink has.
-    pub fn delivered(&self) -> u64 {
+    pub(crate) fn delivered(&self) -> u64 {
         self.state.lock().delivered
     }
 
     /// The problem that prevents delivery, if there is one.
-    pub fn problem(&self) -> Option<SinkError> {
+    pub(crate) fn problem(&self) -> Option<SinkError> {
         self.state.lock().problem.clone()
     }
 
@@ -366,7 +355,7 @@ impl Stream {
     ///
     /// # Errors
     /// The problem that prevents it.
-    pub fn wait(&self, number: u64) -> FsResult<()> {
+    pub(crate) fn wait(&self, number: u64) -> FsResult<()> {
         self.wait_for(number, true)
     }
 
@@ -415,7 +404,7 @@ impl Stream {
     ///
     /// # Errors
     /// As [`Stream::wait`].
-    pub fn drain(&self) -> FsResult<()> {
+    pub(crate) fn drain(&self) -> FsResult<()> {
         self.wait_for_queue(false)
     }
 
@@ -437,7 +426,7 @@ impl Stream {
     }
 
     /// Deliver what is left, and end the thread. Changes that cannot be delivered keep their intents.
-    pub fn stop(&self) {
+    pub(crate) fn stop(&self) {
         self.state.lock().stopping = true;
         self.work.notify_all();
         if let Some(thread) = self.deliverer.lock().take()

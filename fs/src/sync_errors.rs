@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 /// Counts the errors of `fsync` on a file, and keeps the last one. The kernel reports an error on each descriptor that was open
 /// when it occurred. With passthrough, our descriptor is opened later than the program's: at its first `fsync`.
 #[derive(Debug, Default)]
-pub struct SyncErrors(pub(crate) AtomicU64);
+pub(crate) struct SyncErrors(pub(crate) AtomicU64);
 
 impl SyncErrors {
     /// The result for a handle that has `seen` earlier errors, and whose own descriptor returned `done`.

@@ -1,7 +1,7 @@
 //! The table of a bucket: what was last reported for each name and inode.
 //!
 //! It has two kinds of rows, which the [`ChangeSink`] stores in the same batch as the changes they follow from: `n` + directory +
-//! name -> [`NameRow`], and `i` + inode -> [`InodeRow`]. Names refer to the identity of their directory, so renaming a directory
+//! name -> `NameRow`, and `i` + inode -> [`InodeRow`]. Names refer to the identity of their directory, so renaming a directory
 //! moves one row. The table is local, and an import can rebuild it.
 
 use crate::change::{Cause, ChangeSink, Content, Evidence, Hashes, Mark, Put, Row, SinkError};
@@ -48,7 +48,7 @@ impl RowKey<'_> {
 
 /// A reported name.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct NameRow {
+pub(crate) struct NameRow {
     /// Identity of its inode.
     pub id: u64,
     /// Kind of that inode.
@@ -156,7 +156,7 @@ impl InodeRow {
 
     /// A put of `path` that repeats the reported content with the attributes of `stat`. `None` for directories, and for content
     /// without hashes.
-    pub fn put_again(&self, path: BucketPath, stat: &Stat) -> Option<Put> {
+    pub(crate) fn put_again(&self, path: BucketPath, stat: &Stat) -> Option<Put> {
         let Settled::Hashed { hashes, lease } = self.content else {
             return None;
         };
@@ -167,12 +167,12 @@ impl InodeRow {
 }
 
 /// A put with the attributes of `stat`.
-pub fn put(path: BucketPath, content: Content, stat: &Stat, evidence: Evidence) -> Put {
+pub(crate) fn put(path: BucketPath, content: Content, stat: &Stat, evidence: Evidence) -> Put {
     Put { path, content, mode: stat.mode, uid: stat.uid, gid: stat.gid, mtime_ns: stat.mtime_ns, evidence }
 }
 
 /// Key of a name's row.
-pub fn name_key(dir: Id, name: &OsStr) -> Vec<u8> {
+pub(crate) fn name_key(dir: Id, name: &OsStr) -> Vec<u8> {
     let mut key = name_prefix(dir);
     key.extend_from_slice(name.as_bytes());
     key
@@ -198,7 +198,7 @@ pub fn set(key: Vec<u8>, value: &impl BorshSerialize) -> Result<Row, SinkError> 
 }
 
 /// A row that deletes.
-pub fn delete(key: Vec<u8>) -> Row {
+pub(crate) fn delete(key: Vec<u8>) -> Row {
     Row { key, value: None }
 }
 
@@ -214,7 +214,7 @@ pub fn decode<T: BorshDeserialize>(bytes: &[u8]) -> Result<T, SinkError> {
 ///
 /// # Errors
 /// The error of the sink.
-pub fn names_in(sink: &dyn ChangeSink, dir: Id) -> Result<Vec<(Vec<u8>, NameRow)>, SinkError> {
+pub(crate) fn names_in(sink: &dyn ChangeSink, dir: Id) -> Result<Vec<(Vec<u8>, NameRow)>, SinkError> {
     let prefix = name_prefix(dir);
     let mut names = Vec::new();
     let mut bad = None;

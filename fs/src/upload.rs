@@ -12,7 +12,6 @@ thread_local! {
 }
 
 /// Do `work`, whose new files and folders follow the default ACL of their folder, and get this uid and gid.
-#[doc(hidden)]
 pub fn uploading<T>(owner: Option<(u32, u32)>, work: impl FnOnce() -> T) -> T {
     /// Restores the earlier value even if the work panics, because threads are reused.
     struct Restore(Option<Caller>);

@@ -32,7 +32,7 @@ const PAIR: u64 = 64;
 
 /// The inner hashes of a file above its groups, in post-order.
 #[derive(Debug)]
-pub struct InnerHashes {
+pub(crate) struct InnerHashes {
     pub(crate) file: File,
     /// Position of the first pair.
     pub(crate) start: u64,
@@ -104,7 +104,7 @@ impl Verified {
     ///
     /// # Errors
     /// [`FsError::Damaged`], or the error of reading or of `inner`.
-    pub fn open(
+    pub(crate) fn open(
         file: File,
         size: u64,
         root: [u8; 32],
@@ -143,7 +143,7 @@ impl Verified {
         Ok(Self::new(Source { origin: Origin::Part(read_at), size, root, content }))
     }
 
-    /// As [`Verified::open`], for content of a single piece. Larger content counts as damaged.
+    /// As `Verified::open`, for content of a single piece. Larger content counts as damaged.
     ///
     /// # Errors
     /// [`FsError::Damaged`], or the error of reading.

@@ -4,10 +4,6 @@
 //!
 //! No method has a default body. A kind that forgets one does not compile, instead of reporting success without doing anything.
 
-// The former name, which programs may still use.
-#[doc(hidden)]
-pub use self::CachePolicy as Trust;
-
 use crate::error::FsResult;
 use crate::stat::Stat;
 use rustix::fs::{FallocateFlags, RenameFlags, XattrFlags};
@@ -72,7 +68,7 @@ pub struct Attr {
 /// How long the kernel may cache attributes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AttrCaching {
-    /// As long as [`CachePolicy::ttl`] says.
+    /// As long as `CachePolicy::ttl` says.
     Normal,
     /// A second at most, because the file was written and is not recorded yet.
     Brief,
@@ -127,7 +123,7 @@ pub enum Durability {
 
 /// What the kernel may cache.
 #[derive(Debug, Clone, Copy)]
-pub struct CachePolicy {
+pub(crate) struct CachePolicy {
     /// How long it may cache attributes and names.
     pub ttl: Duration,
     /// No other program changes the backing, so the kernel may also cache listings, and the fact that a name does not exist.
@@ -148,7 +144,7 @@ impl CachePolicy {
 }
 
 /// The kernel's side of a mount. Its caches must be invalidated after each change that does not come through the mount.
-pub trait Kernel: std::fmt::Debug + Send + Sync {
+pub(crate) trait Kernel: std::fmt::Debug + Send + Sync {
     /// `name` in `dir` was created, replaced or removed.
     fn name_changed(&self, dir: Ino, name: &OsStr);
     /// The attributes of `ino` have changed.

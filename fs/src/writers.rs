@@ -21,7 +21,7 @@ const EVENTS_BYTES: usize = 4096;
 
 /// Waits for the writers of files.
 #[derive(Debug)]
-pub struct Writers {
+pub(crate) struct Writers {
     /// `None` if the user cannot have more inotify instances. Then files are only checked from time to time.
     events: Option<OwnedFd>,
     /// Readable when [`Writers::stop`] was called.
@@ -32,7 +32,7 @@ pub struct Writers {
 
 /// The result of a wait.
 #[derive(Debug)]
-pub enum Heard {
+pub(crate) enum Heard {
     /// The writers of these files are gone.
     Closed(Vec<Arc<Inode>>),
     /// The deadline has passed.
@@ -46,7 +46,7 @@ impl Writers {
     ///
     /// # Errors
     /// The descriptor that ends a wait cannot be created.
-    pub fn new() -> FsResult<Self> {
+    pub(crate) fn new() -> FsResult<Self> {
         let events = inotify::init(CreateFlags::CLOEXEC | CreateFlags::NONBLOCK)
             .inspect_err(|errno| tracing::debug!(%errno, "no inotify, so files with other writers are polled"));
         let stop = eventfd(0, EventfdFlags::CLOEXEC)?;
@@ -55,7 +55,7 @@ impl Writers {
 
     /// Report when the next writer of `inode` is gone. To learn about a writer that exists now, call this first, and then check
     /// whether it still exists.
-    pub fn watch(&self, inode: &Arc<Inode>) {
+    pub(crate) fn watch(&self, inode: &Arc<Inode>) {
         let Some(events) = &self.events else { return };
         let mut watched = self.watched.lock();
         let added = inode.fd().and_then(|fd| {
@@ -69,7 +69,7 @@ impl Writers {
     }
 
     /// Wait until writers are gone, or until `deadline`.
-    pub fn wait(&self, deadline: Instant) -> Heard {
+    pub(crate) fn wait(&self, deadline: Instant) -> Heard {
         let left = deadline.saturating_duration_since(Instant::now());
         let Ok(timeout) = Timespec::try_from(left) else { return Heard::Nothing };
         let mut waits = vec![PollFd::new(&self.stop, PollFlags::IN)];
@@ -104,7 +104,7 @@ impl Writers {
     }
 
     /// End the wait.
-    pub fn stop(&self) {
+    pub(crate) fn stop(&self) {
         if let Err(errno) = rustix::io::write(&self.stop, &1_u64.to_ne_bytes()) {
             tracing::error!(%errno, "cannot end a waiting thread");
         }

@@ -5,7 +5,6 @@
 mod bucket;
 pub(crate) mod recorded_convention;
 
-pub use crate::import::Unread;
 pub use bucket::{ArchiveCheck, ZipBucket, ZipOptions};
 
 use crate::error::{FsError, FsResult};
@@ -44,28 +43,13 @@ impl std::fmt::Debug for ZipFs {
 impl ZipFs {
     /// Read the index of `file`. Encrypted members can be read only with a `passphrase`.
     ///
+    /// A nameless file in the directory `scratch` may store data that makes reads in the middle of large members fast.
+    ///
     /// # Errors
     /// [`FsError::Archive`] if it is not an archive.
-    pub fn open(file: File, passphrase: Option<Vec<u8>>) -> FsResult<Self> {
-        Self::open_with(file, passphrase, None)
-    }
-
-    /// As [`ZipFs::open`]. A nameless file in the directory `scratch` may store data that makes reads in the middle of large
-    /// members fast.
-    ///
-    /// # Errors
-    /// The same errors.
-    pub fn open_with(file: File, passphrase: Option<Vec<u8>>, scratch: Option<PathBuf>) -> FsResult<Self> {
-        Self::open_by(Convention::Second, file, passphrase, scratch)
-    }
-
-    /// As [`ZipFs::open_with`], for a bucket that was recorded with `convention`.
-    ///
-    /// # Errors
-    /// The same errors.
-    fn open_by(
-        convention: Convention,
+    pub fn open(
         file: File,
+        convention: Convention,
         passphrase: Option<Vec<u8>>,
         scratch: Option<PathBuf>,
     ) -> FsResult<Self> {
@@ -76,11 +60,6 @@ impl ZipFs {
             handles: HandleTable::default(),
             dirs: HandleTable::default(),
         })
-    }
-
-    /// Size of the index in memory, in bytes.
-    pub fn index_bytes(&self) -> usize {
-        self.reader.index().memory()
     }
 
     /// Check that the passphrase opens the first encrypted member.

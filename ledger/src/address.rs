@@ -34,7 +34,7 @@ pub enum BadAddress {
 
 impl AddressHash {
     /// The address of a public key.
-    pub fn of(key: &PublicKey) -> AddressHash {
+    pub(crate) fn of(key: &PublicKey) -> AddressHash {
         AddressHash(Ripemd160::digest(Hash::of(&[&key.0]).0).into())
     }
 

@@ -4,7 +4,7 @@
 //! repeats the hash and the state root of the previous block, so that one checkpoint authenticates every earlier header and
 //! state.
 
-use std::io::{self, Read, Write};
+use std::io::{self, Read};
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
@@ -13,13 +13,13 @@ use crate::hash::{BlockHash, Hash};
 use crate::wallet::{PublicKey, Signature, Wallet};
 
 /// Prefix of the bytes that a sealer signs; the block hash follows.
-pub const BLOCK_DOMAIN: &[u8] = b"wizefs block v1\0";
+pub(crate) const BLOCK_DOMAIN: &[u8] = b"wizefs block v1\0";
 /// Prefix of the genesis parameters in the chain id.
-pub const GENESIS_DOMAIN: &[u8] = b"wizefs genesis v1\0";
+pub(crate) const GENESIS_DOMAIN: &[u8] = b"wizefs genesis v1\0";
 /// Coins that the genesis block creates.
-pub const EMISSION: u64 = 1_000_000;
+pub(crate) const EMISSION: u64 = 1_000_000;
 /// Coins that every later block creates.
-pub const REWARD: u64 = 10;
+pub(crate) const REWARD: u64 = 10;
 /// Default Hashcash stamp of a new chain, in leading zero bits.
 pub const DEFAULT_STAMP_BITS: u8 = 16;
 /// Hardest stamp that a chain may require.
@@ -55,14 +55,14 @@ pub enum GenesisVersion {
 }
 
 impl Genesis {
-    /// SHA-256([`GENESIS_DOMAIN`] || parameters).
+    /// SHA-256(`GENESIS_DOMAIN` || parameters).
     pub fn chain_id(&self) -> Hash {
         Hash::of(&[GENESIS_DOMAIN, &encode(self)])
     }
 }
 
 /// A block's header, 239 bytes. The nonce is last, so that a stamp search hashes all but the last 47 bytes once.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, BorshSerialize)]
 pub struct Header {
     /// Format version.
     pub version: HeaderVersion,
@@ -109,52 +109,26 @@ pub enum HeaderVersion {
 pub enum CertificateKind {
     /// One sealer's signature.
     Solo = 1,
-    /// A majority of the voting nodes has it on the disk; or they have voted on it by stake, see [`Header::is_staked`].
-    Raft = 2,
-}
-
-/// The certificate kind in the bytes of a header.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[borsh(use_discriminant = true)]
-pub(crate) enum Finality {
-    Solo = 1,
+    /// A majority of the voting nodes has it on the disk.
     Raft = 2,
     /// More than two thirds of the stake have signed it. It has no stamp, and the nonce 0.
     Stake = 3,
-}
-
-/// Programs match [`CertificateKind`] exhaustively, so it gets no further variant. In memory, a header of kind 3 is one of kind 2
-/// without a stamp and with this nonce, which no other bytes decode to.
-const STAKE_NONCE: u64 = u64::MAX;
-
-impl Finality {
-    /// The fields `stamp_bits`, `certificate` and `nonce` of a new header.
-    pub(crate) fn fields(self, stamp_bits: u8) -> (u8, CertificateKind, u64) {
-        match self {
-            Finality::Solo => (stamp_bits, CertificateKind::Solo, 0),
-            Finality::Raft => (stamp_bits, CertificateKind::Raft, 0),
-            Finality::Stake => (0, CertificateKind::Raft, STAKE_NONCE),
-        }
-    }
-}
-
-impl BorshSerialize for Header {
-    fn serialize<W: Write>(&self, writer: &mut W) -> io::Result<()> {
-        (self.version, self.chain, self.height, self.previous, self.time_us, self.sealer).serialize(writer)?;
-        (self.first_index, self.count, self.log_size, self.log_root, self.state_root).serialize(writer)?;
-        (self.stamp_bits, self.finality(), if self.is_staked() { 0 } else { self.nonce }).serialize(writer)
-    }
 }
 
 impl BorshDeserialize for Header {
     fn deserialize_reader<R: Read>(reader: &mut R) -> io::Result<Header> {
         let (version, chain, height, previous, time_us, sealer) = BorshDeserialize::deserialize_reader(reader)?;
         let (first_index, count, log_size, log_root, state_root) = BorshDeserialize::deserialize_reader(reader)?;
-        let (stamp_bits, certificate, nonce) = match BorshDeserialize::deserialize_reader(reader)? {
-            (0, Finality::Stake, 0) => Finality::Stake.fields(0),
-            (_, Finality::Stake, _) | (0, Finality::Raft, STAKE_NONCE) => return Err(invalid("a stamp is misplaced")),
-            (bits, finality, nonce) => (bits, finality.fields(bits).1, nonce),
+        let (stamp_bits, certificate, nonce) = BorshDeserialize::deserialize_reader(reader)?;
+        let is_misplaced = match certificate {
+            CertificateKind::Solo => false,
+            // All nodes must agree on which blocks are valid, and those of 0.3 refuse this nonce.
+            CertificateKind::Raft => (stamp_bits, nonce) == (0, u64::MAX),
+            CertificateKind::Stake => (stamp_bits, nonce) != (0, 0),
         };
+        if is_misplaced {
+            return Err(invalid("a stamp is misplaced"));
+        }
         Ok(Header {
             version,
             chain,
@@ -175,17 +149,9 @@ impl BorshDeserialize for Header {
 }
 
 impl Header {
-    /// Whether it has the certificate kind 3: the machines vote on it by stake.
+    /// Whether the machines vote on it by stake.
     pub fn is_staked(&self) -> bool {
-        (self.stamp_bits, self.certificate, self.nonce) == Finality::Stake.fields(0)
-    }
-
-    pub(crate) fn finality(&self) -> Finality {
-        match self.certificate {
-            CertificateKind::Solo => Finality::Solo,
-            CertificateKind::Raft if self.is_staked() => Finality::Stake,
-            CertificateKind::Raft => Finality::Raft,
-        }
+        self.certificate == CertificateKind::Stake
     }
 
     /// The canonical bytes.
@@ -204,7 +170,7 @@ impl Header {
 pub struct Block {
     /// Header.
     pub header: Header,
-    /// The sealer's signature over [`BLOCK_DOMAIN`] and the block hash.
+    /// The sealer's signature over `BLOCK_DOMAIN` and the block hash.
     pub signature: Signature,
 }
 
@@ -221,7 +187,7 @@ impl Block {
     }
 
     /// Whether the sealer's signature is valid.
-    pub fn signature_holds(&self) -> bool {
+    pub(crate) fn signature_holds(&self) -> bool {
         self.header.sealer.verify(&[BLOCK_DOMAIN, &self.hash().0], &self.signature)
     }
 

@@ -70,14 +70,6 @@ impl BucketKey {
         keyfile::save(path, KeyKind::Bucket, &self.0)
     }
 
-    /// Read a recovery file.
-    ///
-    /// # Errors
-    /// See [`KeyError`].
-    pub fn load(path: &Path) -> Result<BucketKey, KeyError> {
-        keyfile::load_plain(path, KeyKind::Bucket).map(BucketKey)
-    }
-
     /// The content of a recovery file, for somebody who stores it elsewhere.
     pub fn recovery(&self) -> Zeroizing<Vec<u8>> {
         keyfile::plain_bytes(KeyKind::Bucket, &self.0)
@@ -118,7 +110,6 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let (key, path) = (BucketKey::generate().unwrap(), dir.path().join("recovery"));
         key.save(&path).unwrap();
-        assert_eq!(BucketKey::load(&path).unwrap().secret(), key.secret());
         assert_eq!(*key.recovery(), std::fs::read(&path).unwrap());
         assert_eq!(BucketKey::recovered(&key.recovery(), &path).unwrap().secret(), key.secret());
         let sealed = key.sealed(&Hash([7; 32]), b"correct horse").unwrap();
@@ -126,6 +117,6 @@ mod tests {
         assert!(matches!(key.save(&path), Err(KeyError::Io(..))), "never replaced");
         let wallet = dir.path().join("wallet");
         crate::Wallet::generate().unwrap().save(&wallet).unwrap();
-        assert!(matches!(BucketKey::load(&wallet), Err(KeyError::Malformed(_))));
+        assert!(matches!(BucketKey::recovered(&std::fs::read(&wallet).unwrap(), &wallet), Err(KeyError::Malformed(_))));
     }
 }

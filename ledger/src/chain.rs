@@ -71,7 +71,7 @@ pub(crate) use rules::{HeaderRules, is_marker, may_recover, may_seal};
 pub(crate) use seal::{coinbase, write_state};
 
 /// Default number of pending transactions from which submit waits.
-pub const MEMPOOL_LIMIT: u64 = 8_192;
+pub(crate) const MEMPOOL_LIMIT: u64 = 8_192;
 
 /// How to open a ledger.
 #[derive(Debug, Clone)]

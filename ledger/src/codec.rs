@@ -8,11 +8,11 @@ use borsh::{BorshDeserialize, BorshSerialize};
 /// The longest encoding of a transaction, in bytes (a C2SP entry bundle has 16-bit lengths).
 pub const MAX_TRANSACTION: usize = 65_535;
 /// The longest path, in bytes.
-pub const MAX_PATH: usize = 16_383;
+pub(crate) const MAX_PATH: usize = 16_383;
 /// The longest component of a path, and the longest bucket name, in bytes.
-pub const MAX_NAME: usize = 255;
+pub(crate) const MAX_NAME: usize = 255;
 /// The longest symlink target, in bytes (PATH_MAX without its NUL).
-pub const MAX_TARGET: usize = 4_095;
+pub(crate) const MAX_TARGET: usize = 4_095;
 
 /// Why bytes are not a value of the expected format.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

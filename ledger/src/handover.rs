@@ -32,7 +32,7 @@ impl Handover {
     }
 
     /// Whether two different keys have signed it.
-    pub fn holds(&self) -> bool {
+    pub(crate) fn holds(&self) -> bool {
         let message = [DOMAIN, &self.old.0, &self.new.0];
         self.old != self.new && self.old.verify(&message, &self.by_old) && self.new.verify(&message, &self.by_new)
     }

@@ -41,7 +41,7 @@ impl Hash {
     }
 
     /// The number of zero bits at the beginning, which measures a Hashcash stamp.
-    pub fn leading_zero_bits(&self) -> u32 {
+    pub(crate) fn leading_zero_bits(&self) -> u32 {
         let mut bits = 0;
         for byte in self.0 {
             bits += byte.leading_zeros();

@@ -1,22 +1,22 @@
 //! Signed, ordered, provable history.
 //!
-//! Statements become [`transaction`]s, wait in the [`mempool`], and are sealed into [`block`]s. They are the leaves of an RFC
+//! Statements become [`transaction`]s, wait in the `mempool`, and are sealed into [`block`]s. They are the leaves of an RFC
 //! 6962 log with signed [`checkpoint`]s, and a sparse Merkle map of the [`state`] says what is true now. Anybody can check a
-//! [`proof`] offline, and [`fsck`] rebuilds everything from the first block. `docs/FORMAT.md` describes every byte. This crate
+//! [`proof`] offline, and [`fsck_dir`] rebuilds everything from the first block. `docs/FORMAT.md` describes every byte. This crate
 //! does not use file systems, an async runtime or the network.
 
-pub mod address;
+mod address;
 pub mod block;
 mod bucket_key;
 pub mod chain;
 pub mod checkpoint;
 pub mod codec;
-pub mod fsck;
+mod fsck;
 mod handover;
-pub mod hash;
+mod hash;
 mod keyfile;
 mod log;
-pub mod mempool;
+mod mempool;
 mod merkle;
 mod mine;
 mod parallel;
@@ -34,7 +34,7 @@ mod voters;
 mod voting;
 #[cfg(test)]
 mod wait;
-pub mod wallet;
+mod wallet;
 
 pub use address::{AddressHash, BadAddress};
 pub use block::{Block, DEFAULT_STAMP_BITS, Genesis, Header, MAX_STAMP_BITS};

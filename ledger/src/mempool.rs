@@ -68,17 +68,16 @@ pub enum Statement {
     Token(TokenOp),
     /// A wallet gets a new key.
     Rotate(Handover),
+    /// Nothing. It needs rules 2.
+    Skip,
+    /// Something about stake, a request, readers or a shard. It needs rules 2.
+    Action(Action),
 }
 
 impl From<Action> for Statement {
     fn from(action: Action) -> Statement {
-        Statement::KeyValue(action.into())
+        Statement::Action(action)
     }
-}
-
-impl Statement {
-    /// The statement that changes nothing. It needs rules 2.
-    pub const SKIP: Statement = Statement::KeyValue(Pair::SKIP);
 }
 
 impl From<Request> for Statement {

@@ -15,11 +15,7 @@ pub(crate) fn processors() -> usize {
 
 /// Map items on all processors, and keep their order.
 pub(crate) fn in_parallel<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
-    in_parallel_parts(items, |part| part.iter().map(&work).collect())
-}
-
-/// As [`in_parallel`], for work that is cheaper on many items at once.
-pub(crate) fn in_parallel_parts<T: Sync, R: Send>(items: &[T], work: impl Fn(&[T]) -> Vec<R> + Sync) -> Vec<R> {
+    let work = |part: &[T]| part.iter().map(&work).collect::<Vec<R>>();
     if items.len() < WORTH_A_THREAD || processors() == 1 {
         return work(items);
     }

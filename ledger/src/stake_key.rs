@@ -78,7 +78,6 @@ pub(crate) struct StakeLine {
 
 /// A block that ends the log of a checkpoint, and that more than two thirds of the stake have signed.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Certified {
     /// The key from which its voters follow.
     pub key: StakeKey,

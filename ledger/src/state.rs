@@ -195,9 +195,9 @@ impl Counts {
 }
 
 /// Prefix of a row's key in the state map.
-pub const STATE_DOMAIN: &[u8] = b"wizefs state v1\0";
+pub(crate) const STATE_DOMAIN: &[u8] = b"wizefs state v1\0";
 /// Prefix of a directory's id.
-pub const DIRECTORY_DOMAIN: &[u8] = b"wizefs dir v1\0";
+pub(crate) const DIRECTORY_DOMAIN: &[u8] = b"wizefs dir v1\0";
 
 /// A row of [`Column::State`], which `None` removes. The effects of a transaction are a set of these.
 pub(crate) type Effect = (Vec<u8>, Option<Vec<u8>>);
@@ -338,7 +338,7 @@ pub(crate) mod row {
 }
 
 /// Id of the directory that transaction `txid` creates or implies at `depth` components below the bucket's root.
-pub fn directory_id(txid: &TxId, depth: u32) -> DirectoryId {
+pub(crate) fn directory_id(txid: &TxId, depth: u32) -> DirectoryId {
     Hash::of(&[DIRECTORY_DOMAIN, &txid.0, &depth.to_le_bytes()])
 }
 

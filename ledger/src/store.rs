@@ -1,9 +1,5 @@
 //! Where the ledger stores its bytes: ordered rows in named columns, written in atomic batches.
 
-// The former name, which programs may still use.
-#[doc(hidden)]
-pub use self::SyncMode as Durability;
-
 use std::io::ErrorKind;
 use std::ops::ControlFlow;
 
@@ -54,7 +50,7 @@ impl Column {
     ];
 
     /// Whether all of it follows from the chain, so that it can be rebuilt.
-    pub fn is_derived(self) -> bool {
+    pub(crate) fn is_derived(self) -> bool {
         matches!(self, Column::Tiles | Column::Nodes | Column::State | Column::Index)
     }
 
@@ -231,7 +227,6 @@ pub trait Store: Read + Send + Sync {
     ///
     /// # Errors
     /// See [`StoreError`].
-    #[doc(hidden)]
     fn merge_small_files(&self) -> Result<(), StoreError> {
         Ok(())
     }

@@ -12,25 +12,28 @@ use crate::hash::{BlockHash, BucketId, Hash, TxId};
 use crate::wallet::{PublicKey, Signature, Wallet};
 
 pub(crate) mod action;
+mod body;
 mod coins;
 mod content;
-mod later;
 mod nodes;
-mod pair;
+pub(crate) mod pair;
 mod rules;
 pub(crate) mod shard;
 mod token;
 
+use action::Action;
+use shard::ShardStatement;
+
 pub use coins::{Output, OutputRef, Transfer};
 pub use content::{Content, Hashes};
 pub use nodes::{FIRST_RULES, MAX_NODES, NodeRecord, Nodes, RULES, Role};
-pub use pair::{MAX_KEY, MAX_VALUE, Pair, Part};
+pub use pair::{Pair, Part};
 pub use token::{MAX_SEATS, MAX_TITLE, Mint, TokenId, TokenOp};
 
 /// Prefix of the bytes that the author of a transaction signs.
-pub const TRANSACTION_DOMAIN: &[u8] = b"wizefs tx v1\0";
+pub(crate) const TRANSACTION_DOMAIN: &[u8] = b"wizefs tx v1\0";
 /// Maximum number of inputs, and of outputs, of a transfer.
-pub const MAX_COINS: usize = 256;
+pub(crate) const MAX_COINS: usize = 256;
 
 /// One leaf of the log.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -77,17 +80,13 @@ pub struct Authored {
     /// Random bytes that make the leaf hash unguessable.
     pub salt: [u8; 16],
     /// What is stated.
-    #[borsh(serialize_with = "later::write_body", deserialize_with = "later::read_body")]
     pub body: Body,
-    /// Signature over [`TRANSACTION_DOMAIN`] and all canonical bytes before it; always the last 64 bytes.
+    /// Signature over `TRANSACTION_DOMAIN` and all canonical bytes before it; always the last 64 bytes.
     pub signature: Signature,
 }
 
-/// What an author states. Tag 6 is [`Body::is_skip`], and tags 7, 17, 25 and 26 are [`Body::action`]. Tags 19, 20, 22 and 24 are
-/// reserved for: grant, name, message, rotation of the log key.
-#[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[borsh(use_discriminant = true)]
-#[repr(u8)]
+/// What an author states.
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Body {
     /// A new bucket. Its id is the txid of this transaction.
     CreateBucket {
@@ -95,36 +94,40 @@ pub enum Body {
         name: Label,
         /// Kind of file system.
         kind: BucketKind,
-    } = 1,
+    },
     /// The deletion of a bucket; its history stays.
     DeleteBucket {
         /// The bucket.
         bucket: BucketId,
-    } = 2,
+    },
     /// A change in a bucket.
-    File(FileBody) = 3,
+    File(FileBody),
     /// Another node becomes the home of a bucket, and states its changes from now on.
     Hand {
         /// The bucket.
         bucket: BucketId,
         /// Wallet of the new home.
         owner: PublicKey,
-    } = 4,
+    },
     /// The number of nodes that must have the files of a bucket.
     Copies {
         /// The bucket.
         bucket: BucketId,
         /// Their number with the home, at least 1.
         copies: u8,
-    } = 5,
+    },
     /// Which nodes the chain has.
-    Nodes(Nodes) = 16,
+    Nodes(Nodes),
     /// A change of a token.
-    Token(TokenOp) = 18,
+    Token(TokenOp),
     /// A key gets another value, or none.
-    KeyValue(Pair) = 21,
+    KeyValue(Pair),
     /// A wallet gets a new key. The wallet need not be the author's, because both keys have signed the handover.
-    Rotate(Handover) = 23,
+    Rotate(Handover),
+    /// Nothing, in place of a statement that came too late. It uses up the sequence number, and needs rules 2.
+    Skip,
+    /// Something about stake, a request, readers or a shard. It needs rules 2.
+    Action(Action),
 }
 
 /// Kind of a bucket, with the numbers of `wizefs.conf`.
@@ -142,7 +145,7 @@ pub enum BucketKind {
 }
 
 /// One change in a bucket.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct FileBody {
     /// The bucket it happened in.
     pub bucket: BucketId,
@@ -156,8 +159,6 @@ pub struct FileBody {
     pub source: Option<TxId>,
     /// What happened.
     pub op: FileOp,
-    /// Whether `op` is about a file that is stored encrypted. See [`Hashes`].
-    pub is_sealed: bool,
 }
 
 /// What caused a change.
@@ -267,7 +268,7 @@ pub struct Coinbase {
 /// What remains of an erased transaction: enough to replay the chain without its content. It is stored in place of the
 /// transaction and starts with the byte 0. The leaf hash stays in the log.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Erased {
+pub(crate) struct Erased {
     /// Format version of the stub: 0.
     pub version: ErasedVersion,
     /// The erased transaction's author.
@@ -285,14 +286,14 @@ pub struct Erased {
 /// Format version of an erased transaction's stub.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
-pub enum ErasedVersion {
+pub(crate) enum ErasedVersion {
     /// The only version so far.
     V0 = 0,
 }
 
 /// One update of the state map, in the stub of an erased transaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct StateUpdate {
+pub(crate) struct StateUpdate {
     /// Key of the map.
     pub key: Hash,
     /// SHA-256 of the value; none when the key was removed.
@@ -349,7 +350,7 @@ impl Transaction {
 
     /// The value that it sets or removes, if it is one.
     pub fn pair(&self) -> Option<&Pair> {
-        match self.body().filter(|body| body.later_body().is_none())? {
+        match self.body()? {
             Body::KeyValue(pair) => Some(pair),
             _ => None,
         }
@@ -365,7 +366,7 @@ impl Transaction {
 
     /// Whether it only uses up a sequence number.
     pub(crate) fn is_skip(&self) -> bool {
-        self.body().is_some_and(Body::is_skip)
+        matches!(self.body(), Some(Body::Skip))
     }
 
     /// The change of a token it states, if it is one.
@@ -401,7 +402,7 @@ impl Transaction {
     }
 
     /// As [`Transaction::signed_with`], for a caller that keeps the transaction.
-    pub(crate) fn attach(&mut self, signature: Signature) -> Vec<u8> {
+    fn attach(&mut self, signature: Signature) -> Vec<u8> {
         match &mut self.envelope {
             Envelope::Authored(authored) => authored.signature = signature,
             Envelope::Transfer(transfer) => transfer.signature = signature,
@@ -433,18 +434,11 @@ impl Transaction {
 }
 
 impl Body {
-    /// The tags that the stub of an erased transaction keeps: body, and file operation or 0.
-    pub fn kind(&self) -> [u8; 2] {
+    /// What it states about a shard, if it does.
+    pub fn shard(&self) -> Option<&ShardStatement> {
         match self {
-            Body::CreateBucket { .. } => [1, 0],
-            Body::DeleteBucket { .. } => [2, 0],
-            Body::File(file) => [3, file.op.tag()],
-            Body::Hand { .. } => [4, 0],
-            Body::Copies { .. } => [5, 0],
-            Body::Nodes(_) => [16, 0],
-            Body::Token(_) => [18, 0],
-            Body::KeyValue(pair) => [pair.later_body().and_then(<[u8]>::first).map_or(21, |tag| *tag), 0],
-            Body::Rotate(_) => [23, 0],
+            Body::Action(Action::Shard(statement)) => Some(statement),
+            _ => None,
         }
     }
 }
@@ -462,20 +456,15 @@ impl Erased {
 }
 
 impl FileOp {
-    /// Tag of [`FileOp::Put`].
-    const PUT: u8 = 1;
-    /// Tag of [`FileOp::Accept`].
-    const ACCEPT: u8 = 7;
-
     fn tag(&self) -> u8 {
         match self {
-            FileOp::Put(_) => FileOp::PUT,
+            FileOp::Put(_) => 1,
             FileOp::Remove { .. } => 2,
             FileOp::Rename { .. } => 3,
             FileOp::Exchange { .. } => 4,
             FileOp::Mkdir { .. } => 5,
             FileOp::Rmdir { .. } => 6,
-            FileOp::Accept(_) => FileOp::ACCEPT,
+            FileOp::Accept(_) => 7,
         }
     }
 
@@ -495,6 +484,11 @@ impl FileOp {
             FileOp::Put(put) | FileOp::Accept(put) => put.content.file().is_some(),
             _ => false,
         }
+    }
+
+    /// Whether it states the content of a file that is stored encrypted.
+    pub fn is_sealed(&self) -> bool {
+        matches!(self, FileOp::Put(put) | FileOp::Accept(put) if put.content.is_sealed())
     }
 
     /// What it moved: new path, old path.

@@ -55,16 +55,12 @@ fn signed(mut transaction: Transaction) -> Transaction {
     transaction
 }
 
-fn file(sequence: u64, earlier: Option<Hash>, op: FileOp) -> Transaction {
-    stored(sequence, earlier, op, false)
-}
-
 /// `earlier` is the entry moved, or for other operations the one replaced.
-fn stored(sequence: u64, earlier: Option<Hash>, op: FileOp, is_sealed: bool) -> Transaction {
+fn file(sequence: u64, earlier: Option<Hash>, op: FileOp) -> Transaction {
     let bucket = Transaction::id(&create().to_bytes());
     let moves = matches!(op, FileOp::Rename { .. } | FileOp::Exchange { .. });
     let (prior, source) = if moves { (None, earlier) } else { (earlier, None) };
-    let body = FileBody { bucket, change: sequence, cause: Cause::Mount, prior, source, op, is_sealed };
+    let body = FileBody { bucket, change: sequence, cause: Cause::Mount, prior, source, op };
     authored(sequence, Body::File(body))
 }
 
@@ -83,7 +79,7 @@ fn hashes() -> Hashes {
 fn put() -> Put {
     Put {
         path: path("a/b.txt"),
-        content: Content::File { size: 5, hashes: Some(hashes()) },
+        content: Content::File { size: 5, hashes: Some(hashes()), is_sealed: false },
         mode: 0o640,
         uid: 1000,
         gid: 100,
@@ -95,9 +91,9 @@ fn put() -> Put {
 fn transactions() -> Vec<(&'static str, Transaction)> {
     let link = Content::Symlink { target: b"b.txt".to_vec() };
     let link = Put { path: path("a/link"), content: link, mode: 0o777, evidence: Evidence::Stat, ..put() };
-    let open = Content::File { size: 9, hashes: None };
+    let open = Content::File { size: 9, hashes: None, is_sealed: false };
     let hashes = Hashes { blake3: [0xb3; 32], sha256: [0xc0; 32] };
-    let sealed = Put { content: Content::File { size: 4101, hashes: Some(hashes) }, ..put() };
+    let sealed = Put { content: Content::File { size: 4101, hashes: Some(hashes), is_sealed: true }, ..put() };
     let open = Put { content: open, evidence: Evidence::OpenWriters, ..put() };
     let moved = Some(Transaction::id(&file(1, None, FileOp::Put(put())).to_bytes()));
     let transfer = Transfer {
@@ -134,7 +130,7 @@ fn transactions() -> Vec<(&'static str, Transaction)> {
         ("mkdir", file(7, None, FileOp::Mkdir { path: path("dir"), mode: 0o755 })),
         ("rmdir", file(8, None, FileOp::Rmdir { path: path("dir") })),
         ("accept", file(9, None, FileOp::Accept(put()))),
-        ("put-sealed", stored(10, None, FileOp::Put(sealed), true)),
+        ("put-sealed", file(10, None, FileOp::Put(sealed))),
         ("delete", authored(10, Body::DeleteBucket { bucket: Hash([5; 32]) })),
         ("transfer", signed(unsigned(Envelope::Transfer(transfer)))),
         ("coinbase", unsigned(Envelope::Coinbase(coinbase))),
@@ -144,7 +140,7 @@ fn transactions() -> Vec<(&'static str, Transaction)> {
         ("burn", authored(14, Body::Token(TokenOp::Burn { token }))),
         ("mint-opened", authored(15, Body::Token(TokenOp::MintOpened { mint, token, salt: [5; 32] }))),
         ("rotate", authored(16, Body::Rotate(crate::Handover::sign(&wallet(), &next)))),
-        ("skip", authored(17, Body::SKIP)),
+        ("skip", authored(17, Body::Skip)),
     ]
 }
 
@@ -215,7 +211,6 @@ fn vectors() -> String {
         gid: 100,
         mtime_ns: put().mtime_ns,
         evidence: Evidence::Lease,
-        is_sealed: false,
     };
     let entry = Entry { version: EntryVersion::V1, txid: put_id, node: EntryNode::Leaf(leaf) };
     let directory = directory_id(&put_id, 1);
@@ -324,11 +319,11 @@ prop_compose! {
     fn some_put()(
         path in some_path(), size in any::<u64>(), hashes in prop::option::of(any::<([u8; 32], [u8; 32])>()),
         target in prop::collection::vec(any::<u8>(), 1..100), is_file in any::<bool>(), mode in 0u32..0o10000,
-        numbers in any::<(u32, u32, i64)>(),
+        numbers in any::<(u32, u32, i64)>(), is_sealed in any::<bool>(),
     ) -> Put {
         let hashes = hashes.map(|(blake3, sha256)| Hashes { blake3, sha256 });
         let evidence = if hashes.is_none() { Evidence::OpenWriters } else { Evidence::Stat };
-        let content = if is_file { Content::File { size, hashes } } else { Content::Symlink { target } };
+        let content = if is_file { Content::File { size, hashes, is_sealed } } else { Content::Symlink { target } };
         Put { path, content, mode, uid: numbers.0, gid: numbers.1, mtime_ns: numbers.2, evidence }
     }
 }
@@ -349,13 +344,11 @@ proptest! {
     #[test]
     fn transactions_round_trip(
         op in some_op(), prior in prop::option::of(any::<[u8; 32]>()), numbers in any::<(u64, u64, u64)>(),
-        keys in any::<([u8; 32], [u8; 16])>(), sealed in any::<bool>(),
+        keys in any::<([u8; 32], [u8; 16])>(),
     ) {
         prop_assume!(op.check_shape().is_ok());
-        let is_sealed = sealed && op.is_of_file();
         let body = FileBody {
             bucket: Hash(keys.0), change: numbers.0, cause: Cause::Import, prior: prior.map(Hash), source: None, op,
-            is_sealed,
         };
         let authored = Authored {
             author: PublicKey([7; 64]), sequence: numbers.1, time_us: numbers.2, salt: keys.1, body: Body::File(body),

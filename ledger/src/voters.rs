@@ -16,7 +16,6 @@ const VALUE_DOMAIN: &[u8] = b"wizefs value v1\0";
 
 /// One machine with a vote.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[non_exhaustive]
 pub struct Voter {
     /// Its cosigner key.
     pub key: [u8; 32],
@@ -26,7 +25,6 @@ pub struct Voter {
 
 /// Those who vote on the blocks from one change of the weights to the next.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[non_exhaustive]
 pub struct Voters {
     /// As in [`Nodes`].
     pub epoch: u64,
@@ -51,7 +49,7 @@ impl Voters {
     }
 
     /// What is voted on for a block after which these are the voters. So a certificate also proves who votes next.
-    pub fn value_of(&self, block: &BlockHash) -> Hash {
+    pub(crate) fn value_of(&self, block: &BlockHash) -> Hash {
         Voters::value(block, &self.hash())
     }
 

@@ -9,13 +9,13 @@ pub(crate) const DAY_US: u64 = 86_400_000_000;
 /// How long coins stay locked after their vote has ended, in microseconds. A double signature still burns them.
 pub const UNBONDING_US: u64 = 21 * DAY_US;
 /// The bytes that a machine may add to the log in a day, until the voters agree on another number.
-pub const DEFAULT_ALLOWANCE: u64 = 1 << 30;
+pub(crate) const DEFAULT_ALLOWANCE: u64 = 1 << 30;
 /// The smallest allowance. Every transaction fits into it.
 pub const MIN_ALLOWANCE: u64 = 1 << 20;
 /// The fewest machines that can begin to vote by stake, because one of them may then fail.
 pub const MIN_VOTERS: usize = 4;
 /// The most requests to which a machine has agreed at one time.
-pub const MAX_AGREEMENTS: usize = 16;
+pub(crate) const MAX_AGREEMENTS: usize = 16;
 /// The most that the transactions of one block may [`cost`] together.
 pub const MAX_BLOCK_COST: u64 = 1 << 20;
 /// The most rows of the state that one transaction may change. A few bytes can imply or remove very many entries.

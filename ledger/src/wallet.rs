@@ -1,19 +1,15 @@
 //! Wallet keys (secp256k1), and wallets in files.
 
-mod batch;
-
 use std::fmt;
 use std::path::Path;
 use std::str::FromStr;
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use k256::ecdsa::signature::DigestSigner;
-use k256::ecdsa::{Signature as Ecdsa, SigningKey};
-use sha2::{Digest, Sha256};
+use secp256k1::{Message, SecretKey};
 use zeroize::Zeroizing;
 
 use crate::address::AddressHash;
-use crate::hash::{decode_hex, encode_hex};
+use crate::hash::{Hash, decode_hex, encode_hex};
 pub use crate::keyfile::KeyError;
 use crate::keyfile::{self, Contents, KeyKind, SealedKey, random};
 
@@ -27,7 +23,7 @@ pub struct Signature(pub [u8; 64]);
 
 impl Signature {
     /// The length of a signature.
-    pub const LENGTH: usize = 64;
+    pub(crate) const LENGTH: usize = 64;
     /// A placeholder until the signature is made.
     pub(crate) const UNSIGNED: Signature = Signature([0; 64]);
 }
@@ -49,21 +45,12 @@ impl PublicKey {
         secp256k1::PublicKey::from_byte_array_uncompressed(point).ok()
     }
 
-    /// Whether `signature` is the low-S signature of this key over SHA-256 of the concatenated `parts`. This uses libsecp256k1,
-    /// which takes 40 us; k256, which signs, would take 114.
+    /// Whether `signature` is the low-S signature of this key over SHA-256 of the concatenated `parts`.
     pub fn verify(&self, parts: &[&[u8]], signature: &Signature) -> bool {
         let Some(key) = self.point() else { return false };
         let Ok(signature) = secp256k1::ecdsa::Signature::from_compact(&signature.0) else { return false };
-        let mut digest = Sha256::new();
-        feed(&mut digest, parts);
         // This also refuses the second valid form (n - s), which would give one statement two txids.
-        signature.verify(secp256k1::Message::from_digest(digest.finalize().into()), &key).is_ok()
-    }
-}
-
-fn feed(digest: &mut Sha256, parts: &[&[u8]]) {
-    for part in parts {
-        digest.update(part);
+        signature.verify(Message::from_digest(Hash::of(parts).0), &key).is_ok()
     }
 }
 
@@ -118,8 +105,14 @@ impl FromStr for Signature {
 /// A key pair that signs transactions and blocks and owns coins.
 #[derive(Clone)]
 pub struct Wallet {
-    key: SigningKey,
+    key: SecretKey,
     public: PublicKey,
+}
+
+impl Drop for Wallet {
+    fn drop(&mut self) {
+        self.key.non_secure_erase();
+    }
 }
 
 impl fmt::Debug for Wallet {
@@ -145,15 +138,14 @@ impl Wallet {
 
     /// The key with this secret; `None` if it is zero or not below the group order.
     pub fn from_secret(secret: &[u8; 32]) -> Option<Wallet> {
-        let key = SigningKey::from_slice(secret).ok()?;
-        let point = key.verifying_key().to_sec1_point(false);
-        let public = PublicKey(point.as_bytes().get(1..)?.try_into().ok()?);
-        Some(Wallet { key, public })
+        let key = SecretKey::from_secret_bytes(*secret).ok()?;
+        let [_tag, point @ ..] = key.public_key().serialize_uncompressed();
+        Some(Wallet { key, public: PublicKey(point) })
     }
 
     /// The secret, for a key file or for an export that the user requested.
     pub fn secret(&self) -> [u8; 32] {
-        self.key.to_bytes().into()
+        self.key.to_secret_bytes()
     }
 
     /// The public key.
@@ -168,17 +160,13 @@ impl Wallet {
 
     /// A deterministic low-S signature (RFC 6979) over SHA-256 of the concatenated `parts`.
     pub fn sign(&self, parts: &[&[u8]]) -> Signature {
-        let signature: Ecdsa = self.key.sign_digest(|digest: &mut Sha256| feed(digest, parts));
-        Signature(signature.normalize_s().to_bytes().into())
+        self.sign_hash(&Hash::of(parts))
     }
 
     /// A low-S signature over a hash. For the [`signing hash`](crate::Transaction::signing_hash) of a transfer, this is the
     /// signature of the transfer.
-    pub fn sign_hash(&self, hash: &crate::Hash) -> Signature {
-        use k256::ecdsa::signature::hazmat::PrehashSigner;
-        let signed: Result<Ecdsa, _> = self.key.sign_prehash(&hash.0);
-        // Fails only for hashes that are too short.
-        signed.map_or(Signature::UNSIGNED, |signature| Signature(signature.normalize_s().to_bytes().into()))
+    pub fn sign_hash(&self, hash: &Hash) -> Signature {
+        Signature(self.key.sign_ecdsa(Message::from_digest(hash.0)).serialize_compact())
     }
 
     /// Read a plain key file.
@@ -272,6 +260,9 @@ impl WalletFile {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use k256::ecdsa::signature::hazmat::{PrehashSigner, PrehashVerifier};
+    use k256::ecdsa::{Signature as Ecdsa, SigningKey};
+    use sha2::{Digest, Sha256};
     use std::fs;
     use std::os::unix::fs::PermissionsExt;
 
@@ -332,10 +323,25 @@ mod tests {
     }
 
     #[test]
+    fn both_libraries_make_the_same_keys_and_signatures() {
+        // The extremes, of which the second is above the group order.
+        let mut hashes = vec![Hash([0; 32]), Hash([0xff; 32])];
+        hashes.extend((0..50_u8).map(|number| Hash::of(&[&[number]])));
+
+        for hash in hashes {
+            let secret = Hash::of(&[b"secret", &hash.0]).0;
+            let wallet = Wallet::from_secret(&secret).unwrap();
+            let key = SigningKey::from_slice(&secret).unwrap();
+            let expected: Ecdsa = key.sign_prehash(&hash.0).unwrap();
+            assert_eq!(wallet.public().0, key.verifying_key().to_sec1_point(false).as_bytes()[1..]);
+            assert_eq!(wallet.sign_hash(&hash), Signature(expected.normalize_s().to_bytes().into()));
+        }
+    }
+
+    #[test]
     fn both_libraries_judge_alike() {
-        use k256::ecdsa::signature::hazmat::PrehashVerifier;
         let by_k256 = |wallet: &Wallet, message: &[u8], signature: &Signature| {
-            let key = wallet.key.verifying_key();
+            let key = *SigningKey::from_slice(&wallet.secret()).unwrap().verifying_key();
             let parsed = Ecdsa::from_slice(&signature.0);
             parsed.is_ok_and(|s| s.normalize_s() == s && key.verify_prehash(&Sha256::digest(message), &s).is_ok())
         };

@@ -23,7 +23,7 @@ fn put(bucket: BucketId, change: u64, path: &str) -> Draft {
     let hashes = Some(Hashes { blake3: [change as u8; 32], sha256: [7; 32] });
     let put = Put {
         path: TreePath::new(path).unwrap(),
-        content: Content::File { size: 5, hashes },
+        content: Content::File { size: 5, hashes, is_sealed: false },
         mode: 0o644,
         uid: 0,
         gid: 0,
@@ -389,7 +389,7 @@ fn replaced_secret(dir: &Path) -> TxId {
     let told = |ledger: &Ledger, bucket: BucketId, change: u64, sha256: [u8; 32]| {
         let mut draft = put(bucket, change, "plan");
         if let Statement::File { op: FileOp::Put(put), .. } = &mut draft.statement {
-            put.content = Content::File { size: 5, hashes: Some(Hashes { blake3: [3; 32], sha256 }) };
+            put.content = Content::File { size: 5, hashes: Some(Hashes { blake3: [3; 32], sha256 }), is_sealed: false };
         }
         let note = (b"note".to_vec(), Some(sha256.to_vec()));
         ledger.submit(&options().wallet, vec![draft], &[note]).unwrap()[0]

@@ -24,6 +24,11 @@ pub(crate) fn head(block: &Block) -> BlockEvent {
     }
 }
 
+/// The nonce in replies. A block under stake has none, and shows the largest number.
+pub(crate) fn shown_nonce(header: &wizefs_ledger::Header) -> u64 {
+    if header.is_staked() { u64::MAX } else { header.nonce }
+}
+
 /// The bucket that a transaction is about.
 pub(crate) fn bucket_id(logged: &Logged) -> Option<BucketId> {
     match &logged.transaction.as_ref()?.envelope {
@@ -32,11 +37,9 @@ pub(crate) fn bucket_id(logged: &Logged) -> Option<BucketId> {
             Body::DeleteBucket { bucket } | Body::Hand { bucket, .. } | Body::Copies { bucket, .. } => *bucket,
             Body::File(file) => file.bucket,
             Body::Token(op) => op.mint()?.bucket,
-            Body::KeyValue(pair) => match body.action() {
-                Some(Action::Readers { bucket, .. }) => bucket,
-                _ => records::bucket_in(&pair.key)?,
-            },
-            Body::Nodes(_) | Body::Rotate(_) => return None,
+            Body::KeyValue(pair) => records::bucket_in(&pair.key)?,
+            Body::Action(Action::Readers { bucket, .. }) => *bucket,
+            Body::Action(_) | Body::Nodes(_) | Body::Rotate(_) | Body::Skip => return None,
         }),
         Envelope::Transfer(_) | Envelope::Coinbase(_) => None,
     }
@@ -114,11 +117,9 @@ pub(crate) fn line(logged: &Logged, bucket: Option<String>) -> LogLine {
             Body::Token(TokenOp::Lend { .. }) => "lend".clone_into(&mut line.op),
             Body::Token(TokenOp::Burn { .. }) => "burn".clone_into(&mut line.op),
             Body::Rotate(_) => "rotate".clone_into(&mut line.op),
-            Body::KeyValue(_) if body.is_skip() => "skip".clone_into(&mut line.op),
-            Body::KeyValue(pair) => match body.action() {
-                Some(action) => fill_action(&mut line, &action),
-                None => fill_pair(&mut line, pair),
-            },
+            Body::Skip => "skip".clone_into(&mut line.op),
+            Body::Action(action) => fill_action(&mut line, action),
+            Body::KeyValue(pair) => fill_pair(&mut line, pair),
         },
     }
     line
@@ -154,10 +155,9 @@ fn fill_action(line: &mut LogLine, action: &Action) {
                     "anchor"
                 }
                 ShardOp::Show(_) => "shard-show",
-                _ => "shard-end",
+                ShardOp::End(_) => "shard-end",
             }
         }
-        _ => "stake",
     };
     op.clone_into(&mut line.op);
 }
@@ -202,7 +202,7 @@ fn fill_file(line: &mut LogLine, file: &FileBody) {
     line.cause = Some(cause_name(file.cause).to_owned());
     let op = operation_name(&file.op);
     match &file.op {
-        FileOp::Put(put) | FileOp::Accept(put) => fill_put(line, op, put, file.is_sealed),
+        FileOp::Put(put) | FileOp::Accept(put) => fill_put(line, op, put),
         FileOp::Remove { path } | FileOp::Rmdir { path } => fill_path(line, op, path.as_bytes()),
         FileOp::Mkdir { path, mode } => {
             fill_path(line, op, path.as_bytes());
@@ -237,12 +237,12 @@ fn fill_move(line: &mut LogLine, op: &str, from: &TreePath, to: &TreePath) {
     line.from_b64 = bytes;
 }
 
-fn fill_put(line: &mut LogLine, op: &str, put: &Put, is_sealed: bool) {
+fn fill_put(line: &mut LogLine, op: &str, put: &Put) {
     fill_path(line, op, put.path.as_bytes());
     line.mode = Some(put.mode);
     line.evidence = Some(evidence_name(put.evidence).to_owned());
     match &put.content {
-        Content::File { size, hashes } => {
+        Content::File { size, hashes, is_sealed } => {
             line.kind = Some("file".to_owned());
             line.size = Some(*size);
             line.blake3 = hashes.map(|hashes| hex(&hashes.blake3));

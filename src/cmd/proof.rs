@@ -216,7 +216,7 @@ fn advise(out: &Terminal, DatedProof { made, unchanged_since, past, .. }: &Dated
     let proof = made.proof.as_deref().and_then(|text| ProofFile::parse(text).ok());
     let transaction = proof.and_then(|proof| Transaction::from_bytes(&proof.bytes).ok());
     let Some(change) = transaction.as_ref().and_then(Transaction::file) else { return };
-    if change.is_sealed && made.open.is_none() {
+    if change.op.is_sealed() && made.open.is_none() {
         out.hint("the file is encrypted; with --open, others can compare its content with the proof");
     }
     if !change.op.moves().is_empty() && made.state.is_none() {

@@ -274,7 +274,7 @@ impl<'a> Cluster<'a> {
 
     /// Make a block under stake, where none is empty.
     pub(super) fn state_skip(&self) -> Result<()> {
-        let draft = Draft { time_us: crate::api::now_us(), statement: Statement::SKIP };
+        let draft = Draft { time_us: crate::api::now_us(), statement: Statement::Skip };
         self.node.ledger.submit_own(vec![draft], &[]).map_err(errors::ledger)?;
         self.node.seal().inspect_err(|_| self.node.sealer.notice())
     }

@@ -132,7 +132,7 @@ impl Node {
             self.require(conditions, &bucket, &fs, path)
         };
         let mut content = Conditional { content, wanted: &mut wanted, refused: None };
-        let stored = crate::who::uploading(|| fs.put_with_time(path, mode, mtime_ns, &mut content))?;
+        let stored = crate::who::uploading(|| fs.put(path, mode, mtime_ns, &mut content))?;
         let stored = stored.map_err(|e| content.refused.unwrap_or_else(|| errors::cannot("store", name, path, e)))?;
         drop((turn, fs));
         let change = if stays_pending {
@@ -220,7 +220,7 @@ impl Node {
         let number = self.accept_pending(&bucket, path, |fs, path| {
             let AnyBucket::Sealed(encrypted) = fs else { return fs.accept(path) };
             let number;
-            (number, warning) = encrypted.accept_with_warning(path)?;
+            (number, warning) = encrypted.accept(path)?;
             Ok(number)
         })?;
         self.forget_findings(name, &[path.into()]);

@@ -10,7 +10,8 @@ use crate::root::rows::{self, Base};
 use std::ops::ControlFlow;
 use wizefs_ledger::stake::{Action, records};
 use wizefs_ledger::{
-    Body, BucketId, Draft, Entry, FileOp, Ledger, LedgerError, Pair, Put, Row, Statement, Transaction, TreePath,
+    Body, BucketId, Content, Draft, Entry, FileOp, Ledger, LedgerError, Pair, Put, Row, Statement, Transaction,
+    TreePath,
 };
 
 type Result<T> = std::result::Result<T, LedgerError>;
@@ -107,7 +108,7 @@ impl<'a> Fork<'a> {
                 serial += u64::from(pair.left == 0);
             }
             // The rest is about machines, coins or checkpoints of the other branch, or might replace a newer value.
-            _ => *body = Body::SKIP,
+            _ => *body = Body::Skip,
         })
     }
 
@@ -184,7 +185,12 @@ impl<'a> Fork<'a> {
             if let FileOp::Put(put) | FileOp::Accept(put) = &file.op {
                 let path = self.last_path(&file.bucket, transaction)?.unwrap_or_else(|| put.path.clone());
                 let key = [&rows::given_up(&file.bucket)[..], &number.to_be_bytes()].concat();
-                late.push((key, borsh::to_vec(&(first, file.cause, Put { path, ..put.clone() })).ok()));
+                let mut put = Put { path, ..put.clone() };
+                // The row has a draft, which does not say how the file is stored.
+                if let Content::File { is_sealed, .. } = &mut put.content {
+                    *is_sealed = false;
+                }
+                late.push((key, borsh::to_vec(&(first, file.cause, put)).ok()));
             }
             let (path, other) = file.op.paths();
             for path in other.into_iter().chain([path]) {

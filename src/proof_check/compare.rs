@@ -17,7 +17,6 @@ const CHUNK: usize = 1 << 20;
 pub(super) enum Subject<'a> {
     Leaf {
         content: &'a Content,
-        is_encrypted: bool,
     },
     Folder,
     Nothing,
@@ -32,7 +31,7 @@ impl<'a> Subject<'a> {
     /// What a state proof shows.
     pub(super) fn of_entry(entry: Option<&'a Entry>) -> Subject<'a> {
         match entry.map(Entry::leaf) {
-            Some(Some(leaf)) => Subject::Leaf { content: &leaf.content, is_encrypted: leaf.is_sealed },
+            Some(Some(leaf)) => Subject::Leaf { content: &leaf.content },
             Some(None) => Subject::Folder,
             None => Subject::Nothing,
         }
@@ -41,9 +40,7 @@ impl<'a> Subject<'a> {
     /// What a change shows without a state proof.
     pub(super) fn of_change(change: &'a FileBody) -> Result<Subject<'a>> {
         Ok(match &change.op {
-            FileOp::Put(put) | FileOp::Accept(put) => {
-                Subject::Leaf { content: &put.content, is_encrypted: change.is_sealed }
-            }
+            FileOp::Put(put) | FileOp::Accept(put) => Subject::Leaf { content: &put.content },
             FileOp::Mkdir { .. } => Subject::Folder,
             FileOp::Remove { .. } | FileOp::Rmdir { .. } => Subject::Nothing,
             FileOp::Rename { from, to } => Subject::Moved { from: from.as_bytes(), to: to.as_bytes() },
@@ -54,20 +51,20 @@ impl<'a> Subject<'a> {
     /// Compare the file of the claim with this. Returns the name of what was compared.
     pub(super) fn compare(&self, claim: &Claim<'_>) -> Result<&'static str> {
         let (file, shown) = (claim.file, claim.file.display());
-        if claim.opening.is_some() && !matches!(self, Subject::Leaf { is_encrypted: true, .. }) {
+        if claim.opening.is_some() && !matches!(self, Subject::Leaf { content } if content.is_sealed()) {
             return Err(uncompared("the proof is not about an encrypted file").hint("omit --open"));
         }
-        if claim.slice.is_some() && !matches!(self, Subject::Leaf { content: Content::File { .. }, .. }) {
+        if claim.slice.is_some() && !matches!(self, Subject::Leaf { content: Content::File { .. } }) {
             return Err(uncompared("the proof is not about the bytes of a file").hint("omit --range"));
         }
         match self {
-            Subject::Leaf { content: Content::File { size, hashes: Some(hashes) }, is_encrypted } => {
-                compare_content(claim, *size, hashes, *is_encrypted).map(|()| "content")
+            Subject::Leaf { content: Content::File { size, hashes: Some(hashes), is_sealed } } => {
+                compare_content(claim, *size, hashes, *is_sealed).map(|()| "content")
             }
-            Subject::Leaf { content: Content::File { hashes: None, .. }, .. } => {
+            Subject::Leaf { content: Content::File { hashes: None, .. } } => {
                 Err(uncompared("the file was still being written, so the proof has only its size"))
             }
-            Subject::Leaf { content: Content::Symlink { target }, .. } => compare_link(file, target).map(|()| "link"),
+            Subject::Leaf { content: Content::Symlink { target } } => compare_link(file, target).map(|()| "link"),
             Subject::Nothing if is_gone(file)? => Ok("absence"),
             Subject::Moved { from, to } if shared_names(file, from) > shared_names(file, to) && is_gone(file)? => {
                 Ok("absence")

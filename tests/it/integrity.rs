@@ -5,7 +5,7 @@ use serde_json::Value;
 use std::fs;
 use std::ops::ControlFlow;
 use wizefs_ledger::store::rocks::RocksStore;
-use wizefs_ledger::store::{Batch, Column, Direction, Durability, Read, Store};
+use wizefs_ledger::store::{Batch, Column, Direction, Read, Store, SyncMode};
 use wizefs_ledger::{Block, Transaction};
 
 /// The ledger's rows, to read and alter them while no node is running.
@@ -26,7 +26,7 @@ impl Rows {
             Some(value) => batch.put(column, key, value),
             None => batch.delete(column, key),
         }
-        self.0.write(batch, Durability::Synced).unwrap();
+        self.0.write(batch, SyncMode::Synced).unwrap();
     }
 
     fn flip(&self, column: Column, key: &[u8], at: impl Fn(usize) -> usize) {

@@ -67,24 +67,6 @@ fn the_document_reports_what_programs_made_of_it_must_know() {
     assert!(!text.contains("\"items\":false"), "a schema that is only true or false is newer than many programs");
 }
 
-/// Generated clients name a type after each schema.
-#[test]
-fn released_schemas_keep_their_names() {
-    let rest = Service::start(TestRoot::new());
-    let (_, text) = rest.ask("GET", "/openapi.json", "", "");
-    let document: serde_json::Value = serde_json::from_str(&text).unwrap();
-    let schemas = &document["components"]["schemas"];
-
-    for name in include_str!("../data/released/schemas.txt").split_whitespace() {
-        assert!(schemas[name].is_object(), "{name} is gone");
-    }
-
-    let reply = &document["paths"]["/v1/status"]["get"]["responses"]["200"]["content"]["application/json"]["schema"];
-    assert_eq!(reply["$ref"], "#/components/schemas/Status");
-    assert_eq!(schemas["StatusReply"], *reply);
-    assert!(schemas["Status"]["properties"]["not_recording"].is_object());
-}
-
 /// References in the document to parts that do not exist.
 fn unresolved(document: &serde_json::Value, at: &serde_json::Value) -> Vec<String> {
     match at {

@@ -53,7 +53,7 @@ impl Court {
 
     /// The number of its next statement.
     fn sequence(&self) -> u64 {
-        self.ledger.submit_own(vec![Draft { time_us: 1, statement: Statement::SKIP }], &[]).unwrap();
+        self.ledger.submit_own(vec![Draft { time_us: 1, statement: Statement::Skip }], &[]).unwrap();
         let Envelope::Authored(skip) = self.ledger.pending_from(0).remove(0).2.envelope else { unreachable!() };
         skip.sequence
     }

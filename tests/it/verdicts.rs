@@ -196,7 +196,7 @@ fn sync_fails_once_after_the_ledger_has_refused_a_change() {
         let ledger = Arc::new(Ledger::open(&root.path("ledger"), options).unwrap());
         let notary = Notary::own(Arc::clone(&ledger), ledger.bucket_named("docs").unwrap().unwrap().id).unwrap();
         let op = Op::Rename { from: BucketPath::new("never-there").unwrap(), to: BucketPath::new("b").unwrap() };
-        notary.submit(&[Change { number: 1, time_us: 1, cause: Cause::Mount, op }], &[]).unwrap();
+        notary.submit(&[Change { number: 1, time_us: 1, cause: Cause::Mount, op }], &[], &[]).unwrap();
         ledger.sync().unwrap();
     }
     root.run("sync other").expect(0);

@@ -125,6 +125,19 @@ impl Default for Policy {
     }
 }
 
+/// How an archive is opened.
+#[derive(Default)]
+pub struct Options {
+    /// How commits are written.
+    pub policy: Policy,
+    /// Gets every write.
+    pub observer: Option<Observer>,
+    /// Notes the state whenever it is complete. With a keeper, the file is locked.
+    pub keeper: Option<Keeper>,
+    /// The rules for the names of the members.
+    pub convention: Convention,
+}
+
 /// An archive, open for reading and for changes. Only one process may have it open at a time: the one that holds the lock of its
 /// bucket. Notes on an unfinished commit are stored in the folder `NAME.lzfs` beside it (`commit`, `rewrite`), which is created
 /// when needed.
@@ -197,30 +210,10 @@ impl Archive {
     /// Open an archive. If a commit was interrupted, finish it: the archive is then completely in the old or in the new state.
     ///
     /// # Errors
-    /// [`ZipError::Archive`] if it is not an archive, or cannot be changed without loss.
-    pub fn open(path: &Path) -> ZipResult<Self> {
-        Self::open_kept(path, Policy::default(), None, None, Convention::Second)
-    }
-
-    /// As [`Archive::open`], with another policy, and an observer of every write.
-    ///
-    /// # Errors
-    /// The same errors.
-    pub fn open_with(path: &Path, policy: Policy, observer: Option<Observer>) -> ZipResult<Self> {
-        Self::open_kept(path, policy, observer, None, Convention::Second)
-    }
-
-    /// As [`Archive::open_with`]. With a `keeper`, the file is locked, and the keeper notes the state whenever it is complete.
-    ///
-    /// # Errors
-    /// The same errors; the error of the keeper; [`ZipError::Busy`] if another process has locked the file.
-    pub fn open_kept(
-        path: &Path,
-        policy: Policy,
-        observer: Option<Observer>,
-        keeper: Option<Keeper>,
-        convention: Convention,
-    ) -> ZipResult<Self> {
+    /// [`ZipError::Archive`] if it is not an archive, or cannot be changed without loss; the error of the keeper;
+    /// [`ZipError::Busy`] if another process has locked the file.
+    pub fn open(path: &Path, options: Options) -> ZipResult<Self> {
+        let Options { policy, observer, keeper, convention } = options;
         let flags = OFlags::RDWR | OFlags::CLOEXEC;
         let opened = rustix::fs::open(path, flags, Mode::empty());
         let file = File::from(opened.map_err(|e| ZipError::os(path.display().to_string(), e))?);

@@ -33,7 +33,6 @@ const MAX_EARLY: (usize, usize) = (32, 2);
 
 /// What the caller of an [`Engine`] must do.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum Event {
     /// Send a packet to the nodes with these numbers. Tell [`Engine::note_down`] if one cannot be reached.
     Send(Vec<u64>, Box<Packet>),

@@ -22,15 +22,7 @@ impl AnyBucket {
     ///
     /// # Errors
     /// The same errors.
-    pub fn put(&self, path: &BucketPath, mode: Option<u32>, data: &mut dyn Read) -> FsResult<Stored> {
-        self.put_with_time(path, mode, None, data)
-    }
-
-    /// As [`AnyBucket::put`]. The file gets the modification time `mtime_ns` before it is recorded, if there is one.
-    ///
-    /// # Errors
-    /// The same errors.
-    pub fn put_with_time(
+    pub fn put(
         &self,
         path: &BucketPath,
         mode: Option<u32>,
@@ -38,10 +30,10 @@ impl AnyBucket {
         data: &mut dyn Read,
     ) -> FsResult<Stored> {
         match self {
-            Self::Loopback(bucket) => bucket.put_with_time(path, mode, mtime_ns, data),
+            Self::Loopback(bucket) => bucket.put(path, mode, mtime_ns, data),
             Self::Zip(_) => read_only(),
-            Self::Lz(bucket) => bucket.put_with_time(path, mode, mtime_ns, data),
-            Self::Sealed(bucket) => bucket.put_with_time(path, mode, mtime_ns, data),
+            Self::Lz(bucket) => bucket.put(path, mode, mtime_ns, data),
+            Self::Sealed(bucket) => bucket.put(path, mode, mtime_ns, data),
         }
     }
 
@@ -77,10 +69,10 @@ impl AnyBucket {
     /// The same errors.
     pub fn accept(&self, path: &BucketPath) -> FsResult<u64> {
         match self {
-            Self::Loopback(bucket) => bucket.accept(path),
+            Self::Loopback(bucket) => bucket.accept(path, Cause::Put),
             Self::Zip(_) => read_only(),
-            Self::Lz(bucket) => bucket.accept(path),
-            Self::Sealed(bucket) => bucket.accept(path),
+            Self::Lz(bucket) => bucket.accept(path, Cause::Put),
+            Self::Sealed(bucket) => bucket.accept(path).map(|(number, _)| number),
         }
     }
 
@@ -91,8 +83,8 @@ impl AnyBucket {
     /// The same errors.
     pub fn accept_as_foreign(&self, path: &BucketPath) -> FsResult<u64> {
         match self {
-            Self::Loopback(bucket) => bucket.accept_with(path, Cause::Foreign),
-            Self::Lz(bucket) => bucket.accept_with(path, Cause::Foreign),
+            Self::Loopback(bucket) => bucket.accept(path, Cause::Foreign),
+            Self::Lz(bucket) => bucket.accept(path, Cause::Foreign),
             Self::Sealed(bucket) => bucket.accept_as_foreign(path),
             Self::Zip(_) => read_only(),
         }

@@ -18,14 +18,11 @@ impl LoopbackBucket {
     /// link. If there is nothing that can be recorded, record the removal of what the ledger has at this path, with everything in
     /// it. Returns the number of the change.
     ///
+    /// A removal or a directory gets `cause`, because it has no operation `accept`.
+    ///
     /// # Errors
     /// `ENOENT` if the ledger has nothing there either; busy if a program is writing the file; `EINVAL` for the root.
-    pub fn accept(&self, path: &BucketPath) -> FsResult<u64> {
-        self.accept_with(path, Cause::Put)
-    }
-
-    /// As [`LoopbackBucket::accept`]. A removal or a directory gets this cause, because it has no operation `accept`.
-    pub(crate) fn accept_with(&self, path: &BucketPath, cause: Cause) -> FsResult<u64> {
+    pub fn accept(&self, path: &BucketPath, cause: Cause) -> FsResult<u64> {
         self.admit_change(false)?;
         if path.is_root() {
             return Err(FsError::os("the root of a bucket cannot be accepted", Errno::INVAL));

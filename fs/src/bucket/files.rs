@@ -9,6 +9,7 @@ use crate::lease::reopen;
 use crate::listing::{self, Part};
 use crate::owner_access::granted;
 use crate::path::BucketPath;
+use crate::recorder::Expected;
 use crate::settle::Outcome;
 use crate::stat::{Kind, Stat};
 use crate::stream::now_us;
@@ -143,7 +144,7 @@ impl LoopbackBucket {
         self.admit_change(true)?;
         let (dir, name) = path.split_last().ok_or(Errno::ISDIR)?;
         let (dir, _) = self.find(&dir)?;
-        let number = self.fs.remove_in(&dir, name, Cause::Put)?;
+        let number = self.fs.remove_in(&dir, name, Cause::Put, Expected::Anything)?;
         self.notify_kernel(&dir, name);
         self.recorder.stream.wait(number)?;
         Ok(number)

@@ -21,16 +21,6 @@ impl LoopbackBucket {
         self.recorder.as_recorded(inode.id, Metadata::of(inode.fd()?, |_| inode.id)?)
     }
 
-    /// Give what is at `path` this metadata, as far as the node's user and the file system can. Returns what it has then.
-    ///
-    /// # Errors
-    /// `ENOENT`; what the kernel answers otherwise.
-    pub fn set_metadata(&self, path: &BucketPath, wanted: &Metadata) -> FsResult<Metadata> {
-        let (inode, _) = self.find(path)?;
-        self.give(&inode, wanted, Closing::Never)?;
-        Metadata::readable(inode.fd()?, &inode.stat()?, inode.id)
-    }
-
     /// Give an entry of the bucket this metadata, as one change.
     pub(crate) fn give(&self, inode: &Arc<Inode>, wanted: &Metadata, closing: Closing) -> FsResult<Applied> {
         let fd = inode.fd()?;

@@ -1,7 +1,7 @@
 //! `put`: receives a file beside its destination, hashes it at the same time, and renames it into place.
 
 use super::LoopbackBucket;
-use super::{Attributes, copied::set_modified};
+use super::copied::set_modified;
 use crate::change::{Hashes, Mark};
 use crate::cipher::RECORD_BYTES;
 use crate::content::Aside;
@@ -12,7 +12,6 @@ use crate::intent::Intent;
 use crate::loopback::Arrival;
 use crate::metadata::ACCESS_LIST;
 use crate::owner_access::{changing, granted};
-use crate::packs::Packs;
 use crate::path::BucketPath;
 use crate::recorder::Expected;
 use crate::sparse;
@@ -105,14 +104,11 @@ impl LoopbackBucket {
     /// owner, access control list and extended attributes of the old one, and without a `mode` also its permission bits. Returns
     /// when the change is pending in the ledger.
     ///
+    /// The file gets the modification time `mtime_ns` before it is recorded, if there is one.
+    ///
     /// # Errors
     /// `EISDIR` for a directory, `ENOSPC`, or the error of reading `data`. The old content is then unchanged.
-    pub fn put(&self, path: &BucketPath, mode: Option<u32>, data: &mut dyn Read) -> FsResult<Stored> {
-        self.put_with_time(path, mode, None, data)
-    }
-
-    /// As [`Self::put`]. The file gets the modification time `mtime_ns` before it is recorded, if there is one.
-    pub(crate) fn put_with_time(
+    pub fn put(
         &self,
         path: &BucketPath,
         mode: Option<u32>,
@@ -131,29 +127,6 @@ impl LoopbackBucket {
         let Some(stored) = reported else { return self.settled(&inode) };
         self.recorder.stream.wait(stored.number)?;
         Ok(stored)
-    }
-
-    /// Make a new file from a content in `packs`, which is read only once. It gets its name after it was compared with its hash. This
-    /// does not wait for the ledger, so the caller syncs the bucket later.
-    ///
-    /// # Errors
-    /// Busy if the path is taken; [`FsError::Damaged`]; the error of reading or writing. The path is then unchanged.
-    pub fn unpack(
-        &self,
-        path: &BucketPath,
-        attributes: Attributes,
-        packs: &Arc<Packs>,
-        (size, blake3): (u64, [u8; 32]),
-    ) -> FsResult<()> {
-        let (dir, name) = self.place_for(path)?;
-        let data = &mut packs.read_unchecked(size, blake3)?;
-        self.put_recorded(
-            (&dir, name),
-            (data, Some(Kept { blake3, sha256: None })),
-            Mark::None,
-            Expected::Nothing,
-            &|file| attributes.give_to(file),
-        )
     }
 
     /// Store a file that is private until `finish` gives it its metadata. `kept` is as in [`NewFile`].
@@ -191,17 +164,16 @@ impl LoopbackBucket {
         let replaced = there.filter(|(inode, _)| inode.kind == Kind::File && new.recorded.is_none());
         // A path that cannot be found fails the put later.
         let path = || self.recorder.path(dir, name).ok();
-        let is_excluded = |it: Arc<crate::Exclusion>| path().is_some_and(|path| it.covers(path.as_bytes(), false));
-        let is_declined =
-            self.recorder.exclusion().is_some_and(is_excluded) || self.recorder.stream.sink().declines(&path);
+        let covers = |it: Arc<crate::Exclusion>| path().is_some_and(|path| it.covers(path.as_bytes(), false));
+        let is_excluded = self.recorder.exclusion().is_some_and(covers);
         let temporary = self.recorder.staged.new_name()?;
         let temporary = &temporary.name;
-        let (stage, hashed) = self.stage((dir, temporary), replaced, new, (data, is_declined))?;
+        let (stage, hashed) = self.stage((dir, temporary), replaced, new, (data, is_excluded))?;
         intents.push(stage);
         let place = (dir.ino, name);
         self.fs.vacate(place);
         let (size, hashes) = (hashed.size, hashed.hashes);
-        let replaced = self.fs.replace_if(dir, temporary, name, intents, (hashed, new.mark), new.expected);
+        let replaced = self.fs.replace(dir, temporary, name, intents, (hashed, new.mark), new.expected);
         let (inode, number) = replaced.inspect_err(|_| self.unstage(dir, temporary, stage))?;
         if new.recorded.is_none() {
             self.fs.inherit(place, Arrival::Made);
@@ -215,7 +187,7 @@ impl LoopbackBucket {
         (dir, name): (&Arc<Inode>, &OsStr),
         replaced: Option<(Arc<Inode>, Stat)>,
         &NewFile { mode, mtime_ns, recorded, kept, .. }: &NewFile<'_>,
-        (data, is_declined): (&mut dyn Read, bool),
+        (data, is_excluded): (&mut dyn Read, bool),
     ) -> FsResult<(u64, Hashed<Aside>)> {
         let at = (dir.id.0, name.as_bytes().to_vec());
         let id = self.recorder.intents.note(Intent::Stage { at }, 0, 0)?;
@@ -241,7 +213,7 @@ impl LoopbackBucket {
             let outboards = &self.recorder.outboards;
             let hashing = match kept {
                 Some(Kept { sha256: Some(sha256), .. }) => outboards.hashing_kept().with_sha256(sha256),
-                None if !is_declined => outboards.hashing(),
+                None if !is_excluded => outboards.hashing(),
                 _ => outboards.hashing_kept(),
             };
             let hashed = receive(data, &mut file, hashing, holes)?;

@@ -1,16 +1,18 @@
 //! Moves contents into a bucket, out of it, and between its names, without copying their bytes. A copy of a bucket needs that.
 
 use super::LoopbackBucket;
+use crate::change::Mark;
 use crate::error::{FsError, FsResult};
 use crate::intent::Intent;
 use crate::loopback::Access;
 use crate::owner_access::changing;
 use crate::path::BucketPath;
 use crate::procfs::through_procfs;
+use crate::recorder::Expected;
 use crate::sparse;
 use crate::stat::Id;
 use crate::table;
-use crate::vfs::{NODE, ReadFs, Vfs};
+use crate::vfs::NODE;
 use rustix::fs::{AtFlags, CWD, Mode, OFlags};
 use rustix::io::Errno;
 use std::ffi::OsStr;
@@ -57,7 +59,9 @@ impl LoopbackBucket {
         let (fd, stage) = (dir.fd()?, self.recorder.intents.note(stage, 0, 0)?);
         // The source keeps its name to the end, because a recovery removes the temporary one.
         let linked = changing(&fd, || link_or_copy(&file, fd.as_fd(), temporary));
-        let replaced = linked.and_then(|()| self.fs.replace(&dir, temporary, name, vec![stage], hashed));
+        let replaced = linked.and_then(|()| {
+            self.fs.replace(&dir, temporary, name, vec![stage], (hashed, Mark::None), Expected::Anything)
+        });
         let (inode, number) = replaced.inspect_err(|_| self.unstage(&dir, temporary, stage))?;
         self.notify_kernel(&dir, name);
         if number.is_none() {
@@ -95,20 +99,6 @@ impl LoopbackBucket {
             self.recorder.note(vec![table::delete(table::inode_key(Id(inode)))], Vec::new());
         }
         Ok(())
-    }
-
-    /// Make `to` a hard link to the file at `from`; its folder must exist.
-    ///
-    /// # Errors
-    /// As link(2); the ledger accepts nothing.
-    pub fn make_link(&self, from: &BucketPath, to: &BucketPath) -> FsResult<()> {
-        let ((inode, _), (dir, name)) = (self.find(from)?, self.place_for(to)?);
-        let made = self.fs.link(inode.ino, dir.ino, name, NODE)?;
-        // The kernel did not look this name up, so drop its reference.
-        self.fs.forget(made.ino, 1);
-        self.notify_kernel(&dir, name);
-        self.recorder.attributes_changed(&inode);
-        self.recorder.stream.drain()
     }
 
     /// The identity of the inode at `path`, and the number of its names.

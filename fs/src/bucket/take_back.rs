@@ -65,7 +65,7 @@ impl LoopbackBucket {
             return Ok(false);
         }
 
-        let replaced = self.fs.replace_if(dir, temporary, name, vec![stage], (hashed, mark), expected);
+        let replaced = self.fs.replace(dir, temporary, name, vec![stage], (hashed, mark), expected);
         let (inode, number) = replaced.inspect_err(|_| self.unstage(dir, temporary, stage))?;
         self.notify_kernel(dir, name);
         if number.is_none() {

@@ -26,7 +26,6 @@ const CLOCK_LAG_NS: i64 = 20_000_000;
 
 /// What the ledger must have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Level {
     /// The changes that have their place in the log. The wait ends at this time, and at the hash of a large file.
     Queued(Instant),

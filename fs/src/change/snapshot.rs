@@ -7,7 +7,6 @@ use std::sync::Arc;
 
 /// A snapshot, for its sink.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Snapshot {
     /// Its instant, in microseconds since 1970.
     pub time_us: u64,
@@ -33,7 +32,6 @@ pub struct Snapshot {
 
 /// A manifest that is in the packs. No sweep drops its new parts while this lives.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Written {
     /// Its head.
     pub head: Part,
@@ -46,7 +44,6 @@ pub struct Written {
 
 /// A content in the packs that belongs to a manifest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
-#[non_exhaustive]
 pub struct Part {
     /// Its BLAKE3.
     pub blake3: [u8; 32],

@@ -19,7 +19,7 @@ const FILL: usize = 16;
 
 /// What a short text is, so that none can be taken for another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Label {
+pub(crate) enum Label {
     /// A name in a folder.
     Name,
     /// The target of a symbolic link.
@@ -68,7 +68,7 @@ impl BucketKeys {
     }
 
     /// A text without NUL as it is stored.
-    pub fn seal_text(&self, text: &[u8], label: Label) -> String {
+    pub(crate) fn seal_text(&self, text: &[u8], label: Label) -> String {
         let mut filled = text.to_vec();
         filled.resize(text.len().next_multiple_of(FILL), 0);
         let sealed = self.siv().encrypt([label.bytes()], &filled).expect("invariant: it has one label");
@@ -79,7 +79,7 @@ impl BucketKeys {
     ///
     /// # Errors
     /// [`NotOpened`].
-    pub fn open_text(&self, stored: &[u8], label: Label) -> Result<Vec<u8>, NotOpened> {
+    pub(crate) fn open_text(&self, stored: &[u8], label: Label) -> Result<Vec<u8>, NotOpened> {
         let sealed = URL_SAFE_NO_PAD.decode(stored).map_err(|_| NotOpened)?;
         let mut text = self.siv().decrypt([label.bytes()], &sealed).map_err(|_| NotOpened)?;
         while text.last() == Some(&0) {

@@ -15,7 +15,7 @@ const NONCE_BYTES: usize = 24;
 pub(super) const TAG_AT: usize = TEXT_AT + TEXT_BYTES;
 
 /// Ties the records of a file to it. Random, drawn with its first record.
-pub type FileId = [u8; ID_BYTES];
+pub(crate) type FileId = [u8; ID_BYTES];
 /// A record on the disk.
 pub(crate) type Record = [u8; RECORD_BYTES];
 
@@ -35,7 +35,7 @@ pub fn opened_size(stored: u64) -> Option<u64> {
 }
 
 /// The length of the stored file for content of this size.
-pub fn stored_size(size: u64) -> u64 {
+pub(crate) fn stored_size(size: u64) -> u64 {
     match size.checked_sub(1) {
         None => 0,
         Some(last) => (last / TEXT_BYTES as u64 + 1) * RECORD_BYTES as u64 + last % TEXT_BYTES as u64 + 1,
@@ -102,14 +102,14 @@ pub(super) fn end(nonce: &[u8]) -> [u8; 12] {
 }
 
 /// Opens records; remembers the key of the last one, because those of a write share it.
-pub struct Opener<'a> {
+pub(crate) struct Opener<'a> {
     keys: &'a BucketKeys,
     last: Option<([u8; 12], LessSafeKey)>,
 }
 
 impl<'a> Opener<'a> {
     /// Opens records of the bucket with these keys.
-    pub fn new(keys: &'a BucketKeys) -> Self {
+    pub(crate) fn new(keys: &'a BucketKeys) -> Self {
         Self { keys, last: None }
     }
 

@@ -438,7 +438,6 @@ impl<B> Mount<B> {
     }
 
     /// The mountpoint of another file system that hides this mount.
-    #[doc(hidden)]
     pub fn cover(&self) -> Option<PathBuf> {
         let table = mount_table().ok()?;
         let visible = mount_holding(&table, &self.mountpoint_in(&table)?)?;
@@ -446,7 +445,6 @@ impl<B> Mount<B> {
     }
 
     /// The processes that use it.
-    #[doc(hidden)]
     pub fn holders(&self) -> Vec<Holder> {
         // The paths in a detached mount begin at its top.
         let top = self.present_mountpoint().unwrap_or_else(|| "/".into());
@@ -454,7 +452,6 @@ impl<B> Mount<B> {
     }
 
     /// Call `notify` when the mount has ended. Only the first function is kept.
-    #[doc(hidden)]
     pub fn on_end(&self, notify: impl Fn() + Send + Sync + 'static) {
         self.watch.on_end.get_or_init(|| Box::new(notify));
     }
@@ -463,7 +460,6 @@ impl<B> Mount<B> {
     ///
     /// # Errors
     /// `EPERM` for an ordinary user; `EBUSY` while a file is open for writing, or the mount is not visible.
-    #[doc(hidden)]
     pub fn set_read_only(&self, read_only: bool) -> FsResult<()> {
         let mountpoint = self.present_mountpoint().filter(|_| self.cover().is_none()).ok_or(Errno::BUSY)?;
         let context = fspick(rustix::fs::CWD, &mountpoint, FsPickFlags::FSPICK_CLOEXEC)?;

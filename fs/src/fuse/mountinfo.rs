@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 
 /// A line of `/proc/self/mountinfo`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct MountEntry {
     /// Where it is mounted now. This changes when a folder above it is renamed.
     pub mountpoint: PathBuf,
@@ -34,13 +33,11 @@ pub fn mount_table() -> std::io::Result<Vec<MountEntry>> {
 }
 
 /// The mounts in a text with the format of `/proc/self/mountinfo`.
-#[doc(hidden)]
 pub fn parse_mount_table(text: &[u8]) -> Vec<MountEntry> {
     text.split(|byte| *byte == b'\n').filter_map(parse).collect()
 }
 
 /// The mount to which a path without symbolic links leads. Mounts that others cover do not count.
-#[doc(hidden)]
 pub fn mount_holding<'t>(table: &'t [MountEntry], path: &Path) -> Option<&'t MountEntry> {
     let on_path: Vec<&MountEntry> = table.iter().filter(|entry| path.starts_with(&entry.mountpoint)).collect();
     let parent_of = |entry: &MountEntry| {
@@ -63,7 +60,6 @@ pub fn mount_holding<'t>(table: &'t [MountEntry], path: &Path) -> Option<&'t Mou
 }
 
 /// The FUSE mounts below a folder without symbolic links. Those in a mount of wizefs that covers the folder do not count.
-#[doc(hidden)]
 pub fn fuse_mounts_in<'t>(table: &'t [MountEntry], folder: &Path) -> Vec<&'t MountEntry> {
     let cover = table.iter().rfind(|entry| entry.mountpoint == folder && entry.bucket.is_some()).map(|entry| entry.id);
     let is_below = |entry: &MountEntry| entry.mountpoint.starts_with(folder) && entry.mountpoint != folder;

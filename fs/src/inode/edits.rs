@@ -19,7 +19,7 @@ use std::time::Instant;
 /// The hash of a larger file delays all later changes noticeably.
 pub(crate) const LARGE_BYTES: u64 = 64 << 20;
 
-/// The state of a file that has been written. [`super::Writing`] is released, and cannot get these fields.
+/// The state of a file that has been written.
 #[derive(Debug, Default)]
 pub(crate) struct Edits {
     pub(crate) state: Mutex<EditState>,

@@ -36,6 +36,7 @@ impl Resting {
         self.0.contains_key(&ino)
     }
 
+    #[cfg(test)]
     pub(super) fn len(&self) -> usize {
         self.0.len()
     }

@@ -58,7 +58,7 @@ struct Slots {
 
 /// Maps inode numbers to [`Inode`]s. Most files that only the kernel refers to are stored in a compact form.
 #[derive(Debug)]
-pub struct InodeTable {
+pub(crate) struct InodeTable {
     slots: Arc<RwLock<Slots>>,
     root: Arc<Inode>,
     devices: RwLock<Devices>,
@@ -97,7 +97,7 @@ impl InodeTable {
     ///
     /// # Errors
     /// The attributes of `root` cannot be read.
-    pub fn new(root: OwnedFd) -> FsResult<Self> {
+    pub(crate) fn new(root: OwnedFd) -> FsResult<Self> {
         know_births(&root)?;
         let stat = Stat::of_fd(&root)?;
         let inode = Arc::new(Inode::new(Ino::ROOT, &stat, Some(root)));
@@ -118,7 +118,7 @@ impl InodeTable {
     ///
     /// # Errors
     /// [`FsError::State`] if the file has another format, or the error of reading it.
-    pub fn keep_devices(&self, file: PathBuf) -> FsResult<()> {
+    pub(crate) fn keep_devices(&self, file: PathBuf) -> FsResult<()> {
         self.devices.write().keep(file, &*self.root.fd()?)
     }
 
@@ -126,7 +126,7 @@ impl InodeTable {
     ///
     /// # Errors
     /// The first error of `syncfs`. All other devices are synced in any case.
-    pub fn sync(&self) -> FsResult<()> {
+    pub(crate) fn sync(&self) -> FsResult<()> {
         let top = self.root.fd()?;
         let below = self.devices.read().descriptors(&top);
         let mut result = rustix::fs::syncfs(&*top);
@@ -165,7 +165,7 @@ impl InodeTable {
     }
 
     /// Update the paths of mounted devices after a rename from `from` to `to`, or after an exchange.
-    pub fn moved(&self, from: &BucketPath, to: &BucketPath, exchanged: bool) {
+    pub(crate) fn moved(&self, from: &BucketPath, to: &BucketPath, exchanged: bool) {
         if self.devices.read().numbers().len() > 1 {
             let (from, to) = (from.as_bytes(), to.as_bytes());
             self.devices.write().moved(&[(from, to), (to, from)][..1 + usize::from(exchanged)]);
@@ -184,7 +184,7 @@ impl InodeTable {
     ///
     /// # Errors
     /// The error of the system call.
-    pub fn stat_of(&self, fd: impl AsFd) -> FsResult<Stat> {
+    pub(crate) fn stat_of(&self, fd: impl AsFd) -> FsResult<Stat> {
         let stat = Stat::of_fd(&fd)?;
         if self.devices.read().known(stat.dev).is_some() {
             return Ok(stat);
@@ -194,12 +194,12 @@ impl InodeTable {
     }
 
     /// The root directory.
-    pub fn root(&self) -> &Arc<Inode> {
+    pub(crate) fn root(&self) -> &Arc<Inode> {
         &self.root
     }
 
     /// The inode number, for the kernel, of the file that `stat` describes.
-    pub fn ino_of(&self, stat: &Stat) -> Ino {
+    pub(crate) fn ino_of(&self, stat: &Stat) -> Ino {
         if (stat.dev, stat.ino) == self.root.backing {
             return Ino::ROOT;
         }
@@ -215,14 +215,14 @@ impl InodeTable {
     ///
     /// # Errors
     /// `ESTALE` if there is no such file, or the file system cannot find files by number.
-    pub fn stat_of_number(&self, ino: Ino) -> FsResult<Stat> {
+    pub(crate) fn stat_of_number(&self, ino: Ino) -> FsResult<Stat> {
         let top = self.root.fd()?;
         let found = self.devices.read().stat_by_number(&top, ino.0);
         found.filter(|stat| self.ino_of(stat) == ino).ok_or_else(|| FsError::os("unknown inode", Errno::STALE))
     }
 
     /// The identity of the file that `stat` describes.
-    pub fn id_of(&self, stat: &Stat) -> Id {
+    pub(crate) fn id_of(&self, stat: &Stat) -> Id {
         match self.ino_of(stat) {
             Ino::ROOT => Id::ROOT,
             ino => Id::of(ino.0, stat.btime_ns),
@@ -233,13 +233,13 @@ impl InodeTable {
     ///
     /// # Errors
     /// `ESTALE` if the kernel never had the number, or has forgotten it.
-    pub fn get(&self, ino: Ino) -> FsResult<Arc<Inode>> {
+    pub(crate) fn get(&self, ino: Ino) -> FsResult<Arc<Inode>> {
         self.keep_room();
         self.find(ino).ok_or_else(|| FsError::os("unknown inode", Errno::STALE))
     }
 
     /// The inode with this number, if it is in use.
-    pub fn find(&self, ino: Ino) -> Option<Arc<Inode>> {
+    pub(crate) fn find(&self, ino: Ino) -> Option<Arc<Inode>> {
         if ino == Ino::ROOT {
             return Some(self.root.clone());
         }
@@ -255,7 +255,7 @@ impl InodeTable {
     }
 
     /// Whether this number is in use.
-    pub fn is_known(&self, ino: Ino) -> bool {
+    pub(crate) fn is_known(&self, ino: Ino) -> bool {
         let slots = self.slots.read();
         ino == Ino::ROOT
             || slots.resting.has(ino)
@@ -266,7 +266,7 @@ impl InodeTable {
     ///
     /// # Errors
     /// The error of the system call, usually `ENOENT`.
-    pub fn open_name(&self, parent: &Arc<Inode>, name: &OsStr) -> FsResult<(Arc<Inode>, Stat)> {
+    pub(crate) fn open_name(&self, parent: &Arc<Inode>, name: &OsStr) -> FsResult<(Arc<Inode>, Stat)> {
         self.keep_room();
         let dir = parent.fd()?;
         let fd = self.relieved(|| open_path(&dir, name))?;
@@ -305,7 +305,7 @@ impl InodeTable {
     }
 
     /// As [`InodeTable::open_name`], for a name that is about to be moved or removed. An open inode is not opened again.
-    pub fn leaving(&self, parent: &Arc<Inode>, name: &OsStr) -> FsResult<(Arc<Inode>, Stat)> {
+    pub(crate) fn leaving(&self, parent: &Arc<Inode>, name: &OsStr) -> FsResult<(Arc<Inode>, Stat)> {
         let stat = Stat::of_name(&*parent.fd()?, name)?;
         match self.find(self.ino_of(&stat)) {
             Some(inode) if inode.is_open() && inode.is_still(&stat) => {
@@ -317,7 +317,7 @@ impl InodeTable {
     }
 
     /// The inode of the file that `stat` describes, at `name` in `parent`. `fd` is an `O_PATH` descriptor of it, if there is one.
-    pub fn adopt(&self, parent: &Arc<Inode>, name: &OsStr, stat: &Stat, fd: Option<OwnedFd>) -> Arc<Inode> {
+    pub(crate) fn adopt(&self, parent: &Arc<Inode>, name: &OsStr, stat: &Stat, fd: Option<OwnedFd>) -> Arc<Inode> {
         let inode = self.adopt_nameless(stat, fd);
         if inode.ino != Ino::ROOT {
             inode.add_name(parent, name);
@@ -326,7 +326,7 @@ impl InodeTable {
     }
 
     /// As [`InodeTable::adopt`], for a file that has no name yet.
-    pub fn adopt_nameless(&self, stat: &Stat, fd: Option<OwnedFd>) -> Arc<Inode> {
+    pub(crate) fn adopt_nameless(&self, stat: &Stat, fd: Option<OwnedFd>) -> Arc<Inode> {
         let ino = self.ino_of(stat);
         if ino == Ino::ROOT {
             return self.root.clone();
@@ -373,7 +373,7 @@ impl InodeTable {
     }
 
     /// The kernel holds one more lookup of `inode`.
-    pub fn hold(&self, inode: &Arc<Inode>) {
+    pub(crate) fn hold(&self, inode: &Arc<Inode>) {
         if inode.ino == Ino::ROOT {
             return;
         }
@@ -385,7 +385,7 @@ impl InodeTable {
     }
 
     /// The kernel releases lookups.
-    pub fn forget(&self, ino: Ino, lookups: u64) {
+    pub(crate) fn forget(&self, ino: Ino, lookups: u64) {
         let mut released = None;
         {
             let mut slots = self.slots.write();
@@ -407,15 +407,11 @@ impl InodeTable {
         drop(released);
     }
 
-    /// Number of inodes in use, for status and tests.
-    pub fn len(&self) -> usize {
+    /// Number of inodes in use.
+    #[cfg(test)]
+    fn len(&self) -> usize {
         let slots = self.slots.read();
         slots.live.len() + slots.resting.len()
-    }
-
-    /// Whether only the root is in use.
-    pub fn is_empty(&self) -> bool {
-        self.len() == 0
     }
 }
 
@@ -469,7 +465,7 @@ mod tests {
         for ino in &inos {
             table.forget(*ino, 1);
         }
-        assert!(table.is_empty());
+        assert_eq!(table.len(), 0);
         assert!(table.get(inos[3]).is_err());
     }
 

@@ -6,6 +6,7 @@
 use crate::error::FsResult;
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::BTreeMap;
+use std::io::{self, Read, Write};
 use std::ops::Range;
 
 pub(super) const MAGIC: &[u8; 8] = b"wizint\0\x01";
@@ -15,7 +16,7 @@ const RECORD_BYTES_MAX: usize = 64 * 1024;
 pub type At = (u64, Vec<u8>);
 
 /// What may happen.
-#[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Intent {
     /// The content or attributes of an existing file may change.
     Write {
@@ -27,6 +28,20 @@ pub enum Intent {
         sealed: Option<(u64, i64)>,
         /// The file had already changed since the last report.
         foreign: bool,
+    },
+    /// Some groups of a file may be overwritten.
+    Overwrite {
+        /// Identity of the inode.
+        inode: u64,
+        /// The groups.
+        groups: Range<u64>,
+        /// The file was found damaged.
+        is_damaged: bool,
+    },
+    /// A file has been truncated to nothing.
+    Emptied {
+        /// Identity of the inode.
+        inode: u64,
     },
     /// Something may be created here: a file, directory, symbolic link or special file.
     Create {
@@ -63,36 +78,67 @@ pub enum Intent {
     },
 }
 
-/// No file has this name.
+const WRITE: u8 = 0;
+const CREATE: u8 = 1;
+const REMOVE: u8 = 2;
+const RENAME: u8 = 3;
+const LINK: u8 = 4;
+const STAGE: u8 = 5;
+
+/// An overwrite has no tag. It is stored as a write to this name, which no file has, with its groups in place of size and time.
 const NO_NAME: &[u8] = b"/";
+/// Stands for the folder of that name in an overwrite.
+const OVERWRITTEN: u64 = 0;
 /// Stands for the folder of that name in an overwrite that has removed all bytes.
 const EMPTIED: u64 = 1;
+/// The stored groups of such an overwrite.
+const ALL_GROUPS: (u64, i64) = (0, -1);
 
-/// [`Intent`] is released, and cannot get a variant for an overwrite. Earlier programs take this form for a plain write.
-impl Intent {
-    /// These groups of a file may be overwritten.
-    pub(crate) fn overwrite(inode: u64, groups: &Range<u64>, is_damaged: bool) -> Intent {
-        let sealed = Some((groups.start, groups.end.cast_signed()));
-        Intent::Write { inode, at: (0, NO_NAME.to_vec()), sealed, foreign: is_damaged }
-    }
-
-    /// A file has been truncated to nothing.
-    pub(crate) fn emptied(inode: u64) -> Intent {
-        Intent::Write { inode, at: (EMPTIED, NO_NAME.to_vec()), sealed: Some((0, -1)), foreign: false }
-    }
-
-    pub(crate) fn is_emptying(&self) -> bool {
-        matches!(self, Intent::Write { at: (EMPTIED, name), .. } if name == NO_NAME)
-    }
-
-    pub(crate) fn overwritten_groups(&self) -> Option<Range<u64>> {
+impl BorshSerialize for Intent {
+    fn serialize<W: Write>(&self, writer: &mut W) -> io::Result<()> {
         match self {
-            Intent::Write { at, sealed: Some((start, end)), .. } if at.1 == NO_NAME => {
-                Some(*start..end.cast_unsigned())
+            Intent::Write { inode, at, sealed, foreign } => (WRITE, inode, at, sealed, foreign).serialize(writer),
+            Intent::Overwrite { inode, groups, is_damaged } => {
+                let groups = (groups.start, groups.end.cast_signed());
+                (WRITE, inode, (OVERWRITTEN, NO_NAME), Some(groups), is_damaged).serialize(writer)
             }
-            _ => None,
+            Intent::Emptied { inode } => (WRITE, inode, (EMPTIED, NO_NAME), Some(ALL_GROUPS), false).serialize(writer),
+            Intent::Create { at } => (CREATE, at).serialize(writer),
+            Intent::Remove { at, inode } => (REMOVE, at, inode).serialize(writer),
+            Intent::Rename { from, to, inode } => (RENAME, from, to, inode).serialize(writer),
+            Intent::Link { at, inode } => (LINK, at, inode).serialize(writer),
+            Intent::Stage { at } => (STAGE, at).serialize(writer),
         }
     }
+}
+
+impl BorshDeserialize for Intent {
+    fn deserialize_reader<R: Read>(reader: &mut R) -> io::Result<Intent> {
+        Ok(match field(reader)? {
+            WRITE => read_write(reader)?,
+            CREATE => Intent::Create { at: field(reader)? },
+            REMOVE => Intent::Remove { at: field(reader)?, inode: field(reader)? },
+            RENAME => Intent::Rename { from: field(reader)?, to: field(reader)?, inode: field(reader)? },
+            LINK => Intent::Link { at: field(reader)?, inode: field(reader)? },
+            STAGE => Intent::Stage { at: field(reader)? },
+            _ => return Err(io::ErrorKind::InvalidData.into()),
+        })
+    }
+}
+
+/// Read what follows the tag [`WRITE`].
+fn read_write(reader: &mut impl Read) -> io::Result<Intent> {
+    let (inode, at, sealed, foreign): (u64, At, Option<(u64, i64)>, bool) = field(reader)?;
+    let groups = sealed.filter(|_| at.1 == NO_NAME);
+    Ok(match groups {
+        None => Intent::Write { inode, at, sealed, foreign },
+        Some(ALL_GROUPS) if at.0 == EMPTIED && !foreign => Intent::Emptied { inode },
+        Some((start, end)) => Intent::Overwrite { inode, groups: start..end.cast_unsigned(), is_damaged: foreign },
+    })
+}
+
+fn field<T: BorshDeserialize>(reader: &mut impl Read) -> io::Result<T> {
+    T::deserialize_reader(reader)
 }
 
 /// A record of the file.
@@ -219,6 +265,22 @@ mod tests {
             let (live, _) = parse(&bytes[..length]).unwrap();
             let expected = [0, 1, 2, 3, 1, 2, 3, 4][whole];
             assert_eq!(live.len(), expected, "cut at {length}");
+        }
+    }
+
+    #[test]
+    fn an_overwrite_is_stored_as_a_write_to_an_impossible_name() {
+        let stored = |folder: u64, groups: (u64, i64), is_damaged: bool| {
+            borsh::to_vec(&(0_u8, 9_u64, folder, "/", Some(groups), is_damaged)).unwrap()
+        };
+        let cases = [
+            (Intent::Overwrite { inode: 9, groups: 2..5, is_damaged: false }, stored(0, (2, 5), false)),
+            (Intent::Overwrite { inode: 9, groups: 0..u64::MAX, is_damaged: true }, stored(0, (0, -1), true)),
+            (Intent::Emptied { inode: 9 }, stored(1, (0, -1), false)),
+        ];
+        for (intent, bytes) in cases {
+            assert_eq!(borsh::to_vec(&intent).unwrap(), bytes);
+            assert_eq!(Intent::try_from_slice(&bytes).unwrap(), intent);
         }
     }
 

@@ -186,7 +186,11 @@ impl LoopbackFs {
         let mut ids = vec![self.recorder.intents.note(write, who.uid, who.pid)?];
         if inode.kind == Kind::File {
             // Without this one, a recovery takes any content for the work of a program, and marks it as recovered.
-            ids.extend(self.recorder.intents.note(Intent::overwrite(inode.id.0, &(0..0), false), NODE.uid, NODE.pid));
+            ids.extend(self.recorder.intents.note(
+                Intent::Overwrite { inode: inode.id.0, groups: 0..0, is_damaged: false },
+                NODE.uid,
+                NODE.pid,
+            ));
         }
         Ok(ids)
     }

@@ -153,21 +153,11 @@ impl LoopbackFs {
     /// the number of the change, which is reported before another operation can use the name. Returns `None` if a program is
     /// already writing the file, so that the report must wait.
     ///
+    /// It is busy unless `name` has what is expected.
+    ///
     /// # Errors
     /// The error of a system call.
-    pub fn replace(
-        &self,
-        dir: &Arc<Inode>,
-        temporary: &OsStr,
-        name: &OsStr,
-        intents: Vec<u64>,
-        hashed: Hashed<Aside>,
-    ) -> FsResult<(Arc<Inode>, Option<u64>)> {
-        self.replace_if(dir, temporary, name, intents, (hashed, Mark::None), Expected::Anything)
-    }
-
-    /// As [`LoopbackFs::replace`], but busy unless `name` has what is expected.
-    pub(crate) fn replace_if(
+    pub(crate) fn replace(
         &self,
         dir: &Arc<Inode>,
         temporary: &OsStr,
@@ -240,7 +230,7 @@ impl LoopbackFs {
     ///
     /// # Errors
     /// The error of a system call.
-    pub fn make_parent(&self, dir: &Arc<Inode>, name: &OsStr) -> FsResult<(u64, Arc<Inode>)> {
+    pub(crate) fn make_parent(&self, dir: &Arc<Inode>, name: &OsStr) -> FsResult<(u64, Arc<Inode>)> {
         let intent = Intent::Create { at: at(dir, name) };
         let fd = dir.fd()?;
         let make = || Ok(rustix::fs::mkdirat(&*fd, name, Mode::from_raw_mode(upload::mode_in(&fd, 0o755)))?);

@@ -176,14 +176,11 @@ impl LoopbackFs {
 
     /// Remove `name` in `dir` on behalf of the node.
     ///
+    /// It is busy unless the name has what is expected.
+    ///
     /// # Errors
     /// `EISDIR` for a directory, or the error of a system call.
-    pub fn remove_in(&self, dir: &Arc<Inode>, name: &OsStr, cause: Cause) -> FsResult<u64> {
-        self.remove_if(dir, name, cause, Expected::Anything)
-    }
-
-    /// As [`LoopbackFs::remove_in`], but busy unless the name has what is expected.
-    pub(crate) fn remove_if(
+    pub(crate) fn remove_in(
         &self,
         dir: &Arc<Inode>,
         name: &OsStr,

@@ -175,12 +175,7 @@ impl LzBucket {
     ///
     /// # Errors
     /// The same errors, and those of [`LzBucket::sync`].
-    pub fn put(&self, path: &BucketPath, mode: Option<u32>, data: &mut dyn Read) -> FsResult<Stored> {
-        self.put_with_time(path, mode, None, data)
-    }
-
-    /// As [`Self::put`]. The file gets the modification time `mtime_ns` before it is recorded, if there is one.
-    pub(crate) fn put_with_time(
+    pub fn put(
         &self,
         path: &BucketPath,
         mode: Option<u32>,
@@ -188,7 +183,7 @@ impl LzBucket {
         data: &mut dyn Read,
     ) -> FsResult<Stored> {
         self.prepare_change(path)?;
-        let stored = self.bucket.put_with_time(path, mode, mtime_ns, data)?;
+        let stored = self.bucket.put(path, mode, mtime_ns, data)?;
         self.stage.commit()?;
         Ok(stored)
     }
@@ -215,14 +210,9 @@ impl LzBucket {
     ///
     /// # Errors
     /// The same errors.
-    pub fn accept(&self, path: &BucketPath) -> FsResult<u64> {
-        self.accept_with(path, Cause::Put)
-    }
-
-    /// As [`LoopbackBucket::accept_with`].
-    pub(crate) fn accept_with(&self, path: &BucketPath, cause: Cause) -> FsResult<u64> {
+    pub fn accept(&self, path: &BucketPath, cause: Cause) -> FsResult<u64> {
         self.reach(path, false)?;
-        self.bucket.accept_with(path, cause)
+        self.bucket.accept(path, cause)
     }
 
     /// As [`LoopbackBucket::make_dir`].

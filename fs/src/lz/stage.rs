@@ -29,7 +29,7 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
-use wizefs_zip::archive::{Archive, Edits, Keeper, MemberId, Pin, Policy, Stamp};
+use wizefs_zip::archive::{Archive, Edits, Keeper, MemberId, Options, Pin, Stamp};
 use wizefs_zip::archive::{lock, side_folder};
 use wizefs_zip::reader::Convention;
 
@@ -193,7 +193,7 @@ impl Stage {
                 last_seen::note(&folder, stamps)
             })
         };
-        let opened = Archive::open_kept(path, Policy::default(), None, Some(keeper), convention);
+        let opened = Archive::open(path, Options { keeper: Some(keeper), convention, ..Options::default() });
         let opened = opened.map_err(FsError::from).and_then(|archive| Ok((View::of(&archive)?, archive)));
         let leave_nothing = || {
             if let Err(error) = std::fs::remove_dir(&folder) {

@@ -13,7 +13,6 @@ use std::os::unix::ffi::OsStrExt;
 
 /// What an entry did not get, because of the user or the file system.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Applied {
     /// It has another owner.
     pub lacks_owner: bool,
@@ -31,8 +30,6 @@ pub struct Applied {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Closing {
     IfNeeded,
-    /// Only set-id bits are.
-    SetId,
     Never,
 }
 

@@ -11,7 +11,6 @@ pub(super) const LAST_BYTES: u64 = 32 << 20;
 
 /// Limits in bytes, beside that of [`Packs::set_limit`]. The default adds none, and lets nothing exceed that one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Allowance {
     /// The most to which the repair copy of a small file may bring the packs.
     pub small_copies: u64,
@@ -78,9 +77,7 @@ impl State {
             Need::Within(most) => Room::above_margin(limit.min(most)),
             Need::Repair => {
                 let copies = if is_small { allowance.small_copies } else { allowance.large_copies };
-                // With a store, packs leave the disk instead of filling it.
-                let reserve = if self.remote.has_store() { 0 } else { self.reserve };
-                Room::above_margin(limit.saturating_sub(reserve).min(copies))
+                Room::above_margin(limit.min(copies))
             }
             Need::Copy => Room::above_margin(u64::MAX),
             Need::Manifest => Room { limit: u64::MAX, uses_margin: allowance.may_fill_disk },

@@ -23,13 +23,12 @@ pub(super) const MAX_PACK_BYTES: u64 = 2 * super::PACK_BYTES;
 
 /// The result of [`Packs::check`].
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Checked {
     /// Bytes read.
     pub bytes: u64,
     /// The number of records that were damaged or missing.
     pub damaged: u64,
-    /// In a report of progress, the number from which [`Packs::check_from`] can continue after a crash.
+    /// In a report of progress, the number from which [`Packs::check`] can continue after a crash.
     pub next_pack: u64,
 }
 
@@ -297,17 +296,11 @@ impl Packs {
     /// Compare each record with its id. A damaged one is not kept from then on, unless the index has enough to write it again.
     /// `progress` is called after each pack. Sweeps do not wait for it, because this may take hours.
     ///
-    /// # Errors
-    /// [`FsError::Interrupted`] if `progress` breaks; the packs or the index cannot be read.
-    pub fn check(&self, progress: &mut dyn FnMut(&Checked) -> ControlFlow<()>) -> FsResult<Checked> {
-        self.check_from(0, progress)
-    }
-
-    /// As [`Packs::check`], without reading the packs whose numbers are below `first`.
+    /// The packs whose numbers are below `first` are not read.
     ///
     /// # Errors
-    /// The same errors.
-    pub fn check_from(&self, first: u64, progress: &mut dyn FnMut(&Checked) -> ControlFlow<()>) -> FsResult<Checked> {
+    /// [`FsError::Interrupted`] if `progress` breaks; the packs or the index cannot be read.
+    pub fn check(&self, first: u64, progress: &mut dyn FnMut(&Checked) -> ControlFlow<()>) -> FsResult<Checked> {
         let sweeping = self.sweeping.lock();
         self.has_losses().and_then(|_| self.sync())?;
         let mut missing = 0;

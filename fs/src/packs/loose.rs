@@ -17,7 +17,6 @@ use std::ops::ControlFlow;
 use std::os::fd::{AsFd, BorrowedFd};
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 const FOLDER: &str = "loose";
@@ -272,26 +271,6 @@ impl Packs {
                     checked.damaged += 1;
                 }
                 _ => {}
-            }
-        }
-        Ok(())
-    }
-
-    /// Move loose files into the packs while these have room, because a store takes only packs. `watch` may wrap each reader.
-    ///
-    /// # Errors
-    /// `ENOSPC` if some are left; the error of reading or writing.
-    pub fn pack_loose<R: Read>(self: &Arc<Self>, watch: impl Fn(File) -> R) -> FsResult<()> {
-        for path in self.loose_paths()? {
-            let Some(content) = content_of(&path) else { continue };
-            let Some(file) = self.open_loose(content)? else { continue };
-
-            self.store(&mut watch(file), u64::MAX)?;
-            self.sync()?;
-            if self.is_in_packs(content)? {
-                self.remove_loose(&path, |_| true)?;
-            } else {
-                self.set_loose_aside(content)?;
             }
         }
         Ok(())

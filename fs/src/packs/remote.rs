@@ -45,8 +45,6 @@ pub(super) enum Place {
 pub(super) struct Remote {
     fetch: Option<Fetch>,
     salvage: Option<Salvage>,
-    /// Whether packs may leave the disk.
-    evicts: bool,
     /// The bytes of the packs in [`Place::Both`].
     cached_bytes: u64,
     /// The bytes of the packs in [`Place::Remote`].
@@ -64,7 +62,6 @@ impl Remote {
 
 /// How the bytes of the packs are spread.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Spread {
     /// In packs that no store has.
     pub unsent: u64,
@@ -78,7 +75,6 @@ pub struct Spread {
 
 /// A pack on its way to the store.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Outgoing {
     /// The whole file.
     pub bytes: Vec<u8>,
@@ -149,7 +145,7 @@ impl Packs {
     /// Use a store from now on. The last pack gets no more records, because it may have been sent before a crash.
     pub fn attach(&self, fetch: Fetch) {
         let mut state = self.state.lock();
-        (state.remote.fetch, state.remote.evicts, state.active) = (Some(fetch), true, None);
+        (state.remote.fetch, state.active) = (Some(fetch), None);
         self.has_store.store(true, Ordering::Release);
     }
 
@@ -176,7 +172,7 @@ impl Packs {
     /// Use no store any more. What only it has is not kept then.
     pub fn detach(&self) {
         let mut state = self.state.lock();
-        (state.remote.fetch, state.remote.evicts) = (None, false);
+        state.remote.fetch = None;
         self.has_store.store(false, Ordering::Release);
         let keys: Vec<PackKey> = state.packs.keys().copied().collect();
         keys.into_iter().for_each(|key| state.unstore(key));
@@ -185,11 +181,6 @@ impl Packs {
     /// Whether a store takes these packs.
     pub fn has_store(&self) -> bool {
         self.has_store.load(Ordering::Acquire)
-    }
-
-    /// Let packs leave the disk for the limit, or only when the disk is too full.
-    pub fn set_eviction(&self, evicts: bool) {
-        self.state.lock().remote.evicts = evicts;
     }
 
     /// Where the bytes are.
@@ -263,11 +254,6 @@ impl Packs {
         })
     }
 
-    /// The names and sizes of the packs that only the store has, oldest first.
-    pub fn remote_packs(&self) -> Vec<(String, u64)> {
-        self.state.lock().remote_packs(|_| true)
-    }
-
     /// Put a pack on the disk, if only the store has it.
     ///
     /// # Errors
@@ -280,7 +266,7 @@ impl Packs {
     ///
     /// # Errors
     /// A pack cannot be removed.
-    pub fn evict(&self, more: u64) -> FsResult<()> {
+    pub(crate) fn evict(&self, more: u64) -> FsResult<()> {
         let mut state = self.state.lock();
         let limit = state.limit.unwrap_or(u64::MAX);
         self.evict_for(&mut state, more, Room::above_margin(limit)).map(drop)
@@ -318,7 +304,7 @@ impl Packs {
 
     /// Returns whether `more` bytes fit then. The packs that were used longest ago go first.
     pub(super) fn evict_for(&self, state: &mut State, more: u64, room: Room) -> FsResult<bool> {
-        let limit = if state.remote.evicts || state.remote.fetch.is_none() { room.limit } else { u64::MAX };
+        let limit = room.limit;
         let needed = state.local_bytes().saturating_add(more);
         if let Some((at, capacity)) = state.disk_capacity
             && at.elapsed() < CAPACITY_CACHED
@@ -412,13 +398,6 @@ impl Packs {
 }
 
 impl State {
-    pub(super) fn remote_packs(&self, is_wanted: impl Fn(&PackKey) -> bool) -> Vec<(String, u64)> {
-        let remote = self.packs.iter().filter(|(key, pack)| pack.place == Place::Remote && is_wanted(key));
-        let mut found: Vec<_> = remote.map(|(_, pack)| (pack.name.clone(), pack.length)).collect();
-        found.sort();
-        found
-    }
-
     fn unstore(&mut self, key: PackKey) {
         match self.packs.get(&key).map(|pack| pack.place) {
             Some(Place::Remote) => self.remove_pack(key),

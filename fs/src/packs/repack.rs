@@ -2,11 +2,9 @@
 
 use super::check::{MAX_PACK_BYTES, read_lossy, record_in};
 use super::index::PackKey;
-use super::record::Kind;
 use super::remote::{Place, key_of, rows_of};
 use super::{PACK_BYTES, Packs, STORE_DAMAGED};
 use crate::error::FsResult;
-use std::collections::HashSet;
 use std::ops::Range;
 
 /// Packs are merged when this many have a similar size.
@@ -21,15 +19,6 @@ impl Packs {
             Some(file) => read_lossy(&file, 0, file.metadata()?.len().min(MAX_PACK_BYTES) as usize),
             None => Ok(Vec::new()),
         }
-    }
-
-    /// Whether the disk has a pack with this BLAKE3. `None` if it is not there at all.
-    ///
-    /// # Errors
-    /// It cannot be read.
-    pub fn is_intact(&self, name: &str, blake3: &[u8; 32]) -> FsResult<Option<bool>> {
-        let bytes = self.local_copy(key_of(name)?)?;
-        Ok((!bytes.is_empty()).then(|| blake3::hash(&bytes) == *blake3))
     }
 
     /// The oldest packs of a tier that has enough of them in the store.
@@ -103,31 +92,6 @@ impl Packs {
             self.move_record(&record, &location)?;
         }
         Ok(true)
-    }
-
-    /// Copy the chunk lists of these packs from the index into a new pack, before they are given up. Without its list, a sweep would
-    /// erase the chunks that a content has in other packs, and the return of the lost pack could not complete it.
-    ///
-    /// # Errors
-    /// The packs or the index cannot be read or written.
-    pub fn keep_lists(&self, names: &[String]) -> FsResult<()> {
-        let keys: HashSet<PackKey> = names.iter().map(|name| key_of(name)).collect::<FsResult<_>>()?;
-        if keys.is_empty() {
-            return Ok(());
-        }
-
-        let _sweeping = self.sweeping.lock();
-        self.index.records(|rows| {
-            for (id, location) in rows {
-                if let Some(location) = location.filter(|it| it.kind == Kind::List && keys.contains(&it.pack))
-                    && let Some((record, _)) = record_in(&[], &id, &location)
-                {
-                    self.move_record(&record, &location)?;
-                }
-            }
-            Ok(())
-        })?;
-        self.sync().and_then(|()| self.index.sync())
     }
 
     /// Give up a pack that is damaged in the store. Each record moves from the disk or from `salvaged` into a new pack. Returns the number

@@ -19,7 +19,6 @@ const SMALL_PACK: (u64, u32) = (1 << 20, 4096);
 
 /// Why the packs are swept.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Purpose {
     /// To free space. Contents that are being read stay.
     Room,
@@ -225,25 +224,13 @@ impl Sweep<'_> {
         Ok(false)
     }
 
-    /// The names and sizes of the packs with marks that only the store has, oldest first.
-    pub fn remote_packs(&self) -> Vec<(String, u64)> {
-        let state = self.packs.state.lock();
-        state.remote_packs(|key| state.marks.as_ref().is_some_and(|marks| marks.packs.contains_key(key)))
-    }
-
     /// Remove what has no mark. Packs that are half empty are rewritten, and more of them until all have at most `target` bytes.
+    ///
+    /// `pace` is called before a pack is rewritten. If it breaks, the error is [`FsError::Interrupted`].
     ///
     /// # Errors
     /// The packs or the index cannot be read or written. Nothing that is marked is lost then.
-    pub fn finish(self, target: u64) -> FsResult<()> {
-        self.finish_paced(target, &mut |_| ControlFlow::Continue(()))
-    }
-
-    /// As [`Sweep::finish`]. `pace` is called before a pack is rewritten.
-    ///
-    /// # Errors
-    /// The same errors, and [`FsError::Interrupted`] if `pace` breaks.
-    pub fn finish_paced(self, target: u64, pace: Pace<'_>) -> FsResult<()> {
+    pub fn finish(self, target: u64, pace: Pace<'_>) -> FsResult<()> {
         if self.packs.state.lock().marks.as_ref().is_some_and(|marks| marks.purpose == Purpose::Room) {
             self.reset_census(false);
         }

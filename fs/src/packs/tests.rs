@@ -69,7 +69,7 @@ impl Disk {
     }
 
     pub(super) fn open(&self) -> Arc<Packs> {
-        let packs = Packs::open(self.folder.path().to_owned(), Box::new(self.rows.clone())).unwrap();
+        let packs = Packs::open(self.folder.path().to_owned(), Box::new(self.rows.clone()), &[]).unwrap();
         packs.set_limit(Some(u64::MAX));
         packs
     }
@@ -118,7 +118,7 @@ pub(super) fn read(packs: &Arc<Packs>, content: &[u8]) -> FsResult<bool> {
 fn sweep(packs: &Packs, purpose: Purpose, wanted: &[&[u8]]) {
     let sweep = packs.sweep(purpose).unwrap();
     wanted.iter().for_each(|content| sweep.mark(content.len() as u64, &id(content)).unwrap());
-    sweep.finish(0).unwrap();
+    sweep.finish(0, &mut |_| ControlFlow::Continue(())).unwrap();
 }
 
 /// With other cuts, old packs would stay readable, but a file that is saved again would share no piece with them.
@@ -205,11 +205,11 @@ fn a_flipped_bit_anywhere_gives_no_wrong_byte_and_heals() {
         disk.flip(at);
         let packs = disk.open();
         assert!(!matches!(read(&packs, &content), Ok(false)), "at {at}");
-        let checked = packs.check(&mut |_| ControlFlow::Continue(())).unwrap();
+        let checked = packs.check(0, &mut |_| ControlFlow::Continue(())).unwrap();
         assert!(checked.damaged > 0 || packs.has_losses().unwrap(), "at {at}");
         store(&packs, &content);
         assert!(read(&packs, &content).unwrap(), "at {at}");
-        assert_eq!(packs.check(&mut |_| ControlFlow::Continue(())).unwrap().damaged, 0, "at {at}");
+        assert_eq!(packs.check(0, &mut |_| ControlFlow::Continue(())).unwrap().damaged, 0, "at {at}");
     }
 }
 
@@ -279,7 +279,7 @@ fn a_sweep_does_not_wait_for_a_check() {
     let [erased, kept] = [1, 2].map(|seed| random(seed, 5000));
     let packs = disk.open();
     [&erased, &kept].into_iter().for_each(|content| store(&packs, content));
-    let checked = packs.check(&mut |_| {
+    let checked = packs.check(0, &mut |_| {
         sweep(&packs, Purpose::Erasure, &[&kept]);
         ControlFlow::Continue(())
     });
@@ -317,7 +317,7 @@ fn a_sweep_keeps_what_passes_and_readers_use() {
     let reader = packs.open_content(700_000, &id(&being_read)).unwrap();
     let sweep = packs.sweep(Purpose::Room).unwrap();
     store(&packs, &found_again);
-    sweep.finish(0).unwrap();
+    sweep.finish(0, &mut |_| ControlFlow::Continue(())).unwrap();
     running.write(&half[600_000..]);
     running.finish(&id(&half));
     reader.check().unwrap();
@@ -390,9 +390,11 @@ fn an_unpacked_file_gets_its_name_only_with_the_right_content() {
     let (packs, content) = (disk.open(), [random(1, 700_000), vec![0; 300_000]].concat());
     store(&packs, &content);
     packs.sync().unwrap();
+    let files = crate::Restoring::of(&crate::AnyBucket::Loopback(bucket)).unwrap();
     let unpack = |name: &str| {
-        let attributes = crate::Attributes { mode: 0o640, uid: 0, gid: 0, mtime_ns: 7 };
-        bucket.unpack(&crate::BucketPath::new(name).unwrap(), attributes, &packs, (1_000_000, id(&content)))
+        let metadata = crate::Metadata { mode: 0o640, mtime_ns: 7, ..Default::default() };
+        let source = crate::Source::Packs(&packs, 1_000_000, id(&content), None);
+        files.write(&crate::BucketPath::new(name).unwrap(), source, &metadata, crate::Replacing::Nothing)
     };
     unpack("whole").unwrap();
     assert!(unpack("whole").is_err());
@@ -414,7 +416,7 @@ fn quick_erasures_leave_exactly_what_a_full_one_would() {
     let first = packs.sweep(Purpose::Erasure).unwrap();
     first.reset_census(true);
     wanted.iter().for_each(|content| assert!(first.count(content.len() as u64, &id(content)).unwrap()));
-    first.finish(u64::MAX).unwrap();
+    first.finish(u64::MAX, &mut |_| ControlFlow::Continue(())).unwrap();
 
     for seed in 8..28 {
         let (new, never_recorded) = (content(seed), random(100 + seed, 3000));
@@ -445,7 +447,7 @@ fn a_record_that_was_damaged_only_for_a_while_survives_a_sweep_unless_it_is_eras
         let content = random(1, 3000);
         store(&packs, &content);
         disk.flip(500);
-        assert_eq!(packs.check(&mut |_| ControlFlow::Continue(())).unwrap().damaged, 1);
+        assert_eq!(packs.check(0, &mut |_| ControlFlow::Continue(())).unwrap().damaged, 1);
         assert!(!packs.retry_damaged());
 
         disk.flip(500);

@@ -29,7 +29,6 @@ const TICK: Duration = Duration::from_millis(30);
 
 /// Why a file is examined.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Purpose {
     /// Its bytes stay. An edit becomes a foreign version, and damage is only noted.
     Use,

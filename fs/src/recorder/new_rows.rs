@@ -17,7 +17,7 @@ impl Recorder {
     ///
     /// # Errors
     /// The error of the sink or the backing.
-    pub fn imply_dirs(&self, dir: &Arc<Inode>, rows: &mut Vec<Row>) -> FsResult<()> {
+    pub(crate) fn imply_dirs(&self, dir: &Arc<Inode>, rows: &mut Vec<Row>) -> FsResult<()> {
         let (mut at, mut dirs) = (dir.clone(), Vec::new());
         while at.ino != Ino::ROOT && !at.recorded.load(Ordering::Acquire) {
             let name = self.current_name(&at)?;
@@ -43,7 +43,7 @@ impl Recorder {
     ///
     /// # Errors
     /// The error of the sink.
-    pub fn follows(&self, parent: &Inode, name: &OsStr, inode: &Arc<Inode>, stat: &Stat) -> FsResult<()> {
+    pub(crate) fn follows(&self, parent: &Inode, name: &OsStr, inode: &Arc<Inode>, stat: &Stat) -> FsResult<()> {
         match self.name_row(parent.id, name)? {
             Some(row) if row.kind == Kind::Directory && row.id != inode.id.0 => {
                 self.succeed((parent, name), &row, (inode, stat))
@@ -56,7 +56,7 @@ impl Recorder {
     ///
     /// # Errors
     /// The error of the sink.
-    pub fn dir_rows(&self, inode: &Inode, parent: &Inode, name: &OsStr, stat: &Stat) -> FsResult<Vec<Row>> {
+    pub(crate) fn dir_rows(&self, inode: &Inode, parent: &Inode, name: &OsStr, stat: &Stat) -> FsResult<Vec<Row>> {
         self.rows_of(inode.id, parent, name, stat, Settled::Directory)
     }
 
@@ -64,7 +64,14 @@ impl Recorder {
     ///
     /// # Errors
     /// The error of the sink.
-    pub fn rows_of(&self, id: Id, parent: &Inode, name: &OsStr, stat: &Stat, content: Settled) -> FsResult<Vec<Row>> {
+    pub(crate) fn rows_of(
+        &self,
+        id: Id,
+        parent: &Inode,
+        name: &OsStr,
+        stat: &Stat,
+        content: Settled,
+    ) -> FsResult<Vec<Row>> {
         self.marked_rows_of(id, (parent, name), stat, content, Mark::None)
     }
 

@@ -32,7 +32,7 @@ const REHASH_MAX: Duration = Duration::from_secs(60);
 
 /// Files that wait to be settled.
 #[derive(Debug, Default)]
-pub struct Queue {
+pub(crate) struct Queue {
     state: Mutex<QueueState>,
     work: Condvar,
     /// Signalled when a job ends, or when there is room again.
@@ -64,7 +64,7 @@ struct Waiting {
 
 impl Queue {
     /// Settle `inode` when a worker is free. With `now`, skip the pause of a file that changes all the time.
-    pub fn push(&self, inode: &Arc<Inode>, now: bool) {
+    pub(crate) fn push(&self, inode: &Arc<Inode>, now: bool) {
         if now {
             self.push_ready(inode);
         } else {
@@ -73,7 +73,7 @@ impl Queue {
     }
 
     /// As [`Queue::push`] without `now`, for a caller that holds the lock of the inode's `writing`.
-    pub fn push_locked(&self, inode: &Arc<Inode>, writing: &Writing) {
+    pub(crate) fn push_locked(&self, inode: &Arc<Inode>, writing: &Writing) {
         let now = Instant::now();
         let due = writing.due(now);
         // A file that is not hashed soon must not make programs wait.
@@ -161,12 +161,12 @@ impl Queue {
     }
 
     /// Number of jobs that have ended, for [`Queue::wait_for_job`].
-    pub fn jobs_ended(&self) -> u64 {
+    pub(crate) fn jobs_ended(&self) -> u64 {
         self.state.lock().jobs_ended
     }
 
     /// Wait until a job has ended since `seen`, but at most for `pause`.
-    pub fn wait_for_job(&self, seen: u64, pause: Duration) {
+    pub(crate) fn wait_for_job(&self, seen: u64, pause: Duration) {
         let mut state = self.state.lock();
         if state.jobs_ended == seen {
             self.ended.wait_for(&mut state, pause);
@@ -174,7 +174,7 @@ impl Queue {
     }
 
     /// Wait while the queue is full. Call this before another file is written.
-    pub fn wait_for_room(&self) {
+    pub(crate) fn wait_for_room(&self) {
         let mut state = self.state.lock();
         while state.is_full() && !state.stopping {
             self.ended.wait(&mut state);
@@ -187,7 +187,7 @@ impl Queue {
     }
 
     /// End the workers.
-    pub fn stop(&self) {
+    pub(crate) fn stop(&self) {
         self.state.lock().stopping = true;
         self.work.notify_all();
         self.ended.notify_all();

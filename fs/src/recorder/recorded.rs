@@ -47,7 +47,7 @@ impl Recorder {
     ///
     /// # Errors
     /// The error of the sink.
-    pub fn recorded_at(&self, path: &BucketPath) -> FsResult<Option<(At, NameRow)>> {
+    pub(crate) fn recorded_at(&self, path: &BucketPath) -> FsResult<Option<(At, NameRow)>> {
         let (mut dir, mut recorded) = (Id::ROOT, None);
         for name in path.components() {
             let Some(row) = self.name_row(dir, name)? else { return Ok(None) };
@@ -73,7 +73,7 @@ impl Recorder {
     ///
     /// # Errors
     /// The error of the sink.
-    pub fn unrecord(&self, _names: &Namespace<'_>, at: At, row: &NameRow, rows: &mut Vec<Row>) -> FsResult<()> {
+    pub(crate) fn unrecord(&self, _names: &Namespace<'_>, at: At, row: &NameRow, rows: &mut Vec<Row>) -> FsResult<()> {
         let mut gone = vec![(at, row.clone())];
         while let Some((at, row)) = gone.pop() {
             rows.push(table::delete(table::name_key(Id(at.0), OsStr::from_bytes(&at.1))));
@@ -96,7 +96,7 @@ impl Recorder {
     ///
     /// # Errors
     /// The error of the sink or the backing.
-    pub fn recognize(
+    pub(crate) fn recognize(
         &self,
         names: &Namespace<'_>,
         path: &BucketPath,
@@ -202,7 +202,13 @@ impl Recorder {
     ///
     /// # Errors
     /// The error of the sink.
-    pub fn rehomed(&self, (was, now): (Id, Id), name: &[u8], row: &NameRow, rows: &mut Vec<Row>) -> FsResult<()> {
+    pub(crate) fn rehomed(
+        &self,
+        (was, now): (Id, Id),
+        name: &[u8],
+        row: &NameRow,
+        rows: &mut Vec<Row>,
+    ) -> FsResult<()> {
         rows.push(table::delete(table::name_key(was, OsStr::from_bytes(name))));
         rows.push(table::set(table::name_key(now, OsStr::from_bytes(name)), row)?);
         if let Some(mut inode) = self.inode_row(Id(row.id))? {

@@ -28,7 +28,7 @@ impl Recorder {
     }
 
     /// Whether the kernel reads and writes `inode` itself. For a folder: whether it would for a new file.
-    pub fn passes_through(&self, inode: &Inode) -> bool {
+    pub(crate) fn passes_through(&self, inode: &Inode) -> bool {
         if !self.can_pass_through(inode) {
             return false;
         }

@@ -163,7 +163,10 @@ impl Recorder {
         }
 
         let groups = if tracking.intents.len() < MAX_OVERWRITES { groups } else { EVERYTHING };
-        if self.note_for_recovery(tracking, Intent::overwrite(inode.id.0, &groups, false)) {
+        if self.note_for_recovery(
+            tracking,
+            Intent::Overwrite { inode: inode.id.0, groups: groups.clone(), is_damaged: false },
+        ) {
             tracking.overwritten.add(groups);
         }
     }
@@ -183,7 +186,7 @@ impl Recorder {
 
     /// Tell a crash recovery that the foreign bytes of a file are gone.
     pub(super) fn note_emptied(&self, inode: &Inode, tracking: &mut Tracking) {
-        self.note_for_recovery(tracking, Intent::emptied(inode.id.0));
+        self.note_for_recovery(tracking, Intent::Emptied { inode: inode.id.0 });
     }
 
     fn note_for_recovery(&self, tracking: &mut Tracking, intent: Intent) -> bool {
@@ -252,7 +255,7 @@ impl Recorder {
 
         tracking.mark = mark;
         let intent = match mark {
-            Mark::Damaged => Intent::overwrite(inode.id.0, &EVERYTHING, true),
+            Mark::Damaged => Intent::Overwrite { inode: inode.id.0, groups: EVERYTHING, is_damaged: true },
             _ => Intent::Write { inode: inode.id.0, at: (0, Vec::new()), sealed: None, foreign: true },
         };
         self.note_for_recovery(tracking, intent);

@@ -21,7 +21,7 @@ impl Recorder {
     ///
     /// # Errors
     /// The intent cannot be noted, or the table cannot be read. No writer is counted.
-    pub fn begin_write(&self, inode: &Arc<Inode>, truncates: bool, who: Caller) -> FsResult<()> {
+    pub(crate) fn begin_write(&self, inode: &Arc<Inode>, truncates: bool, who: Caller) -> FsResult<()> {
         self.begin_writer(inode, truncates, Some(who))?;
         self.expect_overwrite(inode).inspect_err(|_| self.end_write(inode, false))
     }
@@ -100,14 +100,20 @@ impl Recorder {
     ///
     /// # Errors
     /// The intent cannot be written.
-    pub fn note_write(&self, inode: &Inode, sealed: Option<(u64, i64)>, foreign: bool, who: Caller) -> FsResult<u64> {
+    pub(crate) fn note_write(
+        &self,
+        inode: &Inode,
+        sealed: Option<(u64, i64)>,
+        foreign: bool,
+        who: Caller,
+    ) -> FsResult<u64> {
         let at = inode.names().first().map_or((0, Vec::new()), at_of);
         let intent = Intent::Write { inode: inode.id.0, at, sealed, foreign };
         self.intents.note(intent, who.uid, who.pid)
     }
 
     /// A writer of `inode` has ended. The last one passes the file to the workers.
-    pub fn end_write(&self, inode: &Arc<Inode>, flushed: bool) {
+    pub(crate) fn end_write(&self, inode: &Arc<Inode>, flushed: bool) {
         if inode.writing.lock().writers == 1 {
             self.notice_mapped_save(inode);
         }
@@ -130,7 +136,14 @@ impl Recorder {
 
     /// Mark a file as unreported, because it was just created, or because its content must be checked for another reason than a
     /// writer.
-    pub fn mark_dirty(&self, inode: &Arc<Inode>, writing: &mut Writing, intents: Vec<u64>, cause: Cause, stat: &Stat) {
+    pub(crate) fn mark_dirty(
+        &self,
+        inode: &Arc<Inode>,
+        writing: &mut Writing,
+        intents: Vec<u64>,
+        cause: Cause,
+        stat: &Stat,
+    ) {
         match &mut writing.dirty {
             Some(dirty) => {
                 dirty.intents.extend(intents);
@@ -145,7 +158,7 @@ impl Recorder {
 
     /// `inode` has no name any more. Unless a program is still writing it, there is nothing left to report, and a hash in
     /// progress is stopped.
-    pub fn drop_content(&self, inode: &Inode, writing: &mut Writing) {
+    pub(crate) fn drop_content(&self, inode: &Inode, writing: &mut Writing) {
         if writing.writers > 0 {
             return;
         }
@@ -163,7 +176,7 @@ impl Recorder {
     }
 
     /// The content of `inode` has been reported, or the file is gone. Call this while `writing` is locked.
-    pub fn mark_clean(&self, inode: &Inode) {
+    pub(crate) fn mark_clean(&self, inode: &Inode) {
         self.dirty.lock().remove(&inode.id);
         self.queue.forget(inode);
         self.settle_failures.lock().remove(&inode.id.0);
@@ -177,12 +190,12 @@ impl Recorder {
     }
 
     /// Every inode with unreported content.
-    pub fn dirty_inodes(&self) -> Vec<Arc<Inode>> {
+    pub(crate) fn dirty_inodes(&self) -> Vec<Arc<Inode>> {
         self.dirty.lock().values().map(|(inode, _)| inode.clone()).collect()
     }
 
     /// Number of inodes with unreported content.
-    pub fn dirty_count(&self) -> usize {
+    pub(crate) fn dirty_count(&self) -> usize {
         self.dirty.lock().len()
     }
 }

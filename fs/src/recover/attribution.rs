@@ -56,15 +56,6 @@ impl<'a> Claims<'a> {
             left,
         };
         for UnfinishedIntent { id, intent, .. } in found {
-            if let (Intent::Write { inode, foreign, .. }, Some(groups)) = (intent, intent.overwritten_groups()) {
-                claims.overwritten.entry(*inode).or_default().add(groups);
-                claims.damaged.extend(foreign.then_some(*inode));
-                // After a power cut, the old bytes may be back.
-                if intent.is_emptying() && !left.machine_went_down() {
-                    claims.note_emptied(*inode);
-                }
-                continue;
-            }
             if let Intent::Write { inode, .. } | Intent::Link { inode, .. } | Intent::Rename { inode, .. } = intent {
                 claims.intents_of.entry(*inode).or_default().push(*id);
             }
@@ -74,6 +65,17 @@ impl<'a> Claims<'a> {
                     claims.written.insert(*inode, *id);
                     let known = claims.inodes.entry(*inode).or_insert((*id, *foreign));
                     *known = (*id, known.1 || *foreign);
+                }
+                Intent::Overwrite { inode, groups, is_damaged } => {
+                    claims.overwritten.entry(*inode).or_default().add(groups.clone());
+                    claims.damaged.extend(is_damaged.then_some(*inode));
+                }
+                Intent::Emptied { inode } => {
+                    claims.overwritten.entry(*inode).or_default().add(EVERYTHING);
+                    // After a power cut, the old bytes may be back.
+                    if !left.machine_went_down() {
+                        claims.note_emptied(*inode);
+                    }
                 }
                 Intent::Create { at } | Intent::Stage { at } => {
                     claims.names.insert(at, *id);

@@ -39,7 +39,7 @@ pub struct Session {
 
 /// What the last session left.
 #[derive(Debug, Clone, Default)]
-pub struct Left {
+pub(crate) struct Left {
     note: Option<Note>,
     heartbeat_ns: i64,
     /// When it was first found dead.
@@ -72,17 +72,17 @@ impl Left {
     }
 
     /// Whether it did not end cleanly.
-    pub fn unclean(&self) -> bool {
+    pub(crate) fn unclean(&self) -> bool {
         self.note.as_ref().is_some_and(|note| !note.clean)
     }
 
     /// Whether it did not end cleanly and the machine has been restarted since, so that unsynced data is lost.
-    pub fn machine_went_down(&self) -> bool {
+    pub(crate) fn machine_went_down(&self) -> bool {
         self.unclean() && self.note.as_ref().is_some_and(|note| note.boot_id != self.boot_id)
     }
 
     /// Whether a change at this time belongs to the session. True only after a restart of the machine.
-    pub fn covers(&self, ctime_ns: i64) -> bool {
+    pub(crate) fn covers(&self, ctime_ns: i64) -> bool {
         let Some(note) = self.note.as_ref().filter(|_| self.machine_went_down()) else { return false };
         // If the clock was set back during the session, only its last minute is known.
         let was_set_back = note.began_ns > self.heartbeat_ns.saturating_add(AFTER_HEARTBEAT_NS);
@@ -91,7 +91,7 @@ impl Left {
     }
 
     /// The smallest number for the next intent.
-    pub fn next_intent(&self) -> u64 {
+    pub(crate) fn next_intent(&self) -> u64 {
         self.note.as_ref().map_or(1, |note| note.next_intent)
     }
 }
@@ -101,7 +101,7 @@ impl Session {
     ///
     /// # Errors
     /// [`FsError::State`] if the session file cannot be read.
-    pub fn begin(state: &Path, boot_id: &str) -> FsResult<(Self, Left)> {
+    pub(crate) fn begin(state: &Path, boot_id: &str) -> FsResult<(Self, Left)> {
         let path = state.join("session");
         let left = match std::fs::read(&path) {
             Ok(bytes) => Left {
@@ -134,7 +134,7 @@ impl Session {
     ///
     /// # Errors
     /// The file cannot be written.
-    pub fn write(&self, recorder: &Recorder, clean: bool) -> FsResult<()> {
+    pub(crate) fn write(&self, recorder: &Recorder, clean: bool) -> FsResult<()> {
         let note = Note {
             boot_id: self.boot_id.clone(),
             began_ns: self.began_ns,

@@ -21,7 +21,6 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// What an entry is made of. Each hash is the BLAKE3 that the content must have.
-#[non_exhaustive]
 pub enum Source<'a> {
     /// A verified content. Its zeros become holes.
     Bytes(&'a mut dyn Read),
@@ -43,7 +42,6 @@ pub enum Source<'a> {
 
 /// What may be at the path.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub enum Replacing<'a> {
     /// The path must be free.
     Nothing,
@@ -170,7 +168,7 @@ impl Restoring {
         let fs = self.inner.vfs();
         self.change(path, |dir, name| {
             if !matches!(replacing, Replacing::Nothing) {
-                match fs.remove_if(dir, name, Cause::Put, replacing.expected()) {
+                match fs.remove_in(dir, name, Cause::Put, replacing.expected()) {
                     Err(error) if error.errno() == Errno::NOENT => {}
                     removed => _ = removed?,
                 }

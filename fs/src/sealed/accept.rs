@@ -28,18 +28,11 @@ impl SealedBucket {
     /// As [`LoopbackBucket::accept`](crate::LoopbackBucket::accept). Records that cannot be decrypted are set aside, and read as
     /// zeros from then on.
     ///
-    /// # Errors
-    /// As there; [`FsError::Damaged`] if nothing of the file can be decrypted.
-    pub fn accept(&self, path: &BucketPath) -> FsResult<u64> {
-        self.accept_with_warning(path).map(|(number, _)| number)
-    }
-
-    /// As [`SealedBucket::accept`]. Also returns a sentence for the owner if content is corrected or lost, or if a stray
-    /// got another name.
+    /// Also returns a sentence for the owner if content is corrected or lost, or if a stray got another name.
     ///
     /// # Errors
-    /// The same errors.
-    pub fn accept_with_warning(&self, path: &BucketPath) -> FsResult<(u64, Option<String>)> {
+    /// As there; [`FsError::Damaged`] if nothing of the file can be decrypted.
+    pub fn accept(&self, path: &BucketPath) -> FsResult<(u64, Option<String>)> {
         self.accept_with(path, Cause::Put, Loss::Allowed)
     }
 
@@ -64,7 +57,7 @@ impl SealedBucket {
                 }
                 _ => {}
             }
-            number = self.inner().accept_with(&stored, cause)?;
+            number = self.inner().accept(&stored, cause)?;
         }
         Ok((number, (!warnings.is_empty()).then(|| warnings.join("; "))))
     }

@@ -42,7 +42,6 @@ impl SealedBucket {
     }
 
     /// Whether a program has met another damaged file since the last call.
-    #[doc(hidden)]
     pub fn take_damage_notice(&self) -> bool {
         self.fs.damage.lock().as_mut().is_some_and(|(_, is_new)| std::mem::take(is_new))
     }

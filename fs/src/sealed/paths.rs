@@ -49,12 +49,7 @@ impl SealedBucket {
     ///
     /// # Errors
     /// As there.
-    pub fn put(&self, path: &BucketPath, mode: Option<u32>, data: &mut dyn Read) -> FsResult<Stored> {
-        self.put_with_time(path, mode, None, data)
-    }
-
-    /// As [`Self::put`]. The file gets the modification time `mtime_ns` before it is recorded, if there is one.
-    pub(crate) fn put_with_time(
+    pub fn put(
         &self,
         path: &BucketPath,
         mode: Option<u32>,
@@ -62,7 +57,7 @@ impl SealedBucket {
         data: &mut dyn Read,
     ) -> FsResult<Stored> {
         let mut stored = super::stream::SealedStream::new(&self.keys, data)?;
-        let put = self.inner().put_with_time(&self.stored_path(path)?, mode, mtime_ns, &mut stored)?;
+        let put = self.inner().put(&self.stored_path(path)?, mode, mtime_ns, &mut stored)?;
         Ok(Stored { size: opened_size(put.size).unwrap_or(put.size), ..put })
     }
 

@@ -35,15 +35,14 @@ pub fn open_stored(
 ///
 /// # Errors
 /// As [`crate::LoopbackBucket::metadata`].
-pub fn stored_metadata(backing: &Path, path: &BucketPath) -> FsResult<Metadata> {
+pub(crate) fn stored_metadata(backing: &Path, path: &BucketPath) -> FsResult<Metadata> {
     Metadata::of(open_below(backing, path, OFlags::PATH)?, |stat| Id::of(stat.ino, stat.btime_ns))
 }
 
-/// As [`stored_metadata`], with the recorded owner and ACLs if this machine could not set them. `sink` has the bucket's table.
+/// As `stored_metadata`, with the recorded owner and ACLs if this machine could not set them. `sink` has the bucket's table.
 ///
 /// # Errors
 /// As there; the sink cannot be read.
-#[doc(hidden)]
 pub fn recorded_metadata(backing: &Path, path: &BucketPath, sink: &dyn crate::ChangeSink) -> FsResult<Metadata> {
     let found = stored_metadata(backing, path)?;
     let id = if path.is_root() { Id::ROOT } else { Id(found.inode) };

@@ -188,7 +188,7 @@ impl SealedBucket {
     /// The ledger has a stray if it appeared shortly before a power cut.
     fn stray_is_gone(&self, stray: &Found) -> FsResult<()> {
         if self.inner().recorder().recorded_at(&stray.path)?.is_some() {
-            self.inner().accept(&stray.path)?;
+            self.inner().accept(&stray.path, crate::Cause::Put)?;
         }
         Ok(())
     }

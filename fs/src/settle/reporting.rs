@@ -87,7 +87,11 @@ impl Recorder {
     ///
     /// # Errors
     /// The error of the sink or the backing.
-    pub fn current_links(&self, inode: &Arc<Inode>, row: Option<&InodeRow>) -> FsResult<Vec<(Name, BucketPath)>> {
+    pub(crate) fn current_links(
+        &self,
+        inode: &Arc<Inode>,
+        row: Option<&InodeRow>,
+    ) -> FsResult<Vec<(Name, BucketPath)>> {
         let mut links = Vec::new();
         for name in inode.names() {
             if name.holds(inode)?
@@ -130,7 +134,7 @@ impl Recorder {
     ///
     /// # Errors
     /// The error of the sink or the backing.
-    pub fn dir_by_rows(&self, id: Id) -> FsResult<Option<Arc<Inode>>> {
+    pub(crate) fn dir_by_rows(&self, id: Id) -> FsResult<Option<Arc<Inode>>> {
         // Go up to the root through the reported names, and then open them from the top. There is no recursion, because the
         // directory may be thousands of levels deep.
         let (mut at, mut names) = (id, Vec::new());
@@ -156,7 +160,7 @@ impl Recorder {
     ///
     /// # Errors
     /// As [`Recorder::settle`].
-    pub fn report_open(&self, inode: &Arc<Inode>) -> FsResult<()> {
+    pub(crate) fn report_open(&self, inode: &Arc<Inode>) -> FsResult<()> {
         let names = self.lock_names();
         let mut writing = inode.writing.lock();
         let Some(dirty) = &mut writing.dirty else {

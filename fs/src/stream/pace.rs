@@ -26,7 +26,6 @@ const MAX_SAVE_BYTES: u64 = 1 << 30;
 /// How a wait has ended.
 #[must_use]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Waited {
     /// The ledger has it.
     Done,
@@ -36,7 +35,6 @@ pub enum Waited {
 
 /// Why the ledger lacks changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Delay {
     /// They come after a large file that is being hashed.
     LargeFile,

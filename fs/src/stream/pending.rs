@@ -80,7 +80,7 @@ impl Stream {
             count += 1;
         }
 
-        self.sink.submit_by(&changes, &actors, &rows)?;
+        self.sink.submit(&changes, &actors, &rows)?;
         Ok(count)
     }
 }

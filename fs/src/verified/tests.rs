@@ -16,7 +16,9 @@ impl Kept {
         let bytes: Vec<u8> = (0..size).map(|i| (i * 31 % 251) as u8).collect();
         std::fs::write(dir.path().join("f"), &bytes).unwrap();
         let boards = Outboards::new(dir.path().join("outboards")).unwrap();
-        let root = boards.hash(7, &Kept::file_in(&dir), size as u64, &mut || true).unwrap().unwrap().blake3;
+        let hashed = boards.hash_aside(&Kept::file_in(&dir), size as u64, &mut || true).unwrap().unwrap();
+        let root = hashed.hashes.blake3;
+        boards.keep(7, hashed);
         assert_eq!(blake3::hash(&bytes), root);
         Kept { dir, boards, bytes, root }
     }

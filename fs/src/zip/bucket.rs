@@ -93,7 +93,7 @@ impl ZipBucket {
         let has_passphrase = options.passphrase.is_some();
         private(&options.state)?;
         let convention = recorded_convention::of(&*sink)?;
-        let fs = Arc::new(ZipFs::open_by(convention, file, options.passphrase, Some(options.state.clone()))?);
+        let fs = Arc::new(ZipFs::open(file, convention, options.passphrase, Some(options.state.clone()))?);
         if has_passphrase {
             fs.check_passphrase()?;
         }
@@ -268,7 +268,7 @@ impl ZipBucket {
         let rows = vec![SinkRow { key: NEXT_KEY.to_vec(), value: Some(position.to_le_bytes().to_vec()) }];
         match op {
             Some(op) => {
-                self.stream.emit(Cause::Import, vec![op], rows);
+                self.stream.emit(crate::Actors::default(), Cause::Import, vec![op], rows, None);
             }
             None => self.stream.note(rows),
         }

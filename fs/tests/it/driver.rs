@@ -473,7 +473,7 @@ impl<const KIND: u8, const VERSIONS: bool, const PACKS: bool> Driven<KIND, VERSI
     pub(crate) fn put(&self, path: &str, data: &[u8]) -> Done {
         self.sink.hold_back(false);
         let path = wizefs_fs::BucketPath::new(path).unwrap();
-        self.bucket.put(&path, None, &mut &data[..]).map_err(|e| e.errno())?;
+        self.bucket.put(&path, None, None, &mut &data[..]).map_err(|e| e.errno())?;
         self.note_new_content();
         Ok(())
     }

@@ -110,7 +110,7 @@ fn a_sweep_that_has_chosen_to_drop_a_repair_copy_leaves_it_when_its_file_goes() 
         if is_removed {
             driver.unlink("a").unwrap();
         }
-        sweep.finish(0).unwrap();
+        sweep.finish(0, &mut |_| std::ops::ControlFlow::Continue(())).unwrap();
         assert_eq!(has(&driver, OLD), is_removed);
     }
 }

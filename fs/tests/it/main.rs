@@ -8,7 +8,6 @@ mod disk;
 mod driver;
 mod durability;
 mod fold;
-mod former_names;
 #[path = "../../../zip/tests/it/handmade.rs"]
 mod handmade;
 mod holes;

@@ -323,7 +323,7 @@ fn what_is_being_received_is_in_no_listing() {
         assert_eq!(std::fs::read_dir(driver.backing("")).unwrap().count(), 2);
         Ok(0)
     };
-    driver.bucket.put(&BucketPath::new("new").unwrap(), None, &mut Reading(look)).unwrap();
+    driver.bucket.put(&BucketPath::new("new").unwrap(), None, None, &mut Reading(look)).unwrap();
     assert_eq!(seen, [(vec!["old".to_owned()], 1)]);
     assert_eq!(driver.names(), ["new", "old"]);
 }
@@ -341,9 +341,9 @@ impl<F: FnMut(&mut [u8]) -> std::io::Result<usize>> std::io::Read for Reading<F>
 fn put_replaces_atomically_and_remove_removes() {
     let driver = Driver::new();
     let path = wizefs_fs::BucketPath::new("d/e/f").unwrap();
-    let stored = driver.bucket.put(&path, Some(0o644), &mut &b"one"[..]).unwrap();
+    let stored = driver.bucket.put(&path, Some(0o644), None, &mut &b"one"[..]).unwrap();
     assert_eq!((stored.size, stored.number), (3, 1));
-    driver.bucket.put(&path, Some(0o600), &mut &b"two"[..]).unwrap();
+    driver.bucket.put(&path, Some(0o600), None, &mut &b"two"[..]).unwrap();
     assert_eq!(driver.stored("d/e/f"), b"two");
     driver.bucket.remove(&path).unwrap();
     assert_eq!(driver.reported(), ["put put d/e/f", "put put d/e/f", "put remove d/e/f"]);
@@ -360,7 +360,7 @@ fn puts_of_one_path_at_once_are_all_reported_and_the_last_one_is_there() {
         let puts: Vec<_> = (0..PUTS)
             .map(|n| {
                 let (bucket, path) = (&driver.bucket, &path);
-                scope.spawn(move || (bucket.put(path, None, &mut n.to_string().as_bytes()).unwrap(), n))
+                scope.spawn(move || (bucket.put(path, None, None, &mut n.to_string().as_bytes()).unwrap(), n))
             })
             .collect();
         stored.extend(puts.into_iter().map(|put| put.join().unwrap()));

@@ -46,7 +46,7 @@ impl PackRows for Rows {
 }
 
 pub(crate) fn open(folder: &Path, rows: &Rows) -> Arc<Packs> {
-    let packs = Packs::open(folder.to_owned(), Box::new(rows.clone())).unwrap();
+    let packs = Packs::open(folder.to_owned(), Box::new(rows.clone()), &[]).unwrap();
     packs.set_allowance(allowance(u64::MAX));
     packs.set_keeps_replaced(true);
     packs.set_limit(Some(0));
@@ -80,8 +80,8 @@ impl ChangeSink for PackedSink {
         self.log.admits()
     }
 
-    fn submit(&self, changes: &[Change], rows: &[Row]) -> Result<(), SinkError> {
-        self.log.submit(changes, rows)
+    fn submit(&self, changes: &[Change], by: &[wizefs_fs::Actors], rows: &[Row]) -> Result<(), SinkError> {
+        self.log.submit(changes, by, rows)
     }
 
     fn row(&self, key: &[u8]) -> Result<Option<Vec<u8>>, SinkError> {

@@ -4,15 +4,25 @@ use super::driver::{Driven, Driver, LOOPBACK, LZ, tamper};
 use rustix::io::Errno;
 use std::os::unix::fs::MetadataExt;
 use wizefs_fs::error::FsResult;
-use wizefs_fs::{Attributes, BucketPath, Observed, Restoring};
+use wizefs_fs::{BucketPath, Metadata, Observed, Replacing, Restoring, Source};
 
 fn path(text: &str) -> BucketPath {
     BucketPath::new(text).unwrap()
 }
 
-fn own(mode: u32) -> Attributes {
+fn own(mode: u32) -> Metadata {
     let (uid, gid) = (rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw());
-    Attributes { mode, uid, gid, mtime_ns: 1_700_000_000_000_000_000 }
+    Metadata { mode, uid, gid, mtime_ns: 1_700_000_000_000_000_000, ..Metadata::default() }
+}
+
+fn put(
+    files: &Restoring,
+    path: &BucketPath,
+    metadata: Metadata,
+    old: Option<&Observed>,
+    mut data: &[u8],
+) -> FsResult<()> {
+    files.write(path, Source::Bytes(&mut data), &metadata, old.into()).map(drop)
 }
 
 fn observe<const KIND: u8>(driver: &Driven<KIND>, name: &str) -> Observed {
@@ -24,8 +34,8 @@ fn observe<const KIND: u8>(driver: &Driven<KIND>, name: &str) -> Observed {
 fn expect_untouchable<const KIND: u8>(driver: &Driven<KIND>, old: &Observed) {
     let files = Restoring::of(&driver.bucket).unwrap();
     let tried: [FsResult<()>; 4] = [
-        files.put(&old.found().path, own(0o644), Some(old), &mut &b"restored"[..]),
-        files.set_attributes(old, own(0o600)),
+        put(&files, &old.found().path, own(0o644), Some(old), b"restored"),
+        files.write(&old.found().path, Source::Present, &own(0o600), Replacing::Unchanged(old)).map(drop),
         files.rename(old, &path("moved")),
         files.remove(old),
     ];
@@ -44,7 +54,7 @@ fn keeps_what_has_changed<const KIND: u8>() {
     expect_untouchable(&driver, &old);
 
     let files = Restoring::of(&driver.bucket).unwrap();
-    assert_eq!(files.put(&path("a"), own(0o644), None, &mut &b"restored"[..]).unwrap_err().errno(), Errno::BUSY);
+    assert_eq!(put(&files, &path("a"), own(0o644), None, b"restored").unwrap_err().errno(), Errno::BUSY);
     driver.write("b", b"other").unwrap();
     assert_eq!(files.rename(&observe(&driver, "b"), &path("a")).unwrap_err().errno(), Errno::BUSY);
     assert!(files.has_content(&mut observe(&driver, "a"), 5, blake3::hash(b"later").as_bytes()).unwrap());
@@ -75,14 +85,14 @@ fn each_name_of_a_file_can_be_replaced_and_gets_exact_attributes_and_holes() {
     let files = Restoring::of(&driver.bucket).unwrap();
     let content = [&b"begin"[..], &vec![0; 1 << 20]].concat();
     for old in [observe(&driver, "a"), observe(&driver, "b")] {
-        files.put(&old.found().path, own(0o4477), Some(&old), &mut &content[..]).unwrap();
+        put(&files, &old.found().path, own(0o4477), Some(&old), &content).unwrap();
     }
     let found = driver.backing("b").metadata().unwrap();
     assert_eq!((found.mode() & 0o7777, found.mtime(), found.nlink()), (0o4477, 1_700_000_000, 1));
     assert!(found.blocks() < 100, "{found:?}");
     assert_eq!(driver.stored("b"), content);
 
-    files.put(&path("c"), Attributes { uid: 4711, ..own(0o4755) }, None, &mut &b"program"[..]).unwrap();
+    put(&files, &path("c"), Metadata { uid: 4711, ..own(0o4755) }, None, b"program").unwrap();
     let found = driver.backing("c").metadata().unwrap();
     assert_eq!(found.mode() & 0o7777, if found.uid() == 4711 { 0o4755 } else { 0o755 });
     driver.assert_recorded_is_there();

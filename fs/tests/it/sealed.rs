@@ -27,7 +27,7 @@ mod driver {
         std::fs::create_dir(&options.backing).unwrap();
         let (bucket, _) = SealedBucket::open(options, &SECRET, Arc::<MemorySink>::default()).unwrap();
         let path = BucketPath::new("file").unwrap();
-        bucket.put(&path, None, &mut &content[..]).unwrap();
+        bucket.put(&path, None, None, &mut &content[..]).unwrap();
         let stored = bucket.stored_path(&path).unwrap();
         let bytes = std::fs::read(folder.path().join("backing").join(stored.to_string())).unwrap();
         bucket.inner().close().unwrap();

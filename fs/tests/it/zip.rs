@@ -23,7 +23,7 @@ pub(crate) fn data(name: &str) -> PathBuf {
 }
 
 fn open(name: &str, passphrase: Option<&str>) -> ZipFs {
-    ZipFs::open(File::open(data(name)).unwrap(), passphrase.map(Into::into)).unwrap()
+    ZipFs::open(File::open(data(name)).unwrap(), Default::default(), passphrase.map(Into::into), None).unwrap()
 }
 
 /// The names in a directory, without `.` and `..`.
@@ -253,7 +253,7 @@ fn an_archive_written_while_it_is_open_is_not_read_any_more() {
     let dir = tempfile::tempdir().unwrap();
     let archive = dir.path().join("a.zip");
     std::fs::copy(data("infozip.zip"), &archive).unwrap();
-    let fs = ZipFs::open(File::open(&archive).unwrap(), None).unwrap();
+    let fs = ZipFs::open(File::open(&archive).unwrap(), Default::default(), None, None).unwrap();
     let hello = walk(&fs)["hello.txt"];
     let opened = fs.open(hello.ino, 0, ME).unwrap();
     File::options().append(true).open(&archive).unwrap().write_all(b"more").unwrap();

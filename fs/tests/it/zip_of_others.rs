@@ -14,7 +14,9 @@ fn on_windows(name: &[u8], content: &str) -> Member {
 
 #[test]
 fn nobody_concludes_from_the_links_of_a_directory_that_there_are_none_in_it() {
-    let fs = ZipFs::open(File::open(archive(&[Member::new("a/b/c", "")]).path()).unwrap(), None).unwrap();
+    let fs =
+        ZipFs::open(File::open(archive(&[Member::new("a/b/c", "")]).path()).unwrap(), Default::default(), None, None)
+            .unwrap();
     assert_eq!(walk(&fs)["a"].stat.nlink, 1);
 }
 
@@ -46,7 +48,7 @@ fn a_bucket_continues_to_show_the_paths_that_the_ledger_has_of_it() {
     assert_eq!(shown(&sink), now);
     assert_eq!(shown(&sink), now);
     // Remove the row, as in a bucket that was recorded before there was a second convention.
-    sink.submit(&[], &[Row { key: b"zip-convention".to_vec(), value: None }]).unwrap();
+    sink.submit(&[], &[], &[Row { key: b"zip-convention".to_vec(), value: None }]).unwrap();
     let before = ("A寸 nuevo.txt, Espa兀.jpg, Informaci▋.pdf, settings, settings (1)".to_owned(), "first".to_owned());
     assert_eq!(shown(&sink), before);
 }

@@ -12,7 +12,7 @@ use wizefs_ledger::store::{Batch, Column, Direction, Read, Store, SyncMode};
 /// Number of signatures that are made and checked.
 const SIGNATURES: u64 = 4_000;
 
-/// Signatures per second on one core, with k256.
+/// Signatures per second on one core, with libsecp256k1.
 pub(crate) fn signing(wallet: &Wallet) -> f64 {
     let started = Instant::now();
     for number in 0..SIGNATURES {

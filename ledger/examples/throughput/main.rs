@@ -55,7 +55,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     drop(ledger);
     let raw = per_second(count, floors::same_rows(&path, &dir.path().join("raw"), count, BLOCK)?);
     let put = per_second(count, took.wall);
-    println!("sign     {sign:>9.0} /s on one core (k256)");
+    println!("sign     {sign:>9.0} /s on one core (libsecp256k1)");
     println!("verify   {verify:>9.0} /s on one core (libsecp256k1)");
     println!("rows     {raw:>9.0} /s: the same rows in batches alone, one fsync per {BLOCK}");
     println!("put      {put:>9.0} /s to final = {:.2} of signing, {:.2} of the rows alone", put / sign, put / raw);
@@ -214,7 +214,7 @@ fn put(bucket: BucketId, number: u64) -> Draft {
     let hashes = Some(Hashes { blake3: random_looking(number), sha256: random_looking(number + (1 << 40)) });
     let put = Put {
         path: TreePath::new(path).unwrap_or_default(),
-        content: Content::File { size: number, hashes },
+        content: Content::File { size: number, hashes, is_sealed: false },
         mode: 0o644,
         uid: 1000,
         gid: 1000,

@@ -8,7 +8,7 @@ use super::merge::MOST_MERGED;
 use super::seal::{Laid, Parent, lay};
 use super::submit::local_batch;
 use super::*;
-use crate::block::{Finality, Header};
+use crate::block::{CertificateKind, Header};
 use crate::chain::certified::FinalBlock;
 use crate::parallel::in_parallel;
 use crate::state::apply::{At, apply_or_void};
@@ -76,7 +76,7 @@ impl Applied {
         self.taken.push(Waiting::new(txid, transaction, bytes.to_vec(), effects));
         self.reach = self.reach.max(match transaction.body() {
             _ if transaction.pair().is_some() => Reach::Ledger,
-            Some(body) if body.is_skip() || matches!(body, Body::File(_)) => Reach::Files,
+            Some(Body::Skip | Body::File(_)) => Reach::Files,
             _ => Reach::Node,
         });
         Ok(())
@@ -253,7 +253,7 @@ impl Ledger {
         let refused = |why: &str| LedgerError::Refused(format!("block {}: {why}", header.height));
         let sealer = self.read(Look(&Sealed(&*self.store)).signs_for(&header.sealer))?;
         let sealer = sealer.ok_or_else(|| refused("the key of its sealer is retired"))?;
-        if !self.may_be_sealed_by(&sealer, header.finality()) {
+        if !self.may_be_sealed_by(&sealer, header.certificate) {
             return Err(refused("its sealer may not seal it"));
         }
         let known = self.checked.lock().take_if(|(block, checked)| {
@@ -266,7 +266,7 @@ impl Ledger {
         )
     }
 
-    pub(super) fn may_be_sealed_by(&self, sealer: &PublicKey, kind: Finality) -> bool {
+    pub(super) fn may_be_sealed_by(&self, sealer: &PublicKey, kind: CertificateKind) -> bool {
         may_seal(&self.genesis, self.live.lock().nodes.as_ref(), sealer, kind)
     }
 
@@ -289,7 +289,7 @@ impl Ledger {
     /// Check the rest of a block that follows the last one.
     fn check(&self, header: &Header, signed: Signed<'_>) -> Result<Checked> {
         let refused = |why: &str| LedgerError::Refused(format!("block {}: {why}", header.height));
-        if let Some(broken) = self.header_rules(header.finality()).broken_by(header).next() {
+        if let Some(broken) = self.header_rules(header.certificate).broken_by(header).next() {
             return Err(refused(broken));
         }
         let sealed = Sealed(&*self.store);
@@ -301,7 +301,7 @@ impl Ledger {
                 why => refused(&format!("a transaction does not apply: {why}")),
             })?;
         }
-        let checked = self.lay_out(applied, &header.sealer, header.finality())?;
+        let checked = self.lay_out(applied, &header.sealer, header.certificate)?;
         let Header { time_us, stamp_bits, nonce, .. } = *header;
         if *header != (Header { time_us, stamp_bits, nonce, ..checked.header() }) {
             return Err(refused("its header does not match its transactions"));
@@ -310,7 +310,7 @@ impl Ledger {
     }
 
     /// The rules for the header of the next block.
-    pub(super) fn header_rules(&self, kind: Finality) -> HeaderRules {
+    pub(super) fn header_rules(&self, kind: CertificateKind) -> HeaderRules {
         let live = self.live.lock();
         HeaderRules::new(&self.genesis, live.nodes.as_ref(), Some(&live.tip.header), kind)
     }
@@ -334,7 +334,7 @@ impl Ledger {
     }
 
     /// Build the header and the rows of the next block.
-    pub(super) fn lay_out(&self, applied: Applied, sealer: &PublicKey, kind: Finality) -> Result<Checked> {
+    pub(super) fn lay_out(&self, applied: Applied, sealer: &PublicKey, kind: CertificateKind) -> Result<Checked> {
         let (tip, edge, voters) = {
             let live = self.live.lock();
             (live.tip.clone(), live.edge.clone(), live.voters.clone())

@@ -6,7 +6,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 
 use super::adopt::Applied;
 use super::*;
-use crate::block::{Finality, Header};
+use crate::block::{CertificateKind, Header};
 use crate::state::apply::{At, apply_or_void};
 use crate::state::{Look, Memo, stored};
 use crate::store::Read;
@@ -47,7 +47,6 @@ pub(super) fn within(lane: &[Vec<u8>], mut room: u64) -> &[Vec<u8>] {
 
 /// A final block for a machine that has missed it. Without a certificate, it has the bytes of a [`MergedBlock`].
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FinalBlock {
     /// The block.
     pub merged: MergedBlock,
@@ -90,12 +89,12 @@ impl Ledger {
         self.revive()?;
         let _sealer = self.sealer.lock();
         self.check_health()?;
-        if !self.may_be_sealed_by(self.wallet.public(), Finality::Stake) {
+        if !self.may_be_sealed_by(self.wallet.public(), CertificateKind::Stake) {
             return Err(LedgerError::Refused("this node has no vote".into()));
         }
         let mut lanes = lanes.iter().map(|lane| self.unsealed(lane)).collect::<Result<Vec<_>>>()?;
         lanes.sort_by_cached_key(|lane| cost_of(lane));
-        let (sealed, time_us) = (Sealed(&*self.store), self.header_rules(Finality::Stake).time_us(now_us));
+        let (sealed, time_us) = (Sealed(&*self.store), self.header_rules(CertificateKind::Stake).time_us(now_us));
         let (sealed, mut room) = (Memo::new(&sealed), MAX_BLOCK_COST);
         let mut applied = Applied::new(self.next_at(Some(time_us)));
         for (done, lane) in lanes.iter().enumerate() {
@@ -107,7 +106,7 @@ impl Ledger {
         }
         let signer = self.final_signer()?;
         let transactions = applied.taken.iter().map(|waiting| waiting.bytes.clone()).collect();
-        let checked = self.lay_out(applied, signer.public(), Finality::Stake)?;
+        let checked = self.lay_out(applied, signer.public(), CertificateKind::Stake)?;
         let block = Block::sign(Header { time_us, ..checked.header() }, &signer);
         let value = checked.value_of(&block.header);
         *self.checked.lock() = Some((block.clone(), checked));
@@ -173,7 +172,8 @@ impl Ledger {
     /// See [`LedgerError`].
     pub fn first_applicable<'a>(&self, lane: &'a [Vec<u8>], now_us: u64) -> Result<Option<&'a Vec<u8>>> {
         let sealed = Sealed(&*self.store);
-        let (sealed, at) = (Memo::new(&sealed), self.next_at(Some(self.header_rules(Finality::Stake).time_us(now_us))));
+        let (sealed, at) =
+            (Memo::new(&sealed), self.next_at(Some(self.header_rules(CertificateKind::Stake).time_us(now_us))));
         for bytes in within(self.unsealed(lane)?, MAX_BLOCK_COST) {
             let Ok(transaction) = Transaction::from_bytes(bytes) else { break };
             if self.is_passed_over(&sealed, at, &transaction, bytes)? {
@@ -218,7 +218,7 @@ impl Ledger {
     ///
     /// # Errors
     /// See [`LedgerError`].
-    pub fn certificate(&self, height: u64) -> Result<Option<Certificate>> {
+    pub(crate) fn certificate(&self, height: u64) -> Result<Option<Certificate>> {
         let bytes = self.read(self.store.get(Column::Meta, &certificate_key(height)))?;
         self.read(bytes.as_deref().map(stored).transpose())
     }

@@ -15,7 +15,7 @@ impl Ledger {
     ///
     /// # Errors
     /// See [`LedgerError`].
-    pub fn coins(&self, address: &AddressHash) -> Result<Vec<(OutputRef, u64)>> {
+    pub(crate) fn coins(&self, address: &AddressHash) -> Result<Vec<(OutputRef, u64)>> {
         let (mut coins, addresses) = (Vec::new(), self.addresses(address)?);
         self.outputs(&mut |place, output| {
             if addresses.contains(&output.address) {
@@ -131,7 +131,7 @@ impl Ledger {
         let transaction = Transaction::from_bytes(&bytes).map_err(|error| LedgerError::Refused(error.to_string()))?;
         let refuse = |why: &str| Err(LedgerError::Refused(why.into()));
         // A machine that has left the chain has no lane, and fetches its coins through another one.
-        let is_fetch = transaction.body().and_then(Body::action) == Some(Action::Stake(StakeOp::Fetch));
+        let is_fetch = matches!(transaction.body(), Some(Body::Action(Action::Stake(StakeOp::Fetch))));
         if !matches!(transaction.envelope, Envelope::Transfer(_)) && transaction.token().is_none() && !is_fetch {
             return refuse("only transfers and changes of tokens can be submitted");
         }

@@ -8,7 +8,6 @@ use crate::transaction::Body;
 
 /// When a bucket existed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Lifetime {
     /// The bucket.
     pub id: BucketId,

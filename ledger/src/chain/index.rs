@@ -74,11 +74,8 @@ pub(crate) fn bucket_of(txid: &TxId, transaction: &Transaction) -> Option<Bucket
         Body::DeleteBucket { bucket } | Body::Hand { bucket, .. } | Body::Copies { bucket, .. } => *bucket,
         Body::File(file) => file.bucket,
         Body::Token(op) => op.mint()?.bucket,
-        Body::KeyValue(_) => match body.action()? {
-            Action::Readers { bucket, .. } => bucket,
-            _ => return None,
-        },
-        Body::Nodes(_) | Body::Rotate(_) => return None,
+        Body::Action(Action::Readers { bucket, .. }) => *bucket,
+        Body::Action(_) | Body::KeyValue(_) | Body::Nodes(_) | Body::Rotate(_) | Body::Skip => return None,
     })
 }
 
@@ -91,7 +88,7 @@ pub(crate) fn index_rows(index: u64, txid: &TxId, transaction: &Transaction, put
     if let Some(ShardStatement { name, op: ShardOp::Anchor(anchor) }) = transaction.body().and_then(Body::shard)
         && let Ok(checkpoint) = Checkpoint::unchecked(&anchor.checkpoint)
     {
-        put(anchor_key(&name, anchor.restarts, checkpoint.size), encode(&index));
+        put(anchor_key(name, anchor.restarts, checkpoint.size), encode(&index));
     }
     if let Some(file) = transaction.file() {
         let (path, other) = file.op.paths();

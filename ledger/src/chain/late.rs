@@ -175,6 +175,6 @@ impl Ledger {
         let not_own = || LedgerError::Refused("a statement came too late, and its key is not here".into());
         let Envelope::Authored(late) = &late.envelope else { return Err(not_own()) };
         let key = self.keys.lock().iter().find(|key| *key.public() == late.author).cloned().ok_or_else(not_own)?;
-        Ok(self.unsigned(&late.author, late.sequence, now_us(), Body::SKIP)?.sign(&key))
+        Ok(self.unsigned(&late.author, late.sequence, now_us(), Body::Skip)?.sign(&key))
     }
 }

@@ -13,7 +13,6 @@ impl Ledger {
     ///
     /// # Errors
     /// See [`LedgerError`].
-    #[doc(hidden)]
     pub fn roaming(&self) -> Result<std::collections::BTreeSet<u64>> {
         let mut numbers = std::collections::BTreeSet::new();
         for node in self.nodes().filter(crate::Nodes::has_rules_4).unwrap_or_default().list {

@@ -4,7 +4,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 
 use super::adopt::Applied;
 use super::*;
-use crate::block::{Finality, Header};
+use crate::block::{CertificateKind, Header};
 use crate::mempool::{Draft, Statement};
 use crate::mine::stamp_soon;
 use crate::state::{Look, Memo};
@@ -158,8 +158,8 @@ impl Ledger {
         }
         let signer = self.final_signer()?;
         let transactions = applied.taken.iter().map(|waiting| waiting.bytes.clone()).collect();
-        let checked = self.lay_out(applied, signer.public(), Finality::Raft)?;
-        let rules = self.header_rules(Finality::Raft);
+        let checked = self.lay_out(applied, signer.public(), CertificateKind::Raft)?;
+        let rules = self.header_rules(CertificateKind::Raft);
         let header =
             Header { time_us: rules.time_us(now_us()), stamp_bits: rules.stamp_bits(wants_stamp), ..checked.header() };
         let block = Block::sign(stamp_soon(header), &signer);

@@ -52,7 +52,6 @@ pub struct Past {
 
 /// A name whose entry was removed.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Removed {
     /// The name in its directory.
     pub name: Vec<u8>,
@@ -64,7 +63,6 @@ pub struct Removed {
 
 /// The content of a file that left the tree.
 #[derive(Debug, Clone, PartialEq, Eq, borsh::BorshSerialize, borsh::BorshDeserialize)]
-#[non_exhaustive]
 pub struct Replaced {
     /// Log index of the transaction that ended it.
     pub index: u64,
@@ -94,7 +92,6 @@ impl Past {
     }
 
     /// The ledger in which its positions are valid: that which has made it, or else `original`.
-    #[doc(hidden)]
     pub fn ledger<'a>(&'a self, original: &'a Ledger) -> &'a Ledger {
         self.preview.as_deref().unwrap_or(original)
     }

@@ -8,7 +8,7 @@ use std::sync::{Arc, Weak};
 
 use super::seal::{Parent, lay};
 use super::{Ledger, LedgerError, Live, OpenOptions, Result};
-use crate::block::{Block, Finality};
+use crate::block::{Block, CertificateKind};
 use crate::checkpoint::LogKey;
 use crate::keyfile::KeyError;
 use crate::mempool::{Mempool, Waiting};
@@ -37,7 +37,6 @@ impl Ledger {
     ///
     /// # Errors
     /// See [`LedgerError`].
-    #[doc(hidden)]
     pub fn preview(self: &Arc<Ledger>) -> Result<Option<Arc<Ledger>>> {
         let _sealer = self.sealer.lock();
         let revision = self.revision();
@@ -77,7 +76,7 @@ impl Ledger {
         }
 
         let waiting: Vec<&Waiting> = pending.iter().map(|waiting| &**waiting).collect();
-        let kind = if self.is_staked() { Finality::Stake } else { Finality::Solo };
+        let kind = if self.is_staked() { CertificateKind::Stake } else { CertificateKind::Solo };
         let parent = Parent { genesis: &self.genesis, tip: Some(&tip), edge, voters, cache: None };
         let laid = self.read(lay(&*self.store, parent, &waiting, self.final_signer()?.public(), kind))?;
         let block = Block::sign(laid.header.clone(), &keys.wallet);

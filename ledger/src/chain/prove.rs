@@ -118,29 +118,23 @@ impl Ledger {
     /// checkpoint. Only the coinbase of the next block authenticates the state. So this seals an empty block, unless the last
     /// one is empty and already does that.
     ///
-    /// # Errors
-    /// The path is the root; or see [`LedgerError`].
-    pub fn prove_state(&self, bucket: &BucketId, path: &TreePath) -> Result<StateProof> {
-        self.prove_state_waiting(bucket, path, &|_| {})
-    }
-
-    /// As [`Ledger::prove_state`], also in a chain of several nodes. There, `wait` gets the height of the next block, and should
-    /// return when this node has that block. It may have any transactions.
+    /// In a chain of several nodes, `wait` gets the height of the next block, and should return when this node has that block. It
+    /// may have any transactions.
     ///
     /// # Errors
-    /// [`LedgerError::Refused`] if the block did not come; as [`Ledger::prove_state`].
-    pub fn prove_state_waiting(&self, bucket: &BucketId, path: &TreePath, wait: &dyn Fn(u64)) -> Result<StateProof> {
+    /// The path is the root; [`LedgerError::Refused`] if the block did not come; or see [`LedgerError`].
+    pub fn prove_state(&self, bucket: &BucketId, path: &TreePath, wait: &dyn Fn(u64)) -> Result<StateProof> {
         refuse_root(path)?;
         let (block, rows, coinbase) = self.prove_rows(wait, None, &|prove| self.rows_of_path(bucket, path, prove))?;
         Ok(StateProof { block, bucket: *bucket, path: path.clone(), rows, coinbase })
     }
 
-    /// As [`Ledger::prove_state_waiting`], after block `height`. Only the last state is stored, so for an earlier one this takes
+    /// As [`Ledger::prove_state`], after block `height`. Only the last state is stored, so for an earlier one this takes
     /// as long as a check of the chain up to that block.
     ///
     /// # Errors
     /// [`LedgerError::Refused`] if there is no such block, the bucket did not exist yet, or an erased transaction hides the state;
-    /// as [`Ledger::prove_state_waiting`].
+    /// as [`Ledger::prove_state`].
     pub fn prove_state_at(
         &self,
         bucket: &BucketId,
@@ -202,17 +196,11 @@ impl Ledger {
 
     /// Prove who owns a content after the last block. This may seal an empty block, as [`Ledger::prove_state`] does.
     ///
-    /// # Errors
-    /// [`LedgerError::Refused`] if the content has no token then; or see [`LedgerError`].
-    pub fn prove_token(&self, id: &TokenId) -> Result<TokenProof> {
-        self.prove_token_waiting(id, &|_| {})
-    }
-
-    /// As [`Ledger::prove_token`], with the `wait` of [`Ledger::prove_state_waiting`].
+    /// `wait` is that of [`Ledger::prove_state`].
     ///
     /// # Errors
-    /// As both.
-    pub fn prove_token_waiting(&self, id: &TokenId, wait: &dyn Fn(u64)) -> Result<TokenProof> {
+    /// [`LedgerError::Refused`] if the content has no token then; or see [`LedgerError`].
+    pub fn prove_token(&self, id: &TokenId, wait: &dyn Fn(u64)) -> Result<TokenProof> {
         let (block, rows, coinbase) = self.prove_rows(wait, None, &|prove| {
             let sealed = Sealed(&*self.store);
             let token = self.read(Look(&sealed).row::<Token>(&row::token(id)))?;
@@ -225,7 +213,7 @@ impl Ledger {
     }
 
     /// Prove the unspent outputs of these addresses after the last block, and the handovers of their keys. This needs the next block,
-    /// as [`Ledger::prove_state_waiting`] does.
+    /// as [`Ledger::prove_state`] does.
     ///
     /// # Errors
     /// [`LedgerError::Refused`] for more than 4,096 outputs; as there.

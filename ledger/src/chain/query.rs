@@ -177,7 +177,6 @@ impl Ledger {
     ///
     /// # Errors
     /// See [`LedgerError`].
-    #[doc(hidden)]
     pub fn bare_transaction_at(&self, index: u64) -> Result<Option<(TxId, Transaction)>> {
         if let Some(bytes) = self.read(self.store.get(Column::Transactions, &index.to_be_bytes()))?
             && let Ok(transaction) = Transaction::from_bytes(&bytes)
@@ -194,7 +193,6 @@ impl Ledger {
     ///
     /// # Errors
     /// See [`LedgerError`].
-    #[doc(hidden)]
     pub fn bare_transaction(&self, txid: &TxId) -> Result<Option<Transaction>> {
         if let Some(waiting) = self.live.lock().mempool.get(txid) {
             return Ok(Some(waiting.transaction()));

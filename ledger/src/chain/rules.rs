@@ -1,7 +1,7 @@
 //! Who may seal a block and what its header must satisfy under the rules of its chain, and the row that keeps programs with
 //! earlier rules from writing.
 
-use crate::block::{Finality, Genesis, Header};
+use crate::block::{CertificateKind, Genesis, Header};
 use crate::store::{Batch, Column, Store, SyncMode};
 use crate::transaction::Nodes;
 use crate::wallet::PublicKey;
@@ -39,19 +39,19 @@ pub(super) fn renew_marker(store: &dyn Store, nodes: &Nodes) {
 }
 
 /// Whether the wallet with the first key `sealer` may seal the next block: a single node seals by itself, several must agree.
-pub(crate) fn may_seal(genesis: &Genesis, nodes: Option<&Nodes>, sealer: &PublicKey, kind: Finality) -> bool {
+pub(crate) fn may_seal(genesis: &Genesis, nodes: Option<&Nodes>, sealer: &PublicKey, kind: CertificateKind) -> bool {
     match (nodes, kind) {
-        (None, kind) => *sealer == genesis.wallet && kind == Finality::Solo,
-        (Some(nodes), Finality::Solo) => nodes.seals(sealer) && nodes.list.len() == 1,
-        (Some(nodes), Finality::Raft) => nodes.seals(sealer) && !nodes.is_staked(),
-        (Some(nodes), Finality::Stake) => nodes.voters().any(|node| node.wallet == *sealer),
+        (None, kind) => *sealer == genesis.wallet && kind == CertificateKind::Solo,
+        (Some(nodes), CertificateKind::Solo) => nodes.seals(sealer) && nodes.list.len() == 1,
+        (Some(nodes), CertificateKind::Raft) => nodes.seals(sealer) && !nodes.is_staked(),
+        (Some(nodes), CertificateKind::Stake) => nodes.voters().any(|node| node.wallet == *sealer),
     }
 }
 
 /// Whether a block that [`may_seal`] refuses may be one with which a node continued alone. Such a block must also state
 /// a new epoch.
-pub(crate) fn may_recover(nodes: Option<&Nodes>, sealer: &PublicKey, kind: Finality) -> bool {
-    kind == Finality::Solo && nodes.is_some_and(|nodes| nodes.seals(sealer))
+pub(crate) fn may_recover(nodes: Option<&Nodes>, sealer: &PublicKey, kind: CertificateKind) -> bool {
+    kind == CertificateKind::Solo && nodes.is_some_and(|nodes| nodes.seals(sealer))
 }
 
 /// What the stamp and the time of the next block must be.
@@ -70,9 +70,9 @@ impl HeaderRules {
         genesis: &Genesis,
         nodes: Option<&Nodes>,
         parent: Option<&Header>,
-        kind: Finality,
+        kind: CertificateKind,
     ) -> HeaderRules {
-        let is_relaxed = kind != Finality::Solo && nodes.is_some_and(Nodes::has_rules_2);
+        let is_relaxed = kind != CertificateKind::Solo && nodes.is_some_and(Nodes::has_rules_2);
         HeaderRules {
             stamp_bits: genesis.stamp_bits,
             parent_time_us: parent.map_or(0, |parent| parent.time_us),

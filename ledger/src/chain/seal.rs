@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::index::index_rows;
 use super::*;
-use crate::block::{Finality, Header, HeaderVersion};
+use crate::block::{CertificateKind, Header, HeaderVersion};
 use crate::log::put_tile;
 use parking_lot::MutexGuard;
 
@@ -170,7 +170,12 @@ pub(super) fn genesis_block(
 }
 
 /// The coinbase of a block on this parent. `sealer` is the first key of the sealer's wallet.
-pub(crate) fn coinbase(genesis: &Genesis, tip: Option<&Block>, sealer: &PublicKey, kind: Finality) -> Transaction {
+pub(crate) fn coinbase(
+    genesis: &Genesis,
+    tip: Option<&Block>,
+    sealer: &PublicKey,
+    kind: CertificateKind,
+) -> Transaction {
     let coinbase = Coinbase {
         height: tip.map_or(0, |tip| tip.header.height + 1),
         previous_block: tip.map_or(Hash::ZERO, Block::hash),
@@ -178,7 +183,7 @@ pub(crate) fn coinbase(genesis: &Genesis, tip: Option<&Block>, sealer: &PublicKe
         address: sealer.address(),
         reward: match (tip, kind) {
             (None, _) => genesis.emission,
-            (_, Finality::Stake) => 0,
+            (_, CertificateKind::Stake) => 0,
             _ => genesis.reward,
         },
     };
@@ -192,7 +197,7 @@ fn assemble(
     wallet: &Wallet,
     log_key: &LogKey,
 ) -> std::result::Result<Sealing, StoreError> {
-    let laid = lay(read, parent, waiting, wallet.public(), Finality::Solo)?;
+    let laid = lay(read, parent, waiting, wallet.public(), CertificateKind::Solo)?;
     let block = Block::sign(stamp(laid.header.clone()), wallet);
     Ok(laid.finish(block, log_key))
 }
@@ -229,7 +234,7 @@ pub(super) fn lay(
     mut parent: Parent<'_>,
     waiting: &[&Waiting],
     sealer: &PublicKey,
-    kind: Finality,
+    kind: CertificateKind,
 ) -> std::result::Result<Laid, StoreError> {
     let mut batch = Batch::default();
     let coinbase = coinbase(parent.genesis, parent.tip, &Look(&Sealed(read)).first_key(sealer)?, kind);
@@ -259,7 +264,7 @@ pub(super) fn lay(
             parent.voters = Some(voters);
         }
     }
-    let (stamp_bits, certificate, nonce) = kind.fields(parent.genesis.stamp_bits);
+    let stamp_bits = if kind == CertificateKind::Stake { 0 } else { parent.genesis.stamp_bits };
     let header = Header {
         version: HeaderVersion::V1,
         chain: parent.genesis.chain_id(),
@@ -273,8 +278,8 @@ pub(super) fn lay(
         log_root: parent.edge.root(),
         state_root,
         stamp_bits,
-        certificate,
-        nonce,
+        certificate: kind,
+        nonce: 0,
     };
     Ok(Laid { header, edge: parent.edge, nodes, voters: parent.voters, batch })
 }

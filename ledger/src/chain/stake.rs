@@ -12,7 +12,6 @@ use crate::wallet::PublicKey;
 
 /// A request to which a machine has agreed, and that is not stated yet.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct OpenRequest {
     /// It is the same on all machines.
     pub id: Hash,
@@ -152,8 +151,8 @@ impl Ledger {
 
     fn request_in(&self, txid: &TxId) -> Result<Request> {
         let transaction = self.transaction(txid)?.and_then(|logged| logged.transaction);
-        match transaction.as_ref().and_then(Transaction::body).and_then(Body::action) {
-            Some(Action::Agree(agreement)) => Ok(agreement.request),
+        match transaction.as_ref().and_then(Transaction::body) {
+            Some(Body::Action(Action::Agree(agreement))) => Ok(agreement.request.clone()),
             _ => self.read(Err(StoreError::Corrupt(format!("the agreement {txid} is missing")))),
         }
     }

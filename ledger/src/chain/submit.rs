@@ -3,10 +3,10 @@
 use super::pieces::pieces_before;
 use super::*;
 use crate::mempool::{Draft, Statement};
-use crate::parallel::in_parallel_parts;
+use crate::parallel::in_parallel;
 use crate::state::{Look, Memo, Overlay};
 use crate::store::{Batch, SyncMode};
-use crate::transaction::{Authored, Body, BucketKind, Envelope, FileBody, TokenOp, Version};
+use crate::transaction::{Authored, Body, BucketKind, Content, Envelope, FileBody, FileOp, TokenOp, Version};
 use crate::wallet::{PublicKey, Signature};
 
 /// Number of pending transactions from which [`Ledger::submit`] waits, in a chain of several nodes.
@@ -134,7 +134,11 @@ impl Ledger {
             }
             guesses.push(self.with_priors(&look, transaction)?);
         }
-        let signed = in_parallel_parts(&guesses, |part| sign_all(author, part));
+        let signed = in_parallel(&guesses, |guess| {
+            let mut transaction = guess.clone();
+            let bytes = transaction.sign(author);
+            (transaction, bytes)
+        });
         let mut over = Overlay::new();
         let mut accepted = Vec::with_capacity(signed.len());
         for (number, (transaction, bytes)) in (0..).zip(signed) {
@@ -208,8 +212,13 @@ impl Ledger {
             Statement::Hand { bucket, owner } => Body::Hand { bucket, owner },
             Statement::Copies { bucket, copies } => Body::Copies { bucket, copies },
             Statement::KeyValue(pair) => {
-                pair.check_body().map_err(|what| LedgerError::Refused(what.into()))?;
+                pair.check_shape().map_err(|what| LedgerError::Refused(what.into()))?;
                 Body::KeyValue(pair)
+            }
+            Statement::Skip => Body::Skip,
+            Statement::Action(action) => {
+                action.check_shape().map_err(|what| LedgerError::Refused(what.into()))?;
+                Body::Action(action)
             }
             Statement::Token(op) => {
                 self.refuse_other_node(author)?;
@@ -222,7 +231,7 @@ impl Ledger {
                 Body::Nodes(nodes)
             }
             Statement::File { bucket, change, cause, op } => {
-                let body = FileBody { bucket, change, cause, prior: None, source: None, op, is_sealed: false };
+                let body = FileBody { bucket, change, cause, prior: None, source: None, op };
                 body.check_shape().map_err(|what| LedgerError::Refused(what.into()))?;
                 Body::File(body)
             }
@@ -242,7 +251,11 @@ impl Ledger {
             let priors = look.priors(&file.bucket, &file.op);
             (file.prior, file.source) = priors.map_err(|error| self.unread(error))?;
             let bucket = look.bucket(&file.bucket).map_err(|error| self.unread(error))?;
-            file.is_sealed = bucket.is_some_and(|bucket| bucket.kind == BucketKind::Sealed) && file.op.is_of_file();
+            if let FileOp::Put(put) | FileOp::Accept(put) = &mut file.op
+                && let Content::File { is_sealed, .. } = &mut put.content
+            {
+                *is_sealed = bucket.is_some_and(|bucket| bucket.kind == BucketKind::Sealed);
+            }
         }
         Ok(transaction)
     }
@@ -321,18 +334,6 @@ impl Ledger {
         self.check_health()?;
         self.sync_store()
     }
-}
-
-/// The signed transactions, and their bytes.
-fn sign_all(author: &Wallet, unsigned: &[Transaction]) -> Vec<(Transaction, Vec<u8>)> {
-    let hashes: Vec<Hash> = unsigned.iter().map(Transaction::signing_hash).collect();
-
-    let mut signed: Vec<(Transaction, Vec<u8>)> = Vec::with_capacity(unsigned.len());
-    for (mut transaction, signature) in unsigned.iter().cloned().zip(author.sign_hashes(&hashes)) {
-        let bytes = transaction.attach(signature);
-        signed.push((transaction, bytes));
-    }
-    signed
 }
 
 pub(super) fn local_batch(rows: &[Row]) -> Batch {

@@ -38,7 +38,7 @@ pub(crate) fn put(text: &str, content: u8) -> FileOp {
     let hashes = Some(Hashes { blake3: [content; 32], sha256: [content; 32] });
     FileOp::Put(Put {
         path: path(text),
-        content: Content::File { size: content.into(), hashes },
+        content: Content::File { size: content.into(), hashes, is_sealed: false },
         mode: 0o644,
         uid: 1000,
         gid: 1000,

@@ -11,7 +11,7 @@ use super::sealers::Sealers;
 use super::signatures::{Signatures, Signed, queue};
 use super::trie::Trie;
 use super::{Progress, Report, erased_leaf};
-use crate::block::{Block, Finality, Genesis};
+use crate::block::{Block, CertificateKind, Genesis};
 use crate::chain::index::{block_rows, index_rows, txid_key};
 use crate::chain::{HeaderRules, TIP, coinbase, may_recover, may_seal};
 use crate::codec::encode;
@@ -93,7 +93,7 @@ impl Run<'_> {
                 sealers: Sealers::default(),
                 certificates: Certificates::default(),
                 sealer: self.genesis.wallet,
-                finality: Finality::Solo,
+                finality: CertificateKind::Solo,
                 at: At::default(),
                 done: Replayed {
                     tip: None,
@@ -187,7 +187,7 @@ struct Replay<'s, 'a> {
     certificates: Certificates,
     /// The first key of the wallet that sealed this block.
     sealer: PublicKey,
-    finality: Finality,
+    finality: CertificateKind,
     at: At,
     done: Replayed,
 }
@@ -228,7 +228,7 @@ impl Replay<'_, '_> {
         for problem in self.header_problems(height, &block) {
             self.report.add(Some(height), None, problem);
         }
-        let (epoch, nodes, kind) = (self.sealers.epoch(), self.sealers.nodes.as_ref(), block.header.finality());
+        let (epoch, nodes, kind) = (self.sealers.epoch(), self.sealers.nodes.as_ref(), block.header.certificate);
         let sealer = self.sealers.signs_for(&block.header.sealer);
         let is_regular = sealer.is_some_and(|sealer| may_seal(self.genesis, nodes, &sealer, kind));
         let may_go_on_alone = sealer.is_some_and(|sealer| may_recover(nodes, &sealer, kind));
@@ -270,7 +270,7 @@ impl Replay<'_, '_> {
             (header.previous == tip.map_or(Hash::ZERO, Block::hash), "the hash of the previous block is wrong"),
         ];
         let parent = tip.map(|tip| &tip.header);
-        let of_chain = HeaderRules::new(self.genesis, self.sealers.nodes.as_ref(), parent, header.finality());
+        let of_chain = HeaderRules::new(self.genesis, self.sealers.nodes.as_ref(), parent, header.certificate);
         let broken = rules.into_iter().filter(|(holds, _)| !holds).map(|(_, problem)| problem);
         let unsigned = (!block.signature_holds()).then_some("the block's signature is not valid");
         broken.chain(of_chain.broken_by(header)).chain(unsigned).collect()

@@ -37,14 +37,14 @@ impl Sealers {
                 self.keys.entry(handover.new).or_insert(first);
                 self.keys.insert(handover.old, None);
             }
-            body => match body.and_then(Body::action) {
-                Some(Action::Stake(StakeOp::Back)) => {
-                    let wallet = transaction.author().and_then(|key| self.signs_for(key));
-                    self.end_vote(|node| Some(node.wallet) == wallet);
-                }
-                Some(Action::Stake(StakeOp::Evidence(double))) => self.end_vote(|node| node.cosigner_key == double.key),
-                _ => {}
-            },
+            Some(Body::Action(Action::Stake(StakeOp::Back))) => {
+                let wallet = transaction.author().and_then(|key| self.signs_for(key));
+                self.end_vote(|node| Some(node.wallet) == wallet);
+            }
+            Some(Body::Action(Action::Stake(StakeOp::Evidence(double)))) => {
+                self.end_vote(|node| node.cosigner_key == double.key)
+            }
+            _ => {}
         }
     }
 

@@ -14,7 +14,6 @@ const DOMAIN: &[u8] = b"wizefs anchor v1\0";
 
 /// An anchor that is in the log of a main chain. A [`super::Policy`] judges the checkpoint of its proof.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ProvenAnchor {
     /// The name of the shard.
     pub shard: Label,
@@ -32,7 +31,6 @@ pub struct ProvenAnchor {
 
 /// An anchor of a main chain that a policy trusts.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Anchored {
     /// The anchor.
     pub anchor: ProvenAnchor,
@@ -51,7 +49,7 @@ impl ProvenAnchor {
             return None;
         };
         Some(ProvenAnchor {
-            shard: name,
+            shard: name.clone(),
             restarts: anchor.restarts,
             checkpoint: Checkpoint::unchecked(&anchor.checkpoint).ok()?,
             time_us: logged.transaction.time_us()?,

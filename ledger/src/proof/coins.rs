@@ -10,7 +10,6 @@ use crate::transaction::Output;
 
 /// A proof that some outputs were unspent after a block. It does not show that there were no others.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct CoinProof {
     /// The block.
     pub block: u64,
@@ -22,7 +21,6 @@ pub struct CoinProof {
 
 /// What a [`CoinProof`] proves.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Coins {
     /// The unspent outputs.
     pub outputs: Vec<Output>,

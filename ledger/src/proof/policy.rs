@@ -70,11 +70,6 @@ impl Policy {
         policy.add_unique(key, &mut Taken::default()).ok().map(|()| policy)
     }
 
-    /// Trust one more chain under stake.
-    pub fn add_stake(&mut self, key: StakeKey) {
-        self.stakes.push(key);
-    }
-
     /// Whether it has a stake key for the log with this origin. Then the key of that log counts for nothing.
     pub fn has_stake_for(&self, origin: &str) -> bool {
         self.stakes.iter().any(|stake| stake.origin == origin)
@@ -92,7 +87,8 @@ impl Policy {
     }
 
     /// Trust one more log.
-    pub fn add_log(&mut self, log: Vkey) {
+    #[cfg(test)]
+    pub(crate) fn add_log(&mut self, log: Vkey) {
         self.logs.push(log);
     }
 

@@ -18,7 +18,6 @@ const MOST_LINES: usize = 8;
 
 /// The statement of a witness, and the way from its checkpoint to that of a proof.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct TimeLine {
     /// What the witness has seen.
     pub confirmed: Checkpoint,

@@ -24,7 +24,6 @@ pub struct Cosigner(pub(super) Witness);
 
 /// What a cosignature says, and whether a policy believes it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Cosignature {
     /// The name of the witness in the policy, or else the name in the line.
     pub name: String,

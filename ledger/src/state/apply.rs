@@ -13,7 +13,7 @@ use super::{
     BucketRecord, Counts, DirectoryId, Effect, Entry, EntryNode, EntryVersion, KeyRecord, Leaf, Look, Place,
     StoredValue, View, directory_id, row,
 };
-use crate::block::{Finality, Header};
+use crate::block::{CertificateKind, Header};
 use crate::codec::{Label, TreePath, encode};
 use crate::handover::Handover;
 use crate::hash::{BucketId, Hash, TxId};
@@ -42,8 +42,8 @@ pub(crate) struct At {
 
 impl At {
     pub(crate) fn of(header: &Header) -> At {
-        match header.finality() {
-            Finality::Solo => At::default(),
+        match header.certificate {
+            CertificateKind::Solo => At::default(),
             _ => At { height: header.height, time_us: header.is_staked().then_some(header.time_us) },
         }
     }
@@ -200,8 +200,8 @@ impl Step<'_> {
 
     fn authored(&mut self, authored: &Authored) -> Result<(), ApplyError> {
         let nodes = self.look().nodes()?.unwrap_or_default();
-        if authored.body.later_body().is_some() && !nodes.has_rules_2() {
-            let what = if authored.body.is_skip() { "a skip" } else { "this statement" };
+        if matches!(authored.body, Body::Skip | Body::Action(_)) && !nodes.has_rules_2() {
+            let what = if authored.body == Body::Skip { "a skip" } else { "this statement" };
             return Err(ApplyError::Rules(format!("{what} needs rules 2")));
         }
         let author = &self.wallet_of(&authored.author)?;
@@ -215,9 +215,8 @@ impl Step<'_> {
             self.check_right(&authored.body, &nodes, author)?;
         }
         match &authored.body {
-            body if body.later_body().is_some() => {
-                body.action().map_or(Ok(()), |action| self.action(action, &nodes, authored, author))
-            }
+            Body::Skip => Ok(()),
+            Body::Action(action) => self.action(action.clone(), &nodes, authored, author),
             Body::CreateBucket { name, kind } => self.create_bucket(name, *kind, author),
             Body::DeleteBucket { bucket } => {
                 let mut record = self.open_bucket(bucket, author)?;
@@ -356,7 +355,7 @@ impl Step<'_> {
         if self.look().priors(bucket, &body.op)? != (body.prior, body.source) {
             return Err(ApplyError::Prior);
         }
-        if body.is_sealed != (record.kind == BucketKind::Sealed && body.op.is_of_file()) {
+        if body.op.is_sealed() != (record.kind == BucketKind::Sealed && body.op.is_of_file()) {
             return refuse(format!("the files of bucket {} are stored in another way", record.name));
         }
         let mut tree = Tree { counts: self.look().counts(bucket)?, bucket: *bucket, step: self };
@@ -501,7 +500,6 @@ impl Tree<'_, '_> {
             gid: put.gid,
             mtime_ns: put.mtime_ns,
             evidence: put.evidence,
-            is_sealed: body.is_sealed,
         };
         self.write(&directory, name, EntryNode::Leaf(leaf));
         Ok(())

@@ -1,14 +1,12 @@
 //! What is recorded of a file or symbolic link.
 
-use std::io::{self, Read, Write};
-
 use borsh::{BorshDeserialize, BorshSerialize};
 
 use crate::hash::TxId;
 use crate::transaction::{Cause, Content, Evidence};
 
 /// A file's or symlink's recorded state.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Leaf {
     /// The put or accept that recorded this content, if a later transaction moved the entry. None if that is
     /// [`Entry::txid`](super::Entry::txid).
@@ -27,33 +25,14 @@ pub struct Leaf {
     pub mtime_ns: i64,
     /// How it was established that the content was complete.
     pub evidence: Evidence,
-    /// Whether this is a file that is stored encrypted. See [`Hashes`](crate::Hashes).
-    pub is_sealed: bool,
 }
 
 impl Leaf {
     /// SHA-256 of a file's content, if the ledger has it. Of an encrypted file, it has only a commitment.
     pub fn sha256(&self) -> Option<[u8; 32]> {
         match &self.content {
-            Content::File { hashes, .. } if !self.is_sealed => hashes.map(|hashes| hashes.sha256),
+            Content::File { hashes, is_sealed: false, .. } => hashes.map(|hashes| hashes.sha256),
             _ => None,
         }
-    }
-}
-
-impl BorshSerialize for Leaf {
-    fn serialize<W: Write>(&self, writer: &mut W) -> io::Result<()> {
-        (self.put, self.cause).serialize(writer)?;
-        self.content.write(self.is_sealed, writer)?;
-        (self.mode, self.uid, self.gid, self.mtime_ns, self.evidence).serialize(writer)
-    }
-}
-
-impl BorshDeserialize for Leaf {
-    fn deserialize_reader<R: Read>(reader: &mut R) -> io::Result<Leaf> {
-        let (put, cause) = BorshDeserialize::deserialize_reader(reader)?;
-        let (content, is_sealed) = Content::read(reader)?;
-        let (mode, uid, gid, mtime_ns, evidence) = BorshDeserialize::deserialize_reader(reader)?;
-        Ok(Leaf { put, cause, content, mode, uid, gid, mtime_ns, evidence, is_sealed })
     }
 }

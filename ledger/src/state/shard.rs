@@ -8,7 +8,6 @@ use crate::transaction::shard::Admission;
 
 /// What a main chain knows of a shard.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[non_exhaustive]
 pub struct Shard {
     pub(crate) version: EntryVersion,
     /// Its keys, as it was last admitted.

@@ -13,7 +13,6 @@ use crate::wallet::PublicKey;
 
 /// The locked coins of a wallet.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[non_exhaustive]
 pub struct Stake {
     pub(crate) version: EntryVersion,
     /// How many.

@@ -136,12 +136,12 @@ impl RocksStore {
     }
 
     /// Whether there is a store in `dir`, complete or not.
-    pub fn exists(dir: &Path) -> bool {
+    pub(crate) fn exists(dir: &Path) -> bool {
         dir.join("CURRENT").exists() || RocksStore::holds_rows(dir)
     }
 
     /// Whether files in `dir` hold rows of a store, even if the rest of it is missing. Creating a store there would delete them.
-    pub fn holds_rows(dir: &Path) -> bool {
+    pub(crate) fn holds_rows(dir: &Path) -> bool {
         let Ok(entries) = std::fs::read_dir(dir) else { return false };
         entries.flatten().any(|entry| match entry.path().extension().and_then(|ending| ending.to_str()) {
             Some("sst") => true,

@@ -13,11 +13,10 @@ use crate::wallet::PublicKey;
 /// Prefix of what the id of a request is the hash of.
 const REQUEST_DOMAIN: &[u8] = b"wizefs request v1\0";
 
-/// The body of a transaction. It needs rules 2. [`crate::Body::action`] finds it, and [`crate::Statement::from`] states it.
+/// The body of a transaction. It needs rules 2.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
-#[non_exhaustive]
 pub enum Action {
     /// The home of a bucket names the machines that may have its files.
     Readers {
@@ -38,7 +37,6 @@ pub enum Action {
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
-#[non_exhaustive]
 pub enum StakeOp {
     /// A machine locks coins. They give it no weight until the others agree.
     Lock {
@@ -59,7 +57,6 @@ pub enum StakeOp {
 
 /// Two messages of which an honest voter signs at most one.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[non_exhaustive]
 pub struct DoubleSignature {
     /// The cosigner key of the voter.
     pub key: [u8; 32],
@@ -76,7 +73,6 @@ impl DoubleSignature {
 
 /// What a machine says to a request. [`crate::Ledger::agreement`] makes one.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[non_exhaustive]
 pub struct Agreement {
     /// The SHA-256 of the row with the nodes. So a change of the nodes ends all requests.
     pub nodes: Hash,
@@ -97,7 +93,6 @@ impl Agreement {
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
-#[non_exhaustive]
 pub enum Request {
     /// A bucket gets another home.
     Hand {
@@ -151,6 +146,16 @@ impl StakeOp {
 }
 
 impl Action {
+    /// Its first byte.
+    pub(super) fn tag(&self) -> u8 {
+        match self {
+            Action::Readers { .. } => 7,
+            Action::Stake(_) => 17,
+            Action::Agree(_) => 25,
+            Action::Shard(_) => 26,
+        }
+    }
+
     /// Check the rules that need no state. The error is the broken rule.
     pub(crate) fn check_shape(&self) -> Result<(), &'static str> {
         match self {

@@ -1,25 +1,22 @@
 //! What a transaction says that a file or symbolic link contains.
 //!
-//! The bytes of a file's content begin with another tag if the file is stored encrypted. [`Content`] has no variant for that,
-//! because programs match it exhaustively. [`FileBody::is_sealed`] and `Leaf::is_sealed` say it instead.
+//! The bytes of a file's content begin with another tag if the file is stored encrypted.
 
 use std::io::{self, Read, Write};
 
-use borsh::de::EnumExt;
 use borsh::{BorshDeserialize, BorshSerialize};
 
-use super::{FileBody, FileOp, Put};
 use crate::codec::{MAX_TARGET, bounded_bytes, invalid};
 
 /// Tag of a file's content.
 const FILE: u8 = 0;
+/// Tag of a symbolic link's content.
+const SYMLINK: u8 = 1;
 /// Tag of the content of a file that is stored encrypted.
 const SEALED_FILE: u8 = 2;
 
 /// Content of an entry.
-#[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[borsh(use_discriminant = true)]
-#[repr(u8)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Content {
     /// A regular file.
     File {
@@ -27,13 +24,14 @@ pub enum Content {
         size: u64,
         /// None while writers are open, because the content may still change.
         hashes: Option<Hashes>,
-    } = FILE,
+        /// Whether it is stored encrypted, see [`Hashes`]. In a draft, the ledger sets this from the kind of the bucket.
+        is_sealed: bool,
+    },
     /// A symbolic link.
     Symlink {
         /// Where it points, 1 to 4,095 bytes.
-        #[borsh(deserialize_with = "target_bytes")]
         target: Vec<u8>,
-    } = 1,
+    },
 }
 
 /// Both hashes of a file's content.
@@ -49,65 +47,37 @@ impl Content {
     /// Size and BLAKE3 of a file as it is stored; `None` for a symbolic link.
     pub fn file(&self) -> Option<(u64, Option<[u8; 32]>)> {
         match self {
-            Content::File { size, hashes } => Some((*size, hashes.map(|hashes| hashes.blake3))),
+            Content::File { size, hashes, .. } => Some((*size, hashes.map(|hashes| hashes.blake3))),
             Content::Symlink { .. } => None,
         }
     }
 
-    /// Write the content with the tag that says how the file is stored.
-    pub(crate) fn write<W: Write>(&self, is_sealed: bool, writer: &mut W) -> io::Result<()> {
-        match self {
-            Content::File { size, hashes } if is_sealed => (SEALED_FILE, size, hashes).serialize(writer),
-            _ => self.serialize(writer),
-        }
-    }
-
-    /// Read what [`Content::write`] has written, and whether the file is encrypted.
-    pub(crate) fn read<R: Read>(reader: &mut R) -> io::Result<(Content, bool)> {
-        match u8::deserialize_reader(reader)? {
-            SEALED_FILE => Ok((Content::deserialize_variant(reader, FILE)?, true)),
-            tag => Ok((Content::deserialize_variant(reader, tag)?, false)),
-        }
+    /// Whether it is a file that is stored encrypted.
+    pub fn is_sealed(&self) -> bool {
+        matches!(self, Content::File { is_sealed: true, .. })
     }
 }
 
-impl Put {
-    fn write<W: Write>(&self, is_sealed: bool, writer: &mut W) -> io::Result<()> {
-        self.path.serialize(writer)?;
-        self.content.write(is_sealed, writer)?;
-        (self.mode, self.uid, self.gid, self.mtime_ns, self.evidence).serialize(writer)
-    }
-
-    fn read<R: Read>(reader: &mut R) -> io::Result<(Put, bool)> {
-        let path = BorshDeserialize::deserialize_reader(reader)?;
-        let (content, is_sealed) = Content::read(reader)?;
-        let (mode, uid, gid, mtime_ns, evidence) = BorshDeserialize::deserialize_reader(reader)?;
-        Ok((Put { path, content, mode, uid, gid, mtime_ns, evidence }, is_sealed))
-    }
-}
-
-impl BorshSerialize for FileBody {
+impl BorshSerialize for Content {
     fn serialize<W: Write>(&self, writer: &mut W) -> io::Result<()> {
-        (self.bucket, self.change, self.cause, self.prior, self.source).serialize(writer)?;
-        match &self.op {
-            FileOp::Put(put) | FileOp::Accept(put) if self.is_sealed => {
-                self.op.tag().serialize(writer)?;
-                put.write(true, writer)
-            }
-            op => op.serialize(writer),
+        match self {
+            Content::File { size, hashes, is_sealed: false } => (FILE, size, hashes).serialize(writer),
+            Content::File { size, hashes, is_sealed: true } => (SEALED_FILE, size, hashes).serialize(writer),
+            Content::Symlink { target } => (SYMLINK, target).serialize(writer),
         }
     }
 }
 
-impl BorshDeserialize for FileBody {
-    fn deserialize_reader<R: Read>(reader: &mut R) -> io::Result<FileBody> {
-        let (bucket, change, cause, prior, source) = BorshDeserialize::deserialize_reader(reader)?;
-        let (op, is_sealed) = match u8::deserialize_reader(reader)? {
-            FileOp::PUT => Put::read(reader).map(|(put, is_sealed)| (FileOp::Put(put), is_sealed))?,
-            FileOp::ACCEPT => Put::read(reader).map(|(put, is_sealed)| (FileOp::Accept(put), is_sealed))?,
-            tag => (FileOp::deserialize_variant(reader, tag)?, false),
-        };
-        Ok(FileBody { bucket, change, cause, prior, source, op, is_sealed })
+impl BorshDeserialize for Content {
+    fn deserialize_reader<R: Read>(reader: &mut R) -> io::Result<Content> {
+        match u8::deserialize_reader(reader)? {
+            tag @ (FILE | SEALED_FILE) => {
+                let (size, hashes) = BorshDeserialize::deserialize_reader(reader)?;
+                Ok(Content::File { size, hashes, is_sealed: tag == SEALED_FILE })
+            }
+            SYMLINK => Ok(Content::Symlink { target: target_bytes(reader)? }),
+            tag => Err(io::Error::new(io::ErrorKind::InvalidData, format!("Unexpected variant tag: {tag}"))),
+        }
     }
 }
 

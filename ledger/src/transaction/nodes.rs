@@ -66,7 +66,7 @@ impl Nodes {
     }
 
     /// Whether a wallet may seal blocks.
-    pub fn seals(&self, wallet: &PublicKey) -> bool {
+    pub(crate) fn seals(&self, wallet: &PublicKey) -> bool {
         self.of(wallet).is_some_and(|node| node.role == Role::Miner)
     }
 

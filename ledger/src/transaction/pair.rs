@@ -7,11 +7,11 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use crate::codec::{bounded_bytes, invalid};
 
 /// Maximum length of a key, in bytes.
-pub const MAX_KEY: usize = 1024;
+pub(crate) const MAX_KEY: usize = 1024;
 /// Maximum length of a part, in bytes.
 pub(crate) const MAX_PART: usize = 60_000;
 /// Maximum length of a value, in bytes.
-pub const MAX_VALUE: usize = 1 << 20;
+pub(crate) const MAX_VALUE: usize = 1 << 20;
 
 /// A new value of a key, or a part of one.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]

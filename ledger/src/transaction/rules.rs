@@ -14,7 +14,8 @@ impl Transaction {
         match &self.envelope {
             Envelope::Authored(Authored { body: Body::File(file), .. }) => file.check_shape(),
             Envelope::Authored(Authored { body: Body::Nodes(nodes), .. }) => nodes.check_shape(),
-            Envelope::Authored(Authored { body: Body::KeyValue(pair), .. }) => pair.check_body(),
+            Envelope::Authored(Authored { body: Body::KeyValue(pair), .. }) => pair.check_shape(),
+            Envelope::Authored(Authored { body: Body::Action(action), .. }) => action.check_shape(),
             Envelope::Authored(Authored { body: Body::Token(op), .. }) => op.check_shape(),
             Envelope::Transfer(transfer) => transfer.check_shape(),
             _ => Ok(()),

@@ -13,13 +13,12 @@ const DOMAIN: &[u8] = b"wizefs shard v1\0";
 /// No verifier key or stake key has more bytes.
 const MAX_KEY: usize = 256;
 /// The most buckets that a shard shows.
-pub const MAX_SHOWN: usize = 64;
+pub(crate) const MAX_SHOWN: usize = 64;
 /// The longest address that a shard shows, in bytes.
-pub const MAX_URL: usize = 512;
+pub(crate) const MAX_URL: usize = 512;
 
 /// A statement about the shard with this name.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[non_exhaustive]
 pub struct ShardStatement {
     /// It stays taken for ever.
     pub name: Label,
@@ -31,7 +30,6 @@ pub struct ShardStatement {
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
-#[non_exhaustive]
 pub enum ShardOp {
     /// A chain becomes a shard, or a shard is admitted again.
     Admit(Admission) = 0,
@@ -45,7 +43,6 @@ pub enum ShardOp {
 
 /// The keys of a shard.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[non_exhaustive]
 pub struct Admission {
     /// The verifier key of its log, or its stake key.
     pub key: String,
@@ -57,7 +54,6 @@ pub struct Admission {
 
 /// A checkpoint of a shard that continues the last one.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[non_exhaustive]
 pub struct Anchor {
     /// How often the shard has begun a history that does not continue the one before.
     pub restarts: u32,
@@ -69,7 +65,6 @@ pub struct Anchor {
 
 /// Buckets that a shard makes known.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[non_exhaustive]
 pub struct Show {
     /// One more than the counter of the shard, so that nobody can repeat an earlier statement.
     pub counter: u64,

@@ -8,7 +8,6 @@ use crate::voting::MessageKind;
 
 /// The precommits for one block. Machines may have different ones for the same block, so no hash covers it.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[non_exhaustive]
 pub struct Certificate {
     /// The round of the precommits.
     pub round: u32,

@@ -12,7 +12,6 @@ const DOMAIN: &[u8] = b"wizefs vote v1\0";
 /// The steps of a round.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
-#[non_exhaustive]
 pub enum MessageKind {
     /// The voter whose turn it is names a block.
     Proposal = 1,
@@ -24,7 +23,6 @@ pub enum MessageKind {
 
 /// An honest voter signs at most one for each set of voters, height, round and kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[non_exhaustive]
 pub struct Message {
     /// The id of the chain.
     pub chain: Hash,
@@ -44,7 +42,6 @@ pub struct Message {
 
 /// A message with its Ed25519 signature.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[non_exhaustive]
 pub struct SignedMessage {
     /// What is signed.
     pub message: Message,

@@ -20,7 +20,7 @@ pub(super) fn lines(mut logged: Vec<(u64, Transaction)>) -> Vec<ShardLine> {
         line.name = name.to_string();
         match op {
             ShardOp::Admit(admission) => {
-                (line.wallet, line.key) = (admission.wallet.to_string(), admission.key);
+                (line.wallet, line.key) = (admission.wallet.to_string(), admission.key.clone());
                 line.ended = false;
             }
             ShardOp::Anchor(anchor) => {
@@ -31,10 +31,9 @@ pub(super) fn lines(mut logged: Vec<(u64, Transaction)>) -> Vec<ShardLine> {
                 let shown =
                     show.buckets.iter().map(|(name, id)| ShownBucket { name: name.to_string(), id: id.to_string() });
                 line.buckets = shown.collect();
-                line.url = Some(show.url).filter(|url| !url.is_empty());
+                line.url = Some(show.url.clone()).filter(|url| !url.is_empty());
             }
             ShardOp::End(_) => line.ended = true,
-            _ => {}
         }
     }
     lines.into_values().filter(|line| !line.key.is_empty()).collect()

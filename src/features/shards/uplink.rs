@@ -236,8 +236,8 @@ impl<'a> Uplink<'a> {
     /// Have the main chain record a statement, and check that it has.
     pub(super) fn state_proven(&self, session: &mut Session, statement: &ShardStatement) -> Result<()> {
         let anchor = self.fresh_anchor(&session.position()?)?;
-        let stated = self.proven(&session.state(statement, anchor.as_ref())?.proof)?.body().and_then(Body::shard);
-        if stated.as_ref() == Some(statement) { Ok(()) } else { Err(self.unproven()) }
+        let stated = self.proven(&session.state(statement, anchor.as_ref())?.proof)?;
+        if stated.body().and_then(Body::shard) == Some(statement) { Ok(()) } else { Err(self.unproven()) }
     }
 
     /// The shards of the main chain. The node that answers can leave some out, or show an earlier state.

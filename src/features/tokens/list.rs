@@ -87,7 +87,7 @@ impl Tokens<'_> {
         self.node.seal()?;
         Cluster::of(self.node).try_for_newest();
         self.token_row(id)?;
-        let mut proof = self.node.with_next_block(|wait| self.node.ledger().prove_token_waiting(id, wait))?;
+        let mut proof = self.node.with_next_block(|wait| self.node.ledger().prove_token(id, wait))?;
         proof.coinbase.checkpoint = Cluster::of(self.node).cosigned(&proof.coinbase.checkpoint);
         Ok(proof.to_text())
     }

@@ -66,7 +66,7 @@ pub(in crate::node) fn make(kind: BucketKind, backing: &Path) -> Result<()> {
         BucketKind::Zip => Ok(()),
         // An archive that a crash left is as empty as a new one.
         BucketKind::Lz if backing.is_file() => Ok(()),
-        BucketKind::Lz => Archive::create(backing).map_err(errors::fs),
+        BucketKind::Lz => Archive::create(backing).map_err(|error| errors::fs(error.into())),
     }
 }
 
@@ -125,8 +125,9 @@ fn archive(from: &Path, kind: BucketKind, passfile: Option<&Path>, root: &Root, 
     let passphrase = passfile.map(passphrase).transpose()?;
     let file =
         File::open(&real).map_err(|e| Error::io(Kind::FileMissing, format!("cannot read {}", real.display()), &e))?;
-    let writable = if kind == BucketKind::Lz { Archive::expect_writable(&file) } else { Ok(()) };
-    let open = |form| ZipFs::open(file.try_clone()?, form)?.check_passphrase();
+    let writable =
+        if kind == BucketKind::Lz { Archive::expect_writable(&file).map_err(wizefs_fs::FsError::from) } else { Ok(()) };
+    let open = |form| ZipFs::open(file.try_clone()?, Default::default(), form, None)?.check_passphrase();
     let checked = writable.and_then(|()| unlock(passphrase.as_ref(), open));
     checked.map_err(|error| {
         let error = errors::fs(error);

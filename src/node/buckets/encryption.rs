@@ -306,7 +306,7 @@ impl Node {
         let used = bucket.fs()?;
         let AnyBucket::Sealed(fs) = &*used else { return Ok(()) };
         let path = BucketPath::new(KEY_FILE).map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
-        fs.inner().put(&path, Some(0o600), &mut &file[..]).map_err(errors::fs)?;
+        fs.inner().put(&path, Some(0o600), None, &mut &file[..]).map_err(errors::fs)?;
         Ok(())
     }
 

@@ -20,7 +20,7 @@ pub(crate) struct Changes {
 fn is_change(logged: &Logged) -> bool {
     let Some(transaction) = &logged.transaction else { return true };
     match transaction.body() {
-        Some(body) if body.is_skip() => false,
+        Some(Body::Skip) => false,
         Some(Body::KeyValue(pair)) => !pair.key.starts_with(TIME_KEY),
         _ => !matches!(transaction.envelope, Envelope::Coinbase(_)),
     }

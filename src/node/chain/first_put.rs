@@ -102,17 +102,7 @@ fn before_erased(ledger: &Ledger, history: &History, erased: &Logged, path: &Tre
 
 fn entry_of(txid: TxId, change: &FileBody, put: &Put) -> Entry {
     let Put { content, mode, uid, gid, mtime_ns, evidence, .. } = put.clone();
-    let leaf = Leaf {
-        put: None,
-        cause: change.cause,
-        content,
-        mode,
-        uid,
-        gid,
-        mtime_ns,
-        evidence,
-        is_sealed: change.is_sealed,
-    };
+    let leaf = Leaf { put: None, cause: change.cause, content, mode, uid, gid, mtime_ns, evidence };
     Entry { version: EntryVersion::V1, txid, node: EntryNode::Leaf(leaf) }
 }
 

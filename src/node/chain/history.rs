@@ -226,7 +226,7 @@ impl Node {
             log_root: header.log_root.to_string(),
             state_root: header.state_root.to_string(),
             stamp_bits: header.stamp_bits,
-            nonce: header.nonce,
+            nonce: api::log_line::shown_nonce(header),
             transactions,
         })
     }

@@ -199,7 +199,7 @@ impl<'a> Marks<'a> {
         let mut found = LedgerEntry::default();
         match &leaf.content {
             Content::File { hashes: None, .. } => return Ok(None),
-            Content::File { size, hashes: Some(hashes) } => {
+            Content::File { size, hashes: Some(hashes), .. } => {
                 found.size = *size;
                 found.hashes = Some(wizefs_fs::Hashes { blake3: hashes.blake3, sha256: hashes.sha256 });
             }

@@ -177,7 +177,7 @@ impl ProofRequest {
         let (id, path_there) = (bucket.id, bucket.tree_path(path)?);
         let prove_state = || {
             Cluster::of(node).try_for_newest();
-            node.with_next_block(|wait| node.ledger.prove_state_waiting(&id, &path_there, wait))
+            node.with_next_block(|wait| node.ledger.prove_state(&id, &path_there, wait))
         };
         let state = self.state.then(prove_state).transpose()?;
         let entry = match &state {
@@ -270,7 +270,7 @@ fn unchanged_since(
     let is_same = |old: &Content| match (old, &leaf.content, &subject.keys) {
         _ if *old == leaf.content => true,
         // The same bytes are encrypted differently each time that they are saved.
-        (Content::File { size, hashes: Some(old) }, Content::File { size: now, .. }, Some(keys)) if size == now => {
+        (Content::File { size, hashes: Some(old), .. }, Content::File { size: now, .. }, Some(keys)) if size == now => {
             sha256.is_some_and(|sha256| cipher::commitment(&keys.salt(&old.blake3), &sha256) == old.sha256)
         }
         _ => false,

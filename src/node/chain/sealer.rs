@@ -334,18 +334,14 @@ impl ChangeSink for WakingSink {
         self.notary.admits()
     }
 
-    fn submit(&self, changes: &[Change], rows: &[Row]) -> Result<(), SinkError> {
-        self.submit_by(changes, &[], rows)
-    }
-
     fn records_actors(&self) -> bool {
         self.notary.records_actors()
     }
 
-    fn submit_by(&self, changes: &[Change], by: &[wizefs_fs::Actors], rows: &[Row]) -> Result<(), SinkError> {
+    fn submit(&self, changes: &[Change], by: &[wizefs_fs::Actors], rows: &[Row]) -> Result<(), SinkError> {
         // Also wake the sealer before the submit, which may wait until the sealer has made room.
         self.shared.notice(self.ledger.pending().count() >= BLOCK_FULL);
-        self.notary.submit_by(changes, by, rows)?;
+        self.notary.submit(changes, by, rows)?;
         self.shared.notice(self.ledger.pending().count() >= BLOCK_FULL);
         Ok(())
     }

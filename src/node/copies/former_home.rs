@@ -95,7 +95,7 @@ impl Copies<'_> {
         let mut unpacked = Ok(());
         let visited = self.node.ledger.entries(id, &mut |path, entry| {
             let content = match entry.leaf().map(|leaf| &leaf.content) {
-                Some(Content::File { size, hashes: Some(hashes) }) => Some((*size, hashes.blake3)),
+                Some(Content::File { size, hashes: Some(hashes), .. }) => Some((*size, hashes.blake3)),
                 _ => None,
             };
             let Some(((size, blake3), path)) = content.zip(BucketPath::new(path.as_bytes()).ok()) else {

@@ -42,14 +42,14 @@ impl Readers<'_> {
         let start = namings.end;
         Copies::of(self.node).visit_final(id, Some(start), &mut |logged| {
             let index = logged.index.unwrap_or_default();
-            if let Some(Action::Readers { wallets, .. }) =
-                logged.transaction.as_ref().and_then(Transaction::body).and_then(Body::action)
+            if let Some(Body::Action(Action::Readers { wallets, .. })) =
+                logged.transaction.as_ref().and_then(Transaction::body)
             {
                 namings.author = logged.transaction.as_ref().and_then(Transaction::author).copied();
                 let readers = namings.readers.get_or_insert_default();
                 readers.retain(|wallet, _| wallets.contains(wallet));
                 for wallet in wallets {
-                    readers.entry(wallet).or_default().push(index);
+                    readers.entry(*wallet).or_default().push(index);
                 }
             }
             namings.end = index + 1;

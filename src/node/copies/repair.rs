@@ -161,7 +161,7 @@ impl Repairs<'_> {
             Some(Content::File { hashes: None, .. }) => {
                 return Err(Error::new(Kind::Busy, format!("{name}/{path} is still being written")));
             }
-            Some(Content::File { size, hashes: Some(Hashes { blake3, .. }) }) => {
+            Some(Content::File { size, hashes: Some(Hashes { blake3, .. }), .. }) => {
                 match self.other_name(&fs, &rights, (&stored, blake3)) {
                     Some(other) => save().and_then(|()| write(Source::Link(&other, *blake3)).map_err(failed))?,
                     None => self.write_content(path, Wanted { size: *size, blake3: *blake3 }, save, write)?,

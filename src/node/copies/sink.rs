@@ -228,7 +228,7 @@ impl ChangeSink for Follower {
         }
     }
 
-    fn submit(&self, changes: &[Change], rows: &[Row]) -> Result<(), SinkError> {
+    fn submit(&self, changes: &[Change], _by: &[wizefs_fs::Actors], rows: &[Row]) -> Result<(), SinkError> {
         let mut all: Vec<_> =
             rows.iter().map(|row| (bucket_key(&self.bucket, b'r', &row.key), row.value.clone())).collect();
         // A change that did not come from the other nodes is not on the chain.

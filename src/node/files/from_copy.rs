@@ -34,7 +34,7 @@ struct Recorded {
 impl Recorded {
     /// `None` for a link, and for a file without hashes.
     fn of(content: &Content, mode: u32, mtime_ns: i64) -> Option<Recorded> {
-        let Content::File { size, hashes: Some(hashes) } = content else { return None };
+        let Content::File { size, hashes: Some(hashes), .. } = content else { return None };
         Some(Recorded { size: *size, hashes: *hashes, mode, mtime_ns })
     }
 }
@@ -116,8 +116,8 @@ impl<'n> FromCopy<'n> {
         let mut repairs = copies.repairs(&self.bucket, &replaced)?;
         repairs.with_copy(&fs, path, hashes.blake3, |mask| {
             let stored = ignoring_write_protection(|| match is_stored {
-                true => fs.stored().put_with_time(&stored_path, Some(mode & mask), Some(mtime_ns), &mut content),
-                false => fs.put_with_time(path, Some(mode & mask), Some(mtime_ns), &mut content),
+                true => fs.stored().put(&stored_path, Some(mode & mask), Some(mtime_ns), &mut content),
+                false => fs.put(path, Some(mode & mask), Some(mtime_ns), &mut content),
             });
             stored.map(drop).map_err(|e| content.refused.unwrap_or_else(|| errors::cannot("restore", name, path, e)))
         })?;

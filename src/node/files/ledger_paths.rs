@@ -21,7 +21,9 @@ pub(in crate::node) fn opened(keys: &BucketKeys, stored: &TreePath) -> TreePath 
 /// Size and target as the owner knows them. The hashes stay those of the stored file.
 pub(super) fn opened_content(keys: &BucketKeys, content: &Content) -> Content {
     match content {
-        Content::File { size, hashes } => Content::File { size: opened_size(*size).unwrap_or(*size), hashes: *hashes },
+        Content::File { size, hashes, is_sealed } => {
+            Content::File { size: opened_size(*size).unwrap_or(*size), hashes: *hashes, is_sealed: *is_sealed }
+        }
         Content::Symlink { target } => {
             Content::Symlink { target: keys.opened_target(target).unwrap_or_else(|| target.clone()) }
         }

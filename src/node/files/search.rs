@@ -91,12 +91,12 @@ impl Pattern {
     }
 
     /// Whether the pattern begins the id of a transaction, or a hash of its content.
-    fn is_hash_of(&self, keys: Option<&BucketKeys>, txid: &Hash, content: Option<(&Content, bool)>) -> bool {
+    fn is_hash_of(&self, keys: Option<&BucketKeys>, txid: &Hash, content: Option<&Content>) -> bool {
         let Some(wanted) = &self.hash else { return false };
         let begins = |hash: &[u8; 32]| api::hex(hash).starts_with(wanted);
         match content {
-            Some((content @ Content::File { hashes: Some(hashes), .. }, is_sealed)) => {
-                let is_second = if is_sealed { self.is_committed(keys, content) } else { begins(&hashes.sha256) };
+            Some(content @ Content::File { hashes: Some(hashes), is_sealed, .. }) => {
+                let is_second = if *is_sealed { self.is_committed(keys, content) } else { begins(&hashes.sha256) };
                 begins(&txid.0) || begins(&hashes.blake3) || is_second
             }
             _ => begins(&txid.0),
@@ -104,7 +104,7 @@ impl Pattern {
     }
 
     fn is_hash_of_entry(&self, keys: Option<&BucketKeys>, entry: &Entry) -> bool {
-        self.is_hash_of(keys, &entry.content_txid(), entry.leaf().map(|leaf| (&leaf.content, leaf.is_sealed)))
+        self.is_hash_of(keys, &entry.content_txid(), entry.leaf().map(|leaf| &leaf.content))
     }
 
     /// Whether the pattern is the whole SHA-256 of an encrypted content, of which the ledger has only a commitment.
@@ -245,7 +245,7 @@ impl Node {
         if let Some(leaf) = entry.leaf() {
             found.mode = Some(leaf.mode);
             match &keys.map_or_else(|| leaf.content.clone(), |keys| opened_content(keys, &leaf.content)) {
-                Content::File { size, hashes } => {
+                Content::File { size, hashes, .. } => {
                     found.kind = Some("file".to_owned());
                     found.size = Some(*size);
                     found.blake3 = hashes.map(|hashes| api::hex(&hashes.blake3));

@@ -127,7 +127,7 @@ fn version_in(
     let Some(put) = put_in(id, &logged).cloned() else { return Ok(None) };
     let is_present = present == Some(logged.txid);
     let is_kept = match &put.content {
-        Content::File { size, hashes: Some(hashes) } => Versions::of(node).is_kept(id, *size, &hashes.blake3)?,
+        Content::File { size, hashes: Some(hashes), .. } => Versions::of(node).is_kept(id, *size, &hashes.blake3)?,
         Content::File { .. } if is_present => false,
         Content::File { .. } => return Ok(None),
         Content::Symlink { .. } => true,

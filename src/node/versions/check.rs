@@ -87,7 +87,7 @@ impl Versions<'_> {
     ) -> Result<api::PacksChecked> {
         let repository = self.repository(&self.named(name)?)?;
         repository.close_contents();
-        let checked = repository.packs.check_from(first_pack, &mut |so_far| {
+        let checked = repository.packs.check(first_pack, &mut |so_far| {
             reach(so_far)?;
             match self.node.is_stopping() {
                 true => ControlFlow::Break(()),

@@ -67,7 +67,7 @@ impl Job<'_> {
         if !is_countable.get() {
             sweep.reset_census(false);
         }
-        sweep.finish(u64::MAX).map_err(errors::fs)?;
+        sweep.finish(u64::MAX, &mut |_| ControlFlow::Continue(())).map_err(errors::fs)?;
         self.repository.close_contents();
         let retention = self.repository.retention();
         self.note_sweep(oldest.max(retention.thinned_until).max(retention.dropped_early_until))?;

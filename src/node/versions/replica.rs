@@ -105,7 +105,7 @@ pub(super) fn noted(ledger: &Ledger, slot: Slot, table: Table, id: Option<&Bucke
 /// Open the packs that a store has of a bucket.
 pub(super) fn open_packs(ledger: &Arc<Ledger>, slot: Slot, id: &BucketId, outbox: PathBuf) -> Result<Arc<Packs>> {
     let sizes = sizes(&stored(ledger, slot, Some(id))?);
-    Packs::open_stored(outbox, Box::new(Index::of_store(ledger, slot, id)), &sizes).map_err(errors::fs)
+    Packs::open(outbox, Box::new(Index::of_store(ledger, slot, id)), &sizes).map_err(errors::fs)
 }
 
 pub(super) fn sizes<'p>(packs: impl IntoIterator<Item = (&'p PackName, &'p StoredPack)>) -> Vec<(String, u64)> {

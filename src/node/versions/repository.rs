@@ -71,7 +71,7 @@ struct OpenContent {
 
 impl Repository {
     pub(super) fn open(ledger: &Arc<Ledger>, id: BucketId, folder: PathBuf) -> Result<Repository> {
-        let packs = Packs::open(folder.clone(), Box::new(Index::new(ledger, &id))).map_err(errors::fs)?;
+        let packs = Packs::open(folder.clone(), Box::new(Index::new(ledger, &id)), &[]).map_err(errors::fs)?;
         let key = |tag| rows::key(&id, tag, &[]);
         let tally = rows::get(ledger, &key(rows::TALLY))?.or(former_rows::tally(ledger, &id)?);
         let retention = rows::get(ledger, &key(rows::RETENTION))?.or(former_rows::retention(ledger, &id)?);

@@ -112,7 +112,7 @@ impl Job<'_> {
         // Packs are rewritten until their unused bytes are at most half of what the sweep has freed of the limit.
         let target = budget.target(usage.exempt());
         let most = target.midpoint(budget.limit(usage.exempt())).min(sweep.marked_bytes() + chosen / 32);
-        sweep.finish(most).map_err(errors::fs)?;
+        sweep.finish(most, &mut |_| std::ops::ControlFlow::Continue(())).map_err(errors::fs)?;
         repository.change_retention(|retention| retention.usage = usage)?;
 
         let after = repository.budget();

@@ -108,7 +108,7 @@ impl Job<'_> {
     fn finish_in_store(&self, replica: &Replica, sweep: Sweep<'_>, outflow: &mut Outflow<'_>) -> Result<()> {
         replica.request_survey()?;
         self.versions.recount_soon(&self.bucket.id)?;
-        outflow.fill(&replica.packs, |pace| sweep.finish_paced(u64::MAX, pace))?.map_err(errors::fs)
+        outflow.fill(&replica.packs, |pace| sweep.finish(u64::MAX, pace))?.map_err(errors::fs)
     }
 
     /// Follow the erasures that a store has notes of. Returns whether its packs have no byte of them any more.

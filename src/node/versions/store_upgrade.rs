@@ -62,7 +62,7 @@ impl Versions<'_> {
         }
 
         copy_rows(ledger, &rows::index(id), &slot.key(Table::Index, &id.0))?;
-        let local = Packs::open(folder.to_owned(), Box::new(Index::new(ledger, id))).map_err(errors::fs)?;
+        let local = Packs::open(folder.to_owned(), Box::new(Index::new(ledger, id)), &[]).map_err(errors::fs)?;
         let stored = replica::sizes(&replica::stored(ledger, slot, Some(id))?);
         // A content may have pieces both in these and in packs that only the store has.
         let mut unsent = local.close().map_err(errors::fs)?;

@@ -119,8 +119,8 @@ pub(super) fn after_recovery(
 mod tests {
     use super::super::{Edit, Edits, Keeper, NewMember, Policy, Source, Strategy};
     use super::*;
+    use crate::archive::Options;
     use crate::path::BucketPath;
-    use crate::reader::convention::Convention;
     use rustix::io::Errno;
     use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -152,7 +152,9 @@ mod tests {
             [_] if full.load(Ordering::Relaxed) => Err(Errno::NOSPC.into()),
             _ => Ok(()),
         });
-        let open = || Archive::open_kept(&place, policy, None, Some(Arc::clone(&keeper)), Convention::Second).unwrap();
+        let open = || {
+            Archive::open(&place, Options { policy, keeper: Some(Arc::clone(&keeper)), ..Options::default() }).unwrap()
+        };
         let archive = open();
         archive.commit(&Edits(vec![put("first"), put("a"), put("b")])).unwrap();
 

@@ -31,7 +31,6 @@ const DOS_VOLUME_OR_DIRECTORY: u32 = 0x18;
 
 /// One record of the central directory.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct RawMember {
     /// What its name may mean, at least one text. A name in a code page has several. That of a directory ends with a slash.
     pub names: Vec<String>,
@@ -41,7 +40,6 @@ pub struct RawMember {
 
 /// All records of an archive.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Listing {
     /// In the order of the central directory.
     pub members: Vec<RawMember>,

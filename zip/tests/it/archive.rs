@@ -17,7 +17,9 @@ use std::path::Path;
 use std::process::Command;
 use wizefs_zip::BucketPath;
 use wizefs_zip::Kind;
-use wizefs_zip::archive::{Archive, Edit, Edits, MemberId, NewMember, Policy, Source, Strategy as CommitStrategy};
+use wizefs_zip::archive::{
+    Archive, Edit, Edits, MemberId, NewMember, Options, Policy, Source, Strategy as CommitStrategy,
+};
 
 pub(crate) const IN_PLACE: Policy = Policy { rewrite_below: 0, reflink: false };
 pub(crate) const WHOLE: Policy = Policy { rewrite_below: u64::MAX, reflink: false };
@@ -27,6 +29,10 @@ pub(crate) const TIME: i64 = 1_582_979_696_789_000_000;
 /// A temporary folder, in memory if possible, because many small archives are synced and the disk does not matter.
 pub(crate) fn in_memory() -> tempfile::TempDir {
     tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir()).unwrap()
+}
+
+pub(crate) fn open_archive(place: &Path, policy: Policy) -> wizefs_zip::ZipResult<Archive> {
+    Archive::open(place, Options { policy, ..Options::default() })
 }
 
 pub(crate) fn path(text: &str) -> BucketPath {
@@ -188,7 +194,7 @@ proptest! {
         let place = dir.path().join("a.zip");
         Archive::create(&place).unwrap();
         let policy = if whole { WHOLE } else { IN_PLACE };
-        let mut archive = Archive::open_with(&place, policy, None).unwrap();
+        let mut archive = open_archive(&place, policy).unwrap();
         let mut model = Model::default();
         for (number, edits) in lists.iter().enumerate() {
             let before = ids(&archive);
@@ -207,7 +213,7 @@ proptest! {
             if number % 3 == 2 {
                 let ids_before = ids(&archive);
                 drop(archive);
-                archive = Archive::open_with(&place, policy, None).unwrap();
+                archive = open_archive(&place, policy).unwrap();
                 prop_assert_eq!(&shown(&archive), &model.nodes);
                 prop_assert_eq!(ids(&archive), ids_before);
             }
@@ -229,7 +235,7 @@ fn a_narrow_gap_is_not_a_nameless_file() {
         let dir = in_memory();
         let place = dir.path().join("a.zip");
         Archive::create(&place).unwrap();
-        let archive = Archive::open_with(&place, IN_PLACE, None).unwrap();
+        let archive = open_archive(&place, IN_PLACE).unwrap();
         archive.commit(&Edits(vec![put("a", b"1"), put("b", &noise(1, 200)), put("c", b"2")])).unwrap();
         archive.commit(&Edits(vec![Edit::Remove(path("b"))])).unwrap();
         archive.commit(&Edits(vec![put("d", &noise(2, 200 - gap))])).unwrap();
@@ -254,7 +260,7 @@ fn a_small_file_in_a_large_archive_costs_the_directory_and_no_more() {
     let dir = tempfile::tempdir().unwrap();
     let place = dir.path().join("a.zip");
     Archive::create(&place).unwrap();
-    let archive = Archive::open(&place).unwrap();
+    let archive = Archive::open(&place, Options::default()).unwrap();
     let big = dir.path().join("big");
     std::fs::write(&big, noise(1, 64 << 20)).unwrap();
     let mut edits = Edits::default();
@@ -292,7 +298,7 @@ fn campaign_what_is_too_big_for_memory_finds_room_and_can_be_read_anywhere() {
     let dir = tempfile::tempdir().unwrap();
     let place = dir.path().join("a.zip");
     Archive::create(&place).unwrap();
-    let archive = Archive::open_with(&place, IN_PLACE, None).unwrap();
+    let archive = open_archive(&place, IN_PLACE).unwrap();
     archive.commit(&Edits(vec![self::dir("first"), put("keep", b"kept")])).unwrap();
     let content = text(30 << 20);
     let source = dir.path().join("source");
@@ -364,7 +370,7 @@ fn what_is_pinned_stays_readable_and_is_zeroed_afterwards() {
     for policy in [IN_PLACE, WHOLE] {
         let place = dir.path().join("a.zip");
         Archive::create(&place).unwrap();
-        let archive = Archive::open_with(&place, policy, None).unwrap();
+        let archive = open_archive(&place, policy).unwrap();
         let secret = noise(3, 200_000);
         archive.commit(&Edits(vec![self::dir("d"), put("d/secret", &secret)])).unwrap();
         archive.commit(&Edits(vec![put("other", &noise(4, 100))])).unwrap();
@@ -391,7 +397,7 @@ fn names_of_any_bytes_come_back() {
     let dir = tempfile::tempdir().unwrap();
     let place = dir.path().join("a.zip");
     Archive::create(&place).unwrap();
-    let archive = Archive::open(&place).unwrap();
+    let archive = Archive::open(&place, Options::default()).unwrap();
     let names: [&[u8]; 6] = [b"back\\slash", b"caf\x82", b"\xff\xfe", "\u{1F600}/x".as_bytes(), b"C:", b"nl\nname"];
     for name in names {
         let path = BucketPath::new(name).unwrap();
@@ -401,7 +407,7 @@ fn names_of_any_bytes_come_back() {
             .unwrap();
     }
     drop(archive);
-    let archive = Archive::open(&place).unwrap();
+    let archive = Archive::open(&place, Options::default()).unwrap();
     let found = shown(&archive);
     assert_eq!(found.keys().map(Vec::as_slice).collect::<Vec<_>>(), {
         let mut names = names;
@@ -418,7 +424,7 @@ fn edits_that_make_no_sense_are_refused_and_change_nothing() {
     let place = folder.path().join("a.zip");
     Archive::create(&place).unwrap();
     assert!(Archive::create(&place).is_err());
-    let archive = Archive::open(&place).unwrap();
+    let archive = Archive::open(&place, Options::default()).unwrap();
     archive.commit(&Edits(vec![dir("d"), put("d/f", b"1")])).unwrap();
     let rename = |from: &str, to: &str| Edit::Rename { from: path(from), to: path(to) };
     let before = shown(&archive);

@@ -14,6 +14,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use wizefs_zip::Kind;
 use wizefs_zip::archive::Edits;
+use wizefs_zip::archive::Options;
 use wizefs_zip::{Archive, ZipError};
 
 /// Prints the length and CRC-32 of each regular member that Python can read. Fails if Python does not accept the archive.
@@ -123,7 +124,7 @@ fn change(archive: &Path, copy: &Path) -> Result<(), String> {
     fs::copy(archive, copy).unwrap();
     let before = fs::read(copy).unwrap();
     let put = crate::archive::put("put by us", b"content");
-    let changed = Archive::open(copy).and_then(|archive| archive.commit(&Edits(vec![put])));
+    let changed = Archive::open(copy, Options::default()).and_then(|archive| archive.commit(&Edits(vec![put])));
     match changed {
         Ok(_) if seen_by_us(copy).is_ok_and(|seen| matches!(seen.get("put by us"), Some(Ok(_)))) => Ok(()),
         Ok(_) => Err("what was put into it is not there".into()),

@@ -27,7 +27,7 @@ fn signed(place: usize, message: Message) -> Signed {
 /// A valid block of the liar with one more transaction than its last, and its value.
 fn block(world: &World, liar: usize, ahead_us: u64) -> (MergedBlock, Hash) {
     let ledger = world.ledger(liar);
-    state(ledger, Statement::SKIP).unwrap();
+    state(ledger, Statement::Skip).unwrap();
     ledger.propose_for_vote(&[&ledger.lane(u64::MAX)], world.clock(liar).unix_us + ahead_us).unwrap().unwrap()
 }
 
@@ -185,7 +185,7 @@ fn a_voter_that_gets_no_votes_has_the_block_at_once() {
 fn a_flood_and_a_proposer_that_leaves_out_lanes_delay_a_write_by_two_blocks_at_most() {
     let mut world = World::new(1);
     world.filter = Box::new(|sent| sent.to != 0 || !matches!(sent.packet.content, Content::Piece(_)));
-    world.ledger(0).submit_own(vec![Draft { time_us: 1, statement: Statement::SKIP }; 6000], &[]).unwrap();
+    world.ledger(0).submit_own(vec![Draft { time_us: 1, statement: Statement::Skip }; 6000], &[]).unwrap();
     world.hand_in(0);
     for place in [1, 4] {
         let (txid, height) = (world.write(place).unwrap(), world.height(1));

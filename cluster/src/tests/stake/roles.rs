@@ -32,7 +32,7 @@ fn lose_journal(world: &mut World, place: usize) {
     world.ledger(place).clear_local(crate::stake::journal::ROWS).unwrap();
     world.start(place);
     world.machines[place].engine.as_mut().unwrap().abstain(true);
-    state_finally(world, place, wizefs_ledger::Statement::SKIP);
+    state_finally(world, place, wizefs_ledger::Statement::Skip);
     world.machines[place].engine.as_mut().unwrap().abstain(false);
 }
 

@@ -46,7 +46,7 @@ impl InodeTable {
     ///
     /// # Errors
     /// The error of `open`.
-    pub fn relieved<T>(&self, mut open: impl FnMut() -> FsResult<T>) -> FsResult<T> {
+    pub(crate) fn relieved<T>(&self, mut open: impl FnMut() -> FsResult<T>) -> FsResult<T> {
         match open() {
             Err(error) if error.is_exhausted() => {
                 self.relieve();
@@ -58,7 +58,7 @@ impl InodeTable {
 
     /// Close every descriptor that can be opened again by name. This includes files that wait to be hashed, because hashing needs
     /// descriptors too.
-    pub fn relieve(&self) {
+    pub(crate) fn relieve(&self) {
         BUDGET.close_all();
         self.rest();
     }
@@ -76,7 +76,7 @@ impl InodeTable {
     }
 
     /// Release memory after many inodes were forgotten, because the map does not shrink by itself.
-    pub fn give_back(&self) {
+    pub(crate) fn give_back(&self) {
         if self.forgotten.load(Ordering::Relaxed) < GIVEN_BACK_MIN {
             return;
         }

@@ -119,7 +119,7 @@ impl Builder {
                 }
             }
         }
-        Ok(rows.chunks(ROWS_AT_ONCE).try_for_each(|rows| sink.submit(&[], rows))?)
+        Ok(rows.chunks(ROWS_AT_ONCE).try_for_each(|rows| sink.submit(&[], &[], rows))?)
     }
 
     /// Write the manifest of the stored entries. `None` if the packs have no room for it.
@@ -135,7 +135,7 @@ impl Builder {
             head => head?,
         };
 
-        pages.rows.chunks(ROWS_AT_ONCE).try_for_each(|rows| sink.submit(&[], rows))?;
+        pages.rows.chunks(ROWS_AT_ONCE).try_for_each(|rows| sink.submit(&[], &[], rows))?;
         self.head = Some(head);
         self.changed.clear();
         Ok(Some(Written { head, base, added: pages.added, _pins: pages.pins }))

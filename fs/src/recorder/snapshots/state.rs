@@ -116,7 +116,7 @@ impl Recorder {
         if row.value == self.stream.row(KEY)? {
             return Ok(());
         }
-        match self.stream.sink().submit(&[], &[row]) {
+        match self.stream.sink().submit(&[], &[], &[row]) {
             // Without a valid row, the next snapshot scans all entries.
             Err(_) if self.saved_state()?.is_none() => Ok(()),
             saved => Ok(saved?),

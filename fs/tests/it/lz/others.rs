@@ -8,8 +8,8 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
-use wizefs_fs::lz::{Archive, Edit, Edits, NewMember, Source};
 use wizefs_fs::{AnyBucket, BucketOptions, BucketPath, Durability, FsError, LzBucket, MemorySink};
+use wizefs_zip::archive::{Archive, Edit, Edits, NewMember, Options, Source};
 
 fn path(text: &str) -> BucketPath {
     BucketPath::new(text).unwrap()
@@ -19,7 +19,7 @@ fn path(text: &str) -> BucketPath {
 fn put(archive: &Path, at: &str, text: &str) {
     let source = Source::Bytes(text.into());
     let member = NewMember { path: path(at), source, mode: 0o644, mtime_ns: 0, blake3: None };
-    Archive::open(archive).unwrap().commit(&Edits(vec![Edit::Put(member)])).unwrap();
+    Archive::open(archive, Options::default()).unwrap().commit(&Edits(vec![Edit::Put(member)])).unwrap();
 }
 
 /// Replace `archive` with a new one, `z`, which a Python script fills.
@@ -30,7 +30,7 @@ fn zipped(archive: &Path, script: &str) {
 
 fn members(archive: &Path) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
-    let archive = Archive::open(archive).unwrap();
+    let archive = Archive::open(archive, Options::default()).unwrap();
     archive
         .members(&mut |info| {
             found.insert(info.path.to_string());
@@ -198,7 +198,10 @@ fn nothing_is_done_in_a_folder_that_others_could_prepare() {
     symlink(at("folder"), at("a.zip.lzfs/tree")).unwrap();
     std::fs::set_permissions(at("a.zip.lzfs"), std::fs::Permissions::from_mode(0o777)).unwrap();
     assert!(matches!(adopted(dir.path()), Err(FsError::State { .. })));
-    assert!(matches!(Archive::open(&at("a.zip")), Err(FsError::State { .. })));
+    assert!(matches!(
+        Archive::open(&at("a.zip"), Options::default()).map_err(FsError::from),
+        Err(FsError::State { .. })
+    ));
     assert_eq!(std::fs::read_to_string(at("victim")).unwrap(), "theirs");
     assert!(at("folder/inside").is_dir());
 }
@@ -209,7 +212,7 @@ fn what_nobody_reported_in_a_stage_comes_into_the_archive() {
     let at = |name: &str| dir.path().join(name);
     Archive::create(&at("a.zip")).unwrap();
     let (bucket, _) = adopted(dir.path()).unwrap();
-    bucket.put(&path("known"), None, &mut &b"1"[..]).unwrap();
+    bucket.put(&path("known"), None, None, &mut &b"1"[..]).unwrap();
     bucket.abandon();
     assert!(bucket.close().is_err());
     drop(bucket);
@@ -231,7 +234,7 @@ fn what_an_archive_of_others_could_not_take_is_not_recorded() {
     zipped(&driver.archive(), "z.writestr('theirs', '2')");
     let AnyBucket::Lz(bucket) = &driver.bucket else { panic!("a bucket of another kind") };
     assert!(bucket.is_outdated() && bucket.trouble().is_some());
-    assert!(matches!(bucket.put(&path("more"), None, &mut &b"3"[..]), Err(FsError::Archive(_))));
+    assert!(matches!(bucket.put(&path("more"), None, None, &mut &b"3"[..]), Err(FsError::Archive(_))));
     assert!(matches!(bucket.remove(&path("mine")), Err(FsError::Archive(_) | FsError::Os { errno: Errno::ROFS, .. })));
     assert_eq!(driver.sink.changes().len(), before);
     assert!(!bucket.problems().unwrap().is_empty());

@@ -6,9 +6,9 @@ use rustix::fs::RenameFlags;
 use rustix::io::Errno;
 use std::path::Path;
 use std::sync::Arc;
-use wizefs_fs::lz::{Archive, Edit, Edits, NewMember, Source};
 use wizefs_fs::vfs::{CopyRange, Fh, SetAttr, SetTime};
 use wizefs_fs::{AnyBucket, BucketOptions, BucketPath, Durability, FsError, LzBucket, MemorySink};
+use wizefs_zip::archive::{Archive, Edit, Edits, NewMember, Options, Source};
 
 /// Size of a file whose content arrives in the background, which takes a while.
 const BIG: usize = 48 << 20;
@@ -231,7 +231,7 @@ fn large(place: &Path) {
     let mut noise = vec![0; 9 << 20];
     blake3::Hasher::new().finalize_xof().fill(&mut noise);
     let edits = vec![put("large", noise), put("a", b"a".to_vec()), put("b", b"b".to_vec())];
-    Archive::open(place).unwrap().commit(&Edits(edits)).unwrap();
+    Archive::open(place, Options::default()).unwrap().commit(&Edits(edits)).unwrap();
 }
 
 #[test]

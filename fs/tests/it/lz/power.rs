@@ -6,9 +6,9 @@ use std::ffi::OsStr;
 use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
-use wizefs_fs::lz::{Archive, Edit, Edits, NewMember, Source};
 use wizefs_fs::vfs::{Fh, Ino, ReadFs, Vfs};
 use wizefs_fs::{BucketOptions, BucketPath, Durability, FsError, LzBucket, MemorySink};
+use wizefs_zip::archive::{Archive, Edit, Edits, NewMember, Options, Source};
 
 impl Disk {
     /// A copy of the disk in its state after a power cut now.
@@ -61,7 +61,7 @@ fn cut(disk: &Disk, members: &[(&str, usize)], act: impl Fn(&LzBucket), look: im
         let (path, source) = (BucketPath::new(at).unwrap(), Source::Bytes(vec![1; bytes]));
         Edit::Put(NewMember { path, source, mode: 0o644, mtime_ns: 0, blake3: None })
     };
-    Archive::open(&place).unwrap().commit(&Edits(members.iter().map(put).collect())).unwrap();
+    Archive::open(&place, Options::default()).unwrap().commit(&Edits(members.iter().map(put).collect())).unwrap();
     let states = tempfile::tempdir().unwrap();
     let bucket = open(disk, &states.path().join("before"));
     lookup(&bucket, members[0].0.split('/').next().unwrap()).unwrap();
@@ -180,7 +180,7 @@ fn a_folder_in_which_something_is_synced_survives_a_power_cut() {
             };
             check_folder(disk, "written over", write_over, &[("d/b", &over)]);
             let path = BucketPath::new("d/sub/more/put").unwrap();
-            let put = |bucket: &LzBucket| assert_eq!(bucket.put(&path, None, &mut &b"put"[..]).unwrap().size, 3);
+            let put = |bucket: &LzBucket| assert_eq!(bucket.put(&path, None, None, &mut &b"put"[..]).unwrap().size, 3);
             // The node must ensure that the file is there. It syncs the disk before it reports success.
             check_folder(disk, "put", put, &[]);
         });

@@ -13,7 +13,7 @@ use std::path::Path;
 use wizefs_fs::BucketPath;
 use wizefs_fs::stat::Kind;
 use wizefs_fs::vfs::{Dirent, Fh, Ino, SetAttr, SetTime};
-use wizefs_zip::archive::{Archive, MemberInfo};
+use wizefs_zip::archive::{Archive, MemberInfo, Options};
 
 #[derive(Debug, Clone)]
 enum Step {
@@ -395,7 +395,7 @@ fn times(archive: &Path) -> BTreeMap<String, i64> {
         times.insert(member.path.to_string(), member.mtime_ns);
         ControlFlow::Continue(())
     };
-    Archive::open(copy.path()).unwrap().members(add).unwrap();
+    Archive::open(copy.path(), Options::default()).unwrap().members(add).unwrap();
     times
 }
 

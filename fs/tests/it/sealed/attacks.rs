@@ -102,7 +102,7 @@ fn a_forged_change_time_deceives_the_mount_and_nobody_who_reads_the_whole_file()
     let key = inode_key(Id::of(stat.ino, stat.btime_ns));
     let mut row: InodeRow = decode(&driver.sink.row(&key).unwrap().unwrap()).unwrap();
     row.ctime_ns = stat.ctime_ns;
-    driver.sink.submit(&[], &[set(key, &row).unwrap()]).unwrap();
+    driver.sink.submit(&[], &[], &[set(key, &row).unwrap()]).unwrap();
     assert_eq!(driver.stored("a"), [7; 9000], "the limit that SECURITY.md states");
     assert_ne!(driver.bucket.check_content(&path, &blake3).unwrap().hashes.blake3, blake3, "verify");
     let size = recorded.len() as u64;
@@ -139,7 +139,7 @@ fn a_bucket_that_was_restored_from_a_copy_is_known_again() {
     };
     let bucket = open();
     let path = BucketPath::new(format!("folder/{}/file", "x".repeat(200))).unwrap();
-    bucket.put(&path, None, &mut &b"kept"[..]).unwrap();
+    bucket.put(&path, None, None, &mut &b"kept"[..]).unwrap();
     bucket.inner().close().unwrap();
     drop(bucket);
     assert!(Command::new("cp").args([OsStr::new("-a"), backing.as_ref(), copy.as_ref()]).status().unwrap().success());

@@ -15,7 +15,7 @@ fn content(size: usize) -> Vec<u8> {
 
 fn accept(driver: &Driver, path: &str) -> Result<Option<String>, FsError> {
     let AnyBucket::Sealed(bucket) = &driver.bucket else { panic!("not encrypted") };
-    bucket.accept_with_warning(&BucketPath::new(path).unwrap()).map(|(_, warning)| warning)
+    bucket.accept(&BucketPath::new(path).unwrap()).map(|(_, warning)| warning)
 }
 
 /// A bucket whose file `a` had `size` bytes before `damage`.

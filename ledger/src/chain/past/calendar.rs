@@ -32,7 +32,6 @@ pub(super) struct Runs(Vec<Run>);
 
 /// A place in the log at which the clock was wrong.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ClockJump {
     /// What the clock showed before, in microseconds since 1970 UTC.
     pub from_us: u64,
@@ -217,7 +216,7 @@ impl Past {
     }
 
     /// As [`Past::end_at_time`], if the right time now were `now_us`.
-    pub fn end_at_time_as_of(&self, ledger: &Ledger, time_us: u64, now_us: u64) -> Result<Option<u64>> {
+    pub(crate) fn end_at_time_as_of(&self, ledger: &Ledger, time_us: u64, now_us: u64) -> Result<Option<u64>> {
         self.read(ledger, |rows| {
             let times = Times { rows, end: self.end };
             for run in times.calendar(&self.runs, now_us)?.believed.iter().rev() {

@@ -15,7 +15,6 @@ use crate::state::{DirectoryId, Entry, stored};
 
 /// What a transaction has done to a document.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[non_exhaustive]
 pub enum EventKind {
     /// It got its first content, or came back after its removal.
     Created,
@@ -33,7 +32,6 @@ pub enum EventKind {
 
 /// One step in the life of a document.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[non_exhaustive]
 pub struct Event {
     /// The document.
     pub document: u64,
@@ -53,7 +51,6 @@ pub struct Event {
 
 /// An entry that a name has had.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Held {
     /// The entry.
     pub entry: Entry,

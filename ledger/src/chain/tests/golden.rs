@@ -51,7 +51,7 @@ fn statements(emission: TxId) -> Vec<Vec<u8>> {
     let name = crate::codec::Label::new("docs").unwrap();
     let (bucket, create) = stated(0, Body::CreateBucket { name, kind: BucketKind::Loopback });
     let file = |sequence, prior, source, op| {
-        let body = FileBody { bucket, change: sequence, cause: Cause::Mount, prior, source, op, is_sealed: false };
+        let body = FileBody { bucket, change: sequence, cause: Cause::Mount, prior, source, op };
         stated(sequence, Body::File(body))
     };
     let first = file(1, None, None, put("a/b", 1));

@@ -133,7 +133,7 @@ fn sample() -> (Rows, Vec<String>) {
     let draft = fixture.ledger.draft_transfer(options().wallet.public(), address, 5).unwrap();
     fixture.ledger.submit_transfer(draft.signed_by(&options().wallet)).unwrap();
     fixture.seal();
-    let state = fixture.ledger.prove_state(&fixture.bucket, &path("a/b")).unwrap();
+    let state = fixture.ledger.prove_state(&fixture.bucket, &path("a/b"), &|_| {}).unwrap();
     let texts = vec![
         fixture.ledger.prove(&txids[3]).unwrap().unwrap().to_text(),
         state.to_text(),
@@ -168,7 +168,7 @@ fn exercise(rows: Rows) {
     for bucket in buckets {
         drop(ledger.entries(&bucket.id, &mut |_, _| ControlFlow::Continue(())));
         drop(ledger.history(&History::Path(bucket.id, path("z/b")), Order::OldestFirst, None, 100));
-        drop(ledger.prove_state(&bucket.id, &path("z/b")));
+        drop(ledger.prove_state(&bucket.id, &path("z/b"), &|_| {}));
         drop(ledger.submit(&options().wallet, vec![drafted(bucket.id, 9, put("z/b/new", 1))], &[]));
     }
     drop(ledger.balance(&options().wallet.address()));

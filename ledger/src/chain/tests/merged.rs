@@ -204,7 +204,7 @@ fn altered(good: &MergedBlock, genesis: &Genesis) -> Vec<(&'static str, MergedBl
         other
     };
     let coinbase =
-        seal::coinbase(genesis, Some(&good.block), wallet(3).public(), crate::block::Finality::Raft).to_bytes();
+        seal::coinbase(genesis, Some(&good.block), wallet(3).public(), crate::block::CertificateKind::Raft).to_bytes();
     vec![
         ("chain", sealed_again(&|other| other.block.header.chain = Hash([1; 32]))),
         ("height", sealed_again(&|other| other.block.header.height += 1)),
@@ -519,6 +519,5 @@ fn a_node_that_was_set_back_to_an_old_copy_can_go_on_stating() {
     let entry = cluster.ledger(1).entry(&bucket, &path("a")).unwrap().unwrap();
     assert!(matches!(entry.node, crate::EntryNode::Leaf(leaf) if leaf.content == Content::File {
         size: 6,
-        hashes: Some(Hashes { blake3: [6; 32], sha256: [6; 32] }),
-    }));
+        hashes: Some(Hashes { blake3: [6; 32], sha256: [6; 32] }), is_sealed: false }));
 }

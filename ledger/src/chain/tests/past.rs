@@ -56,7 +56,7 @@ fn index_of(ledger: &Ledger, txid: &TxId) -> u64 {
 /// A put of a file that is still open.
 fn size_only(text: &str, size: u8) -> FileOp {
     let FileOp::Put(hashed) = put(text, size) else { panic!("a put") };
-    let content = Content::File { size: size.into(), hashes: None };
+    let content = Content::File { size: size.into(), hashes: None, is_sealed: false };
     FileOp::Put(Put { content, evidence: Evidence::OpenWriters, ..hashed })
 }
 

@@ -90,7 +90,7 @@ fn the_state_at_a_path_is_proven() {
     for (text, is_there) in there.iter().map(|p| (p, true)).chain(gone.iter().map(|p| (p, false))) {
         let expected = fixture.ledger.entry(&fixture.bucket, &path(text)).unwrap().map(|entry| entry.content_txid());
         assert_eq!(expected.is_some(), is_there, "{text}");
-        let proof = fixture.ledger.prove_state(&fixture.bucket, &path(text)).unwrap();
+        let proof = fixture.ledger.prove_state(&fixture.bucket, &path(text), &|_| {}).unwrap();
         let height = fixture.ledger.tip().header.height - 1;
         let file = proof.to_text();
         assert_eq!(StateProof::parse(&file), Ok(proof.clone()), "{file}");
@@ -109,14 +109,14 @@ fn no_altered_state_proof_is_believed() {
     let fixture = history();
     let ours = policy(&fixture);
     for text in ["moved/sub/8.txt", "moved/sub/3.txt"] {
-        let file = fixture.ledger.prove_state(&fixture.bucket, &path(text)).unwrap().to_text();
+        let file = fixture.ledger.prove_state(&fixture.bucket, &path(text), &|_| {}).unwrap().to_text();
         assert!(state_holds(&ours, &file).is_some());
         for other in altered(&file) {
             assert_eq!(state_holds(&ours, &other), None, "{other}");
         }
     }
     // Rows that are missing, repeated, or belong to another path.
-    let proof = fixture.ledger.prove_state(&fixture.bucket, &path("moved/sub/8.txt")).unwrap();
+    let proof = fixture.ledger.prove_state(&fixture.bucket, &path("moved/sub/8.txt"), &|_| {}).unwrap();
     let mut short = proof.clone();
     short.rows.pop();
     assert!(short.check().is_err());
@@ -137,7 +137,7 @@ fn the_state_is_proven_again_without_another_block_until_something_happens() {
         let mut height = fixture.ledger.tip().header.height;
         let mut first = None;
         for place in places.iter().chain(&places) {
-            let proof = fixture.ledger.prove_state(&fixture.bucket, &path(place)).unwrap();
+            let proof = fixture.ledger.prove_state(&fixture.bucket, &path(place), &|_| {}).unwrap();
             if first.replace(proof.block).is_none() {
                 height += 1;
             }
@@ -158,7 +158,7 @@ fn nothing_is_at_a_path_of_a_deleted_bucket() {
     let draft = Draft { time_us: 1, statement: Statement::DeleteBucket { bucket: fixture.bucket } };
     fixture.ledger.submit_own(vec![draft], &[]).unwrap();
     fixture.seal().unwrap();
-    let proof = fixture.ledger.prove_state(&fixture.bucket, &path("a.txt")).unwrap();
+    let proof = fixture.ledger.prove_state(&fixture.bucket, &path("a.txt"), &|_| {}).unwrap();
     let standing = proof.check().unwrap();
     assert!(standing.bucket.closed && standing.entry.is_none());
 }

@@ -94,7 +94,7 @@ fn a_block_with_a_late_statement_is_refused_and_so_is_a_skip_under_the_first_rul
     assert!(refused.contains("belongs to another wallet"), "{refused}");
 
     let cluster = Cluster::with_rules(2, FIRST_RULES);
-    let skip = cluster.ledger(2).unsigned(wallet(2).public(), 0, 1, Body::SKIP).unwrap().signed_by(&wallet(2));
+    let skip = cluster.ledger(2).unsigned(wallet(2).public(), 0, 1, Body::Skip).unwrap().signed_by(&wallet(2));
     assert_eq!(cluster.ledger(1).propose(&[vec![skip]], false).unwrap(), None);
 }
 
@@ -181,7 +181,7 @@ fn a_wrong_date_ends_with_the_next_block_once_the_rules_are_raised() {
         let wrong = with_header(&wrong, |header| header.time_us += ahead_us);
         cluster.nodes.iter().for_each(|(ledger, _)| drop(ledger.adopt(&wrong, &[]).unwrap()));
         let clock_us = wrong.block.header.time_us - ahead_us;
-        let header_rules = cluster.ledger(1).header_rules(crate::block::Finality::Raft);
+        let header_rules = cluster.ledger(1).header_rules(crate::block::CertificateKind::Raft);
         assert_eq!(header_rules.time_us(clock_us) == clock_us, ends, "{rules} {ahead_us}");
         let next = with_header(&cluster.ledger(1).propose(&[], true).unwrap().unwrap(), |next| next.time_us = clock_us);
         for (ledger, _) in &cluster.nodes {
@@ -245,7 +245,7 @@ fn a_proof_of_the_state_takes_any_next_block() {
     let first = change(1);
     cluster.settle();
     let height = ledger.tip().header.height;
-    assert!(matches!(ledger.prove_state(&bucket, &path("a")), Err(LedgerError::Refused(_))), "no block comes");
+    assert!(matches!(ledger.prove_state(&bucket, &path("a"), &|_| {}), Err(LedgerError::Refused(_))), "no block comes");
     let others_write = |next| {
         assert_eq!(next, height + 1);
         for number in [2, 3] {
@@ -253,7 +253,7 @@ fn a_proof_of_the_state_takes_any_next_block() {
             cluster.settle();
         }
     };
-    let proof = ledger.prove_state_waiting(&bucket, &path("a"), &others_write).unwrap();
+    let proof = ledger.prove_state(&bucket, &path("a"), &others_write).unwrap();
     assert_eq!((proof.block, proof.check().unwrap().entry.unwrap().txid), (height, first));
     assert_eq!(ledger.prove_beside(&first, &proof).unwrap().unwrap().checkpoint, proof.coinbase.checkpoint);
 }

@@ -151,7 +151,7 @@ impl Staked {
     #[track_caller]
     fn assert_invalid(&self, bytes: Vec<u8>, why: &str) {
         assert!(self.propose(&[vec![bytes.clone()]]).is_none(), "it is proposed");
-        let (mut merged, _) = self.propose(&[vec![self.forged(self.voters()[0], Body::SKIP)]]).unwrap();
+        let (mut merged, _) = self.propose(&[vec![self.forged(self.voters()[0], Body::Skip)]]).unwrap();
         merged.transactions = vec![bytes];
         assert_refused(self.ledger(2).check_proposal(&merged), why);
     }
@@ -208,10 +208,11 @@ fn the_new_bodies_have_their_tags_and_need_rules_2() {
     let agreement = chain.ledger(1).agreement(Request::Stake(StakeOp::Allowance(MIN_ALLOWANCE)), true).unwrap();
     let readers = Action::Readers { bucket: Hash::ZERO, wallets: Vec::new() };
     for (action, start) in [(readers, &[7, 0][..]), (Action::Stake(StakeOp::Back), &[17, 1]), (agreement, &[25])] {
-        let bytes = chain.forged(1, Body::KeyValue(action.clone().into()));
+        let bytes = chain.forged(1, Body::Action(action.clone()));
         assert!(bytes[130..].starts_with(start));
         let decoded = Transaction::from_bytes(&bytes).unwrap();
-        assert_eq!((decoded.body().unwrap().action(), decoded.pair()), (Some(action.clone()), None));
+        assert_eq!((decoded.body(), decoded.pair()), (Some(&Body::Action(action.clone())), None));
+        assert_eq!(decoded.body().unwrap().kind(), [start[0], 0]);
         let old = Cluster::with_rules(2, crate::FIRST_RULES);
         assert_refused(state(old.ledger(1), &wallet(1), action.into()), "needs rules 2");
     }
@@ -227,8 +228,8 @@ proptest::proptest! {
             let chain = Staked::new(&[10; 4]);
             let agreement = chain.ledger(1).agreement(chain.with_weights(&[9; 4]), true).unwrap();
             let actions = [agreement, evidence(chain.double_signature(2)), chain.ledger(1).locking(5).unwrap()];
-            let [one, two, three] = actions.map(|action| chain.forged(1, Body::KeyValue(action.into())));
-            [one, two, three, chain.propose(&[vec![chain.forged(1, Body::SKIP)]]).unwrap().0.block.to_bytes()]
+            let [one, two, three] = actions.map(|action| chain.forged(1, Body::Action(action)));
+            [one, two, three, chain.propose(&[vec![chain.forged(1, Body::Skip)]]).unwrap().0.block.to_bytes()]
         });
         let mut bytes = SAMPLES[which].clone();
         *place.get_mut(&mut bytes[130..]) = byte;

@@ -106,7 +106,7 @@ proptest! {
         prop_assert_eq!(open(store.rows(), 1).0.tokens(None, 9).unwrap(), ledger.tokens(None, 9).unwrap());
         ledger.seal(u64::MAX).unwrap();
         for (content, (owner, ..)) in model {
-            let (token, key) = ledger.prove_token(&Hash([content; 32])).unwrap().check().unwrap();
+            let (token, key) = ledger.prove_token(&Hash([content; 32]), &|_| {}).unwrap().check().unwrap();
             prop_assert_eq!((&token.owner, &key), (keys[owner][0].public(), keys[owner].last().unwrap().public()));
         }
         assert_clean(&ledger);
@@ -117,7 +117,11 @@ proptest! {
 fn only_a_complete_file_of_the_author_gets_a_token() {
     let mut fixture = Fixture::new();
     let FileOp::Put(whole) = put("open", 1) else { unreachable!() };
-    let open = Put { content: Content::File { size: 1, hashes: None }, evidence: Evidence::OpenWriters, ..whole };
+    let open = Put {
+        content: Content::File { size: 1, hashes: None, is_sealed: false },
+        evidence: Evidence::OpenWriters,
+        ..whole
+    };
     fixture.submit(vec![put("folder/a", 1), FileOp::Put(open)]);
     let Fixture { ledger, bucket, .. } = fixture;
     let foreign = Statement::File { bucket, change: 3, cause: Cause::Foreign, op: put("foreign", 2) };
@@ -143,7 +147,8 @@ fn an_encrypted_file_gets_the_token_of_its_content_and_no_other() {
     let bucket = state(&ledger, &own, create).unwrap();
     let FileOp::Put(stored) = put("a", 1) else { unreachable!() };
     let sha256 = Hash::of(&[b"wizefs commitment v1\0", &salt, &token.0]).0;
-    let content = Content::File { size: 2 * 4096 + 5, hashes: Some(Hashes { blake3: [1; 32], sha256 }) };
+    let content =
+        Content::File { size: 2 * 4096 + 5, hashes: Some(Hashes { blake3: [1; 32], sha256 }), is_sealed: false };
     ledger.submit(&own, vec![drafted(bucket, 1, FileOp::Put(Put { content, ..stored }))], &[]).unwrap();
     let opened = |token| change(&ledger, &own, TokenOp::MintOpened { mint: file(bucket, "a", 1), token, salt });
     assert!(change(&ledger, &own, TokenOp::Mint(file(bucket, "a", 1))).is_err());
@@ -159,7 +164,7 @@ fn a_proof_of_ownership_cannot_hide_a_new_key() {
     mint(&ledger, &wallet(1), bucket, 1, 1).unwrap();
     super::rotations::rotate(&ledger, 11).unwrap();
     ledger.seal(u64::MAX).unwrap();
-    let proof = ledger.prove_token(&Hash([1; 32])).unwrap();
+    let proof = ledger.prove_token(&Hash([1; 32]), &|_| {}).unwrap();
     assert_eq!(TokenProof::parse(&proof.to_text()).unwrap().check().unwrap().1, *wallet(11).public());
     for count in 0..proof.rows.len() {
         assert!(TokenProof { rows: proof.rows[..count].to_vec(), ..proof.clone() }.check().is_err());

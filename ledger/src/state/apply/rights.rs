@@ -17,13 +17,13 @@ impl Step<'_> {
     /// Refuse what the rules without stake allow, but a member could use against the others.
     pub(super) fn check_right(&mut self, body: &Body, nodes: &Nodes, author: &PublicKey) -> Result<(), ApplyError> {
         let Some(node) = nodes.of(author) else {
-            let is_about_own = matches!(body, Body::Token(_) | Body::Rotate(_))
-                || matches!(body.action(), Some(Action::Stake(StakeOp::Fetch)));
+            let is_about_own =
+                matches!(body, Body::Token(_) | Body::Rotate(_) | Body::Action(Action::Stake(StakeOp::Fetch)));
             return if is_about_own { Ok(()) } else { refuse("under stake, only a node of the chain states that") };
         };
         match body {
             Body::Hand { bucket, owner } => self.check_hand((bucket, owner), nodes, author),
-            Body::KeyValue(pair) if pair.later_body().is_none() && !self.owns_key(nodes, node, &pair.key)? => {
+            Body::KeyValue(pair) if !self.owns_key(nodes, node, &pair.key)? => {
                 let used = self.use_request(&Request::Value(pair.clone()), nodes, author);
                 used.map(drop).or_else(|error| match error {
                     ApplyError::Refused(why) => refuse(format!("the key does not begin with {}/, so {why}", node.name)),
@@ -71,7 +71,7 @@ impl Step<'_> {
         let number = nodes.of(author).map_or(0, |node| node.number);
         let bytes = borsh::object_length(transaction).unwrap_or(usize::MAX);
         let used = self.look().used(number, time_us)?.saturating_add(cost(bytes.max(self.rows.len() * ROW_BYTES)));
-        let is_urgent = matches!(transaction.body().and_then(Body::action), Some(Action::Stake(_) | Action::Agree(_)));
+        let is_urgent = matches!(transaction.body(), Some(Body::Action(Action::Stake(_) | Action::Agree(_))));
         if used > self.look().allowance()?.saturating_add(if is_urgent { EXTRA_BYTES } else { 0 }) {
             return Err(ApplyError::Early("the allowance of its author for this day is used up"));
         }

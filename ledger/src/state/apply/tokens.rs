@@ -47,7 +47,7 @@ impl Step<'_> {
     ) -> Result<(), ApplyError> {
         self.open_bucket(&mint.bucket, author)?;
         let node = self.look().place(&mint.bucket, &mint.path)?.entry.map(|entry| entry.node);
-        let Some(EntryNode::Leaf(Leaf { content: Content::File { size, hashes }, cause, is_sealed, .. })) = node else {
+        let Some(EntryNode::Leaf(Leaf { content: Content::File { size, hashes, is_sealed }, cause, .. })) = node else {
             return refuse("only a recorded file can get a token");
         };
         let Some(hashes) = hashes else { return refuse("the file is still being written") };

@@ -65,9 +65,9 @@ impl FileNote {
         let proof = ProofFile::parse(self.proof.as_ref()?).ok()?;
         let trust = Policy::of_key(key)?.judge(&proof.checkpoint).ok()?;
         let proven = proof.check().ok().filter(|_| matches!(trust, Trust::Trusted(_)))?;
-        let change = proven.transaction.file().filter(|change| change.is_sealed == self.open.is_some())?;
+        let change = proven.transaction.file().filter(|change| change.op.is_sealed() == self.open.is_some())?;
         let (FileOp::Put(put) | FileOp::Accept(put)) = &change.op else { return None };
-        let Content::File { size, hashes } = &put.content else { return None };
+        let Content::File { size, hashes, .. } = &put.content else { return None };
         Some((*size, (*hashes)?))
     }
 

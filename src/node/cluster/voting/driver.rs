@@ -137,7 +137,6 @@ impl Driver {
                     self.question = Some(self.last_question).filter(|last| *last > number);
                     has_asked = self.question.inspect(|next| self.engine.ask_newest(*next)).is_some();
                 }
-                _ => {}
             }
         }
         *self.reports.trouble.lock() = self.engine.trouble().map(str::to_owned);

@@ -24,7 +24,7 @@ pub(super) fn changes_by_hash(node: &Node, (pattern, hash): (&Pattern, &str), id
         let change = logged.transaction.as_ref().and_then(|it| it.file()).filter(|change| change.bucket == *id);
         change.is_some_and(|change| {
             let content = match &change.op {
-                FileOp::Put(put) | FileOp::Accept(put) => Some((&put.content, change.is_sealed)),
+                FileOp::Put(put) | FileOp::Accept(put) => Some(&put.content),
                 _ => None,
             };
             pattern.is_hash_of(keys.as_deref(), &logged.txid, content)

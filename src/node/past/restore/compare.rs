@@ -228,7 +228,7 @@ impl Job<'_> {
             Some(Content::File { hashes: Some(hashes), .. }) if stays => {
                 present.reported_blake3() == Some(hashes.blake3)
             }
-            Some(Content::File { size, hashes: Some(hashes) }) => {
+            Some(Content::File { size, hashes: Some(hashes), .. }) => {
                 match self.files.has_content(present, *size, &hashes.blake3) {
                     // Nobody knows what such a file has.
                     Err(error) if matches!(error.errno(), Errno::IO | Errno::ACCESS | Errno::BUSY) => false,

@@ -96,7 +96,7 @@ impl Restore<'_> {
         let fs = bucket.fs()?;
         Ok(match recorded {
             Content::File { hashes: None, .. } => true,
-            Content::File { size, hashes: Some(hashes) } => {
+            Content::File { size, hashes: Some(hashes), .. } => {
                 let read = fs.open_for_parts(self.path, *size, &hashes.blake3).and_then(|content| content.check());
                 // The inner hashes may be what is damaged.
                 let hash = || fs.stored().check_content(&bucket.stored_path(self.path).ok()?, &hashes.blake3).ok();

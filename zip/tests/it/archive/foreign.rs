@@ -1,6 +1,6 @@
 //! Archives of other programs, and unusual ones. They are changed without loss, or refused and left unchanged.
 
-use super::{IN_PLACE, TIME, WHOLE, assert_sound, in_memory, path, put, tools_accept};
+use super::{IN_PLACE, TIME, WHOLE, assert_sound, in_memory, open_archive, path, put, tools_accept};
 use crate::handmade::{Member, archive};
 use crate::shown::data;
 use crate::sweep::sample;
@@ -11,7 +11,7 @@ use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
 use wizefs_zip::archive::Step;
-use wizefs_zip::archive::{Archive, Edit, Edits, NewMember, Source, Strategy as CommitStrategy};
+use wizefs_zip::archive::{Archive, Edit, Edits, NewMember, Options, Source, Strategy as CommitStrategy};
 use wizefs_zip::{BucketPath, ZipError};
 use zip::write::SimpleFileOptions;
 
@@ -49,7 +49,7 @@ fn archives_of_others_are_changed_without_loss_or_not_at_all() {
             let place = dir.path().join("a.zip");
             std::fs::copy(&source, &place).unwrap();
             let name = source.display();
-            let Ok(archive) = Archive::open_with(&place, policy, None) else { continue };
+            let Ok(archive) = open_archive(&place, policy) else { continue };
             let mut before = contents(&archive);
             let Ok(_) = archive.commit(&Edits(vec![put("added", b"here")])) else {
                 assert_eq!(std::fs::read(&source).unwrap(), std::fs::read(&place).unwrap(), "{name}");
@@ -59,7 +59,7 @@ fn archives_of_others_are_changed_without_loss_or_not_at_all() {
             before.insert(b"added".to_vec(), Ok(b"here".to_vec()));
             assert_eq!(contents(&archive), before, "{name}");
             drop(archive);
-            let archive = Archive::open_with(&place, policy, None).unwrap();
+            let archive = open_archive(&place, policy).unwrap();
             assert_eq!(contents(&archive), before, "{name}");
             let ours: Vec<_> = archive.check().unwrap().into_iter().filter(|p| p.path == Some(path("added"))).collect();
             assert_eq!(ours, [], "{name}");
@@ -84,7 +84,7 @@ fn members_with_sizes_behind_them_are_moved_without() {
     let dir = tempfile::tempdir().unwrap();
     let place = dir.path().join("a.zip");
     streamed(&place);
-    let archive = Archive::open_with(&place, IN_PLACE, None).unwrap();
+    let archive = open_archive(&place, IN_PLACE).unwrap();
     let before = contents(&archive);
     let id = archive.find(&path("dir/3")).unwrap().id;
     let rename = Edit::Rename { from: path("dir/3"), to: path("moved") };
@@ -127,7 +127,7 @@ fn a_name_that_nobody_touched_keeps_its_bytes_and_its_meaning() {
     for policy in [IN_PLACE, WHOLE] {
         std::fs::copy(archive(&names.map(member)).path(), &place).unwrap();
         let before = records(&place);
-        let archive = Archive::open_with(&place, policy, None).unwrap();
+        let archive = open_archive(&place, policy).unwrap();
         assert!(contents(&archive).keys().map(|name| std::str::from_utf8(name).unwrap()).eq({
             let mut sorted = names;
             sorted.sort_unstable();
@@ -142,10 +142,10 @@ fn a_name_that_nobody_touched_keeps_its_bytes_and_its_meaning() {
         assert_eq!(after["Książki i żółwie.xls".as_bytes()].0, 1 << 11, "a new name is UTF-8");
 
         // The remaining names would not be enough to guess the code page.
-        let archive = Archive::open_with(&place, policy, None).unwrap();
+        let archive = open_archive(&place, policy).unwrap();
         archive.commit(&Edits(vec![Edit::Remove(path("Książki i żółwie.xls"))])).unwrap();
         drop(archive);
-        let archive = Archive::open_with(&place, policy, None).unwrap();
+        let archive = open_archive(&place, policy).unwrap();
         assert_eq!(contents(&archive)["Żółw.jpg".as_bytes()], Ok("Żółw.jpg".into()));
         assert_sound(&archive);
         tools_accept(&place);
@@ -160,12 +160,12 @@ i.extra = b'\\x42\\x42' + (65490).to_bytes(2, 'little') + bytes(65490); z.writes
     for policy in [IN_PLACE, WHOLE] {
         let place = dir.path().join("a.zip");
         assert!(Command::new("python3").args(["-c", script]).arg(&place).status().unwrap().success());
-        let archive = Archive::open_with(&place, policy, None).unwrap();
+        let archive = open_archive(&place, policy).unwrap();
         let before = contents(&archive);
         let edit = Edit::Attributes { path: path("f"), mode: 0o600, mtime_ns: TIME };
         archive.commit(&Edits(vec![edit, put("g", b"more")])).unwrap();
         drop(archive);
-        let archive = Archive::open_with(&place, policy, None).unwrap();
+        let archive = open_archive(&place, policy).unwrap();
         assert_sound(&archive);
         tools_accept(&place);
         assert_eq!(contents(&archive)[b"f".as_slice()], before[b"f".as_slice()]);
@@ -186,11 +186,11 @@ for name in 'small', 'large':
 z.close()";
     for policy in [IN_PLACE, WHOLE] {
         assert!(Command::new("python3").args(["-c", script]).arg(&place).status().unwrap().success());
-        let archive = Archive::open_with(&place, policy, None).unwrap();
+        let archive = open_archive(&place, policy).unwrap();
         let dated = |name| Edit::Attributes { path: path(name), mode: 0o600, mtime_ns: TIME };
         archive.commit(&Edits(vec![dated("small"), dated("large")])).unwrap();
         drop(archive);
-        let archive = Archive::open_with(&place, policy, None).unwrap();
+        let archive = open_archive(&place, policy).unwrap();
         assert_eq!(archive.find(&path("small")).unwrap().mtime_ns, TIME);
         tools_accept(&place);
         let listed = Command::new("7z").args(["l", "-slt"]).arg(&place).output().unwrap();
@@ -212,7 +212,7 @@ for member, member.filename, content in copies: new.writestr(member, content)
 new.close(); os.replace(sys.argv[1] + '.new', sys.argv[1])";
     for policy in [IN_PLACE, WHOLE] {
         Archive::create(&place).unwrap();
-        let archive = Archive::open_with(&place, policy, None).unwrap();
+        let archive = open_archive(&place, policy).unwrap();
         let big = super::text(3_000_000);
         let odd = BucketPath::new(b"odd\xff".to_vec()).unwrap();
         let odd =
@@ -221,7 +221,7 @@ new.close(); os.replace(sys.argv[1] + '.new', sys.argv[1])";
         drop(archive);
         assert!(Command::new("python3").args(["-c", script]).arg(&place).status().unwrap().success());
 
-        let archive = Archive::open_with(&place, policy, None).unwrap();
+        let archive = open_archive(&place, policy).unwrap();
         let reversed: Vec<u8> = big.iter().rev().copied().collect();
         let expect: [(&[u8], &[u8]); 6] = [
             (b"first", b"1"),
@@ -242,7 +242,7 @@ new.close(); os.replace(sys.argv[1] + '.new', sys.argv[1])";
         }
         archive.commit(&Edits(vec![put("first", b"changed"), Edit::Remove(path("same"))])).unwrap();
         drop(archive);
-        let archive = Archive::open_with(&place, policy, None).unwrap();
+        let archive = open_archive(&place, policy).unwrap();
         assert_eq!(contents(&archive)[&b"second"[..]], Ok(b"another".to_vec()));
         assert_eq!(contents(&archive)[&b"first"[..]], Ok(b"changed".to_vec()));
         drop(archive);
@@ -263,7 +263,9 @@ fn an_archive_that_comes_in_our_place_while_we_write_is_not_replaced() {
             std::fs::rename(&from, &to).unwrap();
         }
     };
-    let archive = Archive::open_with(&place, WHOLE, Some(Arc::new(observer))).unwrap();
+    let archive =
+        Archive::open(&place, Options { policy: WHOLE, observer: Some(Arc::new(observer)), ..Options::default() })
+            .unwrap();
     assert!(matches!(archive.compact(), Err(ZipError::Archive(_))));
     assert!(std::fs::read(&place).unwrap() == before);
     assert!(!dir.path().join("a.zip.lzfs/rewrite").exists());
@@ -286,7 +288,7 @@ proptest! {
             bytes[at] = byte;
         }
         std::fs::write(&place, &bytes).unwrap();
-        let Ok(archive) = Archive::open_with(&place, if whole { WHOLE } else { IN_PLACE }, None) else { return Ok(()) };
+        let Ok(archive) = open_archive(&place, if whole { WHOLE } else { IN_PLACE }) else { return Ok(()) };
         let mut before = contents(&archive);
         match archive.commit(&Edits(vec![put("added by a test", b"here")])) {
             Ok(_) => {
@@ -313,7 +315,7 @@ fn campaign_no_damaged_byte_makes_a_change_lose_more() {
         let mut bytes = good.clone();
         bytes[at] = byte;
         std::fs::write(&place, &bytes).unwrap();
-        let Ok(archive) = Archive::open_with(&place, IN_PLACE, None) else { continue };
+        let Ok(archive) = open_archive(&place, IN_PLACE) else { continue };
         let before = contents(&archive);
         if archive.commit(&Edits(vec![put("added", b"here")])).is_ok() {
             let after = contents(&archive);

@@ -1,12 +1,12 @@
 //! Kills a program during commits, many times. The archive must be complete at every moment.
 
-use super::{IN_PLACE, assert_sound, dir, noise, path, put, seen_by_zip, tools_accept};
+use super::{IN_PLACE, assert_sound, dir, noise, open_archive, path, put, seen_by_zip, tools_accept};
 use crate::wait::pause;
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
-use wizefs_zip::archive::{Archive, Edit, Edits};
+use wizefs_zip::archive::{Archive, Edit, Edits, Options};
 
 const ARCHIVE: &str = "WIZEFS_TEST_ARCHIVE";
 const KILLS: u64 = 20;
@@ -20,7 +20,7 @@ fn content(number: u64) -> Vec<u8> {
 
 /// Put one file after the other, and print the number of each.
 fn commit_for_ever(place: &Path) {
-    let archive = Archive::open_with(place, IN_PLACE, None).unwrap();
+    let archive = open_archive(place, IN_PLACE).unwrap();
     let first = archive.find(&path("last")).map_or(0, |info| {
         let mut number = [0; 8];
         archive.read(info.id, 0, &mut number).unwrap();
@@ -64,7 +64,7 @@ fn a_kill_leaves_a_whole_archive_with_every_commit_that_returned() {
     let folder = tempfile::tempdir().unwrap();
     let place = folder.path().join("a.zip");
     Archive::create(&place).unwrap();
-    Archive::open(&place).unwrap().commit(&Edits(vec![dir("d")])).unwrap();
+    Archive::open(&place, Options::default()).unwrap().commit(&Edits(vec![dir("d")])).unwrap();
     let is_tmpfs = rustix::fs::statfs(folder.path()).unwrap().f_type == TMPFS;
     for round in 0..KILLS {
         let mut child = Command::new(std::env::current_exe().unwrap())
@@ -91,13 +91,13 @@ fn a_kill_leaves_a_whole_archive_with_every_commit_that_returned() {
         }
         child.wait().unwrap();
         if is_tmpfs {
-            drop(Archive::open_with(&place, IN_PLACE, None).unwrap());
+            drop(open_archive(&place, IN_PLACE).unwrap());
         }
         let last = last_commit(&std::fs::read(&place).unwrap());
         assert!(said.is_some() && last >= said, "told {said:?}, there is {last:?}");
         if round % 5 == 0 {
             tools_accept(&place);
         }
-        assert_sound(&Archive::open_with(&place, IN_PLACE, None).unwrap());
+        assert_sound(&open_archive(&place, IN_PLACE).unwrap());
     }
 }

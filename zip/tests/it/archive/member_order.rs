@@ -1,10 +1,10 @@
 //! The order of members. What programs expect at the beginning of an archive, or before other members, must stay there.
 
-use super::{IN_PLACE, WHOLE, assert_sound, dir, noise, put, tools_accept};
+use super::{IN_PLACE, WHOLE, assert_sound, dir, noise, open_archive, put, tools_accept};
 use std::path::Path;
 use std::process::Command;
 use wizefs_zip::BucketPath;
-use wizefs_zip::archive::{Archive, Edit, Edits, NewMember, Source};
+use wizefs_zip::archive::{Archive, Edit, Edits, NewMember, Options, Source};
 
 /// Create an archive with a Python script, in which it is `z`.
 fn made(place: &Path, script: &str) {
@@ -49,7 +49,7 @@ fn the_mimetype_of_a_document_is_first_stored_and_bare() {
     let parts = "z.writestr('META-INF/container.xml', 'x' * 500); z.writestr('OEBPS/text', 'y' * 5000, 8)";
     for policy in [IN_PLACE, WHOLE] {
         made(&place, &format!("z.writestr('mimetype', 'application/epub+zip')\n{parts}"));
-        let archive = Archive::open_with(&place, policy, None).unwrap();
+        let archive = open_archive(&place, policy).unwrap();
         let after = |edits: Vec<Edit>, text: &[u8]| {
             archive.commit(&Edits(edits)).unwrap();
             expect_mimetype(&place, text);
@@ -68,7 +68,7 @@ fn the_mimetype_of_a_document_is_first_stored_and_bare() {
     for policy in [IN_PLACE, WHOLE] {
         std::fs::remove_file(&place).unwrap();
         Archive::create(&place).unwrap();
-        let archive = Archive::open_with(&place, policy, None).unwrap();
+        let archive = open_archive(&place, policy).unwrap();
         archive.commit(&Edits(vec![dir("META-INF"), put("META-INF/container.xml", b"x")])).unwrap();
         archive.commit(&Edits(vec![put("OEBPS/text", &noise(1, 5000)), put("mimetype", EPUB)])).unwrap();
         expect_mimetype(&place, EPUB);
@@ -88,7 +88,7 @@ fn what_replaces_a_member_has_its_place() {
             &place,
             "z.writestr('META-INF/', ''); [z.writestr(n, 'old') for n in ['META-INF/MANIFEST.MF', 'z.class', 'a.class']]",
         );
-        let archive = Archive::open_with(&place, policy, None).unwrap();
+        let archive = open_archive(&place, policy).unwrap();
         archive.commit(&Edits(vec![put("META-INF/MANIFEST.MF", b"new"), put("more", b"1")])).unwrap();
         assert_eq!(listed(&archive), [&names[..], &["more"]].concat());
         if policy == WHOLE {
@@ -99,7 +99,7 @@ fn what_replaces_a_member_has_its_place() {
     }
     // Another member moves to the front only when the first one is removed.
     made(&place, "[z.writestr(n, 'old') for n in ['first', 'd/', 'd/a']]");
-    let archive = Archive::open_with(&place, WHOLE, None).unwrap();
+    let archive = open_archive(&place, WHOLE).unwrap();
     archive.commit(&Edits(vec![put("d/a", b"new")])).unwrap();
     assert_eq!(in_file(&place), ["first", "d", "d/a"]);
     archive.commit(&Edits(vec![Edit::Remove(BucketPath::new("first").unwrap())])).unwrap();
@@ -114,7 +114,7 @@ fn what_is_in_front_of_an_archive_stays_there() {
     for policy in [IN_PLACE, WHOLE] {
         made(&place, "z.writestr('f', 'text'); z.comment = b'a comment'");
         std::fs::write(&place, [&stub[..], &std::fs::read(&place).unwrap()].concat()).unwrap();
-        let archive = Archive::open_with(&place, policy, None).unwrap();
+        let archive = open_archive(&place, policy).unwrap();
         assert_sound(&archive);
         for number in 0..3 {
             archive.commit(&Edits(vec![put(&format!("new-{number}"), b"1")])).unwrap();
@@ -132,13 +132,15 @@ fn names_that_are_no_text_can_be_made_by_others() {
     let folder = tempfile::tempdir().unwrap();
     let place = folder.path().join("a.zip");
     Archive::create(&place).unwrap();
-    let archive = Archive::open(&place).unwrap();
+    let archive = Archive::open(&place, Options::default()).unwrap();
     let name = [&[0xFF; 255][..], b"/", &[0xFE; 255]].concat();
     let path = BucketPath::new(name.as_slice()).unwrap();
     let member = NewMember { path, source: Source::Bytes(Vec::new()), mode: 0o644, mtime_ns: 0, blake3: None };
     archive.commit(&Edits(vec![Edit::Put(member)])).unwrap();
     drop(archive);
-    assert!(Archive::open(&place).unwrap().find(&BucketPath::new(name.as_slice()).unwrap()).is_some());
+    assert!(
+        Archive::open(&place, Options::default()).unwrap().find(&BucketPath::new(name.as_slice()).unwrap()).is_some()
+    );
     let likeness = in_file(&place).remove(0);
     assert!(likeness.split('/').all(|component| component.len() <= 255), "{likeness}");
 }

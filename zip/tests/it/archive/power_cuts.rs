@@ -4,14 +4,14 @@
 //! be missing, and an unfinished write may be torn.
 
 use super::model::Model;
-use super::{IN_PLACE, WHOLE, assert_sound, in_memory, seen_by_zip, sequences, shown, tools_accept};
+use super::{IN_PLACE, WHOLE, assert_sound, in_memory, open_archive, seen_by_zip, sequences, shown, tools_accept};
 use parking_lot::Mutex;
 use proptest::prelude::*;
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use wizefs_zip::archive::Step;
-use wizefs_zip::archive::{Archive, Edits, Policy};
+use wizefs_zip::archive::{Archive, Edits, Options, Policy};
 
 /// An owned version of [`Step`].
 #[derive(Debug, Clone)]
@@ -189,7 +189,7 @@ impl Bench {
         if self.tried.is_multiple_of(97) && !seen.is_empty() {
             tools_accept(&place);
         }
-        let archive = Archive::open_with(&place, policy, None).unwrap_or_else(|e| panic!("{what}: {e}"));
+        let archive = open_archive(&place, policy).unwrap_or_else(|e| panic!("{what}: {e}"));
         let found = shown(&archive);
         assert!(fits.iter().any(|model| model.nodes == found), "{what}: {:?}", found.keys());
         assert_sound(&archive);
@@ -210,7 +210,7 @@ impl Bench {
             }
         }
         let folder = self.lay_out(&torn.seen());
-        let archive = Archive::open_with(&folder.join("a.zip"), IN_PLACE, None).unwrap();
+        let archive = open_archive(&folder.join("a.zip"), IN_PLACE).unwrap();
         let found = shown(&archive);
         assert!(allowed.iter().any(|model| model.nodes == found), "a torn end: neither old nor new");
         assert_sound(&archive);
@@ -225,8 +225,15 @@ fn cut_power(lists: &[Edits], policy: Policy, seed: u64) {
     Archive::create(&place).unwrap();
     let steps: Arc<Mutex<Vec<Done>>> = Arc::default();
     let told = Arc::clone(&steps);
-    let archive =
-        Archive::open_with(&place, policy, Some(Arc::new(move |step| told.lock().push(Done::of(step))))).unwrap();
+    let archive = Archive::open(
+        &place,
+        Options {
+            policy,
+            observer: Some(Arc::new(move |step| told.lock().push(Done::of(step)))),
+            ..Options::default()
+        },
+    )
+    .unwrap();
     let mut disk = Disk::default();
     disk.inodes.push(Inode { durable: std::fs::read(&place).unwrap(), since: Vec::new() });
     disk.names.insert(place.clone(), 0);

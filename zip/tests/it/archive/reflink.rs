@@ -1,7 +1,8 @@
 //! Archives on file systems that share blocks between files: a commit changes a copy that takes no space.
 
 use super::{
-    Archive, CommitStrategy, Edits, IN_PLACE, Model, assert_sound, dir, noise, put, sequences, shown, tools_accept,
+    Archive, CommitStrategy, Edits, IN_PLACE, Model, assert_sound, dir, noise, open_archive, put, sequences, shown,
+    tools_accept,
 };
 use crate::disk::Disk;
 use proptest::strategy::{Strategy, ValueTree};
@@ -13,7 +14,7 @@ const SHARING: Policy = Policy { rewrite_below: 0, reflink: true };
 
 fn large_archive_costs_the_change(place: &Path) {
     Archive::create(place).unwrap();
-    let archive = Archive::open_with(place, SHARING, None).unwrap();
+    let archive = open_archive(place, SHARING).unwrap();
     archive.commit(&Edits(vec![dir("d"), put("large", &noise(1, 32 << 20)), put("d/small", b"1")])).unwrap();
     for number in 0..5 {
         let before = std::fs::metadata(place).map(|found| std::os::unix::fs::MetadataExt::ino(&found)).unwrap();
@@ -32,14 +33,14 @@ fn edits_do_what_a_model_says(folder: &Path, policy: Policy) {
     for case in 0..12 {
         let place = folder.join(format!("{case}-{}.zip", policy.reflink));
         Archive::create(&place).unwrap();
-        let mut archive = Archive::open_with(&place, policy, None).unwrap();
+        let mut archive = open_archive(&place, policy).unwrap();
         let mut model = Model::default();
         for edits in sequences(1..10).new_tree(&mut runner).unwrap().current() {
             edits.0.iter().for_each(|edit| assert!(model.apply(edit)));
             archive.commit(&edits).unwrap();
             assert_eq!(shown(&archive), model.nodes);
             drop(archive);
-            archive = Archive::open_with(&place, policy, None).unwrap();
+            archive = open_archive(&place, policy).unwrap();
             assert_eq!(shown(&archive), model.nodes);
             assert_sound(&archive);
         }

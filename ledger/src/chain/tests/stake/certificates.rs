@@ -13,14 +13,13 @@ fn with_header(merged: &MergedBlock, sealer: u64, change: impl Fn(&mut Header)) 
 #[test]
 fn only_more_than_two_thirds_for_exactly_this_block_make_it_final() {
     let chain = Staked::new(&[10; 6]);
-    chain.state(1, Statement::SKIP).unwrap();
+    chain.state(1, Statement::Skip).unwrap();
     let (merged, value) = chain.propose(&chain.lanes()).unwrap();
     let (good, five) = (chain.precommit(value), [0, 1, 2, 3, 5]);
     let adopt = |certificate| chain.ledger(2).adopt_certified(&merged, &certificate, &[]);
     assert_refused(chain.ledger(2).adopt(&merged, &[]), "no certificate");
     assert_refused(chain.ledger(2).adopt_all(std::slice::from_ref(&merged)), "no certificate");
-    let by_master =
-        with_header(&merged, 1, |one| (one.certificate, one.nonce) = (crate::block::CertificateKind::Raft, 0));
+    let by_master = with_header(&merged, 1, |one| one.certificate = crate::block::CertificateKind::Raft);
     assert!(!by_master.block.header.is_staked());
     assert_refused(chain.ledger(2).adopt(&by_master, &[]), "may not seal");
     assert_refused(adopt(chain.certificate(good, &five[..4])), "more than two thirds");
@@ -56,7 +55,7 @@ fn a_block_is_not_empty_or_large_and_has_a_voter_as_its_sealer() {
     chain.state(5, Action::Stake(StakeOp::Back)).unwrap();
     chain.settle();
     assert!(chain.propose(&[]).is_none());
-    chain.state(1, Statement::SKIP).unwrap();
+    chain.state(1, Statement::Skip).unwrap();
     let (merged, _) = chain.propose(&chain.lanes()).unwrap();
     let check = |merged| chain.ledger(2).check_proposal(&merged);
     assert_refused(check(with_header(&merged, 5, |_| ())), "may not seal");
@@ -76,7 +75,7 @@ fn a_block_is_not_empty_or_large_and_has_a_voter_as_its_sealer() {
 fn the_first_block_ends_a_wrong_date_from_before_the_switch() {
     let chain = Staked::new(&[10; 4]);
     chain.now_us.set(chain.now_us.get() - 365 * DAY_US);
-    chain.state(1, Statement::SKIP).unwrap();
+    chain.state(1, Statement::Skip).unwrap();
     chain.settle();
     assert_eq!(chain.ledger(2).tip().header.time_us, chain.now_us.get());
     chain.assert_equal();
@@ -99,7 +98,7 @@ fn a_check_finds_wrong_certificates_and_voters() {
     let chain = Staked::new(&[10; 4]);
     let switch = chain.ledger(1).tip().header.height;
     for _ in 0..2 {
-        chain.state(1, Statement::SKIP).unwrap();
+        chain.state(1, Statement::Skip).unwrap();
         chain.settle();
     }
     let row = |key: Vec<u8>| crate::store::Read::get(&*chain.nodes[0].1, Column::Meta, &key).unwrap();

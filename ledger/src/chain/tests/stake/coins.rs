@@ -91,7 +91,7 @@ fn nothing_that_an_honest_voter_signs_is_evidence() {
     let elsewhere = with([first, second].map(|one| Message { chain: other, ..one.message }));
     let framed = DoubleSignature::new(good.key, [first, second.message.sign(&cosigner(1))]);
     for double in [elsewhere, framed] {
-        chain.assert_invalid(chain.forged(1, Body::KeyValue(evidence(double).into())), "has not signed both");
+        chain.assert_invalid(chain.forged(1, Body::Action(evidence(double))), "has not signed both");
     }
 }
 
@@ -149,7 +149,7 @@ proptest! {
                 }
                 5 => {
                     chain.now_us.set(chain.now_us.get() + amount * DAY_US);
-                    chain.state(number, Statement::SKIP)
+                    chain.state(number, Statement::Skip)
                 }
                 _ => {
                     chain.settle();

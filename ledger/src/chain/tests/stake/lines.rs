@@ -18,7 +18,7 @@ fn after_two_changes() -> (Staked, Policy, ProofFile) {
     chain.settle();
     let txid = chain.state(2, value(b"node2/key")).unwrap();
     chain.settle();
-    chain.state(1, Statement::SKIP).unwrap();
+    chain.state(1, Statement::Skip).unwrap();
     chain.settle();
     let proof = chain.ledger(3).prove_earliest(&txid).unwrap().unwrap();
     (chain, policy, proof)

@@ -2,7 +2,8 @@
 
 use super::*;
 use crate::codec::Label;
-use crate::transaction::{FileBody, MAX_VALUE, NodeRecord};
+use crate::transaction::pair::MAX_VALUE;
+use crate::transaction::{FileBody, NodeRecord};
 
 fn pair(key: &[u8]) -> Pair {
     Pair::setting(key, Some(b"value")).unwrap().remove(0)
@@ -37,7 +38,7 @@ fn a_member_changes_the_nodes_only_by_leaving() {
     chain.settle();
     assert_eq!((chain.weights(), chain.ledger(1).requests().unwrap()), (vec![10; 3], Vec::new()));
     assert_refused(chain.state(1, late), "the request has ended");
-    chain.assert_invalid(chain.forged(4, Body::SKIP), "only a node");
+    chain.assert_invalid(chain.forged(4, Body::Skip), "only a node");
 }
 
 #[test]
@@ -98,7 +99,7 @@ fn only_the_home_names_the_readers() {
     chain.state(1, readers(2)).unwrap();
     assert_refused(chain.state(1, readers(9)), "must be a node");
     chain.settle();
-    chain.assert_invalid(chain.forged(4, Body::KeyValue(readers(4).into())), "another wallet");
+    chain.assert_invalid(chain.forged(4, Body::Action(readers(4))), "another wallet");
     assert_eq!(chain.ledger(3).readers(&bucket).unwrap(), [*wallet(2).public()]);
 }
 
@@ -135,7 +136,7 @@ fn a_fresh_key_makes_no_buckets_values_or_requests() {
     let chain = Staked::new(&[10; 4]);
     let create = Body::CreateBucket { name: Label::new("spam").unwrap(), kind: BucketKind::Loopback };
     let agreement = chain.ledger(1).agreement(Request::Value(pair(b"key")), true).unwrap();
-    for body in [create, Body::KeyValue(pair(b"key")), Body::KeyValue(agreement.into()), Body::SKIP] {
+    for body in [create, Body::KeyValue(pair(b"key")), Body::Action(agreement), Body::Skip] {
         chain.assert_invalid(chain.forged(9, body), "only a node");
     }
     for number in 0..MAX_AGREEMENTS as u8 {
@@ -153,7 +154,7 @@ fn what_exceeds_the_allowance_waits_for_the_next_day_and_holds_up_nobody_else() 
     let parts = Pair::setting(b"node4/large", Some(&vec![7; MAX_VALUE])).unwrap();
     parts.into_iter().for_each(|part| _ = chain.state(4, Statement::KeyValue(part)).unwrap());
     let used = |number| chain.ledger(1).used_allowance(number, chain.ledger(1).tip().header.time_us).unwrap();
-    (used(3) / 1024..1024).for_each(|_| _ = chain.state(3, Statement::SKIP).unwrap());
+    (used(3) / 1024..1024).for_each(|_| _ = chain.state(3, Statement::Skip).unwrap());
     chain.state(1, value(b"node1/key")).unwrap();
     chain.settle();
     assert_eq!(chain.nodes.iter().map(|(ledger, _)| ledger.pending().count()).collect::<Vec<_>>(), [0, 0, 0, 1]);
@@ -173,7 +174,7 @@ fn what_exceeds_the_allowance_waits_for_the_next_day_and_holds_up_nobody_else() 
 #[test]
 fn a_flood_gets_only_what_the_other_lanes_leave() {
     let chain = Staked::new(&[10; 4]);
-    let skips = |count| vec![Draft { time_us: 1, statement: Statement::SKIP }; count];
+    let skips = |count| vec![Draft { time_us: 1, statement: Statement::Skip }; count];
     for (number, count) in [(1, 2), (2, 600), (4, 1100)] {
         chain.ledger(number).submit_own(skips(count), &[]).unwrap();
     }
@@ -236,13 +237,13 @@ fn few_bytes_cannot_make_the_voters_change_very_many_rows() {
     let deep = |top: usize, depth| put(&format!("all/{top}/{}f", "a/".repeat(depth)), 1);
     let unsplit = |op| {
         let prior = crate::state::Look(&Sealed(&*chain.nodes[0].1)).priors(&bucket, &op).unwrap().0;
-        let file = FileBody { bucket, change: 1, cause: Cause::Mount, prior, source: None, op, is_sealed: false };
+        let file = FileBody { bucket, change: 1, cause: Cause::Mount, prior, source: None, op };
         chain.forged(4, Body::File(file))
     };
     chain.settle();
     chain.assert_invalid(unsplit(deep(0, MAX_ROWS)), "fewer than 4096");
     (0..6).for_each(|top| drop(write(deep(top, MAX_ROWS - 10)).unwrap()));
-    (0..20).for_each(|_| _ = chain.state(1, Statement::SKIP).unwrap());
+    (0..20).for_each(|_| _ = chain.state(1, Statement::Skip).unwrap());
     let lanes = chain.lanes();
     let (mut greedy, _) = chain.propose(&lanes[3..]).unwrap();
     greedy.transactions = lanes[3].clone();
@@ -259,7 +260,7 @@ fn a_machine_that_has_left_fetches_its_coins_through_another_one() {
     chain.state(4, Statement::Nodes(chain.ledger(4).nodes().unwrap().without(4).unwrap())).unwrap();
     chain.settle();
     chain.now_us.set(chain.ledger(1).tip().header.time_us + UNBONDING_US);
-    chain.ledger(2).submit_transfer(chain.forged(4, Body::KeyValue(Action::Stake(StakeOp::Fetch).into()))).unwrap();
+    chain.ledger(2).submit_transfer(chain.forged(4, Body::Action(Action::Stake(StakeOp::Fetch)))).unwrap();
     chain.settle();
     assert_eq!(chain.ledger(1).balance(&wallet(4).address()).unwrap(), 20);
 }

@@ -153,7 +153,7 @@ fn the_key_of_the_main_chain_trusts_only_the_anchored_checkpoint() {
 #[test]
 fn one_member_of_a_shard_under_stake_cannot_anchor_and_an_anchor_carries_only_new_voters() {
     let shard = Staked::new(&[10; 5]);
-    let step = || shard.state(1, Statement::SKIP).map(|_| shard.settle()).unwrap();
+    let step = || shard.state(1, Statement::Skip).map(|_| shard.settle()).unwrap();
     step();
     let main = Main::of(shard.ledger(1));
     assert_refused(main.anchor(shard.ledger(1).anchor(0, 0, None).unwrap()), "has not signed");
