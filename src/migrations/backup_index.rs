@@ -61,7 +61,7 @@ pub(super) fn split(node: &Node, id: &BucketId) -> Result<()> {
 
     let versions = Versions::of(node);
     let (folder, outbox) = (versions.folder().join(id.to_string()), versions.outbox(slot, id));
-    let local = Packs::open(folder.clone(), Box::new(PackIndex::new(ledger, id))).map_err(errors::fs)?;
+    let local = Packs::open(folder.clone(), Box::new(PackIndex::new(ledger, id)), &[]).map_err(errors::fs)?;
     let stored = slot.scan(ledger, Table::Pack, &id.0).map_err(errors::ledger)?;
     let stored: BTreeSet<String> = stored.iter().filter_map(|(key, _)| Some(PackName::from_key(key)?.name)).collect();
 
