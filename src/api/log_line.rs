@@ -24,11 +24,6 @@ pub(crate) fn head(block: &Block) -> BlockEvent {
     }
 }
 
-/// The nonce in replies. A block under stake has none, and shows the largest number.
-pub(crate) fn shown_nonce(header: &wizefs_ledger::Header) -> u64 {
-    if header.is_staked() { u64::MAX } else { header.nonce }
-}
-
 /// The bucket that a transaction is about.
 pub(crate) fn bucket_id(logged: &Logged) -> Option<BucketId> {
     match &logged.transaction.as_ref()?.envelope {

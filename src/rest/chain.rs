@@ -297,7 +297,7 @@ impl Serialize for OldBlock<'_> {
         let mut fields = serializer.serialize_map(Some(6))?;
         fields.serialize_entry("Hash", &STANDARD.encode(self.block.hash().0))?;
         fields.serialize_entry("Height", &header.height)?;
-        fields.serialize_entry("Nonce", &crate::api::log_line::shown_nonce(header))?;
+        fields.serialize_entry("Nonce", &header.nonce)?;
         fields.serialize_entry("PrevBlockHash", &STANDARD.encode(header.previous.0))?;
         fields.serialize_entry("Timestamp", &(header.time_us / 1_000_000))?;
         fields.serialize_entry("Transactions", &List(|| transactions().map(|logged| Ok(old_transaction(&logged?)))))?;

@@ -221,7 +221,7 @@ impl Node {
             log_root: header.log_root.to_string(),
             state_root: header.state_root.to_string(),
             stamp_bits: header.stamp_bits,
-            nonce: api::log_line::shown_nonce(header),
+            nonce: header.nonce,
             transactions,
         })
     }
