@@ -137,6 +137,7 @@ fn a_ledger_without_its_genesis_is_damaged_and_not_absent() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_openings_do_not_fill_the_folder_with_files() {
     let dir = tempfile::tempdir().unwrap();
     for _ in 0..150 {
@@ -218,7 +219,7 @@ impl Tmpfs {
         mount.args(["-t", "tmpfs", "-o", &format!("size={size}"), "none"]).arg(dir.path());
         let mounted = mount.output().is_ok_and(|output| output.status.success());
         if !mounted {
-            eprintln!("SKIPPED: this process may not mount a tmpfs");
+            skipped!("this process may not mount a tmpfs");
         }
         mounted.then_some(Tmpfs(dir))
     }
@@ -231,8 +232,9 @@ impl Drop for Tmpfs {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_store_that_met_a_full_disk_recovers_whole() {
-    let Some(disk) = Tmpfs::new("96m") else { return };
+    let disk = or_skip!(Tmpfs::new("96m"));
     let (dir, ballast) = (disk.0.path().join("store"), disk.0.path().join("ballast"));
     fs::write(&ballast, vec![0; 40 << 20]).unwrap();
     fs::create_dir(&dir).unwrap();
@@ -285,7 +287,7 @@ fn fill(ledger: &Ledger, bucket: BucketId, mut change: u64) -> u64 {
 
 #[test]
 fn a_full_disk_stops_the_ledger_and_space_brings_it_back() {
-    let Some(disk) = Tmpfs::new("300m") else { return };
+    let disk = or_skip!(Tmpfs::new("300m"));
     let (dir, ballast) = (disk.0.path().join("ledger"), disk.0.path().join("ballast"));
     let ledger = Ledger::open(&dir, options()).unwrap();
     let bucket = create(&ledger);
@@ -332,8 +334,9 @@ fn press(disk: &Path, left: u64) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_check_that_has_no_room_accuses_nobody_and_nothing_is_forgotten_meanwhile() {
-    let Some(disk) = Tmpfs::new("200m") else { return };
+    let disk = or_skip!(Tmpfs::new("200m"));
     let dir = disk.0.path().join("ledger");
     let ledger = Ledger::open(&dir, options()).unwrap();
     let bucket = create(&ledger);
@@ -440,7 +443,7 @@ fn what_is_forgotten_is_in_no_file_of_the_ledger() {
 #[test]
 fn what_a_full_disk_kept_from_being_forgotten_is_when_there_is_room() {
     // Too small for a reserve.
-    let Some(disk) = Tmpfs::new("96m") else { return };
+    let disk = or_skip!(Tmpfs::new("96m"));
     let dir = disk.0.path().join("ledger");
     let first = replaced_secret(&dir);
     let forget_in_vain = |ledger: &Ledger| {
@@ -466,7 +469,7 @@ fn fsck_of(ledger: &Ledger) -> Vec<Problem> {
 
 #[test]
 fn a_ledger_on_a_full_disk_opens_on_its_reserve() {
-    let Some(disk) = Tmpfs::new("300m") else { return };
+    let disk = or_skip!(Tmpfs::new("300m"));
     let dir = disk.0.path().join("ledger");
     let ledger = Ledger::open(&dir, options()).unwrap();
     let bucket = create(&ledger);

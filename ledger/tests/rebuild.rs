@@ -202,6 +202,7 @@ fn flipped(dir: &Path, whole: &BTreeMap<String, Vec<u8>>, sound: &[(Column, Vec<
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_what_follows_from_the_chain_is_made_again_also_when_its_files_cannot_be_read() {
     let dir = tempfile::tempdir().unwrap();
     make(dir.path());

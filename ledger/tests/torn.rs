@@ -245,7 +245,7 @@ impl Disk {
         let mounted = mount.args(["-t", "tmpfs", "-o", "size=128m", "none"]).arg(dir.path()).output();
         let mounted = mounted.is_ok_and(|output| output.status.success());
         if !mounted {
-            eprintln!("SKIPPED: this process may not mount a tmpfs");
+            skipped!("this process may not mount a tmpfs");
         }
         mounted.then_some(Disk(dir))
     }
@@ -264,7 +264,7 @@ impl Drop for Disk {
 
 #[test]
 fn a_ledger_on_a_read_only_disk_is_checked_and_not_opened() {
-    let Some(disk) = Disk::new() else { return };
+    let disk = or_skip!(Disk::new());
     let dir = disk.0.path().join("ledger");
     let ledger = Ledger::open(&dir, options().create()).unwrap();
     let name = Label::new("docs").unwrap();

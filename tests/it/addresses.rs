@@ -34,10 +34,10 @@ fn stop(root: &TestRoot) -> u16 {
 #[test]
 fn machines_join_by_ipv6_and_by_ipv4_as_root() {
     let Ok(network) = Command::new("ip").arg("-V").output().and_then(|_| Network::new()) else {
-        return eprintln!("SKIPPED, this test makes a network with the program ip, as root");
+        return skipped!("this test makes a network with the program ip, as root");
     };
     if fs::metadata("/proc/net/if_inet6").is_err() {
-        return eprintln!("SKIPPED, this test needs IPv6");
+        return skipped!("this test needs IPv6");
     }
     network.ip("link set lo up");
     network.ip("address add fd00::1/128 dev lo nodad");
@@ -58,7 +58,7 @@ fn machines_join_by_ipv6_and_by_ipv4_as_root() {
 fn machines_with_new_addresses_are_found_under_their_names_as_root() {
     // SAFETY: only this thread, and what it starts, gets other mounts.
     if unsafe { unshare_unsafe(UnshareFlags::NEWNS) }.is_err() {
-        return eprintln!("SKIPPED, this test has a hosts file of its own, as root");
+        return skipped!("this test has a hosts file of its own, as root");
     }
     let [office, lab, vault] = [(); 3].map(|()| TestRoot::new());
     let hosts = office.outside().join("hosts");

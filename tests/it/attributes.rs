@@ -18,7 +18,7 @@ fn mounted(options: &str) -> Option<(TestRoot, PathBuf)> {
 fn created_and_mounted(create_options: &str, options: &str) -> Option<(TestRoot, PathBuf)> {
     let root = TestRoot::with_fuse()?;
     if !rustix::process::geteuid().is_root() {
-        eprintln!("SKIPPED, this test is for root");
+        skipped!("this test is for root");
         return None;
     }
     root.run(&format!("create docs {create_options}")).expect(0);
@@ -82,7 +82,7 @@ expect_same('written by another name')
 
 #[test]
 fn a_file_that_is_written_through_a_mapping_is_shown_as_the_disk_has_it_as_root() {
-    let Some((root, mount)) = created_and_mounted("--versions off", "") else { return };
+    let (root, mount) = or_skip!(created_and_mounted("--versions off", ""));
     let mut command = root.command(&["status"]);
     let wizefs = command.get_program().to_owned();
     drop(command.output());
@@ -100,7 +100,7 @@ fn a_file_that_is_written_through_a_mapping_is_shown_as_the_disk_has_it_as_root(
 
 #[test]
 fn an_append_goes_behind_what_another_program_appended_outside() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let folder = root.outside().join("work");
     fs::create_dir(&folder).unwrap();
     fs::write(folder.join("log"), "start\n").unwrap();
@@ -129,7 +129,7 @@ fn an_append_goes_behind_what_another_program_appended_outside() {
 
 #[test]
 fn set_id_bits_go_and_stay_as_on_the_plain_disk_as_root() {
-    let Some((root, mount)) = mounted("--allow-other") else { return };
+    let (root, mount) = or_skip!(mounted("--allow-other"));
     let plain = root.outside().join("plain");
     // Owner, group and mode. The group can execute the file or not, and `nobody` is in it or not.
     let files = [(65534, 0, 0o4777), (65534, 0, 0o2766), (65534, 0, 0o6766), (65534, 65534, 0o2766), (0, 0, 0o6777)];
@@ -163,14 +163,13 @@ fn set_id_bits_go_and_stay_as_on_the_plain_disk_as_root() {
 
 #[test]
 fn a_list_that_changes_the_permission_bits_shows_them_as_root() {
-    let Some((root, mount)) = mounted("") else { return };
+    let (root, mount) = or_skip!(mounted(""));
     let path = mount.join("file");
     fs::write(&path, "content").unwrap();
     fs::set_permissions(&path, fs::Permissions::from_mode(0o644)).unwrap();
     for (list, mode) in [("u:daemon:rwx", 0o674), ("m::r", 0o644), ("u:daemon:rw,g::rw", 0o664)] {
         if !Command::new("setfacl").args(["-m", list]).arg(&path).status().is_ok_and(|status| status.success()) {
-            eprintln!("SKIPPED, the disk keeps no lists, or there is no setfacl");
-            return;
+            return skipped!("the disk keeps no lists, or there is no setfacl");
         }
         assert_eq!(fs::metadata(&path).unwrap().mode() & 0o777, mode, "{list}");
     }
@@ -179,7 +178,7 @@ fn a_list_that_changes_the_permission_bits_shows_them_as_root() {
 
 #[test]
 fn extended_attributes_of_a_symbolic_link_are_listed_as_root() {
-    let Some((root, mount)) = mounted("") else { return };
+    let (root, mount) = or_skip!(mounted(""));
     python(
         "import os, sys\n\
          link = sys.argv[1]; os.symlink('nowhere', link); assert os.listxattr(link, follow_symlinks=False) == []\n\
@@ -194,7 +193,7 @@ fn extended_attributes_of_a_symbolic_link_are_listed_as_root() {
 
 #[test]
 fn a_new_file_has_the_capabilities_that_it_was_given_until_it_is_written_as_root() {
-    let Some((root, mount)) = mounted("") else { return };
+    let (root, mount) = or_skip!(mounted(""));
     python(
         "import os, struct, sys\n\
          file = os.open(sys.argv[1], os.O_WRONLY | os.O_CREAT | os.O_EXCL)\n\
@@ -213,7 +212,7 @@ fn a_new_file_has_the_capabilities_that_it_was_given_until_it_is_written_as_root
 
 #[test]
 fn reading_does_not_change_access_times_as_root() {
-    let Some((root, mount)) = mounted("") else { return };
+    let (root, mount) = or_skip!(mounted(""));
     fs::create_dir(mount.join("folder")).unwrap();
     fs::write(mount.join("folder/file"), "content").unwrap();
     root.run("sync").expect(0);
@@ -240,7 +239,7 @@ fn reading_does_not_change_access_times_as_root() {
 
 #[test]
 fn the_birth_of_a_file_is_shown_as_root() {
-    let Some((root, mount)) = mounted("") else { return };
+    let (root, mount) = or_skip!(mounted(""));
     fs::write(mount.join("file"), "content").unwrap();
     let birth = |path: PathBuf| fs::metadata(path).unwrap().created().ok();
     assert_eq!(birth(mount.join("file")), birth(root.path("buckets/docs/data/file")));
@@ -267,7 +266,7 @@ else:
 
 #[test]
 fn a_file_handle_opens_its_file_after_a_remount_as_root() {
-    let Some((root, mount)) = mounted("") else { return };
+    let (root, mount) = or_skip!(mounted(""));
     fs::create_dir_all(mount.join("a/b")).unwrap();
     fs::write(mount.join("a/b/file"), "content").unwrap();
     root.run("sync").expect(0);
@@ -295,7 +294,7 @@ fn a_file_handle_opens_its_file_after_a_remount_as_root() {
 
 #[test]
 fn who_has_a_file_from_another_user_closes_it_without_an_error_as_root() {
-    let Some((root, mount)) = mounted("--durability close") else { return };
+    let (root, mount) = or_skip!(mounted("--durability close"));
     let file = File::create(mount.join("file")).unwrap();
     let mut command = Command::new("setpriv");
     command.args(["--reuid", "65534", "--regid", "65534", "--clear-groups", "date"]).stdout(file);
@@ -308,7 +307,7 @@ fn who_has_a_file_from_another_user_closes_it_without_an_error_as_root() {
 
 #[test]
 fn programs_that_watch_a_folder_notice_a_put_as_root() {
-    let Some((root, mount)) = mounted("") else { return };
+    let (root, mount) = or_skip!(mounted(""));
     fs::write(root.outside().join("file"), "content").unwrap();
     fs::create_dir(mount.join("folder")).unwrap();
     let watches = inotify::init(CreateFlags::CLOEXEC | CreateFlags::NONBLOCK).unwrap();

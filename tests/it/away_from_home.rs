@@ -134,7 +134,7 @@ with grpc.insecure_channel(sys.argv[1], options=[("grpc.enable_http_proxy", 0)])
 
 #[test]
 fn grpc_reaches_the_home_and_stores_no_half_file() {
-    let Some(python) = python() else { return };
+    let python = or_skip!(python());
     let (home, lab) = home_and_lab();
     let txids = run_python(&python, &["-c", CALLS, &listener(&lab.root, "grpc")]).expect(0).stdout;
     let log = home.root.run("log docs --json").expect(0).json_lines();

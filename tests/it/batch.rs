@@ -13,7 +13,7 @@ const TOOLS: &str = r#"
 
 #[test]
 fn only_entries_that_are_as_seen_and_not_locked_are_changed() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(
         "wizefs node --listen 127.0.0.1:0; echo long-passphrase-1 > pass
         wizefs create docs --mount; wizefs create a.zip --mount; wizefs create safe --encrypt --passfile pass --mount",

@@ -74,11 +74,13 @@ fn the_writer_is_killed_at_each_step() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_the_host_is_killed_at_each_step() {
     kill_at_each_step(|three| (&three.host.root, three.host_line()));
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_the_reader_is_killed_at_each_step() {
     kill_at_each_step(|three| (&three.bob, "node".to_owned()));
 }

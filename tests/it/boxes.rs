@@ -87,6 +87,7 @@ pub(crate) fn later(root: &TestRoot, days: u32, line: &str) -> Ran {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_letter_waits_for_a_node_that_is_off_and_its_host_reads_nothing() {
     let three = Three::new();
     let Three { ann, bob, host } = &three;
@@ -121,6 +122,7 @@ fn campaign_a_letter_waits_for_a_node_that_is_off_and_its_host_reads_nothing() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_an_end_removes_the_copies_that_wizefs_keeps() {
     let three = Three::new();
     let Three { ann, bob, host } = &three;
@@ -150,6 +152,7 @@ fn campaign_an_end_removes_the_copies_that_wizefs_keeps() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_letters_wait_in_order_while_the_box_is_away_or_full() {
     let three = Three::new();
     let Three { ann, bob, host } = &three;

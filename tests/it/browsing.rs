@@ -5,7 +5,7 @@ use crate::root::TestRoot;
 
 /// Run a script against a node whose bucket docs is of this kind. `api PATH` asks it, and `paths` prints the paths of a reply.
 fn with_docs(create: &str, script: &str) {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let Service { root, address } = &Service::start_with(root, "");
     root.shell(&format!(
         r#"echo a long enough passphrase > pass; wizefs create {create}; docs=$(ls root/buckets); at=root/mnt/$docs

@@ -39,6 +39,7 @@ fn wait_for_state(root: &TestRoot, id: &str, state: &str) -> Value {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_an_offer_takes_one_answer_and_only_from_the_called_contact() {
     let Three { ann, bob, host } = &Three::new();
     let eve = &TestRoot::new();
@@ -70,6 +71,7 @@ fn campaign_an_offer_takes_one_answer_and_only_from_the_called_contact() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_stranger_an_old_offer_and_one_from_the_future_do_not_ring() {
     let Three { ann, bob, host } = &Three::new();
     let eve = &TestRoot::new();
@@ -146,6 +148,7 @@ impl Direction {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_call_overtakes_a_large_file_in_both_directions_and_a_text_does_not() {
     let (ann, bob, host) = (&TestRoot::new(), &TestRoot::new(), &host());
     let (listener, lines) = (TcpListener::bind("127.0.0.1:0").unwrap(), <[Arc<Direction>; 2]>::default());

@@ -48,7 +48,7 @@ fn work_is_done_when_its_time_has_come_and_not_before() {
 
 #[test]
 fn the_snapshot_schedule_follows_the_same_clock() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.with_clock().shell(&in_bucket(
         PLAIN,
         r#"snapshots() { wizefs log --json | grep -c '"op":"snapshot"'; }

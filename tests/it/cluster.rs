@@ -67,6 +67,7 @@ pub(crate) fn expect_votes(root: &TestRoot, votes: usize) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_three_machines_have_one_history_and_any_of_them_may_be_unplugged() {
     let roots = machines(&["office", "lab", "vault"]);
     expect_votes(&roots[0], 3);
@@ -103,6 +104,7 @@ fn campaign_three_machines_have_one_history_and_any_of_them_may_be_unplugged() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_without_a_majority_nothing_is_lost_and_nothing_is_called_final() {
     let roots = machines(&["office", "lab", "vault"]);
     expect_votes(&roots[0], 3);

@@ -37,7 +37,7 @@ pub(crate) fn count(folder: &Path) -> usize {
 
 #[test]
 fn each_node_is_killed_in_turn_while_folders_are_copied_to_all() {
-    let Some(office) = TestRoot::with_fuse() else { return };
+    let office = or_skip!(TestRoot::with_fuse());
     let mut random = Random::new(seed());
     let roots = joined(vec![office, TestRoot::new(), TestRoot::new()], &NAMES);
     expect_votes(&roots[0], 3);

@@ -65,6 +65,7 @@ fn coins_go_from_wallet_to_wallet() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_keys_are_protected_and_can_be_moved() {
     let root = TestRoot::new();
     fs::write(root.outside().join("pass"), "correct horse\n").unwrap();
@@ -115,6 +116,7 @@ fn campaign_keys_are_protected_and_can_be_moved() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_key_opens_with_its_passphrase_however_that_was_saved() {
     let root = TestRoot::new();
     let save = |name: &str, bytes: &[u8]| fs::write(root.outside().join(name), bytes).unwrap();
@@ -140,7 +142,7 @@ fn campaign_a_key_opens_with_its_passphrase_however_that_was_saved() {
 #[test]
 fn a_transfer_that_no_block_takes_yet_is_pending_and_no_failure() {
     // It has changes of `docs` that are not in a block yet, and their data cannot be written to the disk.
-    let Some(root) = crate::earlier_versions::unpacked() else { return };
+    let root = or_skip!(crate::earlier_versions::unpacked());
     let [data, kept] = ["data", "kept"].map(|name| root.path("buckets/docs").join(name));
     fs::rename(&data, &kept).unwrap();
     std::os::unix::fs::symlink("data", &data).unwrap();
@@ -190,7 +192,7 @@ fn a_passphrase_is_asked_for_on_the_terminal_and_not_shown() {
 
 #[test]
 fn a_key_is_exported_to_where_there_are_no_hard_links() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs.zip").expect(0);
     root.run("mount docs.zip").expect(0);
     let export = format!("wallet export default -o {}", root.mnt("docs.zip", "key").display());
@@ -418,6 +420,7 @@ fn lengthen(rest: &Service) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_slow_readers_of_the_whole_chain_are_bounded_and_the_node_answers_others() {
     let rest = Service::start(TestRoot::new());
     lengthen(&rest);

@@ -6,10 +6,9 @@ use crate::root::TestRoot;
 /// The root of the test is another machine.
 fn with_containers(script: &str) {
     if !rustix::process::geteuid().is_root() {
-        eprintln!("SKIPPED, this test needs root, to make namespaces");
-        return;
+        return skipped!("this test needs root, to make namespaces");
     }
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(&format!("top='{}'; chmod 755 .\n{}\n{script}", top().display(), include_str!("container.sh")));
 }
 

@@ -31,8 +31,9 @@ fn cost(roots: &[TestRoot], script: &str) -> u64 {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_only_changed_parts_and_new_contents_are_sent() {
-    let Some(roots) = mounted_on(&["office", "lab"]) else { return };
+    let roots = or_skip!(mounted_on(&["office", "lab"]));
     let copied = |name: &str| roots[1].path("buckets/docs/data").join(name).metadata().unwrap();
     assert!(cost(&roots, "mkdir d; noise 8M > d/mail") > 8 << 20);
     for change in
@@ -56,7 +57,7 @@ fn campaign_only_changed_parts_and_new_contents_are_sent() {
 
 #[test]
 fn folders_that_were_swapped_or_replaced_are_right_without_their_home() {
-    let Some(roots) = mounted_on(&["office", "lab", "vault"]) else { return };
+    let roots = or_skip!(mounted_on(&["office", "lab", "vault"]));
     expect_votes(&roots[0], 3);
     roots[0].shell(
         "cd root/mnt/docs; mkdir scans current next; seq 9 > scans/a; echo old > current/old; echo new > next/new
@@ -79,7 +80,7 @@ fn folders_that_were_swapped_or_replaced_are_right_without_their_home() {
 fn a_file_that_is_too_large_for_a_copy_stops_nothing_else_as_root() {
     let roots = vec![TestRoot::new(), TestRoot::new(), TestRoot::new()];
     for root in &roots[1..] {
-        let Some(()) = disk(&root.path(""), 64) else { return };
+        or_skip!(disk(&root.path(""), 64));
     }
     let roots = joined(roots, &["office", "lab", "vault"]);
     expect_votes(&roots[0], 3);
@@ -99,7 +100,7 @@ fn a_file_that_is_too_large_for_a_copy_stops_nothing_else_as_root() {
 
 #[test]
 fn damage_that_the_home_records_as_foreign_does_not_destroy_the_good_copy() {
-    let Some(roots) = mounted_on(&["office", "lab"]) else { return };
+    let roots = or_skip!(mounted_on(&["office", "lab"]));
     roots[0].run("sync docs --copies 2").expect(0);
     roots[1].run("bucket versions docs off").expect(0);
     roots[0].shell(

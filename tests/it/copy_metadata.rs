@@ -22,14 +22,14 @@ const WORK: &str = r#"cd root/mnt/docs; mkdir private; ln -s given symlink
 fn has_lists(root: &TestRoot) -> bool {
     let has_lists = root.shell("touch probe; setfacl -m u:1001:r probe || echo no").stdout.is_empty();
     if !has_lists {
-        eprintln!("SKIPPED, the disk keeps no lists, or there is no setfacl");
+        skipped!("the disk keeps no lists, or there is no setfacl");
     }
     has_lists
 }
 
 #[test]
 fn get_does_not_give_the_mask_of_an_acl_to_the_group() {
-    let Some(root) = TestRoot::with_fuse().filter(has_lists) else { return };
+    let root = or_skip!(TestRoot::with_fuse().filter(has_lists));
     root.shell(
         "wizefs create docs --mount; cd root/mnt/docs
         for name in plain secret; do echo $name > $name; chmod 640 $name; done
@@ -42,7 +42,7 @@ fn get_does_not_give_the_mask_of_an_acl_to_the_group() {
 
 #[test]
 fn a_planned_hand_loses_nothing() {
-    let Some(roots) = mounted_on(&["office", "lab"]).filter(|roots| has_lists(&roots[0])) else { return };
+    let roots = or_skip!(mounted_on(&["office", "lab"]).filter(|roots| has_lists(&roots[0])));
     roots[0].shell(&format!("{WORK}; touch -d 2020-01-01 dated private; touch -hd 2021-01-01 symlink; tag dated"));
     let before = roots[0].shell(FACTS).stdout;
     roots[0].shell("wizefs unmount docs; wizefs hand docs lab");
@@ -61,7 +61,7 @@ fn a_planned_hand_loses_nothing() {
 
 #[test]
 fn after_a_forced_hand_no_file_is_open_to_more_people() {
-    let Some(roots) = mounted_on(&["office", "lab", "vault"]).filter(|roots| has_lists(&roots[0])) else { return };
+    let roots = or_skip!(mounted_on(&["office", "lab", "vault"]).filter(|roots| has_lists(&roots[0])));
     expect_votes(&roots[0], 3);
     // The new home gets everything from another copy.
     roots[1].run("stop").expect(0);
@@ -84,7 +84,7 @@ fn a_hand_that_would_lose_attributes_is_refused_as_root() {
     if let Err(e) =
         rustix::mount::mount("ramfs", roots[1].path("buckets"), "ramfs", rustix::mount::MountFlags::empty(), None)
     {
-        return eprintln!("SKIPPED, this test mounts a disk, as root: {e}");
+        return skipped!("this test mounts a disk, as root: {e}");
     }
     let roots = crate::cluster::joined(roots, &["office", "lab"]);
     roots[0].shell(
@@ -99,7 +99,7 @@ fn a_hand_that_would_lose_attributes_is_refused_as_root() {
 
 #[test]
 fn a_list_that_no_copy_has_fetched_gives_the_group_no_rights() {
-    let Some(roots) = mounted_on(&["office", "lab", "vault"]).filter(|roots| has_lists(&roots[0])) else { return };
+    let roots = or_skip!(mounted_on(&["office", "lab", "vault"]).filter(|roots| has_lists(&roots[0])));
     expect_votes(&roots[0], 3);
     roots[0].shell("wizefs create own --copies 2; wizefs mount own; cd root/mnt/own; echo a > a; chmod 600 a; wizefs sync own --copies 2");
     let holder = roots[1..].iter().find(|root| root.path("buckets/own/data/a").exists()).unwrap();
@@ -115,7 +115,7 @@ fn a_list_that_no_copy_has_fetched_gives_the_group_no_rights() {
 
 #[test]
 fn a_new_list_of_an_open_file_reaches_the_copy() {
-    let Some(roots) = mounted_on(&["office", "lab"]).filter(|roots| has_lists(&roots[0])) else { return };
+    let roots = or_skip!(mounted_on(&["office", "lab"]).filter(|roots| has_lists(&roots[0])));
     roots[0].shell(
         "cd root/mnt/docs; exec 3>> log; echo one >&3; wizefs sync docs --copies 2
         setfacl -m u:1001:-,m::r log; wizefs sync docs --copies 2",

@@ -92,7 +92,7 @@ impl Model {
 }
 
 fn run(kind: &str, options: &str, stored: &str) {
-    let Some(roots) = (0..3).map(|_| TestRoot::with_fuse()).collect::<Option<Vec<_>>>() else { return };
+    let roots = or_skip!((0..3).map(|_| TestRoot::with_fuse()).collect::<Option<Vec<_>>>());
     let roots = joined(roots, &["office", "lab", "vault"]);
     expect_votes(&roots[0], 3);
     fs::write(roots[0].outside().join("pass"), "correct horse battery staple\n").unwrap();
@@ -116,6 +116,7 @@ fn run(kind: &str, options: &str, stored: &str) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_copies_of_a_plain_bucket_keep_what_the_tree_names() {
     run("", "", "buckets/docs/data");
 }
@@ -126,6 +127,7 @@ fn copies_of_an_lz_bucket_keep_what_the_tree_names() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_copies_of_an_encrypted_bucket_keep_what_the_tree_names() {
     run("--encrypt", "--passfile pass", "buckets/docs/data");
 }

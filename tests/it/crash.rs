@@ -29,7 +29,7 @@ pub(crate) fn parameter(name: &str) -> Option<u64> {
 
 #[test]
 fn kills_under_load_lose_nothing_and_invent_nothing_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let mut random = Random::new(seed());
     let kills = parameter("WIZEFS_TEST_LOAD_KILLS").unwrap_or(10);
     root.run("create docs --mount").expect(0);
@@ -74,7 +74,7 @@ pub(crate) fn expect_history(root: &TestRoot, load: &Load, when: &str) {
 
 #[test]
 fn the_next_command_may_come_at_once() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     for round in 0..20 {
         fs::write(root.mnt("docs", "a"), format!("{round}")).unwrap();
@@ -140,8 +140,9 @@ const INTERRUPTED: &[(&str, &str)] = &[
 ];
 
 #[test]
+#[ignore = "long"]
 fn campaign_what_a_kill_interrupts_is_reported_as_it_happened() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     for (case, (before, then)) in INTERRUPTED.iter().enumerate() {
         let when = format!("{before}; then {then}");
@@ -178,7 +179,7 @@ fn put_from_pipe(root: &TestRoot, target: &str) -> Child {
 
 #[test]
 fn a_node_killed_during_put_leaves_the_old_file_and_no_trace_of_the_new() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     fs::write(root.mnt("docs", "kept"), "old").unwrap();
     root.run("sync").expect(0);
@@ -196,7 +197,7 @@ fn a_node_killed_during_put_leaves_the_old_file_and_no_trace_of_the_new() {
 
 #[test]
 fn puts_that_were_answered_survive_a_kill() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     fs::write(root.outside().join("file"), "content").unwrap();
     let mut txids = Vec::new();
@@ -219,7 +220,7 @@ fn puts_that_were_answered_survive_a_kill() {
 
 #[test]
 fn a_folder_that_is_gone_with_its_disk_keeps_nobody_else_from_the_ledger() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let (folder, away) = (root.outside().join("disk/folder"), root.outside().join("away"));
     fs::create_dir_all(&folder).unwrap();
     root.run("create ext --from disk/folder --mount").expect(0);
@@ -243,7 +244,7 @@ fn a_folder_that_is_gone_with_its_disk_keeps_nobody_else_from_the_ledger() {
 
 #[test]
 fn an_import_that_is_killed_continues_where_it_was() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let mut random = Random::new(seed());
     let tree = root.outside().join("tree");
     for i in 0..3000 {

@@ -32,7 +32,7 @@ fn run(rest: &Service, line: &str) -> String {
 
 #[test]
 fn the_lines_of_the_original_description_work_as_written() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let rest = Service::start(root);
     let check = |line: &str, text: &str| {
         let expect =

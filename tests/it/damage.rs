@@ -34,9 +34,9 @@ fn run(kind: (&str, &str), script: &str) {
 
 /// Run a script on disks where `rot` works.
 fn run_with_rot(kind: (&str, &str), script: &str) {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(()) = crate::disk_full::disk(&root.path(""), 800) else { return };
-    let Some(()) = crate::disk_full::disk(&root.outside().join("disk"), 100) else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    or_skip!(crate::disk_full::disk(&root.path(""), 800));
+    or_skip!(crate::disk_full::disk(&root.outside().join("disk"), 100));
     run_on(&root, kind, script);
 }
 
@@ -264,6 +264,7 @@ pages.flush()'
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_write_does_not_sign_the_damage_of_a_thin_image_as_root() {
     run_with_rot(
         PLAIN,
@@ -392,8 +393,8 @@ fn a_damaged_database_does_not_go_back_beside_its_newer_journal_as_root() {
 
 #[test]
 fn a_damaged_file_stays_damaged_through_a_hand_as_root() {
-    let Some(office) = TestRoot::with_fuse() else { return };
-    let Some(()) = crate::disk_full::disk(&office.path(""), 800) else { return };
+    let office = or_skip!(TestRoot::with_fuse());
+    or_skip!(crate::disk_full::disk(&office.path(""), 800));
     run_on(
         &office,
         PLAIN,

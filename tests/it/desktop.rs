@@ -41,10 +41,11 @@ fn a_unit_that_stops_waits_for_its_programs_and_leaves_no_dead_mount() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_week_with_a_browser_git_and_builds_raises_no_problem_and_loses_no_save() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     if std::process::Command::new("chromium").arg("--version").output().is_err() {
-        return eprintln!("SKIPPED, chromium is missing");
+        return skipped!("chromium is missing");
     }
     root.with_clock().try_shell(3, include_str!("desktop_week.sh")).expect(0);
 }
@@ -120,7 +121,7 @@ fn chmod_can_be_the_first_use_of_a_mount_that_the_node_has_made() {
 #[test]
 fn a_mount_that_a_security_module_refuses_names_it() {
     if rustix::process::geteuid().is_root() {
-        return eprintln!("SKIPPED, root needs no fusermount3");
+        return skipped!("root needs no fusermount3");
     }
     run(
         r#"mkdir bin; printf '#!/bin/sh\necho "fusermount3: mount failed: Permission denied" >&2; exit 1' > bin/fusermount3; chmod +x bin/*
@@ -131,7 +132,7 @@ fn a_mount_that_a_security_module_refuses_names_it() {
 #[test]
 fn a_default_port_of_another_account_is_left_to_it_as_root() {
     if !rustix::process::geteuid().is_root() {
-        return eprintln!("SKIPPED, this test needs root");
+        return skipped!("this test needs root");
     }
     TestRoot::new().shell(
         r#"unshare --net bash -euxs "$0" <<'END'
@@ -147,10 +148,9 @@ END"#,
 
 #[test]
 fn a_refused_unmount_has_the_reason_of_fusermount() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     if rustix::process::geteuid().is_root() {
-        eprintln!("SKIPPED, this test needs an ordinary user");
-        return;
+        return skipped!("this test needs an ordinary user");
     }
     root.shell(
         r#"

@@ -22,7 +22,7 @@ pub(crate) fn disk(folder: &Path, mib: u64) -> Option<()> {
     match mount("tmpfs", folder, "tmpfs", MountFlags::empty(), size.as_c_str()) {
         Ok(()) => Some(()),
         Err(e) => {
-            eprintln!("SKIPPED, this test mounts small disks, as root: {e}");
+            skipped!("this test mounts small disks, as root: {e}");
             None
         }
     }
@@ -79,9 +79,9 @@ fn expect_service_again(root: &TestRoot, bucket: &str) {
 
 #[test]
 fn a_full_backing_refuses_writes_and_records_only_what_is_there_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let backing = root.outside().join("small");
-    let Some(()) = disk(&backing, 8) else { return };
+    or_skip!(disk(&backing, 8));
     root.run("create docs --from small --mount").expect(0);
     let mount = root.mnt("docs", "");
     fs::write(mount.join("kept"), vec![b'k'; MIB as usize]).unwrap();
@@ -120,8 +120,8 @@ fn write_until_refused(root: &TestRoot, bucket: &str) {
 
 #[test]
 fn a_full_ledger_refuses_writes_lets_remove_and_continues_with_space_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(()) = disk(&root.path("ledger"), 400) else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    or_skip!(disk(&root.path("ledger"), 400));
     root.run("create docs --mount").expect(0);
     for i in 0..50 {
         fs::write(root.mnt("docs", &format!("file{i}")), format!("{i}")).unwrap();
@@ -156,9 +156,9 @@ fn a_full_ledger_refuses_writes_lets_remove_and_continues_with_space_as_root() {
 
 #[test]
 fn a_full_disk_of_an_archive_is_reported_at_the_write_and_leaves_the_archive_whole_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let folder = root.outside().join("small");
-    let Some(()) = disk(&folder, 48) else { return };
+    or_skip!(disk(&folder, 48));
     let archive = folder.join("a.zip");
     shell(&folder, "python3 -c 'import zipfile; zipfile.ZipFile(\"a.zip\", \"w\").close()'");
     root.run("create docs --kind lz --from small/a.zip --mount").expect(0);
@@ -191,8 +191,8 @@ fn a_full_disk_of_an_archive_is_reported_at_the_write_and_leaves_the_archive_who
 
 #[test]
 fn one_full_disk_for_everything_can_be_emptied_again_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(()) = disk(&root.path(""), 300) else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    or_skip!(disk(&root.path(""), 300));
     root.run("create docs --mount").expect(0);
     let mount = root.mnt("docs", "");
     for i in 0..20 {
@@ -216,7 +216,7 @@ fn one_full_disk_for_everything_can_be_emptied_again_as_root() {
 #[test]
 fn removing_frees_a_disk_that_is_full_to_the_last_byte_as_root() {
     let root = TestRoot::new();
-    let Some(()) = disk(&root.path(""), 300) else { return };
+    or_skip!(disk(&root.path(""), 300));
     root.run("create docs").expect(0);
     fs::write(root.outside().join("FILE"), content(1, MIB)).unwrap();
     for name in ["first", "second", "third"] {
@@ -243,8 +243,8 @@ fn removing_frees_a_disk_that_is_full_to_the_last_byte_as_root() {
 
 #[test]
 fn a_full_disk_keeps_nobody_from_mounting_or_unmounting_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(()) = disk(&root.path(""), 300) else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    or_skip!(disk(&root.path(""), 300));
     root.run("create docs --mount").expect(0);
     fs::write(root.mnt("docs", "f"), "x").unwrap();
     root.run("sync").expect(0);
@@ -269,7 +269,7 @@ fn remount(folder: &Path, flags: MountFlags) {
 #[test]
 fn a_root_on_a_read_only_disk_is_checked_and_nothing_is_signed_as_root() {
     let root = TestRoot::new();
-    let Some(()) = disk(&root.path(""), 256) else { return };
+    or_skip!(disk(&root.path(""), 256));
     fs::write(root.outside().join("f"), "f").unwrap();
     root.run("create docs").expect(0);
     root.run("put f docs").expect(0);
@@ -303,8 +303,8 @@ z.writestr('large', random.randbytes(5 << 20)); z.writestr('larger', random.rand
 
 #[test]
 fn an_archive_without_room_for_a_copy_is_changed_where_it_is_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(small) = small_archive(&root, 32) else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    let small = or_skip!(small_archive(&root, 32));
     root.run("mount docs").expect(0);
     fs::remove_file(root.mnt("docs", "large")).unwrap();
     root.run("sync").expect(0);
@@ -320,8 +320,8 @@ fn an_archive_without_room_for_a_copy_is_changed_where_it_is_as_root() {
 
 #[test]
 fn a_full_disk_keeps_nobody_from_reading_an_archive_or_removing_from_it_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(small) = small_archive(&root, 32) else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    let small = or_skip!(small_archive(&root, 32));
     root.run("mount docs").expect(0);
     write_durably(&root.mnt("docs", "late"), &content(4, 3 * MIB)).unwrap();
     root.kill_node();
@@ -343,8 +343,8 @@ fn a_full_disk_keeps_nobody_from_reading_an_archive_or_removing_from_it_as_root(
 
 #[test]
 fn a_disk_without_a_byte_left_keeps_nobody_from_removing_from_an_archive_or_reading_it_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(small) = small_archive(&root, 32) else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    let small = or_skip!(small_archive(&root, 32));
     root.run("mount docs").expect(0);
     let filler = fill(&small, 0);
     fs::remove_file(root.mnt("docs", "large")).unwrap();
@@ -369,8 +369,8 @@ fn a_disk_without_a_byte_left_keeps_nobody_from_removing_from_an_archive_or_read
 
 #[test]
 fn an_archive_on_a_disk_that_cannot_be_written_is_read_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(small) = small_archive(&root, 32) else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    let small = or_skip!(small_archive(&root, 32));
     rustix::mount::mount_remount(&small, MountFlags::RDONLY, "").unwrap();
     assert!(root.run("list docs").expect(0).stdout.contains("larger"));
     assert_eq!(root.run("get first docs -").expect(0).stdout, "1");
@@ -391,7 +391,7 @@ fn an_archive_on_a_disk_that_cannot_be_written_is_read_as_root() {
 #[test]
 fn a_time_stamp_that_cannot_be_stored_is_not_called_a_success_as_root() {
     let root = TestRoot::new();
-    let Some(()) = disk(&root.path(""), 100) else { return };
+    or_skip!(disk(&root.path(""), 100));
     let authority = Authority::start(&root);
     root.shell(&format!("wizefs create docs; wizefs witness add office {}; wizefs node", authority.flags()));
     root.run("put - docs/f").expect(0);
@@ -411,7 +411,7 @@ fn a_time_stamp_that_cannot_be_stored_is_not_called_a_success_as_root() {
 #[test]
 fn a_node_on_a_full_disk_says_that_it_is_not_ready_as_root() {
     let root = TestRoot::new();
-    let Some(()) = disk(&root.path(""), 300) else { return };
+    or_skip!(disk(&root.path(""), 300));
     root.run("create docs").expect(0);
     root.run("node --listen 127.0.0.1:0 --grpc-listen 127.0.0.1:0").expect(0);
     let node = root.run("status --json").expect(0).json()["node"].clone();

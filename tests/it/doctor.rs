@@ -61,7 +61,7 @@ fn taken_ports_are_named() {
 
 #[test]
 fn dead_mounts_are_found_and_detached() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     root.run("mount docs").expect(0);
     assert_eq!(check(&report(&root, "", 0), "node").0, ["ok"]);

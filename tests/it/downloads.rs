@@ -30,7 +30,7 @@ impl Service {
 
 #[test]
 fn what_was_done_in_the_mount_is_reported_at_once() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let rest = Service::start(root);
     rest.root.run("create docs --mount").expect(0);
     let mode_of = |head: &str| head.lines().find_map(|line| line.strip_prefix("wizefs-mode: ").map(str::to_owned));
@@ -191,8 +191,9 @@ fn a_file_that_is_replaced_all_the_time_is_read_whole_every_time() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_file_that_comes_and_goes_is_there_or_not_and_never_damaged() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let rest = Service::start(root);
     rest.root.run("create docs --mount").expect(0);
     let (stop, program) = (AtomicBool::new(false), rest.root.mnt("docs", "f"));

@@ -57,7 +57,7 @@ fn loopback_network() -> Option<Network> {
             Some(network)
         }
         Err(e) => {
-            eprintln!("SKIPPED: this test needs a network namespace: {e}");
+            skipped!("this test needs a network namespace: {e}");
             None
         }
     }
@@ -183,12 +183,12 @@ fn expect_whole(root: &TestRoot, erased: u64) {
 
 #[test]
 fn a_root_of_an_earlier_version_opens_whole_and_is_used_on() {
-    let Some(root) = unpacked() else { return };
+    let root = or_skip!(unpacked());
     expect_usable(&root);
 }
 
 fn a_root_opens_whole_and_is_used_on(commit: &str) {
-    let Some(root) = crashed(commit) else { return };
+    let root = or_skip!(crashed(commit));
     expect_usable(&root);
 }
 
@@ -245,7 +245,7 @@ fn expect_same_log(root: &TestRoot, name: &str, local: &[&str]) {
 }
 
 fn the_log_and_the_encrypted_bucket_are_whole(commit: &str) {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let ann = named(root, commit, "ann");
     ann.run("get Übung/plan.txt diary -").expect(12);
     ann.run("mount diary --passfile pass").expect(0);
@@ -298,7 +298,7 @@ fn the_letter_opens_and_the_rotated_key_signs_the_next(commit: &str) {
 }
 
 fn each_machine_of_the_cluster_can_be_read_as_root(commit: &str) {
-    let Some(network) = loopback_network() else { return };
+    let network = or_skip!(loopback_network());
     let roots = ["office", "lab", "vault"].map(|name| named(TestRoot::new(), commit, name));
     network.within(|| {
         for root in &roots {

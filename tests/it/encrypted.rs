@@ -30,7 +30,7 @@ pub(crate) fn grep(folder: &Path) -> String {
 
 #[test]
 fn a_passphrase_opens_an_encrypted_bucket_and_nothing_else_does() {
-    let Some(root) = root_with_safe() else { return };
+    let root = or_skip!(root_with_safe());
     fs::write(root.outside().join("wrong"), "Correct horse\n").unwrap();
     for command in
         ["mount safe", "mount safe --passfile wrong", "put pass safe", "list safe", "log safe", "verify safe"]
@@ -67,7 +67,7 @@ fn what_cannot_be_encrypted_is_refused_and_leaves_nothing() {
 
 #[test]
 fn a_person_with_the_disk_finds_no_word_of_it() {
-    let Some(root) = root_with_safe() else { return };
+    let root = or_skip!(root_with_safe());
     let found = || grep(root.path("").parent().unwrap());
     root.run("mount safe --passfile pass").expect(0);
     let folder = root.mnt("safe", &format!("{WORD} plans"));
@@ -92,7 +92,7 @@ fn a_person_with_the_disk_finds_no_word_of_it() {
 
 #[test]
 fn files_of_an_unlocked_bucket_are_reached_by_path_and_proven() {
-    let Some(root) = root_with_safe() else { return };
+    let root = or_skip!(root_with_safe());
     root.run("mount safe --passfile pass").expect(0);
     let long = "y".repeat(200);
     fs::create_dir(root.mnt("safe", &long)).unwrap();
@@ -130,8 +130,9 @@ fn files_of_an_unlocked_bucket_are_reached_by_path_and_proven() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_new_passphrase_replaces_the_old_one_and_a_recovery_file_opens_the_bucket() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     for (file, text) in [("one", "first"), ("two", "second"), ("three", "third")] {
         fs::write(root.outside().join(file), text).unwrap();
     }
@@ -155,7 +156,7 @@ fn campaign_a_new_passphrase_replaces_the_old_one_and_a_recovery_file_opens_the_
 
 #[test]
 fn either_key_file_is_enough_and_the_other_one_is_restored() {
-    let Some(root) = root_with_safe() else { return };
+    let root = or_skip!(root_with_safe());
     let [own, stored] = ["buckets/safe/wizefs.key", "buckets/safe/data/wizefs.key"].map(|path| root.path(path));
     let good = fs::read(&own).unwrap();
     for broken in [&own, &stored] {
@@ -174,7 +175,7 @@ fn either_key_file_is_enough_and_the_other_one_is_restored() {
 
 #[test]
 fn create_with_mount_asks_for_the_passphrase_only_there() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     fs::write(root.outside().join("pass"), "correct horse\n").unwrap();
     root.run("create safe --encrypt --passfile pass --mount").expect(0);
     fs::write(root.mnt("safe", "a"), "1").unwrap();
@@ -185,11 +186,12 @@ fn create_with_mount_asks_for_the_passphrase_only_there() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_large_files_and_many_files_need_little_memory_as_root() {
     if !rustix::process::geteuid().is_root() {
-        return eprintln!("SKIPPED, only root may look into a node that has a key in its memory");
+        return skipped!("only root may look into a node that has a key in its memory");
     }
-    let Some(root) = root_with_safe() else { return };
+    let root = or_skip!(root_with_safe());
     root.run("mount safe --passfile pass").expect(0);
     // Forget what the passphrase needed.
     let pid = root.node().unwrap().as_raw_nonzero();
@@ -227,8 +229,9 @@ while True:
 
 /// `WIZEFS_TEST_KILLS` changes how often.
 #[test]
+#[ignore = "long"]
 fn campaign_no_kill_takes_what_was_synced() {
-    let Some(root) = root_with_safe() else { return };
+    let root = or_skip!(root_with_safe());
     let kills = std::env::var("WIZEFS_TEST_KILLS").map_or(5, |count| count.parse().unwrap());
     let (mut expected, notes) = (vec![0; 64_000], root.outside().join("notes"));
     let file = root.mnt("safe", "file");
@@ -262,9 +265,10 @@ fn campaign_no_kill_takes_what_was_synced() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_fsx_finds_no_difference_in_an_encrypted_bucket() {
-    let Some(root) = root_with_safe() else { return };
-    let Some(program) = suite("fsx") else { return };
+    let root = or_skip!(root_with_safe());
+    let program = or_skip!(suite("fsx"));
     root.run("mount safe --passfile pass").expect(0);
     fsx(&program, &root, &root.mnt("safe", "file"), 20_000, seed());
     root.run("verify safe").expect(0);
@@ -272,6 +276,7 @@ fn campaign_fsx_finds_no_difference_in_an_encrypted_bucket() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_pjdfstest_passes_in_an_encrypted_bucket_what_it_passes_on_the_plain_disk_as_root() {
     let encrypted = "--passfile pass";
     passes_as_on_the_plain_disk(&format!("--encrypt {encrypted}"), encrypted, &NOT_ASKED);
@@ -280,7 +285,7 @@ fn campaign_pjdfstest_passes_in_an_encrypted_bucket_what_it_passes_on_the_plain_
 /// As a user without a passfile.
 #[test]
 fn a_terminal_is_asked_and_none_is_reported() {
-    let Some(root) = root_with_safe() else { return };
+    let root = or_skip!(root_with_safe());
     let ran: Ran = root.run("mount safe").expect(12);
     assert!(ran.stderr.contains("--passfile FILE"), "{}", ran.stderr);
 }

@@ -101,7 +101,7 @@ fn read(safe: &Safe, path: &str) -> Read {
 /// After `attack` on the unmounted bucket, the mount answers `reads`, and `verify` finds `found`. Other files are not affected.
 #[track_caller]
 fn check(attack: impl Fn(&Safe), reads: &[(&str, Read)], found: &[(&str, &str)]) {
-    let Some(safe) = Safe::new() else { return };
+    let safe = or_skip!(Safe::new());
     attack(&safe);
     safe.mount();
     for (path, expected) in reads {
@@ -121,6 +121,7 @@ fn copy(from: &Path, to: &Path) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_changed_and_exchanged_records_are_found() {
     check(|safe| safe.write("a", 5000, b"changed"), &[("a", Read::Refused)], &[("damaged", "a")]);
     let exchange = |safe: &Safe| {
@@ -134,6 +135,7 @@ fn campaign_changed_and_exchanged_records_are_found() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_file_of_another_length_or_with_a_hole_is_found() {
     let resize = |by: i64| {
         move |safe: &Safe| {
@@ -147,6 +149,7 @@ fn campaign_a_file_of_another_length_or_with_a_hole_is_found() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_an_older_file_and_exchanged_files_are_found() {
     let put_back = |safe: &Safe| {
         copy(&safe.stored("a"), &safe.root.outside().join("old"));
@@ -186,6 +189,7 @@ fn a_folder_that_was_moved_or_put_back_is_found() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_an_older_bucket_is_found_file_by_file_and_an_older_root_by_a_checkpoint() {
     let put_back = |safe: &Safe| {
         let [data, old] = [safe.root.path("buckets/safe/data"), safe.root.outside().join("old")];
@@ -198,7 +202,7 @@ fn campaign_an_older_bucket_is_found_file_by_file_and_an_older_root_by_a_checkpo
     };
     check(put_back, &[("a", Read::Refused)], &[("damaged", "a")]);
 
-    let Some(safe) = Safe::new() else { return };
+    let safe = or_skip!(Safe::new());
     let [root, old] = [safe.root.path(""), safe.root.outside().join("old")];
     safe.root.expect_no_node();
     copy(&root, &old);
@@ -217,6 +221,7 @@ fn campaign_an_older_bucket_is_found_file_by_file_and_an_older_root_by_a_checkpo
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_what_was_added_renamed_or_removed_is_found() {
     let added = |safe: &Safe| copy(&safe.stored("a"), &safe.stored("new"));
     check(added, &[("new", Read::Refused)], &[("foreign", "new")]);
@@ -230,7 +235,7 @@ fn campaign_what_was_added_renamed_or_removed_is_found() {
 /// The layer compares a file when it is opened. From then on, each record is checked by itself.
 #[test]
 fn of_an_open_file_only_the_changed_record_is_refused_and_an_older_one_is_not_signed() {
-    let Some(safe) = Safe::new() else { return };
+    let safe = or_skip!(Safe::new());
     let old = fs::read(safe.stored("a")).unwrap();
     safe.mount();
     let file = fs::OpenOptions::new().read(true).write(true).open(safe.mounted("a")).unwrap();
@@ -256,7 +261,7 @@ fn of_an_open_file_only_the_changed_record_is_refused_and_an_older_one_is_not_si
 
 #[test]
 fn equal_names_look_equal_and_nothing_else_of_them_shows() {
-    let Some(safe) = Safe::new() else { return };
+    let safe = or_skip!(Safe::new());
     let name = |path: &str| safe.stored(path).file_name().unwrap().to_owned();
     assert_eq!(name("folder/a"), name("public/a"));
     assert_eq!(name("a").len(), name("exactly16bytes..").len(), "names of up to 16 bytes have one length");

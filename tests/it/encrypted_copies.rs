@@ -40,9 +40,10 @@ fn largest(folder: &Path) -> std::path::PathBuf {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_another_machine_keeps_and_checks_what_it_cannot_read() {
     let film: Vec<u8> = (0..1_000_000_u32).map(|at| (at % 251) as u8).collect();
-    let Some(roots) = machines_with_safe(&film) else { return };
+    let roots = or_skip!(machines_with_safe(&film));
     let [home, copy] = &roots[..] else { panic!("two machines") };
     assert_eq!(grep(&copy.path("")), "", "on the other machine");
     for command in ["list safe", "log safe", "get notes safe -", "mount safe", "put pass safe"] {
@@ -77,8 +78,9 @@ fn campaign_another_machine_keeps_and_checks_what_it_cannot_read() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_an_encrypted_bucket_moves_with_its_passphrase() {
-    let Some(roots) = machines_with_safe(b"a film") else { return };
+    let roots = or_skip!(machines_with_safe(b"a film"));
     let [old, new] = &roots[..] else { panic!("two machines") };
     roots.iter().for_each(|root| fs::write(root.outside().join("next"), "battery staple").unwrap());
     assert!(new.run("bucket passwd safe --passfile pass --new-passfile next").expect(1).stderr.contains(&name_of(old)));
@@ -99,7 +101,7 @@ fn campaign_an_encrypted_bucket_moves_with_its_passphrase() {
 
 #[test]
 fn a_locked_copy_does_not_make_sync_fail_even_after_a_kill() {
-    let Some(roots) = machines_with_safe(b"film") else { return };
+    let roots = or_skip!(machines_with_safe(b"film"));
     roots[1].run_long("sync").expect(0);
     roots[1].kill_node();
     roots[1].run_long("node").expect(0);

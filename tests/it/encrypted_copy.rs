@@ -26,7 +26,7 @@ fn differences(old: &Path, copy: &Path) -> String {
 
 #[test]
 fn a_copy_of_a_folder_has_everything_that_is_in_it_and_the_folder_stays() {
-    let Some(root) = root_with_folder() else { return };
+    let root = or_skip!(root_with_folder());
     let old = root.outside().join("old");
     let run = |script: &str| {
         let ran = Command::new("bash").args(["-ec", script]).current_dir(&old).status().unwrap();
@@ -61,8 +61,9 @@ fn a_copy_of_a_folder_has_everything_that_is_in_it_and_the_folder_stays() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_copy_that_was_killed_continues() {
-    let Some(root) = root_with_folder() else { return };
+    let root = or_skip!(root_with_folder());
     let old = root.outside().join("old");
     for number in 0..300 {
         let folder = old.join(format!("folder {}", number % 7));
@@ -98,7 +99,7 @@ fn campaign_a_copy_that_was_killed_continues() {
 
 #[test]
 fn an_incomplete_copy_names_what_it_lacks_and_fails() {
-    let Some(root) = root_with_folder() else { return };
+    let root = or_skip!(root_with_folder());
     let old = root.outside().join("old");
     fs::write(old.join("a"), "kept").unwrap();
     let name = format!("user.{}", "x".repeat(200));
@@ -118,7 +119,7 @@ fn an_incomplete_copy_names_what_it_lacks_and_fails() {
 
 #[test]
 fn what_cannot_be_copied_is_refused() {
-    let Some(root) = root_with_folder() else { return };
+    let root = or_skip!(root_with_folder());
     fs::write(root.outside().join("file"), "no folder").unwrap();
     root.run("create safe --encrypt --passfile pass --from file").expect(11);
     root.run("create safe --encrypt --passfile pass --from nosuch").expect(11);

@@ -5,6 +5,7 @@ use std::fs;
 use wizefs_ledger::BucketKey;
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_doubtful_new_passphrase_is_refused_or_named_by_each_command() {
     let root = TestRoot::new();
     let save = |name: &str, bytes: &[u8]| fs::write(root.outside().join(name), bytes).unwrap();
@@ -41,7 +42,7 @@ fn campaign_a_doubtful_new_passphrase_is_refused_or_named_by_each_command() {
 
 #[test]
 fn what_an_earlier_version_has_protected_opens_as_before() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(
         r#"echo '$SECRET' > literal; wizefs create safe --encrypt --passfile literal; echo rest >> literal
         wizefs mount safe --extpass 'echo $SECRET' --quiet 2> said; wizefs unmount safe

@@ -23,6 +23,7 @@ fn check(script: &str) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_restored_root_is_read_and_changed_without_verify() {
     for restore in [
         "mv root old; cp -r old root",
@@ -74,8 +75,9 @@ fn an_older_version_is_neither_passed_nor_served_before_it_is_accepted() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_verify_passes_no_plain_file_that_was_changed_behind_the_mount() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(
         r#"mkdir m; differs() { local code=0; wizefs verify $1 || code=$?; [ $code = 26 ]; }
         for name in docs docs.zip; do
@@ -108,6 +110,7 @@ fn what_verify_suggests_for_a_stray_works() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_the_passphrase_or_the_recovery_key_rescues_all_files_without_the_ledger() {
     check(
         r#"up; for top in m files; do truncate -s 2T $top/image; echo data >> $top/image; done
@@ -148,6 +151,7 @@ fn a_key_file_among_ordinary_files_is_an_ordinary_file() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_stored_files_are_decrypted_or_refused_and_never_copied_as_they_are() {
     check(
         r#"cp -a root/buckets old; cp -a old/safe/data bare; rm bare/wizefs.key

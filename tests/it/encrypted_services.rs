@@ -28,7 +28,7 @@ fn film() -> Vec<u8> {
 
 #[test]
 fn a_locked_bucket_is_refused_by_each_route() {
-    let Some(rest) = service("") else { return };
+    let rest = or_skip!(service(""));
     let (status, reply) = rest.ask("POST", "/v1/buckets/safe/mount", "", r#"{"passphrase":"d3Jvbmc="}"#);
     assert_eq!((status, reply.contains("\"exit\":12")), (401, true), "{reply}");
     let requests = [
@@ -56,7 +56,7 @@ fn a_locked_bucket_is_refused_by_each_route() {
 
 #[test]
 fn a_recovery_file_comes_for_the_passphrase_and_opens_the_bucket_without_it() {
-    let Some(rest) = service("") else { return };
+    let rest = or_skip!(service(""));
     let status = |method: &str, path: &str, body: &str| rest.ask(method, path, "", body).0;
     let buckets = rest.ask("GET", "/v1/buckets", "", "").1;
     assert!(buckets.contains(r#""files":0,"bytes":0"#), "without the key file: {buckets}");
@@ -78,7 +78,7 @@ fn a_recovery_file_comes_for_the_passphrase_and_opens_the_bucket_without_it() {
 
 #[test]
 fn each_reply_to_a_weak_new_passphrase_has_a_warning() {
-    let Some(rest) = service("") else { return };
+    let rest = or_skip!(service(""));
     for (method, path, body, is_weak) in [
         ("POST", "/v1/buckets", format!(r#"{{"origin":"good","passphrase":"{PASSPHRASE}"}}"#), false),
         ("POST", "/v1/buckets", r#"{"origin":"weak","passphrase":"YQ=="}"#.to_owned(), true),
@@ -92,7 +92,7 @@ fn each_reply_to_a_weak_new_passphrase_has_a_warning() {
 
 #[test]
 fn rest_serves_contents_ranges_and_tags_of_an_unlocked_bucket() {
-    let Some(rest) = service("") else { return };
+    let rest = or_skip!(service(""));
     unlock(&rest);
     let (film, path) = (film(), "/v1/buckets/safe/files/media/film");
     let (status, _, reply) = rest.exchange("PUT", path, "", &film);
@@ -122,7 +122,7 @@ fn rest_serves_contents_ranges_and_tags_of_an_unlocked_bucket() {
 
 #[test]
 fn webdav_works_in_an_unlocked_bucket() {
-    let Some(rest) = service("") else { return };
+    let rest = or_skip!(service(""));
     unlock(&rest);
     let film = film();
     assert_eq!(rest.ask("MKCOL", "/dav/safe/media", "", "").0, 201);
@@ -158,8 +158,8 @@ with grpc.insecure_channel(address, options=[("grpc.enable_http_proxy", 0)]) as 
 
 #[test]
 fn grpc_works_in_an_unlocked_bucket_and_refuses_a_locked_one() {
-    let Some(python) = python() else { return };
-    let Some(rest) = service("--grpc-listen 127.0.0.1:0") else { return };
+    let python = or_skip!(python());
+    let rest = or_skip!(service("--grpc-listen 127.0.0.1:0"));
     let status = rest.root.run("status --json").expect(0).json();
     let address = status["node"]["grpc"].as_str().unwrap();
     run_python(&python, &["-c", CALLS, address, "locked"]).expect(0);

@@ -77,7 +77,7 @@ fn put_of(path: &'static str) -> impl Fn(&Seen) -> bool {
 
 #[test]
 fn blocks_transactions_and_mounts_are_reported_and_taken_up_again() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let rest = Service::start(root);
     let mut watcher = Watcher::new(&rest, None);
     rest.root.run("create docs").expect(0);

@@ -6,7 +6,7 @@ use crate::snapshots::{ENCRYPTED, PLAIN, in_bucket};
 
 fn run_plain_and_encrypted(script: &str) {
     for kind in [PLAIN, ENCRYPTED] {
-        let Some(root) = TestRoot::with_fuse() else { return };
+        let root = or_skip!(TestRoot::with_fuse());
         root.shell(&in_bucket(kind, script));
     }
 }
@@ -87,7 +87,7 @@ fn a_bad_pattern_is_refused_with_its_position_and_a_saved_list_is_read() {
 
 #[test]
 fn the_patterns_of_an_encrypted_bucket_are_encrypted_and_hold_while_it_is_locked() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(&in_bucket(
         ENCRYPTED,
         r#"wizefs bucket exclude s 'diagnosis-*'; noise 3M > m/diagnosis-1; echo text > m/note; wizefs unmount s
@@ -111,7 +111,7 @@ fn a_copy_lacks_excluded_files_and_is_complete() {
 
 #[test]
 fn adopting_excludes_a_vault_inside_and_no_mount_covers_it() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(
         r#"echo 'four words are enough' > pass; mkdir -p work/private; echo letter > work/letter
         wizefs create safe --encrypt --passfile pass; wizefs mount safe work/private --passfile pass; echo diagnosis > work/private/health

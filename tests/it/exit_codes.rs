@@ -73,7 +73,7 @@ fn exit_6_is_about_the_bucket() {
 
 #[test]
 fn exit_7_is_about_the_mountpoint() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     check(&root, "unmount docs", 7, "not-mounted");
     check(&root, "mount docs nosuch", 7, "mountpoint");
@@ -140,7 +140,7 @@ fn exit_12_is_about_the_passphrase() {
 
 #[test]
 fn exit_13_is_busy() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     root.run("mount docs").expect(0);
     let mut held = fs::File::create(root.mnt("docs", "held")).unwrap();
@@ -223,7 +223,7 @@ fn exit_31_is_a_background_node_that_dies_without_a_word() {
 /// On this machine, /dev/fuse is a different device.
 #[test]
 fn exit_40_is_about_fuse() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     let ran = if rustix::process::geteuid().is_root() {
         let text = "mount --bind /dev/null /dev/fuse && exec \"$WIZEFS\" mount docs --json";

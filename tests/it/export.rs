@@ -49,14 +49,14 @@ fn bagit() -> Option<PathBuf> {
     let target = PathBuf::from(std::env::var_os("CARGO_TARGET_DIR").unwrap_or_default());
     let program = Some(target.join("tools/bagit/bin/bagit.py")).filter(|program| program.exists());
     program.or_else(|| {
-        eprintln!("SKIPPED, this test needs bagit-python, which ./start.sh test installs");
+        skipped!("this test needs bagit-python, which ./start.sh test --all installs");
         None
     })
 }
 
 #[test]
 fn the_commands_of_the_manual_lead_from_a_folder_to_a_package_that_is_accepted() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let authority = Authority::start(&root);
     let script = ["Export a package", "Check a package", "Preserve evidence"]
         .map(|job| crate::guides::example("AUDIT", job))
@@ -148,7 +148,7 @@ fn an_archive_with_a_second_member_of_one_name_or_one_beside_the_package_is_refu
 
 #[test]
 fn a_part_has_the_changes_that_lead_to_it_and_no_other_names() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     root.shell(
         "wizefs create secretbucket; wizefs put pass secretbucket/secretfile -m secretnote; top=$PWD; cd docs; step() { \"$@\"; wizefs sync; }
         mkdir -p inbox old/ann old/roberta; step cp $top/pass inbox/scan; step mv inbox/scan old/roberta/secret; wizefs note docs/old/roberta/secret secret
@@ -228,7 +228,7 @@ fn a_content_that_cannot_be_had_fails_the_export_unless_it_may_be_partial() {
 #[test]
 fn a_full_disk_leaves_nothing_as_root() {
     let root = TestRoot::new();
-    let Some(()) = disk(&root.outside().join("small"), 1) else { return };
+    or_skip!(disk(&root.outside().join("small"), 1));
     root.shell("wizefs create docs; noise 3000000 >a; wizefs put a docs");
     for name in ["case", "case.zip"] {
         assert_eq!(root.run_long(&format!("export docs small/{name} --json")).error().1, "no-space");
@@ -238,7 +238,7 @@ fn a_full_disk_leaves_nothing_as_root() {
 
 #[test]
 fn writes_during_an_export_never_give_a_mixed_state() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     root.shell(
         "(n=0; until [ -e enough ]; do for f in $(seq 20); do n=$((n + 1)); echo $n >docs/new; mv docs/new docs/$f; done; done) &
         trap 'touch enough; wait' EXIT
@@ -253,7 +253,7 @@ fn writes_during_an_export_never_give_a_mixed_state() {
 
 #[test]
 fn an_encrypted_bucket_is_exported_with_plain_files_only_while_it_is_unlocked() {
-    let Some(root) = mounted("--encrypt --passfile pass") else { return };
+    let root = or_skip!(mounted("--encrypt --passfile pass"));
     root.shell(&format!("{ODD_NAMES}\nseq 9999 >docs/gone; wizefs sync; mv docs/gone docs/sub/long; wizefs export docs whole; wizefs export docs/sub part"));
     let whole = verdict(&root, "whole", 0);
     assert_eq!(
@@ -317,7 +317,7 @@ fn a_browser_fetches_an_encrypted_package_once_without_a_token() {
 
 #[test]
 fn a_package_in_the_exported_folder_does_not_have_itself() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     root.shell("cp keys docs; wizefs export docs docs/case 2>said; never 1 grep differs said; cp -r docs/case .");
     assert_eq!(column(&root, "case/audit.csv", "path"), "keys");
 }
@@ -402,7 +402,7 @@ fn the_commands_in_the_report_accept_a_package_without_files() {
 
 #[test]
 fn a_part_has_the_notes_about_its_folders_under_their_former_names_and_no_others() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     root.shell(
         "mkdir docs/draft; echo 1 >docs/draft/a; wizefs sync; wizefs note docs/draft before; mv docs/draft docs/final
         mkdir docs/draft; wizefs sync; wizefs note docs/draft other; wizefs note docs/final after; wizefs export docs/final case",

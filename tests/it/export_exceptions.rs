@@ -83,7 +83,7 @@ fn one_honest_change_does_not_hide_a_back_dated_one() {
 
 #[test]
 fn a_part_shows_its_erased_versions_and_the_files_that_it_cannot_prove() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     root.shell("for n in 1 2 3; do echo $n | wizefs put - docs/study/r >id$n; done; wizefs forget -y $(cat id2)");
     let found = exceptions(&root, "docs/study", 0);
     assert_eq!(json!([found["gaps"], found["erasures"]]), json!([[1, ["study/r"]], [0, []]]));
@@ -117,7 +117,7 @@ fn a_part_counts_the_earlier_file_at_its_path_and_the_notes_above_it() {
 
 #[test]
 fn a_part_has_nothing_of_a_stranger_that_was_overwritten_and_no_note_from_after_a_move() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     root.shell(
         "cd docs; mkdir -p study/run legal own; echo 1 | tee SECRET own/r study/run/a; wizefs sync; mv SECRET legal/r; wizefs sync
         mv own/r legal; mv legal/r study; mv study/run legal; wizefs sync; wizefs note docs/legal/run/a SECRET
@@ -136,7 +136,7 @@ fn an_edit_with_the_same_size_and_time_is_a_difference_and_a_new_time_is_none() 
 
 #[test]
 fn without_versions_the_present_is_not_the_last_snapshot() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     root.shell(
         "echo 1 >docs/a; wizefs sync; wizefs bucket versions docs off -y; echo 2 | tee docs/a 'docs/a;1'; wizefs sync
         wizefs export docs case; grep 2 case/data/a; grep 2 'case/data/a;1~~1'",

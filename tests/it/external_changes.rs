@@ -77,7 +77,7 @@ fn what_is_given_back_is_said_to_be_there_only_if_it_is() {
 
 #[test]
 fn what_was_in_a_folder_that_was_made_again_is_missing_until_it_is_accepted() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let folder = root.outside().join("folder");
     fs::create_dir(&folder).unwrap();
     root.run("create docs --from folder").expect(0);
@@ -103,7 +103,7 @@ fn what_was_in_a_folder_that_was_made_again_is_missing_until_it_is_accepted() {
 
 #[test]
 fn a_folder_restored_from_a_copy_is_known_again_once_it_was_verified() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let tree = root.outside().join("tree");
     fs::create_dir_all(tree.join("sub/deep")).unwrap();
     fs::create_dir_all(tree.join("empty")).unwrap();
@@ -152,7 +152,7 @@ fn a_folder_restored_from_a_copy_is_known_again_once_it_was_verified() {
 
 #[test]
 fn a_folder_that_is_mounted_in_itself_is_not_entered_again_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let above = root.outside().join("above");
     let tree = above.join("tree");
     for folder in ["sub/loop", "top", "above"] {
@@ -161,8 +161,7 @@ fn a_folder_that_is_mounted_in_itself_is_not_entered_again_as_root() {
     fs::write(tree.join("sub/a"), "a").unwrap();
     for (from, to) in [(&tree.join("sub"), "sub/loop"), (&tree, "top"), (&above, "above")] {
         if let Err(e) = mount_bind(from, tree.join(to)) {
-            eprintln!("SKIPPED, this test mounts folders, as root: {e}");
-            return;
+            return skipped!("this test mounts folders, as root: {e}");
         }
     }
     let created = root.run("create work --from above/tree").expect(1);
@@ -185,10 +184,10 @@ fn a_folder_that_is_mounted_in_itself_is_not_entered_again_as_root() {
 
 #[test]
 fn disks_in_an_adopted_folder_are_known_again_in_whatever_order_they_are_met_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let tree = root.outside().join("tree");
     for side in ["s1", "s2"] {
-        let Some(()) = disk(&tree.join(side), 4) else { return };
+        or_skip!(disk(&tree.join(side), 4));
         fs::create_dir(tree.join(side).join("d")).unwrap();
         fs::write(tree.join(side).join("d/f"), side).unwrap();
     }
@@ -217,11 +216,11 @@ fn disks_in_an_adopted_folder_are_known_again_in_whatever_order_they_are_met_as_
 
 #[test]
 fn the_disk_of_an_adopted_folder_can_be_taken_away_when_nobody_uses_it_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let tree = root.outside().join("tree");
     fs::create_dir_all(&tree).unwrap();
     for below in ["", "below"] {
-        let Some(()) = disk(&tree.join(below), 4) else { return };
+        or_skip!(disk(&tree.join(below), 4));
     }
     fs::write(tree.join("below/f"), "content").unwrap();
     // This mount keeps the node running, which would release everything if it ended.
@@ -251,7 +250,7 @@ fn a_put_keeps_what_it_does_not_say() {
     if is_root {
         std::os::unix::fs::chown(&file, Some(4711), Some(4712)).unwrap();
     } else {
-        eprintln!("SKIPPED: the check of the owner, which needs root");
+        skipped!("the check of the owner, which needs root");
     }
     root.run("put - docs/secret").expect(0);
     let stat = fs::metadata(&file).unwrap();
@@ -274,7 +273,7 @@ fn dead_mount(folder: &Path) -> Option<()> {
     let data = format!("fd={},rootmode=40000,user_id=0,group_id=0", device.as_raw_fd());
     let data = std::ffi::CString::new(data).unwrap();
     let mounted = mount("dead", folder, "fuse", MountFlags::empty(), data.as_c_str());
-    mounted.inspect_err(|e| eprintln!("SKIPPED, this test mounts as root: {e}")).ok()
+    mounted.inspect_err(|e| skipped!("this test mounts as root: {e}")).ok()
 }
 
 /// The names in `folder`, as `ls -A` shows them.
@@ -287,13 +286,13 @@ fn names(folder: &Path) -> Vec<String> {
 
 #[test]
 fn what_cannot_be_looked_at_keeps_nobody_from_the_rest_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let folder = root.outside().join("folder");
     shell(
         root.outside(),
         "mkdir -p folder/dead folder/late folder/sub; cd folder; echo a > a; echo s > sub/s; echo l > late/l",
     );
-    let Some(()) = dead_mount(&folder.join("dead")) else { return };
+    or_skip!(dead_mount(&folder.join("dead")));
     let created = root.run("create docs --from folder --mount").expect(0);
     assert!(created.stderr.contains("other FUSE mounts: /dead"), "{created:?}");
     root.run("bucket exclude docs /dead --remove").expect(0);
@@ -349,6 +348,7 @@ fn what_an_ordinary_user_cannot_read_is_excluded_and_the_rest_is_mounted_as_root
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_very_deep_folder_is_adopted_listed_and_verified() {
     let root = TestRoot::new();
     let mut at = fs::File::open(root.outside()).unwrap();
@@ -369,7 +369,7 @@ fn campaign_a_very_deep_folder_is_adopted_listed_and_verified() {
 
 #[test]
 fn foreign_content_keeps_its_mark_through_a_durable_close_new_links_and_an_exchange() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     root.run("mount docs --durability close").expect(0);
     root.shell(

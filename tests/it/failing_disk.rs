@@ -20,7 +20,7 @@ pub(crate) fn library(root: &TestRoot, name: &str) -> PathBuf {
 
 #[test]
 fn errors_of_the_disk_stop_the_ledger_for_as_long_as_they_last() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let (library, failing) = (library(&root, "failing_disk.c"), root.outside().join("failing"));
     let mut mount = root.command(&["create", "docs", "--mount"]);
     mount.env("LD_PRELOAD", &library).env("FAILING", &failing);

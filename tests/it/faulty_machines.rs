@@ -55,6 +55,7 @@ fn a_frozen_master_is_replaced_and_follows_when_it_wakes() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_slow_disk_delays_blocks_and_loses_none() {
     let office = TestRoot::new();
     let (library, slow) = (library(&office, "failing_disk.c"), office.outside().join("slow"));
@@ -122,7 +123,7 @@ fn fill_up(folder: &Path) -> PathBuf {
 fn a_master_with_a_full_disk_is_replaced_until_it_has_space_as_root() {
     let roots: Vec<TestRoot> = NAMES.iter().map(|_| TestRoot::new()).collect();
     for root in &roots {
-        let Some(()) = disk(&root.path(""), 400) else { return };
+        or_skip!(disk(&root.path(""), 400));
     }
     let roots = joined(roots, &NAMES);
     let (all, mut finals) = (with_buckets(&roots), Finals::default());
@@ -162,6 +163,7 @@ fn problem(root: &TestRoot) -> String {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_master_whose_disk_hangs_or_fails_says_so_and_returns_by_itself() {
     let office = TestRoot::new();
     let (library, fault) = (library(&office, "failing_disk.c"), office.outside().join("fault"));

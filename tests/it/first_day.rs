@@ -74,7 +74,7 @@ fn work_in(mount: &Path, sources: &Path) {
 
 #[test]
 fn the_first_day() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("fs/src");
     let created = root.run("create docs").expect(0);
     assert!(created.stderr.contains("bucket docs created") && created.stderr.contains("hint: "), "{created:?}");

@@ -142,7 +142,7 @@ fn a_second_root_keeps_a_checked_copy() {
 
 #[test]
 fn sums_that_came_from_outside_get_a_warning() {
-    let Some(writer) = TestRoot::with_fuse() else { return };
+    let writer = or_skip!(TestRoot::with_fuse());
     let reader = TestRoot::new();
     write(&writer.outside().join("site"), &[("index.html", "mine")]);
     writer.run("publish ./site blog").expect(0);

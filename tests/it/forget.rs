@@ -12,6 +12,7 @@ fn holding(root: &TestRoot, secret: &[u8]) -> Vec<std::path::PathBuf> {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_the_ledger_holds_the_hash_of_a_content_and_not_the_content() {
     let root = TestRoot::new();
     root.run("create docs").expect(0);
@@ -24,6 +25,7 @@ fn campaign_the_ledger_holds_the_hash_of_a_content_and_not_the_content() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_what_a_deleted_bucket_held_can_be_erased() {
     let root = TestRoot::new();
     root.run("create docs").expect(0);

@@ -19,7 +19,7 @@ use std::time::Instant;
 
 #[test]
 fn a_mapping_alone_keeps_a_mount_busy_and_is_named() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     let script = "import mmap, os, sys; fd = os.open(sys.argv[1], os.O_RDWR | os.O_CREAT); os.truncate(fd, 4096); \
                   m = mmap.mmap(fd, 4096); os.close(fd); print('mapped', flush=True); sys.stdin.readline(); m[0:4] = b'last'";
@@ -40,7 +40,7 @@ fn a_mapping_alone_keeps_a_mount_busy_and_is_named() {
 
 #[test]
 fn a_thousand_opens_of_a_file_are_few_changes() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     let start = Instant::now();
     for i in 0..1_000 {
@@ -63,8 +63,9 @@ fn bytes_read(root: &TestRoot) -> u64 {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_who_writes_a_file_that_is_being_hashed_does_not_wait_for_the_hash() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     const MIB: u64 = 1 << 20;
     const SIZE: u64 = 100 * MIB;
     // Each step of the hash reads one MiB, and takes a second.
@@ -102,7 +103,7 @@ fn campaign_who_writes_a_file_that_is_being_hashed_does_not_wait_for_the_hash() 
 
 #[test]
 fn signals_that_nobody_meant_do_not_end_a_node() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     // The kernel sends the first one when a lease breaks, and the others when a pipe or a terminal is gone.
     for signal in [Signal::IO, Signal::PIPE, Signal::WINCH] {
@@ -127,12 +128,12 @@ fn overlay(root: &TestRoot) -> Option<PathBuf> {
     let data = std::ffi::CString::new(data).unwrap();
     let tree = root.outside().join("tree");
     let mounted = mount("overlay", &tree, "overlay", MountFlags::empty(), data.as_c_str());
-    mounted.inspect_err(|e| eprintln!("SKIPPED, no overlay here: {e}")).ok().map(|()| tree)
+    mounted.inspect_err(|e| skipped!("no overlay here: {e}")).ok().map(|()| tree)
 }
 
 #[test]
 fn a_mount_can_be_the_upper_layer_of_an_overlay_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     let (lower, tree) = (root.outside().join("lower"), root.outside().join("tree"));
     for folder in [&lower.join("d"), &tree, &root.mnt("docs", "upper"), &root.mnt("docs", "work")] {
@@ -146,7 +147,7 @@ fn a_mount_can_be_the_upper_layer_of_an_overlay_as_root() {
     let data = std::ffi::CString::new(data).unwrap();
     let mounted = mount("overlay", &tree, "overlay", MountFlags::empty(), data.as_c_str());
     if mounted == Err(Errno::NODEV) || mounted == Err(Errno::PERM) {
-        return eprintln!("SKIPPED, no overlay here");
+        return skipped!("no overlay here");
     }
     mounted.unwrap();
     OpenOptions::new().append(true).open(tree.join("changed")).unwrap().write_all(b", and above").unwrap();
@@ -164,8 +165,8 @@ fn a_mount_can_be_the_upper_layer_of_an_overlay_as_root() {
 
 #[test]
 fn a_stacked_backing_is_served_and_its_evidence_is_weaker_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(tree) = overlay(&root) else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    let tree = or_skip!(overlay(&root));
     root.run("create docs --from tree --mount").expect(0);
     let mounted = root.mnt("docs", "");
     OpenOptions::new().append(true).open(mounted.join("below")).unwrap().write_all(b", and more").unwrap();
@@ -183,8 +184,8 @@ fn a_stacked_backing_is_served_and_its_evidence_is_weaker_as_root() {
 
 #[test]
 fn what_a_lease_proves_depends_on_the_disk_of_each_file_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(tree) = overlay(&root) else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    let tree = or_skip!(overlay(&root));
     let top = root.outside().join("top");
     fs::create_dir_all(top.join("stacked")).unwrap();
     rustix::mount::mount_bind(&tree, top.join("stacked")).unwrap();
@@ -201,11 +202,11 @@ fn what_a_lease_proves_depends_on_the_disk_of_each_file_as_root() {
 
 #[test]
 fn what_comes_up_from_a_layer_on_another_disk_stays_the_same_file_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(()) = disk(&root.outside().join("lower"), 4) else { return };
-    let Some(()) = disk(&root.outside().join("upper"), 4) else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    or_skip!(disk(&root.outside().join("lower"), 4));
+    or_skip!(disk(&root.outside().join("upper"), 4));
     fs::write(root.outside().join("lower/second"), "second").unwrap();
-    let Some(tree) = overlay(&root) else { return };
+    let tree = or_skip!(overlay(&root));
     root.run("create docs --from tree --mount").expect(0);
     let at = |name: &str| root.mnt("docs", name);
     let append = |name: &str, text: &str| {
@@ -250,7 +251,7 @@ for i in range(60):
 
 #[test]
 fn a_backing_that_knows_no_birth_and_forgets_what_is_removed_is_served() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     for folder in ["disk", "tree"] {
         fs::create_dir(root.outside().join(folder)).unwrap();
     }
@@ -259,8 +260,7 @@ fn a_backing_that_knows_no_birth_and_forgets_what_is_removed_is_served() {
     let mounted = Command::new("bindfs").arg("--no-allow-other").arg(root.outside().join("disk")).arg(&tree).status();
     if !mounted.is_ok_and(|status| status.success()) {
         assert_ne!(std::env::var("WIZEFS_REQUIRE_FUSE").as_deref(), Ok("1"), "bindfs is required: install it");
-        eprintln!("SKIPPED, this test needs bindfs");
-        return;
+        return skipped!("this test needs bindfs");
     }
     root.run("create docs --from tree --mount").expect(0);
     let done = Command::new("python3").args(["-c", REPLACING]).arg(root.mnt("docs", "")).output().unwrap();
@@ -273,7 +273,7 @@ fn a_backing_that_knows_no_birth_and_forgets_what_is_removed_is_served() {
 
 #[test]
 fn a_disk_that_does_not_tell_case_apart_is_not_adopted_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let (image, disk) = (root.outside().join("image"), root.outside().join("disk"));
     File::create(&image).unwrap().set_len(16 << 20).unwrap();
     fs::create_dir(&disk).unwrap();
@@ -284,8 +284,7 @@ fn a_disk_that_does_not_tell_case_apart_is_not_adopted_as_root() {
     let mounts = || Command::new("lowntfs-3g").args(["-o", "ignore_case,permissions"]).arg(&image).arg(&disk).status();
     // It ends when the root's drop unmounts it.
     if !run("mkntfs", &["-q", "-Q", "-F"]) || !mounts().is_ok_and(|status| status.success()) {
-        eprintln!("SKIPPED, this test needs lowntfs-3g");
-        return;
+        return skipped!("this test needs lowntfs-3g");
     }
     fs::create_dir(disk.join("tree")).unwrap();
     fs::write(disk.join("docs.zip"), [b"PK\x05\x06".as_slice(), &[0; 18]].concat()).unwrap();
@@ -318,7 +317,7 @@ os.close(fd)
 
 #[test]
 fn what_is_mapped_while_it_is_open_to_append_is_not_appended() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     root.run("create docs.zip --mount").expect(0);
     let mut buckets = vec!["docs", "docs.zip"];
@@ -356,7 +355,7 @@ os.close(fd)
 
 #[test]
 fn who_shares_a_descriptor_writes_on_while_the_other_closes_it() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     for durability in ["close", "strict"] {
         root.run(&format!("mount docs --durability {durability}")).expect(0);
@@ -384,7 +383,7 @@ cd /; "$W" sync; "$W" verify docs; "$W" unmount docs; "$W" verify docs
 /// Run a script as an ordinary user with a node of the same user. None, with a message, if that is not possible.
 fn by_an_ordinary_user(root: &TestRoot, script: &str) -> Option<Ran> {
     if !rustix::process::geteuid().is_root() {
-        eprintln!("SKIPPED: only root can become another user");
+        skipped!("only root can become another user");
         return None;
     }
     let (home, device) = (root.outside().join("home"), root.outside().join("fuse"));
@@ -400,7 +399,7 @@ fn by_an_ordinary_user(root: &TestRoot, script: &str) -> Option<Ran> {
         rustix::fs::mknodat(rustix::fs::CWD, &device, rustix::fs::FileType::CharacterDevice, 0o666.into(), fuse.rdev());
     let allowed = made.is_ok() && File::options().read(true).write(true).open(&device).is_ok();
     if !allowed {
-        eprintln!("SKIPPED, no device can be made in {}", root.outside().display());
+        skipped!("no device can be made in {}", root.outside().display());
         return None;
     }
     fs::set_permissions(&device, fs::Permissions::from_mode(0o666)).unwrap();
@@ -422,8 +421,8 @@ fn by_an_ordinary_user(root: &TestRoot, script: &str) -> Option<Ran> {
 
 #[test]
 fn a_node_without_privilege_does_it_all_itself_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(ran) = by_an_ordinary_user(&root, ORDINARY) else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    let ran = or_skip!(by_an_ordinary_user(&root, ORDINARY));
     let puts = ran.stdout.lines().filter(|line| line.contains("\"op\":\"put\"")).count();
     assert!(puts >= 4, "{ran:#?}");
 }
@@ -453,6 +452,6 @@ cd /; "$W" unmount docs; "$W" verify docs; unzip -tqq "$archive"; [ ! -e "$archi
 
 #[test]
 fn what_an_ordinary_user_closes_to_itself_does_not_close_an_archive_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let _ran = by_an_ordinary_user(&root, CLOSED);
 }

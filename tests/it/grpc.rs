@@ -13,15 +13,16 @@ pub(crate) fn python() -> Option<PathBuf> {
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent()?;
     let found = Some(target.join("tools/python/bin/python3")).filter(|python| python.is_file());
     if found.is_none() {
-        eprintln!("SKIPPED, this test needs Python packages, which ./start.sh test installs");
+        skipped!("this test needs Python packages, which ./start.sh test --all installs");
     }
     found
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_stock_client_learns_and_uses_every_call() {
-    let Some(python) = python() else { return };
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let python = or_skip!(python());
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("node --grpc-listen 127.0.0.1:0").expect(0);
     let status = root.run("status --json").expect(0).json();
     let address = status["node"]["grpc"].as_str().unwrap();
@@ -84,7 +85,7 @@ pub(crate) fn run_python(python: &Path, args: &[&str]) -> Ran {
 
 #[test]
 fn grpc_asks_for_the_token() {
-    let Some(python) = python() else { return };
+    let python = or_skip!(python());
     let root = TestRoot::new();
     root.run("node --grpc-listen 127.0.0.1:0 --token-file token").expect(0);
     let (address, token) = address_and_token(&root);
@@ -94,9 +95,10 @@ fn grpc_asks_for_the_token() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_stock_client_speaks_tls_and_brings_the_token() {
-    let Some(python) = python() else { return };
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let python = or_skip!(python());
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("node --grpc-listen 127.0.0.1:0 --tls --token-file token").expect(0);
     let (address, token) = address_and_token(&root);
     let certificate = root.path("tls/cert.pem");
@@ -122,6 +124,7 @@ fn campaign_a_stock_client_speaks_tls_and_brings_the_token() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_connection_that_does_not_begin_is_hung_up_on() {
     let root = TestRoot::new();
     let rest = Service::start_with(root, "--grpc-listen 127.0.0.1:0");
@@ -161,8 +164,9 @@ os._exit(0)
 
 /// A stalled upload must not occupy its place forever.
 #[test]
+#[ignore = "long"]
 fn campaign_a_stream_that_stands_still_is_cut_off() {
-    let Some(python) = python() else { return };
+    let python = or_skip!(python());
     let root = TestRoot::new();
     root.run("create docs").expect(0);
     root.run("node --grpc-listen 127.0.0.1:0").expect(0);

@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 
 #[test]
 fn a_request_that_is_not_answered_is_reported_and_answered_in_the_end() {
-    let Some(below) = TestRoot::with_fuse() else { return };
+    let below = or_skip!(TestRoot::with_fuse());
     let root = TestRoot::new();
     // The bucket is in a mount of another node, which is stopped.
     below.run("create deep --mount").expect(0);
@@ -66,8 +66,9 @@ signal.setitimer(signal.ITIMER_REAL, 0)
 ";
 
 #[test]
+#[ignore = "long"]
 fn campaign_signals_of_a_program_are_no_errors_of_the_node() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     let done = Command::new("python3").args(["-c", INTERRUPTED]).arg(root.mnt("docs", "")).status().unwrap();
     assert!(done.success());

@@ -29,7 +29,7 @@ fn log(root: &TestRoot, path: &str) -> (String, String) {
 
 #[test]
 fn what_programs_do_at_the_folders_own_path_is_recorded() {
-    let Some((root, tree)) = adopted() else { return };
+    let (root, tree) = or_skip!(adopted());
     let mounted = root.run("mount work --in-place --json").expect(0).json();
     assert_eq!(mounted["mountpoint"].as_str(), tree.to_str());
     assert_eq!(fs::read_to_string(tree.join("a")).unwrap(), "precious");
@@ -48,7 +48,7 @@ fn what_programs_do_at_the_folders_own_path_is_recorded() {
 
 #[test]
 fn every_command_reaches_what_is_beneath_the_mount() {
-    let Some((root, tree)) = adopted() else { return };
+    let (root, tree) = or_skip!(adopted());
     root.run("mount work --in-place").expect(0);
     fs::write(tree.join("sub/b"), "b").unwrap();
     for (line, code) in [
@@ -78,7 +78,7 @@ fn every_command_reaches_what_is_beneath_the_mount() {
 
 #[test]
 fn only_an_adopted_folder_is_mounted_over_itself_and_only_there() {
-    let Some((root, tree)) = adopted() else { return };
+    let (root, tree) = or_skip!(adopted());
     fs::create_dir(root.outside().join("free")).unwrap();
     symlink("tree", root.outside().join("link")).unwrap();
     root.run("create own").expect(0);
@@ -114,7 +114,7 @@ fn expect_cleared(ran: &Ran, tree: &Path) {
 
 #[test]
 fn after_a_kill_the_next_command_clears_the_mount_and_the_files_are_there() {
-    let Some((root, tree)) = adopted() else { return };
+    let (root, tree) = or_skip!(adopted());
     for next in
         ["list work", "status", "verify work", "check work", "unmount work", "mount work", "mount work --in-place"]
     {
@@ -145,7 +145,7 @@ fn after_a_kill_the_next_command_clears_the_mount_and_the_files_are_there() {
 
 #[test]
 fn kills_while_programs_write_lose_nothing_beneath() {
-    let Some((root, tree)) = adopted() else { return };
+    let (root, tree) = or_skip!(adopted());
     let mut random = Random::new(crate::seed::seed());
     root.run("mount work --in-place").expect(0);
     let load = Load::start(&tree, 3, random.next());
@@ -166,9 +166,9 @@ fn kills_while_programs_write_lose_nothing_beneath() {
 
 #[test]
 fn a_disk_of_its_own_stays_mounted_beneath_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let tree = root.outside().join("tree");
-    let Some(()) = disk(&tree, 4) else { return };
+    or_skip!(disk(&tree, 4));
     fs::write(tree.join("a"), "precious").unwrap();
     root.run("create work --from tree").expect(0);
     // Another program unmounts it, then the node does, and then the node is killed.
@@ -197,7 +197,7 @@ fn a_disk_of_its_own_stays_mounted_beneath_as_root() {
 
 #[test]
 fn a_program_that_was_in_the_folder_before_is_named() {
-    let Some((root, tree)) = adopted() else { return };
+    let (root, tree) = or_skip!(adopted());
     let mut before = Command::new("cat").current_dir(&tree).stdin(Stdio::piped()).spawn().unwrap();
     let name = format!("cat ({})", before.id());
     let mounted = root.run("mount work --in-place").expect(0);
@@ -210,7 +210,7 @@ fn a_program_that_was_in_the_folder_before_is_named() {
 
 #[test]
 fn a_file_that_is_copied_or_moved_onto_itself_by_its_other_path_stays() {
-    let Some((root, tree)) = adopted() else { return };
+    let (root, tree) = or_skip!(adopted());
     fs::write(tree.join("b"), "precious").unwrap();
     root.run("accept work/b").expect(0);
     root.run("mount work").expect(0);

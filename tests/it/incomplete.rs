@@ -22,8 +22,9 @@ fn with_link() -> TestRoot {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_search_and_sync_name_a_locked_bucket() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     fs::write(root.outside().join("pass"), "correct horse battery staple\n").unwrap();
     root.run("create docs").expect(0);
     root.run("put pass docs/note").expect(0);
@@ -137,7 +138,7 @@ fn webdav_does_not_copy_a_folder_in_part() {
 
 #[test]
 fn stop_says_that_an_archive_lacks_the_last_changes() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs.zip --mount").expect(0);
     let open = fs::File::create(root.mnt("docs.zip", "a")).unwrap();
     shell(&root.path("buckets/docs.zip"), "echo b > b; rm docs.zip; python3 -m zipfile -c docs.zip b; rm b");

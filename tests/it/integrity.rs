@@ -108,6 +108,7 @@ fn copy(from: &std::path::Path, to: &std::path::Path) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_each_kind_of_damage_is_named_beside_a_node_that_serves() {
     let root = TestRoot::new();
     root.run("create docs").expect(0);

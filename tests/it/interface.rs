@@ -18,7 +18,7 @@ fn json(text: &str) -> serde_json::Value {
 /// What curl gets as another user: the status.
 fn status_for_other(rest: &Service, path: &str, head: &str) -> Option<String> {
     if !rustix::process::geteuid().is_root() {
-        eprintln!("SKIPPED, this test needs root, to become another user");
+        skipped!("this test needs root, to become another user");
         return None;
     }
     let url = format!("http://{}{path}", rest.address);
@@ -31,7 +31,7 @@ fn status_for_other(rest: &Service, path: &str, head: &str) -> Option<String> {
 fn other_users_of_the_machine_are_refused_unless_they_are_named_as_root() {
     let rest = Service::start(TestRoot::new());
     assert_eq!(rest.ask("GET", "/v1/buckets", "", "").0, 200, "the node's own user");
-    let Some(status) = status_for_other(&rest, "/v1/buckets", "") else { return };
+    let status = or_skip!(status_for_other(&rest, "/v1/buckets", ""));
     assert_eq!(status, "403");
     assert_eq!(status_for_other(&rest, "/healthz", "").unwrap(), "200");
     let ticket = json(&rest.ask("POST", "/v1/sessions", "", "").1)["ticket"].as_str().unwrap().to_owned();
@@ -112,7 +112,7 @@ fn a_link_on_a_foreign_page_opens_the_interface_and_nothing_else() {
 
 #[test]
 fn a_node_that_was_begun_by_a_mount_stays_for_the_interface() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     root.run("mount docs --listen 127.0.0.1:0").expect(0);
     root.run("ui --print").expect(0);
@@ -123,7 +123,7 @@ fn a_node_that_was_begun_by_a_mount_stays_for_the_interface() {
 
 #[test]
 fn an_import_continues_without_its_client() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let folder = root.outside().join("mine");
     for number in 0..300 {
         let below = folder.join((number % 10).to_string());
@@ -180,7 +180,7 @@ fn findings_are_kept_and_go_when_a_path_is_right_again() {
 
 #[test]
 fn settings_are_kept_in_node_conf_beside_others() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     fs::write(root.path("node.conf"), "{\"Verify_Every\": 3, \"stamp-bits\": 0}").unwrap();
     let rest = Service::start(root);
@@ -206,8 +206,7 @@ fn the_node_can_be_started_at_login() {
     };
     let on = run("on");
     if on.code == 9 {
-        eprintln!("SKIPPED, this test needs systemd to be installed");
-        return;
+        return skipped!("this test needs systemd to be installed");
     }
     let link = config.join("systemd/user/default.target.wants/wizefs.service");
     let unit = fs::read_to_string(&link).unwrap();

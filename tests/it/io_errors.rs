@@ -26,7 +26,7 @@ fn thin_disk(root: &TestRoot, tree: &str) -> Option<PathBuf> {
     if mounted.as_ref().is_ok_and(|done| done.status.success()) {
         return Some(tree);
     }
-    eprintln!("SKIPPED, this test mounts an image: {mounted:?}");
+    skipped!("this test mounts an image: {mounted:?}");
     None
 }
 
@@ -66,9 +66,10 @@ fn on_disk(path: &Path) -> Option<Vec<u8>> {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_what_the_disk_did_not_take_is_reported_and_is_not_the_last_word_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(tree) = thin_disk(&root, "tree") else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    let tree = or_skip!(thin_disk(&root, "tree"));
     root.run("create docs --from tree").expect(0);
     root.run("mount docs").expect(0);
     let mounted = root.mnt("docs", "");
@@ -112,8 +113,8 @@ fn campaign_what_the_disk_did_not_take_is_reported_and_is_not_the_last_word_as_r
 
 #[test]
 fn what_is_sealed_is_on_the_disk_also_where_another_one_is_mounted_in_the_folder_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(_disk) = thin_disk(&root, "tree/other") else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    let _disk = or_skip!(thin_disk(&root, "tree/other"));
     root.run("create docs --from tree").expect(0);
     root.run("mount docs").expect(0);
     let is_there = |bytes: &[u8]| {
@@ -135,8 +136,8 @@ fn what_is_sealed_is_on_the_disk_also_where_another_one_is_mounted_in_the_folder
 
 #[test]
 fn what_cannot_be_read_is_an_error_and_gets_no_hash_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(tree) = thin_disk(&root, "tree") else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    let tree = or_skip!(thin_disk(&root, "tree"));
     root.run("create docs --from tree").expect(0);
     root.run("mount docs").expect(0);
     let mounted = root.mnt("docs", "");
@@ -199,8 +200,9 @@ fn mount_with_limit(root: &TestRoot, bucket: &str, files: u32) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_closed_files_of_several_buckets_never_use_up_the_descriptors() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let buckets = ["a", "b", "c"];
     for bucket in buckets {
         root.run(&format!("create {bucket}")).expect(0);
@@ -225,7 +227,7 @@ fn campaign_closed_files_of_several_buckets_never_use_up_the_descriptors() {
 
 #[test]
 fn a_node_that_may_not_open_more_says_so_and_continues() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     mount_with_limit(&root, "docs", 128);
     let mounted = root.mnt("docs", "");

@@ -11,9 +11,9 @@ $1"; }
 "#;
 
 fn run(mount: &str, script: &str) {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     if !rustix::process::geteuid().is_root() {
-        return eprintln!("SKIPPED, only root's mounts are passed through");
+        return skipped!("only root's mounts are passed through");
     }
     root.shell(&in_bucket((PLAIN.0, mount), &format!("{PYTHON}{script}")));
 }

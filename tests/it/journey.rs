@@ -24,8 +24,8 @@ fn travel(bucket: Bucket, way_in: WayIn) {
     let takes_all = std::env::var_os("WIZEFS_TEST_EXHAUSTIVE").is_some();
     for place in PLACES.into_iter().filter(|place| takes_all || *place == place_for(bucket, way_in)) {
         eprintln!("{bucket:?}, {place:?}, {way_in:?}");
-        let Some(way) = way_in.open() else { return };
-        let Some(office) = Office::new(bucket, place) else { return };
+        let way = or_skip!(way_in.open());
+        let office = or_skip!(Office::new(bucket, place));
         week::live(&office, &*way);
     }
 }

@@ -20,7 +20,7 @@ fn walk(folder: &Path) -> usize {
 
 #[test]
 fn what_the_kernel_has_seen_it_does_not_ask_for_again() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     let mount = root.mnt("docs", "");
     for directory in 0..5 {
@@ -50,7 +50,7 @@ fn what_the_kernel_has_seen_it_does_not_ask_for_again() {
 /// Rust programs ask for birth times, which an archive does not have.
 #[test]
 fn a_walk_through_an_archive_needs_no_request_for_each_member() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(
         "mkdir tree; for n in $(seq 100); do echo $n > tree/$n; done; python3 -m zipfile -c docs.zip tree
         wizefs create docs --kind zip --from docs.zip --mount",
@@ -73,10 +73,9 @@ fn snapshots_add_one_request_for_each_write_as_root() {
 }
 
 fn expect_requests(versions: &str, writes: u64) {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     if !rustix::process::geteuid().is_root() {
-        eprintln!("SKIPPED, only root's mounts are passed through");
-        return;
+        return skipped!("only root's mounts are passed through");
     }
     root.run(&format!("create docs --mount --versions {versions}")).expect(0);
     let mount = root.mnt("docs", "");
@@ -100,7 +99,7 @@ fn expect_requests(versions: &str, writes: u64) {
 
 #[test]
 fn the_kernel_keeps_what_was_written_into_an_encrypted_bucket() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let passfile = root.outside().join("passphrase");
     fs::write(&passfile, "a long passphrase").unwrap();
     root.run(&format!("create docs --encrypt --mount --passfile {}", passfile.display())).expect(0);
@@ -126,7 +125,7 @@ fn the_kernel_keeps_what_was_written_into_an_encrypted_bucket() {
 
 #[test]
 fn without_passthrough_a_content_is_read_again_only_after_a_change() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let mut create = root.command(&["create", "docs", "--mount"]);
     assert!(create.env("WIZEFS_PASSTHROUGH", "off").output().unwrap().status.success());
     for number in 0..10 {
@@ -147,7 +146,7 @@ fn without_passthrough_a_content_is_read_again_only_after_a_change() {
 
 #[test]
 fn a_change_through_a_mapping_behind_the_mount_is_read_although_no_time_shows_it() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     fs::create_dir(root.outside().join("shared")).unwrap();
     for args in [&["create", "docs", "--mount"][..], &["create", "work", "--from", "shared", "--mount"]] {
         assert!(root.command(args).env("WIZEFS_PASSTHROUGH", "off").output().unwrap().status.success());
@@ -172,7 +171,7 @@ with open(sys.argv[1], 'r+b') as file, mmap.mmap(file.fileno(), 0) as view:
 
 #[test]
 fn data_passes_through_the_node_on_request() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     assert!(
         root.command(&["create", "docs", "--mount"])
             .env("WIZEFS_PASSTHROUGH", "off")

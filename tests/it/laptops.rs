@@ -80,7 +80,7 @@ fn a_stall_names_the_mark_and_the_mark_moves_the_vote() {
 
 #[test]
 fn a_server_that_returns_keeps_its_rights_its_backup_and_its_last_saves_and_gets_its_vote_back() {
-    let Some(office) = TestRoot::with_fuse() else { return };
+    let office = or_skip!(TestRoot::with_fuse());
     let laptop = TestRoot::new();
     office.shell(
         "wizefs create docs --at-start; cd root/mnt/docs; mkdir hr; echo pay > hr/pay; setfacl -m u:1503:rx,u:1504:rx hr
@@ -115,7 +115,7 @@ fn a_server_that_returns_keeps_its_rights_its_backup_and_its_last_saves_and_gets
 
 #[test]
 fn a_laptop_that_is_away_has_a_past_with_its_pending_changes() {
-    let Some(laptop) = TestRoot::with_fuse() else { return };
+    let laptop = or_skip!(TestRoot::with_fuse());
     let office = TestRoot::new();
     join(&office, &laptop, "--roaming --as office", "--as laptop");
     laptop.shell("wizefs create notes --mount; cd root/mnt/notes; mkdir d; echo one > d/plan; echo old > gone");
@@ -148,7 +148,7 @@ fn a_laptop_that_is_away_has_a_past_with_its_pending_changes() {
 
 #[test]
 fn a_table_that_an_earlier_version_has_lost_is_made_again() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let [office, _laptop] = named(["office", "laptop"]);
     office.shell(
         "wizefs create docs --mount; cd root/mnt/docs; mkdir hr; echo pay > hr/pay; setfacl -m u:1503:rx hr
@@ -238,7 +238,7 @@ fn a_new_server_does_not_drop_the_only_copy_of_a_private_bucket_from_the_store()
 
 #[test]
 fn a_laptop_that_is_away_drops_versions_for_room_and_says_that_its_backup_is_behind() {
-    let Some(laptop) = TestRoot::with_fuse().map(TestRoot::with_clock) else { return };
+    let laptop = or_skip!(TestRoot::with_fuse().map(TestRoot::with_clock));
     let office = TestRoot::new();
     join(&office, &laptop, "--roaming --as office", "--as laptop");
     laptop.shell("wizefs create notes --mount; wizefs bucket versions notes --space 20M; wizefs offsite add store --recovery rescue; wizefs sync --offsite");
@@ -269,6 +269,7 @@ fn the_mark_ends_the_alarm_that_names_it() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_rescued_server_continues_with_two_laptops() {
     let [office, laptop, tablet] = [(); 3].map(|()| TestRoot::new());
     office.shell("wizefs create docs");
@@ -307,7 +308,7 @@ fn a_machine_that_may_not_read_a_bucket_does_not_say_that_nobody_has_it() {
 
 #[test]
 fn a_dropped_copy_stays_away_and_an_edit_in_a_copy_is_set_aside() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let [office, laptop] = named(["office", "laptop"]);
     office.shell("wizefs create docs; echo one > a; wizefs put a docs; wizefs sync docs --copies 2");
     laptop.shell("echo my work > root/buckets/docs/data/a");

@@ -40,7 +40,7 @@ fn shell(command: &str, folder: &Path) {
 
 #[test]
 fn a_large_tree_is_recorded_wholly_and_the_log_is_the_tree() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let files = count();
     let folders = files.div_ceil(PER_FOLDER);
     make(&root.outside().join("tree"), files);

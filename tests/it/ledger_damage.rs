@@ -39,6 +39,7 @@ fn txids(root: &TestRoot) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_every_file_of_the_ledger_may_be_damaged_and_it_is_noticed_or_does_not_matter() {
     let root = TestRoot::new();
     root.run("create docs").expect(0);

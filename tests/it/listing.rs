@@ -51,7 +51,7 @@ fn expected(count: usize) -> BTreeSet<String> {
 fn a_large_directory_is_complete_and_can_be_read_from_any_position() {
     // The node opens the directory in the first case, and the kernel itself in the second.
     for mount in ["mount docs", "mount docs --exclusive"] {
-        let Some(root) = TestRoot::with_fuse() else { return };
+        let root = or_skip!(TestRoot::with_fuse());
         expect_complete(&root, mount);
     }
 }
@@ -83,9 +83,10 @@ fn expect_complete(root: &TestRoot, mount: &str) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_names_that_come_and_go_do_not_disturb_who_lists() {
     for mount in ["mount docs", "mount docs --exclusive"] {
-        let Some(root) = TestRoot::with_fuse() else { return };
+        let root = or_skip!(TestRoot::with_fuse());
         expect_undisturbed(&root, mount);
     }
 }
@@ -129,7 +130,7 @@ fn expect_undisturbed(root: &TestRoot, mount: &str) {
 
 #[test]
 fn inode_numbers_are_the_same_in_every_listing_and_after_a_remount() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     let mount = root.mnt("docs", "");
     for i in 0..200 {
@@ -185,14 +186,14 @@ fn slow_clock(root: &TestRoot, folder: &Path) -> Option<()> {
     if mounted.as_ref().is_ok_and(|done| done.status.success()) {
         return Some(());
     }
-    eprintln!("SKIPPED, this test mounts an image: {mounted:?}");
+    skipped!("this test mounts an image: {mounted:?}");
     None
 }
 
 #[test]
 fn what_is_put_is_listed_at_once_also_where_times_are_coarse_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(()) = slow_clock(&root, &root.outside().join("tree")) else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    or_skip!(slow_clock(&root, &root.outside().join("tree")));
     fs::write(root.outside().join("file"), "content").unwrap();
     root.run("create docs --from tree").expect(0);
     root.run("mount docs --exclusive").expect(0);

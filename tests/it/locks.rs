@@ -67,7 +67,7 @@ impl Program {
 
 #[test]
 fn locks_hold_between_processes_and_end_with_them() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     let mount = root.mnt("docs", "");
     let mut one = Program::start(&mount);

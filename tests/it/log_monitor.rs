@@ -16,7 +16,7 @@ fn monitored(python: &str, rest: &Service, kept: &str) -> String {
 
 #[test]
 fn an_independent_monitor_reads_all_tiles_and_refuses_a_rewritten_history() {
-    let Some(python) = python() else { return };
+    let python = or_skip!(python());
     let root = TestRoot::new();
     let folder = root.outside().join("folder");
     fs::create_dir(&folder).unwrap();

@@ -150,6 +150,7 @@ pub(crate) fn place(root: &TestRoot) -> (SocketAddr, [u8; 32]) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_node_that_sends_wrong_blocks_wrong_bytes_or_nothing_harms_nobody() {
     let roots = machines(&["office", "lab", "vault"]);
     let (all, mut finals) = (roots.iter().collect::<Vec<_>>(), Finals::default());

@@ -33,7 +33,7 @@ pub(crate) fn expect_whole(archive: &Path, when: &str) {
             continue;
         }
         let Ok(ran) = Command::new(program).args(args).arg(archive).output() else {
-            eprintln!("SKIPPED: the check with {program}, which is not installed");
+            skipped!("the check with {program}, which is not installed");
             continue;
         };
         let said = String::from_utf8_lossy(&ran.stderr).into_owned() + &String::from_utf8_lossy(&ran.stdout);
@@ -75,8 +75,9 @@ fn archive(root: &TestRoot) -> PathBuf {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_what_is_copied_in_is_in_the_archive() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let source = foreign(&root).with_file_name("source");
     root.run("create docs --kind lz").expect(0);
     expect_whole(&archive(&root), "new");
@@ -103,8 +104,9 @@ fn campaign_what_is_copied_in_is_in_the_archive() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_an_adopted_archive_is_changed_where_it_is_and_given_back() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let archive = foreign(&root);
     let source = root.outside().join("source");
     let created = root.run("create docs --kind lz --from foreign.zip --json").expect(0).json();
@@ -143,7 +145,7 @@ fn campaign_an_adopted_archive_is_changed_where_it_is_and_given_back() {
 
 #[test]
 fn files_go_in_and_out_mounted_or_not() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs.zip").expect(0);
     let archive = root.path("buckets/docs.zip/docs.zip");
     fs::write(root.outside().join("one"), "one\n").unwrap();
@@ -171,7 +173,7 @@ fn files_go_in_and_out_mounted_or_not() {
 
 #[test]
 fn what_an_archive_cannot_hold_is_refused() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --kind lz --mount").expect(0);
     let at = |name: &str| root.mnt("docs", name);
     fs::write(at("a"), "a").unwrap();
@@ -186,7 +188,7 @@ fn what_an_archive_cannot_hold_is_refused() {
 
 #[test]
 fn a_member_is_read_and_written_in_the_middle_while_others_read_it() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let archive = foreign(&root);
     root.run("create docs --kind lz --from foreign.zip --mount").expect(0);
     let place = root.mnt("docs", "b/big");
@@ -219,8 +221,9 @@ fn a_member_is_read_and_written_in_the_middle_while_others_read_it() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_programs_work_in_it() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --kind lz --mount").expect(0);
     let mount = root.mnt("docs", "");
     shell(
@@ -253,8 +256,9 @@ fn campaign_programs_work_in_it() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_who_else_changes_the_archive_is_found_out() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let archive = foreign(&root);
     root.run("create docs --kind lz --from foreign.zip").expect(0);
     fs::write(root.outside().join("added"), "theirs").unwrap();
@@ -320,7 +324,7 @@ fn others_may_change_an_archive_that_is_not_mounted_while_the_node_runs() {
 
 #[test]
 fn an_archive_that_is_given_back_has_what_was_synced() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let archive = foreign(&root);
     root.run("create docs --kind lz --from foreign.zip --mount").expect(0);
     let mut file = File::create(root.mnt("docs", "synced")).unwrap();
@@ -402,8 +406,9 @@ fn archives_of_one_name_do_not_mix() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_kills_under_load_lose_nothing_and_leave_whole_archives() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let mut random = Random::new(seed());
     let kills = parameter("WIZEFS_TEST_LOAD_KILLS").unwrap_or(8);
     root.run("create docs --kind lz --mount").expect(0);

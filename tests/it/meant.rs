@@ -27,7 +27,7 @@ fn get_and_remove_take_a_file_with_its_bucket() {
 
 #[test]
 fn remove_refuses_a_path_with_two_meanings() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(
         r#"
         wizefs create docs; echo 1 | wizefs put - docs/a.txt
@@ -107,7 +107,7 @@ fn a_command_does_not_warn_of_its_own_housekeeping() {
 
 #[test]
 fn inside_a_mount_a_name_is_a_file_there() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     crate::share::introduce(&root, "bob", &TestRoot::new());
     root.shell(
         r#"

@@ -6,6 +6,7 @@ use crate::root::TestRoot;
 use crate::share::{give, plan, shell};
 
 #[test]
+#[ignore = "long"]
 fn campaign_contacts_and_conversations_survive_new_wallet_keys() {
     let Three { ann, bob, host: _host } = &Three::new();
     ann.run("chat bob before").expect(0);
@@ -45,8 +46,9 @@ fn a_recorded_letter_cannot_be_opened_after_three_months() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_from_an_encrypted_bucket_into_encrypted_messages() {
-    let Some(bob) = TestRoot::with_fuse() else { return };
+    let bob = or_skip!(TestRoot::with_fuse());
     let encrypted = |root: &TestRoot, name: &str| {
         shell(root, &format!("echo horse >pass; wizefs node; wizefs create {name} --encrypt --passfile pass"))
             .expect(0);

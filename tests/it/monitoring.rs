@@ -27,7 +27,7 @@ fn samples(rest: &Service) -> BTreeMap<String, f64> {
 
 #[test]
 fn metrics_count_what_happens() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     // A snapshot could record a file before its close, which then has no lag.
     root.shell("wizefs create docs --versions off; wizefs create with-versions");
     let rest = Service::start(root);

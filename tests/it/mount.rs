@@ -10,7 +10,7 @@ use std::process::{Command, Stdio};
 
 #[test]
 fn the_folder_is_there_while_it_is_mounted() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     let mounted = root.run("mount docs --json").expect(0).json();
     assert_eq!(mounted["mountpoint"].as_str(), root.mnt("docs", "").to_str().map(|path| path.trim_end_matches('/')));
@@ -44,7 +44,7 @@ fn the_folder_is_there_while_it_is_mounted() {
 
 #[test]
 fn places_that_must_not_be_mounted_on_are_refused() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     fs::create_dir_all(root.outside().join("full/x")).unwrap();
     fs::create_dir_all(root.outside().join("tree")).unwrap();
     fs::write(root.outside().join("file"), "").unwrap();
@@ -63,7 +63,7 @@ fn places_that_must_not_be_mounted_on_are_refused() {
 
 #[test]
 fn a_busy_folder_is_named_refused_and_can_be_detached() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     let mut holder = Command::new("cat").current_dir(root.mnt("docs", "")).stdin(Stdio::piped()).spawn().unwrap();
     let busy = root.run("unmount docs").expect(13);
@@ -78,10 +78,9 @@ fn a_busy_folder_is_named_refused_and_can_be_detached() {
 
 #[test]
 fn a_folder_that_is_mounted_elsewhere_too_is_detached_and_served_there_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     if !rustix::process::geteuid().is_root() {
-        eprintln!("SKIPPED: only root may make a bind mount");
-        return;
+        return skipped!("only root may make a bind mount");
     }
     root.run("create docs --mount").expect(0);
     let elsewhere = root.outside().join("elsewhere");
@@ -114,7 +113,7 @@ fn a_folder_that_is_mounted_elsewhere_too_is_detached_and_served_there_as_root()
 
 #[test]
 fn what_is_mounted_in_a_folder_is_named_when_it_is_busy() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     root.run("create inner").expect(0);
     fs::create_dir(root.mnt("docs", "below")).unwrap();
@@ -133,7 +132,7 @@ fn what_is_mounted_in_a_folder_is_named_when_it_is_busy() {
 
 #[test]
 fn somebody_else_may_unmount_it() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     fs::write(root.mnt("docs", "a"), "a").unwrap();
     assert!(Command::new("umount").arg(root.mnt("docs", "")).status().unwrap().success());
@@ -143,7 +142,7 @@ fn somebody_else_may_unmount_it() {
 
 #[test]
 fn signals_end_the_node_also_with_a_shell_in_the_mount() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     for signal in [Signal::INT, Signal::TERM, Signal::HUP, Signal::QUIT] {
         let child = root.start("mount docs --fg");
@@ -164,7 +163,7 @@ fn signals_end_the_node_also_with_a_shell_in_the_mount() {
 
 #[test]
 fn a_killed_node_leaves_a_stale_mount_that_the_next_one_clears() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     fs::write(root.mnt("docs", "a"), "before the kill").unwrap();
     root.kill_node();
@@ -181,7 +180,7 @@ fn a_killed_node_leaves_a_stale_mount_that_the_next_one_clears() {
 
 #[test]
 fn a_signal_reports_that_the_folder_is_usable() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     for flag in ["", "--fg"] {
         // The shell prints "ready" on the signal, and only then the folder is used.
@@ -208,7 +207,7 @@ fn a_signal_reports_that_the_folder_is_usable() {
 
 #[test]
 fn a_mount_in_the_foreground_stays_also_when_another_process_is_the_node() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     root.run("node").expect(0);
     for signal in [None, Some(Signal::INT)] {
@@ -231,7 +230,7 @@ fn a_mount_in_the_foreground_stays_also_when_another_process_is_the_node() {
 
 #[test]
 fn the_last_unmount_and_the_next_mount_do_not_wait_for_each_other() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     for bucket in ["a", "b", "c"] {
         root.run(&format!("create {bucket}")).expect(0);
     }
@@ -253,7 +252,7 @@ fn the_last_unmount_and_the_next_mount_do_not_wait_for_each_other() {
 /// An example is `flock FILE wizefs mount docs`, or a pipe in a script, whose reader would wait for the end of the node.
 #[test]
 fn a_node_in_the_background_keeps_nothing_open_of_who_started_it() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     let lock = root.outside().join("lock");
     let mount = root.command(&["mount", "docs"]);
@@ -270,7 +269,7 @@ fn a_node_in_the_background_keeps_nothing_open_of_who_started_it() {
 /// A command that wants to become the node checks twice. Between these checks, another process may be the node and end.
 #[test]
 fn a_node_that_came_and_went_meanwhile_is_not_in_the_way() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     for line in ["mount docs", "mount docs --fg"] {
         let lock = fs::File::open(root.path("node.lock")).unwrap();
@@ -293,7 +292,7 @@ fn a_node_that_came_and_went_meanwhile_is_not_in_the_way() {
 
 #[test]
 fn one_node_serves_several_mounts_and_a_service_stays_without_any() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create a").expect(0);
     root.run("create b").expect(0);
     root.run("mount a").expect(0);
@@ -320,7 +319,7 @@ fn one_node_serves_several_mounts_and_a_service_stays_without_any() {
 
 #[test]
 fn chmod_of_the_top_folder_may_be_the_first_use_of_a_mount() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell("wizefs create docs; wizefs mount docs");
     fs::set_permissions(root.mnt("docs", ""), fs::Permissions::from_mode(0o750)).unwrap();
     assert_eq!(root.path("buckets/docs/data").metadata().unwrap().permissions().mode() & 0o777, 0o750);

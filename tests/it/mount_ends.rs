@@ -27,7 +27,7 @@ const FUNCTIONS: &str = r#"echo 'four words are enough' > pass; echo old > old; 
 
 fn end_each_kind(end: &str) {
     for (kind, create) in KINDS {
-        let Some(root) = TestRoot::with_fuse() else { return };
+        let root = or_skip!(TestRoot::with_fuse());
         root.shell(&format!(
             r#"kind={kind}; {FUNCTIONS} wizefs node; {create}; wizefs create other --mount
             {end}
@@ -49,6 +49,7 @@ fn unmount() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_lazy_unmount() {
     end_each_kind("up; begin; wizefs unmount s --lazy; is_locked; wizefs sync; finish");
 }
@@ -64,6 +65,7 @@ fn lazy_fusermount() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_signal_to_the_command_that_has_started_the_node() {
     end_each_kind(
         r#"wizefs stop; "$0" mount s m $options --fg & command=$!
@@ -75,7 +77,7 @@ fn campaign_signal_to_the_command_that_has_started_the_node() {
 #[test]
 fn aborted_connection_as_root() {
     if !rustix::process::geteuid().is_root() {
-        return eprintln!("SKIPPED, only root can force an unmount");
+        return skipped!("only root can force an unmount");
     }
     end_each_kind("up; begin; finish; exec 8< m/old; never 32 umount -f m; eventually never 1 is_mounted m; exec 8<&-");
 }
@@ -89,9 +91,10 @@ const SCANNER: &str = "number=0; refused=0; touch saved
     done";
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_takeover_and_its_return_switch_the_running_mount() {
     for (kind, create) in KINDS {
-        let Some(_) = TestRoot::with_fuse() else { return };
+        or_skip!(TestRoot::with_fuse());
         let roots = machines(&["office", "lab"]);
         roots[0].shell(&format!(
             r#"kind={kind}; {FUNCTIONS} {create}; up; wizefs sync --copies 2
@@ -121,7 +124,7 @@ fn campaign_a_takeover_and_its_return_switch_the_running_mount() {
 
 #[test]
 fn stop_completes_an_archive_inside_another_bucket() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(
         "wizefs create a; mkdir outer inner; wizefs mount a outer; echo old > old; zip outer/s.zip old
         wizefs create s --kind lz --from outer/s.zip; wizefs mount s inner; echo last > inner/new; wizefs stop
@@ -130,6 +133,7 @@ fn stop_completes_an_archive_inside_another_bucket() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_file_has_writers_in_only_one_mount() {
     end_each_kind(
         "up; begin; wizefs unmount s --lazy; up

@@ -59,11 +59,12 @@ impl Drop for Samba {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_the_manual_sets_up_a_server_for_people_a_scanner_and_an_auditor_as_root() {
     if !rustix::process::geteuid().is_root() {
-        return eprintln!("SKIPPED, this test needs root");
+        return skipped!("this test needs root");
     }
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(r#"chmod 755 .; wizefs status; sed -i '0,/{/s//{"names": ["files.example"],/' root/node.conf"#);
     let rest = Service::start(root);
     let root = &rest.root;

@@ -68,8 +68,9 @@ const RECORD: &str = "record() {
 }";
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_root_with_all_kinds_of_buckets_an_erasure_and_a_rotation_burns_and_comes_back() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(&format!(
         "{DECRYPTED}; {RECORD}
         echo 'four words are enough' > pass; echo 'four other words here' > new-pass
@@ -281,16 +282,19 @@ fn many_files_with_shared_contents_come_back_into_a_write_protected_folder() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_kill_at_each_step_of_a_round_leaves_a_store_that_can_be_rescued() {
     kill_each_round("");
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_kill_at_each_step_of_a_base_that_drops_packs_leaves_a_store_that_can_be_rescued() {
     kill_each_round("wizefs wallet new w$n; wizefs bucket versions docs present --yes");
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_rescue_continues_after_a_kill_at_any_step_and_nothing_else_opens_its_root() {
     let old = with_store();
     old.shell(

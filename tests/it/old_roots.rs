@@ -45,6 +45,7 @@ fn shell(root: &TestRoot, bucket: &str, script: &str) -> String {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_machines_that_are_set_back_one_after_the_other_get_what_they_lack() {
     let roots = machines(&NAMES);
     let (all, mut finals) = (roots.iter().collect::<Vec<_>>(), Finals::default());
@@ -73,9 +74,10 @@ fn campaign_machines_that_are_set_back_one_after_the_other_get_what_they_lack() 
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_home_that_is_set_back_changes_nothing_until_buckets_of_all_kinds_are_up_to_date() {
     const BUCKETS: [(&str, &str); 3] = [("docs", ""), ("notes.zip", ""), ("safe", " --passfile pass")];
-    let Some(office) = TestRoot::with_fuse() else { return };
+    let office = or_skip!(TestRoot::with_fuse());
     let roots = joined(vec![office, TestRoot::new(), TestRoot::new()], &NAMES);
     let (office, all) = (&roots[0], roots.iter().collect::<Vec<_>>());
     expect_votes(office, 3);
@@ -121,6 +123,7 @@ fn campaign_a_home_that_is_set_back_changes_nothing_until_buckets_of_all_kinds_a
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_change_that_was_made_before_a_restored_disk_was_noticed_is_stored_aside() {
     let roots = machines(&NAMES);
     let (office, all) = (&roots[0], roots.iter().collect::<Vec<_>>());
@@ -169,6 +172,7 @@ fn a_bucket_without_copies_keeps_its_old_files_when_its_home_is_set_back() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_an_old_copy_does_not_help_to_forget_what_was_final() {
     let roots = machines(&NAMES);
     let (all, mut finals) = (roots.iter().collect::<Vec<_>>(), Finals::default());
@@ -199,6 +203,7 @@ fn campaign_an_old_copy_does_not_help_to_forget_what_was_final() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_two_running_copies_of_one_root_do_not_harm_the_others() {
     let roots = machines(&NAMES);
     let (all, mut finals) = (roots.iter().collect::<Vec<_>>(), Finals::default());
@@ -222,6 +227,7 @@ fn campaign_two_running_copies_of_one_root_do_not_harm_the_others() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_all_roots_may_move_to_new_disks_and_some_of_them_may_be_old() {
     let roots = machines(&NAMES);
     let (all, mut finals) = (roots.iter().collect::<Vec<_>>(), Finals::default());

@@ -34,8 +34,9 @@ fn a_machine_that_has_not_heard_of_a_bucket_yet_is_not_called_unreachable() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_an_idle_open_database_comes_back_from_a_copy() {
-    let Some(roots) = machines(&["office", "lab"]) else { return };
+    let roots = or_skip!(machines(&["office", "lab"]));
     roots[0].run("create docs --mount").expect(0);
     let script = "import sqlite3, sys
 db = sqlite3.connect('rows.db', isolation_level=None)
@@ -65,8 +66,9 @@ print(flush=True); sys.stdin.read()";
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_log_that_has_grown_is_copied_up_to_its_recorded_length() {
-    let Some(roots) = machines(&["office", "lab"]) else { return };
+    let roots = or_skip!(machines(&["office", "lab"]));
     let (office, lab) = (&roots[0], &roots[1]);
     fs::write(office.outside().join("pass"), "correct horse battery staple\n").unwrap();
     let recorded = "21.5\n".repeat(60_000);
@@ -111,7 +113,7 @@ fn a_file_that_no_machine_has_is_named_and_not_waited_for() {
 
 #[test]
 fn a_former_home_keeps_later_writes_and_the_files_of_a_deleted_bucket() {
-    let Some(roots) = machines(&["office", "lab", "vault"]) else { return };
+    let roots = or_skip!(machines(&["office", "lab", "vault"]));
     let (office, lab) = (&roots[0], &roots[1]);
     expect_votes(office, 3);
     for name in ["docs", "gone"] {
@@ -158,7 +160,7 @@ fn idle_buckets_are_closed_and_opened_again() {
 
 #[test]
 fn no_copy_is_complete_while_a_locked_home_has_changes_of_a_killed_node() {
-    let Some(roots) = machines(&["office", "lab"]) else { return };
+    let roots = or_skip!(machines(&["office", "lab"]));
     roots[0].shell(
         "echo correct horse battery staple > pass; wizefs create safe --encrypt --passfile pass --mount
         wizefs sync safe --copies 2",
@@ -175,7 +177,7 @@ fn no_copy_is_complete_while_a_locked_home_has_changes_of_a_killed_node() {
 
 #[test]
 fn a_former_home_waits_for_a_writer_whose_file_a_durable_close_has_reported() {
-    let Some(roots) = machines(&["office", "lab", "vault"]) else { return };
+    let roots = or_skip!(machines(&["office", "lab", "vault"]));
     expect_votes(&roots[0], 3);
     roots[0].shell("wizefs create docs; wizefs mount docs --durability close; mkdir -m 700 root/mnt/docs/own");
     let mut log = appending(&roots[0], "docs", "own/log");

@@ -14,7 +14,7 @@ use std::process::Command;
 
 #[test]
 fn a_file_without_a_name_is_recorded_when_it_gets_one() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     let folder = root.mnt("docs", "");
     let make = |flags: OFlags| File::from(open(&folder, OFlags::TMPFILE | flags, 0o640.into()).unwrap());
@@ -43,7 +43,7 @@ fn a_file_without_a_name_is_recorded_when_it_gets_one() {
 
 #[test]
 fn a_file_without_a_name_cannot_be_made_and_the_answer_says_so() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs.zip --mount").expect(0);
     let made = open(root.mnt("docs.zip", ""), OFlags::TMPFILE | OFlags::RDWR, 0o600.into());
     assert_eq!(made.err(), Some(Errno::OPNOTSUPP), "what programs take as the sign to use a named file");
@@ -52,7 +52,7 @@ fn a_file_without_a_name_cannot_be_made_and_the_answer_says_so() {
 
 #[test]
 fn direct_reads_and_writes_go_past_the_cache_and_are_recorded() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     let path = root.mnt("docs", "direct");
     let flags = OFlags::DIRECT | OFlags::RDWR | OFlags::CREATE;
@@ -86,7 +86,7 @@ fn direct_reads_and_writes_go_past_the_cache_and_are_recorded() {
 
 #[test]
 fn a_program_that_runs_is_not_emptied() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     root.run("create docs.zip --kind lz --mount").expect(0);
     let empty = |path: &Path| open(path, OFlags::RDONLY | OFlags::TRUNC, Mode::empty());
@@ -158,7 +158,7 @@ fn now() -> Timestamps {
 
 #[test]
 fn a_read_only_mount_reads_and_refuses_every_change() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     let top = root.mnt("docs", "");
     for name in ["file", "other"] {
@@ -181,10 +181,9 @@ fn a_read_only_mount_reads_and_refuses_every_change() {
 
 #[test]
 fn root_may_all_but_run_what_is_no_program_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     if !rustix::process::geteuid().is_root() {
-        eprintln!("SKIPPED, about root");
-        return;
+        return skipped!("about root");
     }
     root.run("create docs --mount").expect(0);
     let path = root.mnt("docs", "script");
@@ -209,7 +208,7 @@ fn root_may_all_but_run_what_is_no_program_as_root() {
 
 #[test]
 fn times_before_1970_are_kept_and_those_that_cannot_be_are_refused() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     let path = root.mnt("docs", "file");
     fs::write(&path, "content").unwrap();
@@ -234,7 +233,7 @@ fn times_before_1970_are_kept_and_those_that_cannot_be_are_refused() {
 
 #[test]
 fn nothing_is_run_from_a_mount_that_forbids_it() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     for (options, expect) in [("", 0), ("--noexec", 126)] {
         root.run(&format!("mount docs {options}")).expect(0);
@@ -256,7 +255,7 @@ impl Fixed {
         fs::write(&path, "0123456789").unwrap();
         let file = File::open(&path).unwrap();
         let set = ioctl_setflags(&file, ioctl_getflags(&file).unwrap_or(IFlags::empty()) | flags);
-        set.inspect_err(|e| eprintln!("SKIPPED, no file can be made append-only here: {e}")).ok()?;
+        set.inspect_err(|e| skipped!("no file can be made append-only here: {e}")).ok()?;
         Some(Fixed(path))
     }
 }
@@ -271,11 +270,11 @@ impl Drop for Fixed {
 
 #[test]
 fn what_may_only_be_appended_to_or_not_be_changed_is_so_in_the_mount_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let folder = root.outside().join("folder");
     fs::create_dir(&folder).unwrap();
-    let Some(log) = Fixed::new(folder.join("log"), IFlags::APPEND) else { return };
-    let Some(_seal) = Fixed::new(folder.join("seal"), IFlags::IMMUTABLE) else { return };
+    let log = or_skip!(Fixed::new(folder.join("log"), IFlags::APPEND));
+    let _seal = or_skip!(Fixed::new(folder.join("seal"), IFlags::IMMUTABLE));
     root.run("create docs --from folder --mount").expect(0);
     let at = |name: &str| root.mnt("docs", name);
     for flags in [OFlags::WRONLY, OFlags::RDWR, OFlags::RDONLY | OFlags::TRUNC, OFlags::WRONLY | OFlags::APPEND] {

@@ -79,7 +79,7 @@ fn schemathesis() -> Option<PathBuf> {
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent()?;
     let program = target.join("tools/schemathesis/bin/schemathesis");
     if !program.exists() {
-        eprintln!("SKIPPED, this test needs schemathesis: python3 -m venv and pip, see start.sh");
+        skipped!("this test needs schemathesis: python3 -m venv and pip, see start.sh");
         return None;
     }
     Some(program)
@@ -89,9 +89,10 @@ fn schemathesis() -> Option<PathBuf> {
 const EXAMPLES: u64 = 5;
 
 #[test]
+#[ignore = "long"]
 fn campaign_schemathesis_finds_no_failure_of_the_server() {
-    let Some(program) = schemathesis() else { return };
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let program = or_skip!(schemathesis());
+    let root = or_skip!(TestRoot::with_fuse());
     let rest = Service::start(root);
     for bucket in ["docs", "work"] {
         rest.root.run(&format!("create {bucket}")).expect(0);

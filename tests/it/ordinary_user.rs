@@ -11,7 +11,7 @@ const KINDS: [(&str, &str); 3] = [("", ""), ("--kind lz", ""), ("--encrypt --pas
 /// Run a script for each kind, with the bucket `s` mounted at `m`. Its function `again` mounts the bucket with a new node.
 fn in_each_kind(script: &str) {
     for (create, mount) in KINDS {
-        let Some(root) = TestRoot::with_fuse() else { return };
+        let root = or_skip!(TestRoot::with_fuse());
         root.shell(&format!(
             "echo 'four words are enough' >pass; mkdir m
             mount() {{ wizefs mount s m {mount} \"$@\"; }}; again() {{ wizefs stop; mount \"$@\"; }}
@@ -27,6 +27,7 @@ fn in_each_kind(script: &str) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_write_protected_bucket_is_mounted_again_and_deleted_whole() {
     in_each_kind(
         "mkdir -p m/d/e; echo one >m/d/e/a; chmod -R a-w m
@@ -66,7 +67,7 @@ fn files_are_recorded_in_a_folder_that_is_closed_at_once() {
 #[test]
 fn write_protection_holds_for_commands_too() {
     if rustix::process::geteuid().is_root() {
-        return eprintln!("SKIPPED, permission bits do not bind root");
+        return skipped!("permission bits do not bind root");
     }
     in_each_kind(
         "mkdir m/d; echo one >m/d/a; chmod a-w m/d; echo two >a
@@ -84,7 +85,7 @@ const EVIDENCE: &str = "mkdir -p case/2024/empty; echo one >case/a; echo two >ca
 
 #[test]
 fn write_protected_evidence_is_adopted_and_mounted_in_place() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(&format!(
         "{EVIDENCE}
         wizefs create s --from case; wizefs mount s --in-place; mountpoint case
@@ -97,7 +98,7 @@ fn write_protected_evidence_is_adopted_and_mounted_in_place() {
 
 #[test]
 fn write_protected_evidence_is_copied_into_an_encrypted_bucket() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(&format!(
         "{EVIDENCE}
         echo 'four words are enough' >pass; mkdir m
@@ -108,7 +109,7 @@ fn write_protected_evidence_is_copied_into_an_encrypted_bucket() {
 
 #[test]
 fn copies_follow_what_happens_in_write_protected_folders() {
-    let Some(home) = TestRoot::with_fuse() else { return };
+    let home = or_skip!(TestRoot::with_fuse());
     let roots = crate::cluster::joined(vec![home, TestRoot::new()], &["office", "lab"]);
     let copy = roots[1].path("buckets/s/data");
     let list = "list() { (cd $1; find . -printf '%p %y %m %l\\n' | sort; find . -type f | sort | xargs cat); }";
@@ -139,7 +140,7 @@ fn a_copy_gets_files_that_their_owner_cannot_read() {
 
 #[test]
 fn webdav_makes_folders_in_each_kind() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let node = Service::start(root);
     for (number, (create, _)) in KINDS.iter().enumerate() {
         node.root.shell(&format!("echo 'four words are enough' >pass; wizefs create s{number} {create} --mount"));
@@ -150,7 +151,7 @@ fn webdav_makes_folders_in_each_kind() {
 
 #[test]
 fn webdav_replaces_folders_in_each_kind() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let node = Service::start(root);
     for (number, (create, _)) in KINDS.iter().enumerate() {
         let name = format!("s{number}");

@@ -33,7 +33,7 @@ fn helper(root: &TestRoot) -> PathBuf {
 
 #[test]
 fn the_helper_of_mount_mounts_as_fstab_says() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     let (helper, place) = (helper(&root), root.outside().join("place"));
     fs::create_dir(&place).unwrap();
@@ -68,10 +68,9 @@ fn the_helper_of_mount_mounts_as_fstab_says() {
 #[test]
 fn mount_finds_the_helper_for_a_line_of_fstab_as_root() {
     if !rustix::process::geteuid().is_root() {
-        eprintln!("SKIPPED, this test needs root");
-        return;
+        return skipped!("this test needs root");
     }
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     fs::write(root.outside().join("a"), "before").unwrap();
     root.run("put a docs").expect(0);
@@ -112,8 +111,7 @@ fn mount_finds_the_helper_for_a_line_of_fstab_as_root() {
 fn units_are_as_systemd_wants_them() {
     let root = tempfile::tempdir().unwrap();
     if Command::new("systemd-analyze").arg("--version").output().is_err() {
-        eprintln!("SKIPPED, this test needs systemd-analyze");
-        return;
+        return skipped!("this test needs systemd-analyze");
     }
     // The units use the path at which the package installs the program.
     let units = ["wizefs-node.service", "wizefs@.service", "wizefs-main.service"];
@@ -156,12 +154,12 @@ fn the_archive_has_all_that_is_installed_and_builds_an_image() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_the_package_holds_a_program_that_works_as_both() {
     if Command::new("dpkg-shlibdeps").arg("--version").output().is_err() {
-        eprintln!("SKIPPED, this test needs dpkg-dev");
-        return;
+        return skipped!("this test needs dpkg-dev");
     }
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let out = root.outside().join("out");
     fs::create_dir(&out).unwrap();
     let args = [wizefs_bin(), out.to_str().unwrap()];
@@ -235,8 +233,7 @@ fn dpkg(root: &TestRoot, args: &[&str]) -> Ran {
 /// Install the package, use it by its names and places, and purge it, as an administrator would.
 fn installs_and_leaves_nothing(root: &TestRoot, package: &str) {
     if !rustix::process::geteuid().is_root() || Path::new("/usr/bin/wizefs").exists() {
-        eprintln!("SKIPPED, installing needs root, on a machine without wizefs; the package was unpacked and used");
-        return;
+        return skipped!("installing needs root, on a machine without wizefs; the package was unpacked and used");
     }
     let installed = Installed;
     dpkg(root, &["--install", package]).expect(0);

@@ -55,7 +55,7 @@ fn connected() -> Option<(Network, Vec<Network>)> {
     let mut networks: Vec<Network> = match made {
         Ok(networks) => networks,
         Err(e) => {
-            eprintln!("SKIPPED, this test makes networks with the program ip, as root: {e}");
+            skipped!("this test makes networks with the program ip, as root: {e}");
             return None;
         }
     };
@@ -85,7 +85,7 @@ fn joined(networks: &[Network]) -> Vec<TestRoot> {
 
 #[test]
 fn connections_that_work_in_one_direction_stop_nobody_as_root() {
-    let Some((_switch, networks)) = connected() else { return };
+    let (_switch, networks) = or_skip!(connected());
     let roots = joined(&networks);
     let (all, mut finals) = (roots.iter().collect::<Vec<_>>(), Finals::default());
     expect_votes(all[0], 3);

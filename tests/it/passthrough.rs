@@ -14,7 +14,7 @@ use std::process::Command;
 fn mounted(options: &str) -> Option<(TestRoot, PathBuf)> {
     let root = TestRoot::with_fuse()?;
     if !rustix::process::geteuid().is_root() {
-        eprintln!("SKIPPED, only root's mounts are passed through");
+        skipped!("only root's mounts are passed through");
         return None;
     }
     root.run("create docs --versions off").expect(0);
@@ -35,7 +35,7 @@ fn recorded(root: &TestRoot, path: &str) -> serde_json::Value {
 
 #[test]
 fn an_open_file_is_read_and_written_while_the_node_stands_still_as_root() {
-    let Some((root, mount)) = mounted("") else { return };
+    let (root, mount) = or_skip!(mounted(""));
     let path = mount.join("file");
     let mut file = OpenOptions::new().read(true).write(true).create_new(true).open(&path).unwrap();
     // Before the first write, the kernel asks once whether the file has capabilities that it would lose.
@@ -63,7 +63,7 @@ fn an_open_file_is_read_and_written_while_the_node_stands_still_as_root() {
 
 #[test]
 fn one_file_is_opened_in_every_way_at_once_as_root() {
-    let Some((root, mount)) = mounted("") else { return };
+    let (root, mount) = or_skip!(mounted(""));
     let path = mount.join("file");
     fs::write(&path, [1; 8192]).unwrap();
     fs::hard_link(&path, mount.join("link")).unwrap();
@@ -114,8 +114,9 @@ fn one_file_is_opened_in_every_way_at_once_as_root() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_what_a_sync_right_after_close_finds_is_not_open_as_root() {
-    let Some((root, mount)) = mounted("") else { return };
+    let (root, mount) = or_skip!(mounted(""));
     for round in 0..100 {
         fs::write(mount.join("file"), format!("{round}")).unwrap();
         let synced = root.run("sync --json").expect(0).json();
@@ -132,7 +133,7 @@ fn campaign_what_a_sync_right_after_close_finds_is_not_open_as_root() {
 
 #[test]
 fn a_duplicate_that_writes_after_a_recorded_close_is_recorded_too_as_root() {
-    let Some((root, mount)) = mounted("--durability close") else { return };
+    let (root, mount) = or_skip!(mounted("--durability close"));
     let mut file = File::create(mount.join("file")).unwrap();
     let mut duplicate = file.try_clone().unwrap();
     file.write_all(b"first").unwrap();
@@ -148,7 +149,7 @@ fn a_duplicate_that_writes_after_a_recorded_close_is_recorded_too_as_root() {
 
 #[test]
 fn a_writer_that_outlives_the_node_is_waited_for_and_recorded_as_root() {
-    let Some((root, mount)) = mounted("") else { return };
+    let (root, mount) = or_skip!(mounted(""));
     fs::write(mount.join("other"), b"x").unwrap();
     let file = File::create(mount.join("file")).unwrap();
     file.write_all_at(b"before", 0).unwrap();
@@ -170,7 +171,7 @@ fn a_writer_that_outlives_the_node_is_waited_for_and_recorded_as_root() {
 
 #[test]
 fn what_comes_by_other_ways_is_seen_in_the_mount_at_once_as_root() {
-    let Some((root, mount)) = mounted("") else { return };
+    let (root, mount) = or_skip!(mounted(""));
     let (file, dir) = (root.outside().join("file"), mount.join("dir"));
     for round in 0..20 {
         assert!(!dir.join("file").exists());
@@ -200,7 +201,7 @@ fn what_comes_by_other_ways_is_seen_in_the_mount_at_once_as_root() {
 
 #[test]
 fn times_of_a_file_written_through_a_mapping_are_true_once_it_is_recorded_as_root() {
-    let Some((root, mount)) = mounted("") else { return };
+    let (root, mount) = or_skip!(mounted(""));
     let path = mount.join("mapped");
     fs::write(&path, [0; 4096]).unwrap();
     root.run("sync").expect(0);
@@ -223,7 +224,7 @@ fn times_of_a_file_written_through_a_mapping_are_true_once_it_is_recorded_as_roo
 
 #[test]
 fn a_writer_without_privilege_takes_the_set_id_bits_away_as_root() {
-    let Some((root, mount)) = mounted("--allow-other") else { return };
+    let (root, mount) = or_skip!(mounted("--allow-other"));
     let path = mount.join("tool");
     // The other user must be able to reach the mount.
     for dir in mount.ancestors().take_while(|dir| dir.starts_with(root.outside())) {
@@ -244,7 +245,7 @@ fn a_writer_without_privilege_takes_the_set_id_bits_away_as_root() {
 
 #[test]
 fn set_id_bits_that_a_writer_took_away_are_not_shown_once_it_is_recorded_as_root() {
-    let Some((root, _)) = mounted("") else { return };
+    let (root, _) = or_skip!(mounted(""));
     // Where other programs may change permission bits, every write removes these bits, even by root.
     let folder = root.outside().join("work");
     fs::create_dir(&folder).unwrap();
@@ -264,7 +265,7 @@ fn set_id_bits_that_a_writer_took_away_are_not_shown_once_it_is_recorded_as_root
 
 #[test]
 fn who_opened_past_the_cache_may_go_on_through_it_as_root() {
-    let Some((root, mount)) = mounted("") else { return };
+    let (root, mount) = or_skip!(mounted(""));
     // The length is not a multiple of the block size. dd(1) writes the rest after an fcntl(2) that the backing does not notice.
     let content: Vec<u8> = (0..300_001).map(|i| (i / 7) as u8).collect();
     fs::write(root.outside().join("from"), &content).unwrap();

@@ -14,7 +14,7 @@ const DAEMON: u32 = 1;
 fn root_for_all() -> Option<(TestRoot, PathBuf)> {
     let root = TestRoot::with_fuse()?;
     if !rustix::process::geteuid().is_root() {
-        eprintln!("SKIPPED, this test becomes another user, as root");
+        skipped!("this test becomes another user, as root");
         return None;
     }
     let place = root.outside().join("m");
@@ -37,7 +37,7 @@ fn open_to_others(top: &Path) -> Vec<PathBuf> {
 
 #[test]
 fn nothing_of_a_node_can_be_written_by_others() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     open(root.outside(), 0o755);
     fs::create_dir(root.outside().join("archives")).unwrap();
     fs::write(root.outside().join("archives/theirs.zip"), [b"PK\x05\x06", [0; 18].as_slice()].concat()).unwrap();
@@ -89,7 +89,7 @@ fn check(id: u32, folder: &Path, script: &str, expected: &str) {
 
 #[test]
 fn root_is_told_whose_root_folder_it_works_in_as_root() {
-    let Some((root, _)) = root_for_all() else { return };
+    let (root, _) = or_skip!(root_for_all());
     assert_eq!(root.run("list").expect(0).stderr, "");
     std::os::unix::fs::chown(root.path(""), Some(NOBODY), None).unwrap();
     for line in ["list", "node"] {
@@ -103,7 +103,7 @@ fn root_is_told_whose_root_folder_it_works_in_as_root() {
 
 #[test]
 fn others_are_kept_out_unless_they_are_let_in_as_root() {
-    let Some((root, mount)) = root_for_all() else { return };
+    let (root, mount) = or_skip!(root_for_all());
     root.run("mount docs m").expect(0);
     open(&mount, 0o777);
     fs::write(mount.join("file"), "x").unwrap();
@@ -120,7 +120,7 @@ fn others_are_kept_out_unless_they_are_let_in_as_root() {
 
 #[test]
 fn permission_bits_are_kept_by_the_kernel_for_every_user_as_root() {
-    let Some((root, mount)) = root_for_all() else { return };
+    let (root, mount) = or_skip!(root_for_all());
     root.run("mount docs m --allow-other").expect(0);
     for (name, mode) in [("all", 0o777), ("sticky", 0o1777), ("roots", 0o755), ("closed", 0o700)] {
         fs::create_dir(mount.join(name)).unwrap();
@@ -162,11 +162,10 @@ fn permission_bits_are_kept_by_the_kernel_for_every_user_as_root() {
 
 #[test]
 fn access_control_lists_are_kept_inherited_and_obeyed_as_root() {
-    let Some((root, mount)) = root_for_all() else { return };
+    let (root, mount) = or_skip!(root_for_all());
     root.run("mount docs m --allow-other").expect(0);
     if !run_as(0, &mount, "cd \"$D\" && touch probe && setfacl -m u:nobody:r probe && rm probe").stderr.is_empty() {
-        eprintln!("SKIPPED, the disk of {} keeps no lists, or there is no setfacl", mount.display());
-        return;
+        return skipped!("the disk of {} keeps no lists, or there is no setfacl", mount.display());
     }
     for (id, script, expected) in [
         (0, "umask 022; echo secret > file; chmod 640 file; mkdir dir; chmod 770 dir", "ok"),

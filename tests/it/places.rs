@@ -19,7 +19,7 @@ pub(crate) fn top() -> &'static Path {
 pub(crate) fn weed() -> Option<PathBuf> {
     let weed = PathBuf::from(std::env::var_os("CARGO_TARGET_DIR").unwrap_or_default()).join("tools/seaweedfs/bin/weed");
     if !weed.exists() {
-        eprintln!("SKIPPED, this test needs SeaweedFS, which ./start.sh test installs");
+        skipped!("this test needs SeaweedFS, which ./start.sh test --all installs");
         return None;
     }
     Some(weed)

@@ -62,7 +62,7 @@ fn body(request: &Value, variables: &Variables) -> (String, String) {
 
 #[test]
 fn every_request_of_the_collection_works() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/wizefs.postman_collection.json");
     let collection: Value = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
     let upload = root.outside().join("upload.txt");

@@ -29,9 +29,9 @@ fcntl.ioctl(os.open('disk', 0), 0x8004587D, struct.pack('I', 2)); os.kill($pid, 
 "#;
 
 fn on_a_disk(script: &str) {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     if !rustix::process::geteuid().is_root() {
-        return eprintln!("SKIPPED, this test mounts a small disk, as root");
+        return skipped!("this test mounts a small disk, as root");
     }
     root.with_clock().shell(&format!("{ON_A_DISK}{script}\nwizefs stop"));
 }

@@ -265,7 +265,7 @@ fn commands_and_services_know_the_same() {
 
 #[test]
 fn the_configuration_is_no_file_of_the_bucket() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let rest = Service::start(root);
     rest.root.run("create docs").expect(0);
     rest.root.run("mount docs").expect(0);
@@ -293,8 +293,7 @@ fn a_node_reaches_for_nobody() {
     let trace = root.outside().join("trace");
     let is_there = Command::new("strace").arg("-V").output().is_ok_and(|output| output.status.success());
     if !is_there {
-        eprintln!("SKIPPED, this test needs strace");
-        return;
+        return skipped!("this test needs strace");
     }
     let traced = |line: &str| {
         let wizefs = root.command(&line.split(' ').collect::<Vec<_>>());

@@ -19,7 +19,7 @@ fn mounted(programs: &[&str]) -> Option<(TestRoot, PathBuf)> {
         let found = Command::new(program).arg("--version").stdout(Stdio::null()).stderr(Stdio::null()).status();
         if found.is_err() {
             assert_ne!(std::env::var("WIZEFS_REQUIRE_FUSE").as_deref(), Ok("1"), "{program} is required: install it");
-            eprintln!("SKIPPED, this test needs {program}");
+            skipped!("this test needs {program}");
             return None;
         }
     }
@@ -41,7 +41,7 @@ fn expect_recorded(root: &TestRoot) {
 
 #[test]
 fn git_clones_commits_and_packs() {
-    let Some((root, mount)) = mounted(&["git"]) else { return };
+    let (root, mount) = or_skip!(mounted(&["git"]));
     let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("fs/src");
     let git = format!(
         "export HOME={}; git config --global user.name t; git config --global user.email t@t",
@@ -71,7 +71,7 @@ fn git_clones_commits_and_packs() {
 
 #[test]
 fn sqlite_writes_ten_thousand_rows_through_a_write_ahead_log() {
-    let Some((root, mount)) = mounted(&["python3"]) else { return };
+    let (root, mount) = or_skip!(mounted(&["python3"]));
     let script = r#"
 import sqlite3, sys
 db = sqlite3.connect("rows.db", isolation_level=None)
@@ -102,7 +102,7 @@ print(db.execute("select count(*), sum(id) from rows").fetchone())
 
 #[test]
 fn the_second_rsync_transfers_nothing() {
-    let Some((root, mount)) = mounted(&["rsync"]) else { return };
+    let (root, mount) = or_skip!(mounted(&["rsync"]));
     let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("fs");
     let rsync = format!("rsync -aH --stats --itemize-changes --exclude target {}/ copy/", sources.display());
     let first = shell(&mount, &rsync);
@@ -120,7 +120,7 @@ fn the_second_rsync_transfers_nothing() {
 
 #[test]
 fn names_may_be_long_and_any_bytes() {
-    let Some((root, mount)) = mounted(&[]) else { return };
+    let (root, mount) = or_skip!(mounted(&[]));
     let long = [b'n'; 255];
     let odd: Vec<u8> = (1..=255).filter(|byte| *byte != b'/').collect();
     for name in [
@@ -162,7 +162,7 @@ fn names_may_be_long_and_any_bytes() {
 
 #[test]
 fn holes_and_ends_of_files_are_what_they_are() {
-    let Some((root, mount)) = mounted(&[]) else { return };
+    let (root, mount) = or_skip!(mounted(&[]));
     let sparse = File::create(mount.join("sparse")).unwrap();
     sparse.write_all_at(b"end", 64 << 20).unwrap();
     sparse.write_all_at(b"start", 0).unwrap();
@@ -190,7 +190,7 @@ fn holes_and_ends_of_files_are_what_they_are() {
 
 #[test]
 fn two_processes_append_to_one_file() {
-    let Some((root, mount)) = mounted(&[]) else { return };
+    let (root, mount) = or_skip!(mounted(&[]));
     let writers: Vec<_> = ["one", "two"]
         .map(|word| {
             let script = format!("for i in $(seq 2000); do echo {word}-$i; done >>both");
@@ -215,8 +215,9 @@ fn two_processes_append_to_one_file() {
 
 /// A mapping outlives its descriptor. What is written through it must not be missed, and the file must not be hashed before.
 #[test]
+#[ignore = "long"]
 fn campaign_a_mapping_is_a_writer_after_close() {
-    let Some((root, mount)) = mounted(&["python3"]) else { return };
+    let (root, mount) = or_skip!(mounted(&["python3"]));
     let script = r#"
 import mmap, os, sys
 fd = os.open("mapped", os.O_RDWR | os.O_CREAT, 0o644)
@@ -262,7 +263,7 @@ sys.stdin.readline()
 
 #[test]
 fn attributes_work_and_modes_are_recorded() {
-    let Some((root, mount)) = mounted(&[]) else { return };
+    let (root, mount) = or_skip!(mounted(&[]));
     let file = mount.join("file");
     fs::write(&file, "content").unwrap();
     fs::create_dir(mount.join("folder")).unwrap();
@@ -299,7 +300,7 @@ fn attributes_work_and_modes_are_recorded() {
 
 #[test]
 fn files_without_a_name_live_on_and_are_not_recorded() {
-    let Some((root, mount)) = mounted(&[]) else { return };
+    let (root, mount) = or_skip!(mounted(&[]));
     let open = |name: &str| {
         OpenOptions::new().read(true).write(true).create(true).truncate(true).open(mount.join(name)).unwrap()
     };
@@ -329,8 +330,9 @@ fn files_without_a_name_live_on_and_are_not_recorded() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_what_a_program_asks_of_a_file_system_is_answered() {
-    let Some((root, mount)) = mounted(&[]) else { return };
+    let (root, mount) = or_skip!(mounted(&[]));
     let (there, here) = (rustix::fs::statvfs(&mount).unwrap(), rustix::fs::statvfs(root.outside()).unwrap());
     assert_eq!((there.f_blocks * there.f_frsize, there.f_namemax), (here.f_blocks * here.f_frsize, here.f_namemax));
     let file = File::create(mount.join("file")).unwrap();

@@ -302,13 +302,13 @@ pub(crate) fn python() -> Option<&'static str> {
     }
     let required = ["WIZEFS_REQUIRE_FUSE", "CI"].iter().any(|name| std::env::var_os(name).is_some());
     assert!(!required, "python3 with the package cryptography is required");
-    eprintln!("SKIPPED, this test needs python3 with the package cryptography");
+    skipped!("this test needs python3 with the package cryptography");
     None
 }
 
 #[test]
 fn an_independent_checker_agrees() {
-    let Some(python) = python() else { return };
+    let python = or_skip!(python());
     let root = recorded();
     root.run("proof docs/a.bin -o a.p").expect(0);
     let good = fs::read(root.outside().join("a.p")).unwrap();
@@ -338,7 +338,7 @@ fn an_independent_checker_agrees() {
 
 #[test]
 fn a_stranger_with_the_format_page_agrees() {
-    let Some(python) = python() else { return };
+    let python = or_skip!(python());
     let root = recorded();
     root.run("proof docs/sub/b.txt --state -o b.p").expect(0);
     root.run("remove a.bin docs").expect(0);
@@ -370,7 +370,7 @@ fn a_stranger_with_the_format_page_agrees() {
 
 #[test]
 fn a_policy_asks_for_witnesses_that_others_wrote() {
-    let Some(python) = python() else { return };
+    let python = or_skip!(python());
     let root = recorded();
     root.run("proof docs/sub/b.txt -o b.p").expect(0);
     root.run("proof docs/sub/b.txt --state -o current.p").expect(0);

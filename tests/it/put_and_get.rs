@@ -66,7 +66,7 @@ fn a_copied_root_leaves_its_original_alone() {
 
 #[test]
 fn a_copy_of_a_mounted_root_does_not_say_that_it_unmounted_its_original() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     root.run("mount docs").expect(0);
     fs::write(root.path("mnt/docs/f"), "content").unwrap();

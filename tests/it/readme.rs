@@ -109,7 +109,7 @@ impl Reader {
 
 #[test]
 fn readme_and_tutorial_do_what_they_show() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let reader = Reader::new(root);
     reader.first_bucket();
     // As if it were installed.

@@ -5,7 +5,7 @@ use std::fs;
 
 #[test]
 fn the_node_keeps_no_removed_file_open() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     let dir = root.mnt("docs", "many");
     fs::create_dir(&dir).unwrap();

@@ -46,7 +46,7 @@ fn an_edit_that_is_repaired_is_saved_and_what_is_left_is_named() {
 
 #[test]
 fn only_the_right_copy_is_restored_in_each_kind_of_bucket() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let right = WORD.repeat(3000);
     fs::write(root.outside().join("right"), &right).unwrap();
     fs::write(root.outside().join("wrong"), right.to_uppercase()).unwrap();
@@ -83,7 +83,7 @@ fn only_the_right_copy_is_restored_in_each_kind_of_bucket() {
 
 #[test]
 fn the_right_copy_of_a_foreign_file_is_not_the_one_that_a_rename_replaced() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs --mount").expect(0);
     root.shell(
         "echo kept > kept; echo discarded > discarded; docs=root/mnt/docs
@@ -98,7 +98,7 @@ fn the_right_copy_of_a_foreign_file_is_not_the_one_that_a_rename_replaced() {
 
 #[test]
 fn the_right_copy_of_a_foreign_file_is_the_one_from_before() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     shell(root.outside(), "echo one > right");
     root.run("put right docs/a").expect(0);

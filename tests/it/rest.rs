@@ -91,7 +91,7 @@ fn joined(mut body: &str) -> String {
 
 #[test]
 fn the_predecessors_clients_still_work() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let rest = Service::start(root);
     let origin = r#"{"data":{"origin":"O"}}"#;
     let done = |text: &str| format!(r#"{{"success":true,"message":"{text}","bucket":{{"data":{{"origin":"O"}}}}}}"#);

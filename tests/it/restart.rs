@@ -40,7 +40,7 @@ fn expect_recording(root: &TestRoot, bucket: &str, place: &Path, name: &str) {
 
 #[test]
 fn buckets_are_mounted_again_as_they_were_also_after_a_kill() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let work = folder(&root);
     let own = root.outside().join("own");
     fs::create_dir(&own).unwrap();
@@ -72,7 +72,7 @@ fn buckets_are_mounted_again_as_they_were_also_after_a_kill() {
 
 #[test]
 fn a_bucket_leaves_the_list_when_it_is_asked_to_or_deleted() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     for name in ["stays", "leaves", "deleted"] {
         root.run(&format!("create {name} --at-start")).expect(0);
     }
@@ -92,7 +92,7 @@ fn a_bucket_leaves_the_list_when_it_is_asked_to_or_deleted() {
 
 #[test]
 fn a_bucket_that_cannot_be_mounted_says_why_and_keeps_no_other_from_it() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let work = folder(&root);
     let safe = root.outside().join("safe");
     fs::create_dir(&safe).unwrap();
@@ -119,7 +119,7 @@ fn a_bucket_that_cannot_be_mounted_says_why_and_keeps_no_other_from_it() {
 
 #[test]
 fn a_folder_that_the_interface_adds_is_mounted_again() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let work = folder(&root);
     let rest = Service::start(root);
     let request = json!({"origin": "work", "from": work}).to_string();
@@ -141,7 +141,7 @@ fn a_folder_that_the_interface_adds_is_mounted_again() {
 
 #[test]
 fn a_mount_is_found_after_a_folder_above_it_was_renamed() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     folder(&root);
     let rename = |from: &str, to: &str| fs::rename(root.outside().join(from), root.outside().join(to)).unwrap();
     root.run("create work --from cases/work --at-start").expect(0);
@@ -180,7 +180,7 @@ fn a_listing_says_that_a_file_matches_only_while_nothing_has_touched_it() {
 
 #[test]
 fn damage_in_an_encrypted_bucket_is_not_forgotten_when_it_is_locked() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     fs::write(root.outside().join("pass"), "correct horse battery staple\n").unwrap();
     root.run("create safe --encrypt --passfile pass --at-start").expect(0);
     fs::write(root.mnt("safe", "a"), vec![1; 20_000]).unwrap();
@@ -201,7 +201,7 @@ fn damage_in_an_encrypted_bucket_is_not_forgotten_when_it_is_locked() {
 
 #[test]
 fn changes_of_the_meantime_are_found_and_accepted_together_but_damage_is_not() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let work = folder(&root);
     root.run("create work --from cases/work --at-start").expect(0);
     root.run("stop").expect(0);
@@ -279,7 +279,7 @@ fn changes_that_another_program_made_in_an_archive_are_accepted_together() {
 
 #[test]
 fn a_moved_folder_whose_name_was_used_again_is_recorded_after_it_is_accepted() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let work = folder(&root);
     root.run("create work --from cases/work").expect(0);
     shell(&work, "mv old new; ln -s new old");
@@ -291,7 +291,7 @@ fn a_moved_folder_whose_name_was_used_again_is_recorded_after_it_is_accepted() {
 
 #[test]
 fn a_detached_mount_returns_and_an_unmounted_one_is_not_recording() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let work = folder(&root);
     root.run("create work --from cases/work").expect(0);
     let rest = Service::start(root);
@@ -323,7 +323,7 @@ fn a_detached_mount_returns_and_an_unmounted_one_is_not_recording() {
 
 #[test]
 fn what_is_written_while_the_node_is_dead_is_foreign_also_in_a_file_that_was_open() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let work = folder(&root);
     root.run("create work --from cases/work --at-start").expect(0);
     let open = ["edited.log", "left.log"].map(|name| {

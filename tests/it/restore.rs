@@ -54,7 +54,7 @@ fn a_file_gets_its_last_other_content_without_a_node_and_with_its_attributes() {
 #[test]
 fn the_hint_undoes_a_restore_that_has_made_folders_whatever_their_names_are() {
     for flags in ["", "--encrypt"] {
-        let Some(root) = mounted(flags) else { return };
+        let root = or_skip!(mounted(flags));
         script(
             &root,
             r#"set +x; long=$(printf 'x%.0s' {1..230}); odd=$'it\'s \xff\n$HOME'
@@ -74,7 +74,7 @@ fn the_hint_undoes_a_restore_that_has_made_folders_whatever_their_names_are() {
 #[test]
 fn a_folder_in_which_a_pipe_stays_is_not_called_as_it_was() {
     for flags in ["", "--from tree"] {
-        let Some(root) = mounted(flags) else { return };
+        let root = or_skip!(mounted(flags));
         script(
             &root,
             r#"mkdir m/dir; echo one > m/a; B=$(block); echo two > m/a; mkfifo m/pipe m/dir/pipe
@@ -87,7 +87,7 @@ fn a_folder_in_which_a_pipe_stays_is_not_called_as_it_was() {
 
 #[test]
 fn a_version_comes_back_under_the_present_name() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     script(
         &root,
         r#"echo draft > m/draft; wizefs sync; mv m/draft m/final; echo final > m/final; wizefs sync
@@ -97,8 +97,9 @@ fn a_version_comes_back_under_the_present_name() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_many_files_that_were_overwritten_and_renamed_come_back_with_one_command() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     let ran = script(
         &root,
         r#"set +x; mkdir m/{1..6}; for f in m/{1..6}/{1..100}; do echo "$f" > $f; done; first=$(state m); B=$(block)
@@ -115,7 +116,7 @@ for f in glob.glob("m/*/*"): open(f, "w").write("locked " + f); os.rename(f, f +
 
 #[test]
 fn bytes_that_did_not_come_through_wizefs_are_kept_before_they_are_replaced() {
-    let Some(root) = mounted("--from tree") else { return };
+    let root = or_skip!(mounted("--from tree"));
     script(
         &root,
         r#"echo one > m/a; echo one > m/b; B=$(block); echo two > m/b; wizefs sync
@@ -131,7 +132,7 @@ fn bytes_that_did_not_come_through_wizefs_are_kept_before_they_are_replaced() {
 
 #[test]
 fn bytes_that_cannot_be_kept_are_given_up_only_by_force() {
-    let Some(root) = mounted("--from tree --versions off") else { return };
+    let root = or_skip!(mounted("--from tree --versions off"));
     script(
         &root,
         r#"echo one > m/a; B=$(block); echo mine > tree/new
@@ -143,7 +144,7 @@ fn bytes_that_cannot_be_kept_are_given_up_only_by_force() {
 
 #[test]
 fn damage_that_no_attribute_shows_is_not_called_as_it_was() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     script(
         &root,
         r#"noise 300000 | tee good > m/a; B=$(block); D=root/buckets/docs/data
@@ -155,7 +156,7 @@ fn damage_that_no_attribute_shows_is_not_called_as_it_was() {
 
 #[test]
 fn without_kept_contents_nothing_is_replaced_but_moves_and_modes_go_back() {
-    let Some(root) = mounted("--versions off") else { return };
+    let root = or_skip!(mounted("--versions off"));
     script(
         &root,
         r#"mkdir m/d; echo one > m/d/a; echo same > m/b; first=$(state m); B=$(block)
@@ -171,7 +172,7 @@ fn without_kept_contents_nothing_is_replaced_but_moves_and_modes_go_back() {
 
 #[test]
 fn a_file_for_which_the_packs_have_no_room_is_not_replaced() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     script(
         &root,
         r#"echo one > m/a; B=$(block); wizefs bucket versions docs --space 2M; noise 3M > m/a
@@ -183,7 +184,7 @@ fn a_file_for_which_the_packs_have_no_room_is_not_replaced() {
 
 #[test]
 fn a_file_of_which_only_the_size_is_recorded_is_neither_replaced_nor_called_as_it_was() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     script(
         &root,
         r#"echo one > m/huge; A=$(block); truncate -s 2T m/huge; B=$(block)
@@ -194,7 +195,7 @@ fn a_file_of_which_only_the_size_is_recorded_is_neither_replaced_nor_called_as_i
 
 #[test]
 fn force_does_not_give_up_the_only_copy_of_a_wanted_content() {
-    let Some(root) = mounted("--versions off") else { return };
+    let root = or_skip!(mounted("--versions off"));
     script(
         &root,
         r#"for f in a b c; do noise 200000 m/$f > m/$f; done; first=$(state m); B=$(block)
@@ -220,7 +221,7 @@ fn files_of_the_user_are_named_before_a_content_that_is_not_kept() {
 
 #[test]
 fn a_file_stays_open_for_writing_after_one_of_its_descriptors_is_closed() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     script(
         &root,
         r#"mkdir m; wizefs create docs; wizefs mount docs m --durability close; echo one > m/log; B=$(block)
@@ -232,7 +233,7 @@ fn a_file_stays_open_for_writing_after_one_of_its_descriptors_is_closed() {
 #[test]
 fn the_answer_to_the_question_holds_only_for_the_plan_that_was_shown() {
     for flags in ["", "--encrypt"] {
-        let Some(root) = mounted(flags) else { return };
+        let root = or_skip!(mounted(flags));
         script(
             &root,
             r#"echo one > m/f; B=$(block); echo two > m/f
@@ -247,7 +248,7 @@ fn the_answer_to_the_question_holds_only_for_the_plan_that_was_shown() {
 
 #[test]
 fn a_request_that_means_something_else_changes_nothing() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     script(
         &root,
         r#"echo one > m/f; B=$(block); echo two > m/f; wizefs sync
@@ -261,7 +262,7 @@ fn a_request_that_means_something_else_changes_nothing() {
 #[test]
 fn a_file_that_editors_have_saved_keeps_its_versions_under_a_new_name() {
     for flags in ["", "--encrypt"] {
-        let Some(root) = mounted(flags) else { return };
+        let root = or_skip!(mounted(flags));
         script(
             &root,
             r#"echo one > m/doc; B=$(block)
@@ -279,7 +280,7 @@ fn a_file_that_editors_have_saved_keeps_its_versions_under_a_new_name() {
 
 #[test]
 fn what_a_program_changes_during_a_restore_is_named() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     script(
         &root,
         r#"echo one > m/calm; set +x; for n in {1..2000}; do echo $n > m/$n; done; B=$(block); rm m/[0-9]*; wizefs sync
@@ -290,7 +291,7 @@ fn what_a_program_changes_during_a_restore_is_named() {
 
 #[test]
 fn damaged_packs_neither_give_wrong_bytes_nor_count_as_a_copy() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     let first = "for f in old new; do noise 9000 $f > $f; done; echo first > m/a; cp old m/b; block > B";
     script(&root, &format!("{first}; cp new m/a; echo second > m/b; wizefs sync"));
     let buckets = fs::read_dir(root.path("versions")).unwrap().map(|entry| entry.unwrap().path());
@@ -314,8 +315,9 @@ fn damaged_packs_neither_give_wrong_bytes_nor_count_as_a_copy() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_file_that_is_being_written_stays() {
-    let Some(root) = mounted("--from tree") else { return };
+    let root = or_skip!(mounted("--from tree"));
     script(
         &root,
         r#"echo one > m/a; echo one > m/b; B=$(block); echo two > m/b
@@ -328,7 +330,7 @@ fn campaign_a_file_that_is_being_written_stays() {
 
 #[test]
 fn what_is_newer_and_in_the_way_needs_delete() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     script(
         &root,
         r#"mkdir m/d; echo in > m/d/a; echo file > m/f; echo one > m/g; first=$(state m); B=$(block)
@@ -341,7 +343,7 @@ fn what_is_newer_and_in_the_way_needs_delete() {
 
 #[test]
 fn a_foreign_version_comes_back_as_foreign() {
-    let Some(root) = mounted("--from tree") else { return };
+    let root = or_skip!(mounted("--from tree"));
     script(
         &root,
         r#"echo one > m/a; A=$(block); printf 'behind ' > tree/a; chmod 600 m/a; B=$(block)
@@ -353,7 +355,7 @@ fn a_foreign_version_comes_back_as_foreign() {
 
 #[test]
 fn another_folder_loses_nothing_and_no_link_in_it_is_followed() {
-    let Some(root) = mounted("--encrypt") else { return };
+    let root = or_skip!(mounted("--encrypt"));
     script(
         &root,
         r#"mkdir m/d; echo one > m/d/a; echo one > m/z; ln -s d/a m/link; first=$(state m); B=$(block); rm -r m/d
@@ -371,7 +373,7 @@ fn another_folder_loses_nothing_and_no_link_in_it_is_followed() {
 #[test]
 fn holes_stay_holes() {
     for flags in ["", "--encrypt"] {
-        let Some(root) = mounted(flags) else { return };
+        let root = or_skip!(mounted(flags));
         script(
             &root,
             r#"for f in m/a good; do echo begin > $f; truncate -s 9M $f; echo middle >> $f; truncate -s 20M $f; done
@@ -384,7 +386,7 @@ fn holes_stay_holes() {
 
 #[test]
 fn an_old_passphrase_does_not_come_back() {
-    let Some(root) = mounted("--encrypt") else { return };
+    let root = or_skip!(mounted("--encrypt"));
     script(
         &root,
         r#"echo one > m/a; B=$(block); echo two > m/a; echo battery staple > next
@@ -407,8 +409,9 @@ fn archives_get_their_files_without_a_mount_unless_they_are_read_only() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_restore_that_was_killed_can_be_continued_and_undone() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     let files = "set +x; for f in {1000..1900}; do echo $1 $f > m/$f; done; state m > $1; block > $1.block";
     script(&root, &format!("fill() {{ {files}; }}; fill first; fill second"));
     // After a change by a command, the restore begins with a snapshot in a block of its own.
@@ -462,7 +465,7 @@ fn a_version_that_cannot_be_fetched_is_not_called_lost() {
 
 #[test]
 fn decrypted_files_are_private_in_any_folder() {
-    let Some(root) = mounted("--encrypt") else { return };
+    let root = or_skip!(mounted("--encrypt"));
     script(
         &root,
         r#"chmod 755 m; mkdir m/d; echo one | tee m/a m/d/b; mkdir -m 755 empty used single; touch used/mine

@@ -25,7 +25,7 @@ fn history(root: &TestRoot, mount: &Path, random: &mut Random) -> Vec<(u64, Tree
 
 /// `begin` creates the bucket `name`, and mounts it at `place`. Each `case` has its own history.
 fn restores_and_undoes_each_moment(name: &str, case: u64, begin: &str) {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(&format!("mkdir place tree; echo correct horse > pass; {begin}"));
     let mount = root.outside().join("place");
     let mut random = Random::new(seed() * case);

@@ -17,7 +17,7 @@ pub(crate) fn expect_aside(root: &TestRoot, bucket: &str, files: &[(&str, &str)]
 
 #[test]
 fn a_former_home_sets_aside_only_its_own_work_and_publishes_nothing() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let [office, lab, vault] = &named(["office", "lab", "vault"]);
     let passphrases = "echo old-passphrase-1 > old; echo new-passphrase-2 > new";
     office.shell(&format!(
@@ -107,6 +107,7 @@ fn a_restored_home_does_not_recover_and_gets_the_newer_files_when_it_joins_again
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_restored_home_repeats_its_deletions_erasures_and_settings() {
     let [office, _lab, _vault] = &named(["office", "lab", "vault"]);
     office.shell(

@@ -205,6 +205,7 @@ fn a_new_copy_fetches_the_old_versions_from_another_copy_while_the_home_is_away(
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_nothing_is_erased_while_a_hold_may_be_unknown_and_a_held_bucket_survives_force() {
     let [office, lab] = &named(["office", "lab"]);
     lab.shell(
@@ -219,7 +220,7 @@ fn campaign_nothing_is_erased_while_a_hold_may_be_unknown_and_a_held_bucket_surv
 
 #[test]
 fn erasures_and_old_permissions_move_with_the_bucket() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let [office, lab, vault] = &named(["office", "lab", "vault"]);
     office.shell(
         "wizefs create docs --copies 1 --mount; wizefs bucket readers docs lab; cd root/mnt/docs

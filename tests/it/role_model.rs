@@ -228,13 +228,14 @@ impl Model {
 
 #[test]
 fn random_changes_of_role_lose_nothing_and_leak_nothing() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     run(named(["office", "lab", "vault"]).into(), false, parameter("WIZEFS_TEST_LOSSES").unwrap_or(1).min(10));
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_the_same_holds_under_stake_and_nobody_is_slashed() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let roots = Consortium::new().roots;
     roots[0].shell("for node in lab vault court; do wizefs send default $node 2000; done");
     run(roots.into(), true, 1);

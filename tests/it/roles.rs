@@ -48,8 +48,9 @@ fn each_webdav_method_needs_its_role_in_each_bucket() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_each_rpc_needs_its_role_in_each_bucket() {
-    let Some(python) = python() else { return };
+    let python = or_skip!(python());
     let rest = office();
     let address = rest.root.run("status --json").json()["node"]["grpc"].clone();
     let allowed = |arguments: &str| {
@@ -93,9 +94,9 @@ fn a_request_for_another_home_keeps_its_limits() {
 #[test]
 fn uploads_belong_to_their_account_and_follow_the_default_acl_as_root() {
     if !rustix::process::geteuid().is_root() {
-        return eprintln!("SKIPPED, only root can give files away");
+        return skipped!("only root can give files away");
     }
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let rest = Service::start(root);
     let scanner = user(&rest.root, "scanner --role write --as daemon");
 

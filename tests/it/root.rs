@@ -93,7 +93,7 @@ impl TestRoot {
         let device = fs::OpenOptions::new().read(true).write(true).open("/dev/fuse");
         if let Err(e) = device {
             assert_ne!(std::env::var("WIZEFS_REQUIRE_FUSE").as_deref(), Ok("1"), "/dev/fuse is required: {e}");
-            eprintln!("SKIPPED, this test needs /dev/fuse: {e}");
+            skipped!("this test needs /dev/fuse: {e}");
             return None;
         }
         Some(TestRoot::new())

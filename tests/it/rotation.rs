@@ -13,6 +13,7 @@ fn wallet(root: &TestRoot, name: &str) -> Value {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_wallet_keeps_its_address_passphrase_coins_and_tokens_and_the_old_key_has_none() {
     let root = TestRoot::new();
     mint_photo(&root);
@@ -36,7 +37,7 @@ fn campaign_a_wallet_keeps_its_address_passphrase_coins_and_tokens_and_the_old_k
 
 #[test]
 fn programs_write_and_readers_follow_a_site_while_the_key_changes() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let (sites, reader) = (Sites::start(root, ""), TestRoot::new());
     let root = sites.root();
     let publish = |text: &str| {

@@ -69,7 +69,7 @@ fn coins(root: &TestRoot, wallet: &str) -> Value {
 
 #[test]
 fn a_released_root_joins_while_it_is_mounted_and_nothing_of_its_files_leaves_it() {
-    let Some(lab) = unpacked() else { return };
+    let lab = or_skip!(unpacked());
     let main = main_chain();
     give_policy(&main, &lab);
     lab.shell(

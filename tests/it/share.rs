@@ -75,6 +75,7 @@ fn age_opens_what_is_shared_and_the_other_way() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_passphrase_works_with_age_in_both_directions() {
     let root = with_plan(TestRoot::new());
     fs::write(root.outside().join("pass"), "\u{feff}gru\u{308}n\r\n").unwrap();
@@ -88,6 +89,7 @@ fn campaign_a_passphrase_works_with_age_in_both_directions() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_folder_for_a_passphrase_is_one_archive_and_needs_few_descriptors() {
     TestRoot::new().shell(
         "mkdir -p plans/sub; for n in $(seq 300); do echo $n > plans/sub/ä$n; done; noise 1M > plans/big
@@ -136,6 +138,7 @@ fn a_token_does_not_go_silently_to_a_contact_with_another_chain() {
 
 /// The vectors of C2SP's CCTV come with the crate age.
 #[test]
+#[ignore = "long"]
 fn campaign_the_vectors_of_age_open_or_fail_as_they_should() {
     let root = TestRoot::new();
     let mut cargo = Command::new(env!("CARGO"));
@@ -203,7 +206,7 @@ fn only_the_recipient_opens_a_letter_and_only_if_it_is_intact() {
 
 #[test]
 fn a_letter_says_that_its_file_came_from_outside() {
-    let Some(ann) = TestRoot::with_fuse() else { return };
+    let ann = or_skip!(TestRoot::with_fuse());
     let (ann, bob) = (with_plan(ann), TestRoot::new());
     introduce(&ann, "bob", &bob);
     introduce(&bob, "ann", &ann);

@@ -298,6 +298,7 @@ fn pages(folder: &Path, count: usize, version: &str) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_readers_never_get_half_a_page() {
     const PAGES: usize = 1_000;
     let root = TestRoot::new();
@@ -335,7 +336,7 @@ fn campaign_readers_never_get_half_a_page() {
 #[test]
 fn a_full_disk_leaves_whole_pages_and_the_next_publish_completes_them_as_root() {
     let root = TestRoot::new();
-    let Some(()) = disk(&root.path(""), 160) else { return };
+    or_skip!(disk(&root.path(""), 160));
     let site = root.outside().join("site");
     write(&site, &[("index.html", "old"), ("style.css", "p{}")]);
     root.run("publish ./site blog --listen off").expect(0);
@@ -422,6 +423,7 @@ fn a_form_replaces_a_site_only_when_all_of_it_is_good() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_publish_names_what_will_not_work() {
     let root = TestRoot::new();
     let page =

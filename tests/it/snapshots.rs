@@ -76,6 +76,7 @@ fn a_file_that_cannot_be_captured_is_named() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_writer_that_joins_a_passthrough_reader_is_seen() {
     run(
         PLAIN,
@@ -94,6 +95,7 @@ for n in itertools.count(1):
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_one_change_adds_only_a_few_pages_to_the_manifest_of_a_large_folder() {
     run(
         PLAIN,
@@ -169,7 +171,7 @@ fn a_file_that_was_open_when_its_disk_died_is_repaired() {
 
 #[test]
 fn a_planned_handover_undoes_nothing() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let roots = crate::cluster::machines(&["office", "lab"]);
     let script = "echo old > m/f; take --copies 2; wizefs bucket versions s off --yes; echo new > m/f; wizefs unmount s; wizefs hand s lab";
     roots[0].shell(&in_bucket(PLAIN, script));

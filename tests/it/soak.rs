@@ -17,10 +17,10 @@ const MEMORY_MAX: u64 = 400 * 1024;
 #[ignore = "long"]
 fn a_soak_of_work_fsx_and_kills_leaves_everything_as_reported() {
     let Some(minutes) = parameter("WIZEFS_SOAK_MINUTES") else {
-        return eprintln!("SKIPPED: this test is for ./start.sh soak");
+        return skipped!("this test is for ./start.sh soak");
     };
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(program) = suite("fsx") else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    let program = or_skip!(suite("fsx"));
     let end = Instant::now() + Duration::from_secs(60 * minutes);
     let mut random = Random::new(seed());
     root.run("create docs --mount").expect(0);

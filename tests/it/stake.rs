@@ -150,8 +150,9 @@ fn run_line(root: &TestRoot, folder: &std::path::Path, command: &str, expected: 
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_the_switch_of_the_manual_runs_while_folders_are_copied_into_a_mount() {
-    let Some(auditor) = TestRoot::with_fuse() else { return };
+    let auditor = or_skip!(TestRoot::with_fuse());
     let all = Consortium::under_raft();
     let (office, tree) = (&all.roots[0], auditor.outside().join("tree"));
     office.run("create docs --mount").expect(0);

@@ -12,7 +12,7 @@ fn stored(root: &TestRoot, file: &str) -> Option<String> {
 
 #[test]
 fn only_the_home_changes_a_bucket_and_only_its_readers_get_the_files() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let all = Consortium::new();
     let [office, lab, vault, _] = &all.roots;
     assert!(office.run("create docs").expect(0).stderr.contains("all members see"));

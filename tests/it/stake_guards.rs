@@ -70,7 +70,7 @@ for path in ["shared", "shared/tool"]:
 
 #[test]
 fn a_home_gives_no_rights_on_another_machine() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let Consortium { roots } = Consortium::new();
     let (office, lab) = (&roots[0], &roots[1]);
     office.shell(
@@ -99,7 +99,7 @@ fn a_home_gives_no_rights_on_another_machine() {
 
 #[test]
 fn a_home_cannot_take_the_versions_of_a_copy_away() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let Consortium { roots } = Consortium::new();
     let (office, lab) = (&roots[0], &roots[1]);
     office
@@ -113,8 +113,9 @@ fn a_home_cannot_take_the_versions_of_a_copy_away() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_home_cannot_take_the_key_of_old_versions_away() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let Consortium { roots } = Consortium::new();
     let (office, lab) = (&roots[0], &roots[1]);
     office.shell(
@@ -133,6 +134,7 @@ fn campaign_a_home_cannot_take_the_key_of_old_versions_away() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_folder_with_more_files_than_one_change_may_have_is_removed_all_the_same() {
     let Consortium { roots } = Consortium::new();
     let office = &roots[0];

@@ -40,8 +40,9 @@ fn switch_with_kills(all: &Consortium, random: &mut Random) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_voters_are_killed_during_the_switch_in_turn_and_all_at_once_while_folders_are_copied() {
-    let Some(outside) = TestRoot::with_fuse() else { return };
+    let outside = or_skip!(TestRoot::with_fuse());
     let (mut random, tree) = (Random::new(seed()), outside.outside().join("tree"));
     make_tree(&tree, &mut random);
     let rounds: Vec<u64> = (0..parameter("WIZEFS_TEST_ROUNDS").unwrap_or(4)).collect();
@@ -91,8 +92,9 @@ fn abstains(root: &TestRoot) -> bool {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_restored_root_abstains_until_a_newer_block_and_gets_its_files_from_a_reader() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let all = Consortium::new();
     let [office, lab, vault, court] = &all.roots;
     office.run("create docs").expect(0);
@@ -128,6 +130,7 @@ fn campaign_a_restored_root_abstains_until_a_newer_block_and_gets_its_files_from
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_copy_from_before_a_new_key_returns_with_the_newer_wallets() {
     let all = Consortium::new();
     let [office, lab, ..] = &all.roots;
@@ -168,6 +171,7 @@ fn recovering_is_a_fork_that_the_others_do_not_follow() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_restored_home_that_lacks_files_does_not_count_as_complete() {
     let all = Consortium::new();
     let [office, lab, ..] = &all.roots;

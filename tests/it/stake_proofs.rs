@@ -30,6 +30,7 @@ fn checked(root: &TestRoot, checker: &str, words: &str) -> Option<Value> {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_the_first_key_checks_a_proof_that_is_made_alone_after_all_voters_were_replaced() {
     let all = Consortium::new();
     let key = save_keys(&all.roots[0]);
@@ -60,7 +61,7 @@ fn campaign_the_first_key_checks_a_proof_that_is_made_alone_after_all_voters_wer
         json!([verdict["signer"], verdict["keys"], certified["block"], certified["entry"]]),
         json!(["trusted", [key], made.json()["block"], "in"])
     );
-    let Some(found) = checked(dan, "proof_checker.py", "a a.p") else { return };
+    let found = or_skip!(checked(dan, "proof_checker.py", "a a.p"));
     assert_eq!(json!([found["verdict"], found["signer"], found["certified"]]), json!(["match", "trusted", certified]));
 }
 
@@ -210,6 +211,7 @@ fn each_member_has_its_own_witnesses() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_the_home_and_its_readers_export_a_folder_with_names_notes_and_times() {
     let all = Consortium::new();
     let [_, lab, vault, court] = &all.roots;
@@ -238,6 +240,7 @@ fn campaign_the_home_and_its_readers_export_a_folder_with_names_notes_and_times(
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_the_first_signed_date_outlasts_an_export_a_removal_and_a_recovery() {
     let all = Consortium::new();
     let [office, lab, vault, court] = &all.roots;

@@ -94,6 +94,7 @@ fn a_machine_that_joins_refuses_a_chain_whose_rows_are_false() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_machine_writes_its_own_keys_within_its_allowance() {
     let [office, lab, vault, court] = Consortium::new().roots;
     office.run_long("stop").expect(0);
@@ -130,6 +131,7 @@ fn campaign_a_machine_writes_its_own_keys_within_its_allowance() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_node_fetches_its_coins_after_21_days() {
     let all = Consortium::new();
     let court = &all.roots[3];

@@ -148,7 +148,7 @@ fn commands_at_the_same_time_wait_for_each_other() {
 
 #[test]
 fn a_taken_port_is_said_by_the_background_node_too() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     let taken = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = taken.local_addr().unwrap();
@@ -203,7 +203,7 @@ fn a_ledger_that_does_not_open_is_not_written_and_is_checked() {
 
 #[test]
 fn a_root_with_a_long_path_works() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let long = root.outside().join("x".repeat(120)).join("y".repeat(120));
     let flag = format!("--root={}", long.display());
     root.run_args(&["create", "docs", &flag]).expect(0);
@@ -234,7 +234,7 @@ fn a_ledger_that_vanished_is_not_made_again() {
 
 #[test]
 fn a_ledger_from_before_the_bucket_takes_no_change_of_it_and_says_so() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create other").expect(0);
     let copy = |from: &Path, to: &Path| {
         let copied = Command::new("cp").arg("-a").args([from, to]).status();

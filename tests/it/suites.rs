@@ -22,7 +22,7 @@ pub(crate) fn suite(name: &str) -> Option<PathBuf> {
     if found.is_none() {
         let required = std::env::var("WIZEFS_REQUIRE_FUSE").is_ok_and(|value| value == "1");
         assert!(!required, "{name} is required: ./start.sh campaigns installs it");
-        eprintln!("SKIPPED, this test needs {name}, which ./start.sh campaigns installs");
+        skipped!("this test needs {name}, which ./start.sh campaigns installs");
     }
     found
 }
@@ -60,6 +60,7 @@ fn pjdfstest(program: &Path, root: &TestRoot, folder: &Path) -> (BTreeMap<String
 pub(crate) const NOT_ASKED: [&str; 1] = ["link::link_count_max"];
 
 #[test]
+#[ignore = "long"]
 fn campaign_pjdfstest_passes_in_the_mount_what_it_passes_on_the_plain_disk_as_root() {
     passes_as_on_the_plain_disk("", "", &NOT_ASKED);
 }
@@ -67,10 +68,10 @@ fn campaign_pjdfstest_passes_in_the_mount_what_it_passes_on_the_plain_disk_as_ro
 /// A bucket that `create` makes with these options, and `mount` mounts, passes what the plain disk passes, except for `others`.
 #[track_caller]
 pub(crate) fn passes_as_on_the_plain_disk(create: &str, mount: &str, others: &[&str]) {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(program) = suite("pjdfstest") else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    let program = or_skip!(suite("pjdfstest"));
     fs::write(root.outside().join("pass"), "correct horse\n").unwrap();
-    let Some(()) = disk(&root.outside().join("second"), 8) else { return };
+    or_skip!(disk(&root.outside().join("second"), 8));
     for folder in ["", "plain", "mounted"] {
         fs::create_dir_all(root.outside().join(folder)).unwrap();
         fs::set_permissions(root.outside().join(folder), fs::Permissions::from_mode(0o755)).unwrap();
@@ -138,9 +139,10 @@ pub(crate) fn fsx(program: &Path, root: &TestRoot, file: &Path, operations: u64,
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_fsx_finds_no_difference() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(program) = suite("fsx") else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    let program = or_skip!(suite("fsx"));
     let operations = std::env::var("WIZEFS_TEST_FSX").map_or(20_000, |value| value.parse().unwrap());
     root.run("create docs --mount").expect(0);
     fsx(&program, &root, &root.mnt("docs", "file"), operations, seed());

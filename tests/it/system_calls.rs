@@ -97,14 +97,12 @@ fn snapshots_add_only_the_system_calls_of_writes_as_root() {
 }
 
 fn expect_few_calls(versions: &str, added: &[(&str, usize)]) {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     if !Command::new("strace").arg("-V").output().is_ok_and(|output| output.status.success()) {
-        eprintln!("SKIPPED, this test needs strace");
-        return;
+        return skipped!("this test needs strace");
     }
     if !rustix::process::geteuid().is_root() {
-        eprintln!("SKIPPED, only root's mounts are passed through");
-        return;
+        return skipped!("only root's mounts are passed through");
     }
     root.run(&format!("create docs --mount --versions {versions}")).expect(0);
     let (dir, trace) = (root.mnt("docs", "work"), root.outside().join("trace"));
@@ -144,10 +142,9 @@ fn expect_few_calls(versions: &str, added: &[(&str, usize)]) {
 
 #[test]
 fn only_an_overwrite_waits_for_the_disk_and_touch_reads_nothing_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     if !Command::new("strace").arg("-V").output().is_ok_and(|output| output.status.success()) {
-        eprintln!("SKIPPED, this test needs strace");
-        return;
+        return skipped!("this test needs strace");
     }
     root.shell("wizefs create docs --mount; noise 1M > file; wizefs put file docs; wizefs sync");
     let (file, trace) = (root.mnt("docs", "file"), root.outside().join("trace"));
@@ -172,9 +169,9 @@ fn only_an_overwrite_waits_for_the_disk_and_touch_reads_nothing_as_root() {
 #[test]
 fn a_listing_reads_each_name_of_the_backing_once_as_root() {
     const NAMES: usize = 5_000;
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     if Command::new("strace").arg("-V").output().is_err() || !rustix::process::geteuid().is_root() {
-        return eprintln!("SKIPPED: this test traces the node with strace, as root");
+        return skipped!("this test traces the node with strace, as root");
     }
     crate::listing::make(&root.outside().join("tree/large"), NAMES);
     root.run("create docs --from tree").expect(0);

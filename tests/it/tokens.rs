@@ -67,7 +67,7 @@ fn a_token_is_minted_lent_given_and_burnt() {
 
 #[test]
 fn wizefs_and_the_independent_checker_read_a_proof_of_ownership() {
-    let Some(python) = python() else { return };
+    let python = or_skip!(python());
     let root = TestRoot::new();
     mint_photo(&root);
     let user = Wallet::from_secret(&[7; 32]).unwrap().address();
@@ -156,7 +156,7 @@ fn a_list_continues_on_the_next_page() {
 
 #[test]
 fn an_encrypted_file_is_minted_only_on_request_and_keeps_its_name_secret() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let content = "x".repeat(9000);
     write(root.outside(), &[("photo.jpg", &content), ("pass", "secret")]);
     root.run("create safe --encrypt --passfile pass").expect(0);

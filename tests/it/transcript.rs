@@ -34,7 +34,7 @@ fn cosignatures(root: &TestRoot) -> usize {
 
 #[test]
 fn three_machines_share_a_history_and_one_burns_down() {
-    let Some(office) = TestRoot::with_fuse() else { return };
+    let office = or_skip!(TestRoot::with_fuse());
     let (lab, vault) = (TestRoot::new(), TestRoot::new());
     typed(&office, "wizefs create docs").expect(0);
     typed(&office, "echo report >a.pdf && wizefs put a.pdf docs").expect(0);

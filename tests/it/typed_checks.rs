@@ -33,10 +33,10 @@ echo "= token $?"
 
 #[test]
 fn sites_and_tokens_pass_the_checks_of_a_stranger_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let network = match Network::new() {
         Ok(network) => network,
-        Err(e) => return eprintln!("SKIPPED, this test needs a network namespace: {e}"),
+        Err(e) => return skipped!("this test needs a network namespace: {e}"),
     };
     network.ip("link set lo up");
     let script = SCRIPT.replace("/tmp/b", root.outside().join("b").to_str().unwrap());

@@ -40,7 +40,7 @@ fn join(program: &Path, host: &TestRoot, root: &TestRoot, name: &str) -> Ran {
 /// The program of the release, and this one.
 fn programs() -> Option<(PathBuf, PathBuf)> {
     let Some(released) = std::env::var_os("WIZEFS_TEST_RELEASED") else {
-        eprintln!("SKIPPED: this test needs $WIZEFS_TEST_RELEASED/{RELEASE}/wizefs, as ./start.sh soak builds it");
+        skipped!("this test needs $WIZEFS_TEST_RELEASED/{RELEASE}/wizefs, as ./start.sh soak builds it");
         return None;
     };
     Some((Path::new(&released).join(RELEASE).join("wizefs"), wizefs_bin().into()))
@@ -118,8 +118,9 @@ fn update_four(old: &Path, new: &Path, is_staked: bool) {
 }
 
 #[test]
+#[ignore = "long"]
 fn soak_a_cluster_of_the_last_release_is_updated_under_load() {
-    let Some((old, new)) = programs() else { return };
+    let (old, new) = or_skip!(programs());
     for is_staked in [false, true] {
         update_four(&old, &new, is_staked);
     }

@@ -70,6 +70,7 @@ fn expect_all(root: &TestRoot, confirmed: &[usize]) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_thousand_puts_at_once_are_all_on_the_ledger() {
     let rest = Service::start(TestRoot::new());
     rest.root.run("create docs").expect(0);
@@ -79,6 +80,7 @@ fn campaign_a_thousand_puts_at_once_are_all_on_the_ledger() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_thousand_puts_survive_a_kill_in_their_middle() {
     let rest = Service::start(TestRoot::new());
     rest.root.run("create docs").expect(0);
@@ -295,8 +297,9 @@ fn a_client_that_waits_to_be_asked_is_refused_without_sending_anything() {
 
 /// An example is a client that sends a file for hours, such as `tail -f FILE | wizefs put - docs/FILE`.
 #[test]
+#[ignore = "long"]
 fn campaign_an_upload_that_does_not_end_keeps_nobody_from_the_node() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let rest = Service::start(root);
     for bucket in ["docs", "archive.zip", "other"] {
         rest.root.run(&format!("create {bucket}")).expect(0);
@@ -332,7 +335,7 @@ fn campaign_an_upload_that_does_not_end_keeps_nobody_from_the_node() {
 
 #[test]
 fn what_a_program_writes_into_an_upload_is_recorded_as_it_is_in_the_end() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let rest = Service::start(root);
     rest.root.run("create docs --mount").expect(0);
     let sent = vec![b'a'; 600_000];
@@ -364,7 +367,7 @@ fn what_a_program_writes_into_an_upload_is_recorded_as_it_is_in_the_end() {
 
 #[test]
 fn a_bucket_that_is_mounted_read_only_refuses_uploads_and_is_no_failure_of_the_server() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let rest = Service::start(root);
     rest.root.run("create docs").expect(0);
     rest.store("f", b"before");
@@ -380,7 +383,7 @@ fn a_bucket_that_is_mounted_read_only_refuses_uploads_and_is_no_failure_of_the_s
 
 #[test]
 fn clients_at_the_same_time_create_and_mount_once() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let rest = Service::start(root);
     let all = |path: &str, body: &str| {
         let mut statuses: Vec<(u16, String)> = std::thread::scope(|scope| {

@@ -32,7 +32,7 @@ fn first(root: &TestRoot, path: &str) -> Value {
 #[test]
 fn the_first_put_begins_an_unbroken_run_of_the_same_content() {
     for options in ["", "--encrypt --passfile pass"] {
-        let Some(root) = mounted(options) else { return };
+        let root = or_skip!(mounted(options));
         let at = |path: &str| root.mnt("docs", path);
         put(&root, "d/a", "same");
         put(&root, "d/a", "else");
@@ -75,8 +75,9 @@ fn the_first_put_begins_an_unbroken_run_of_the_same_content() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_an_open_file_has_no_proof_and_is_not_said_to_match() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     put(&root, "done", "done");
     let mut file = fs::File::create(root.mnt("docs", "run.csv")).unwrap();
     file.write_all(b"1,2").unwrap();
@@ -95,7 +96,7 @@ fn campaign_an_open_file_has_no_proof_and_is_not_said_to_match() {
 
 #[test]
 fn foreign_content_is_named_in_json_and_in_a_letter() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     put(&root, "own", "measured");
     put(&root, "a", "measured");
     root.run("sync").expect(0);

@@ -200,7 +200,7 @@ fn versions_of_deleted_buckets_are_named_beside_a_new_one_and_erased_only_on_req
 
 #[test]
 fn after_overwriting_and_deleting_at_the_home_a_copy_gives_everything_back_also_an_open_database() {
-    let Some(office) = TestRoot::with_fuse().map(|_| with_docs("--mount")) else { return };
+    let office = or_skip!(TestRoot::with_fuse().map(|_| with_docs("--mount")));
     let roots = joined(vec![office, TestRoot::new()], &["office", "lab"]);
     let (office, lab) = (&roots[0], &roots[1]);
     let script = "import sqlite3, sys
@@ -241,6 +241,7 @@ fn a_copy_gives_its_files_time_to_arrive_before_it_misses_their_versions() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_concurrent_readers_all_get_a_version_that_must_be_fetched() {
     let roots = machines(&["office", "lab"]);
     let (office, lab) = (&roots[0], &roots[1]);

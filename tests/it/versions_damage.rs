@@ -37,7 +37,7 @@ fn roots() -> [TestRoot; 2] {
 #[test]
 fn a_machine_that_is_alone_repairs_its_files() {
     for flags in ["", "--kind lz", "--encrypt --passfile pass"] {
-        let Some(root) = mounted_docs(flags) else { return };
+        let root = or_skip!(mounted_docs(flags));
         let version = Version::put(&root, "docs/a", 1, 400_000);
         root.run("unmount docs").expect(0);
         root.expect_no_node();

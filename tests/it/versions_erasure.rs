@@ -27,9 +27,10 @@ fn encrypted_bytes(root: &TestRoot) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_no_file_of_the_root_has_an_erased_content() {
     for flags in ["", "--mount --kind lz", "--mount --encrypt --passfile pass"] {
-        let Some(root) = TestRoot::with_fuse().map(|_| with_docs("")) else { return };
+        let root = or_skip!(TestRoot::with_fuse().map(|_| with_docs("")));
         root.run(&format!("create b {flags}")).expect(0);
         for (seed, (line, leaves_others)) in (0..).step_by(4).zip(ERASURES) {
             root.run("bucket versions b on").expect(0);
@@ -50,6 +51,7 @@ fn campaign_no_file_of_the_root_has_an_erased_content() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_an_erasure_that_is_killed_at_any_step_has_not_begun_or_is_finished_by_the_next_command() {
     for (line, leaves_others) in ERASURES {
         let root = with_docs("");
@@ -102,7 +104,7 @@ fn a_content_stays_until_the_last_version_that_has_it_is_erased() {
 
 #[test]
 fn the_contents_of_a_file_are_erased_under_its_earlier_names_and_an_erased_move_takes_no_other() {
-    let Some(root) = mounted_docs("") else { return };
+    let root = or_skip!(mounted_docs(""));
     let draft = [1, 2].map(|seed| Version::put(&root, "docs/old/draft", seed, 3000));
     let other = [3, 4].map(|seed| Version::put(&root, "docs/old/other", seed, 3000));
     root.shell("cd root/mnt/docs; mv old/draft report; mv old new; cd /; wizefs sync");
@@ -133,7 +135,7 @@ fn the_mode_present_erases_a_content_when_it_is_replaced() {
 
 #[test]
 fn a_replaced_key_file_is_erased_even_under_a_hold() {
-    let Some(root) = mounted_docs("--encrypt --passfile pass") else { return };
+    let root = or_skip!(mounted_docs("--encrypt --passfile pass"));
     let old = Version::put(&root, "docs/a", 1, 3000);
     Version::put(&root, "docs/a", 2, 3000);
     root.run("bucket hold docs audit").expect(0);

@@ -131,7 +131,7 @@ fn a_reader_that_follows_only_the_format_extracts_contents_of_each_shape() {
 
 #[test]
 fn a_rename_a_copy_and_a_small_change_cost_almost_nothing() {
-    let Some(root) = mounted_docs("") else { return };
+    let root = or_skip!(mounted_docs(""));
     let first = Version::put(&root, "docs/a", 1, 4 << 20);
     let growth = |script: &str| {
         let before = state(&root, "docs")["bytes"].as_u64().unwrap();
@@ -151,9 +151,10 @@ fn a_rename_a_copy_and_a_small_change_cost_almost_nothing() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_file_that_stays_open_gets_a_version_at_each_sync() {
     for flags in ["", "--kind lz", "--encrypt --passfile pass"] {
-        let Some(root) = mounted_docs(flags) else { return };
+        let root = or_skip!(mounted_docs(flags));
         let mut log = File::create(root.mnt("docs", "log")).unwrap();
         let blocks = ["one\n", "two\n"].map(|line| {
             log.write_all(line.as_bytes()).unwrap();
@@ -208,7 +209,7 @@ fn messages_and_boxes_keep_no_versions() {
 
 #[test]
 fn an_encrypted_bucket_that_is_prepared_for_messages_stops_keeping_versions() {
-    let Some(root) = mounted_docs("") else { return };
+    let root = or_skip!(mounted_docs(""));
     root.run("create messages --encrypt --passfile pass --mount").expect(0);
     assert_eq!(state(&root, "messages")["mode"], "on");
     root.run("contact card").expect(0);
@@ -218,7 +219,7 @@ fn an_encrypted_bucket_that_is_prepared_for_messages_stops_keeping_versions() {
 
 #[test]
 fn an_encrypted_bucket_for_messages_is_backed_up() {
-    let Some(root) = mounted_docs("") else { return };
+    let root = or_skip!(mounted_docs(""));
     root.shell(
         "wizefs offsite add store --recovery rescue; wizefs create messages --encrypt --passfile pass --mount
         wizefs contact card; wizefs sync --offsite
@@ -229,7 +230,7 @@ fn an_encrypted_bucket_for_messages_is_backed_up() {
 
 #[test]
 fn the_buckets_of_an_earlier_version_keep_nothing_until_their_owner_says_so() {
-    let Some(root) = crashed("078c19e") else { return };
+    let root = or_skip!(crashed("078c19e"));
     root.run("sync --strict").expect(0);
     let unkept = Version::put(&root, "docs/a", 1, 3000);
     let present = Version::put(&root, "docs/a", 2, 3000);
@@ -269,8 +270,9 @@ fn damaged_settings_drop_nothing_and_are_named() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_count_that_commands_interrupt_misses_no_version_from_before_they_were_on() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(
         "wizefs create docs --mount; wizefs bucket versions docs off -y
         for v in old new; do for n in {1..3000}; do echo $v $n > root/mnt/docs/$n; done; wizefs sync; done

@@ -137,7 +137,7 @@ impl Campaign {
 }
 
 fn campaign(create: &str, mountpoint: &str, mount: &str) {
-    let Some(root) = TestRoot::with_fuse().map(|_| TestRoot::new()) else { return };
+    let root = or_skip!(TestRoot::with_fuse().map(|_| TestRoot::new()));
     root.shell("mkdir folder place; echo first > folder/junk; echo correct horse battery staple > pass");
     let mut campaign = Campaign {
         random: Random::new(seed()),
@@ -200,6 +200,7 @@ fn in_an_encrypted_bucket() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_sweep_that_is_killed_at_any_step_loses_nothing_that_stays() {
     let root = with_docs("");
     for step in 1.. {

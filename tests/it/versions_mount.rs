@@ -17,7 +17,7 @@ fn mount_at(root: &TestRoot, block: u64, flags: &str) -> PathBuf {
 #[test]
 fn the_mount_equals_a_copy_that_was_saved_then() {
     for kind in KINDS {
-        let Some(root) = mounted(kind) else { return };
+        let root = or_skip!(mounted(kind));
         let files =
             "mkdir -p a/b $LONG empty; seq 200000 > a/b/large; : > nothing; echo x > $LONG/$LONG; echo y > $'\\xff'";
         let then = change(
@@ -45,7 +45,7 @@ fn the_mount_equals_a_copy_that_was_saved_then() {
 
 #[test]
 fn an_encrypted_bucket_is_unlocked_until_its_last_mount_ends() {
-    let Some(root) = mounted(("--encrypt --passfile pass --versions off", "--passfile pass")) else { return };
+    let root = or_skip!(mounted(("--encrypt --passfile pass --versions off", "--passfile pass")));
     root.run("unmount docs").expect(0);
     root.run("node").expect(0);
     root.run("mount docs --passfile pass").expect(0);
@@ -71,7 +71,7 @@ fn an_encrypted_bucket_is_unlocked_until_its_last_mount_ends() {
 
 #[test]
 fn no_mount_of_the_past_outlives_its_node() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.run("create docs").expect(0);
     let then = put(&root, "a", "one")["block"].as_u64().unwrap();
     fs::create_dir(root.outside().join("place")).unwrap();
@@ -90,7 +90,7 @@ fn no_mount_of_the_past_outlives_its_node() {
 
 #[test]
 fn forget_leaves_no_byte_in_a_file_that_is_open() {
-    let Some(root) = mounted(KINDS[0]) else { return };
+    let root = or_skip!(mounted(KINDS[0]));
     let secret = put(&root, "a", "secret");
     put(&root, "a", "public");
     let held = File::open(mount_at(&root, secret["block"].as_u64().unwrap(), "").join("a")).unwrap();

@@ -47,7 +47,7 @@ fn diff(root: &TestRoot, arguments: &str) -> Vec<String> {
 #[test]
 fn each_version_comes_back_through_renames_and_after_removal() {
     for kind in KINDS {
-        let Some(root) = mounted(kind) else { return };
+        let root = or_skip!(mounted(kind));
         change(&root, "mkdir old; printf one > old/draft");
         change(&root, "mv old/draft old/$LONG; mv old new; seq 100000 > new/$LONG");
         change(&root, "printf three > tmp");
@@ -136,7 +136,7 @@ fn a_name_means_the_bucket_that_had_it_then() {
 #[test]
 fn diff_names_each_change_once() {
     for kind in KINDS {
-        let Some(root) = mounted(kind) else { return };
+        let root = or_skip!(mounted(kind));
         let setup =
             "mkdir -p big/sub gone same; for f in big/a big/sub/b gone/x gone/saved same/s edited mode over $LONG kind";
         let before = change(&root, &format!("{setup}; do echo $f > $f; done; echo mover > mover; ln -s a link"));
@@ -179,7 +179,7 @@ fn diff_names_each_change_once() {
 
 #[test]
 fn a_folder_of_several_pages_is_listed_and_compared_whole() {
-    let Some(root) = mounted(KINDS[0]) else { return };
+    let root = or_skip!(mounted(KINDS[0]));
     let before = change(&root, "mkdir many; cd many; mkdir $(seq 1000 2099)");
     change(&root, "rmdir many/2023 many/2024; mv many few");
     assert_eq!(root.run(&format!("list docs/many --at {before} --json")).expect(0).json()["total"], 1100);
@@ -192,7 +192,7 @@ fn a_folder_of_several_pages_is_listed_and_compared_whole() {
 
 #[test]
 fn without_versions_only_contents_that_are_still_there_come_back() {
-    let Some(root) = mounted(("--versions off", "")) else { return };
+    let root = or_skip!(mounted(("--versions off", "")));
     let before = change(&root, "mkdir d; for f in same moved lost d/inner; do echo $f > $f; done");
     change(&root, "mv moved away; echo new > moved; echo new > lost; mv d e");
     for file in ["same", "moved", "d/inner"] {
@@ -225,7 +225,7 @@ fn damaged_packs_give_no_byte_unless_the_present_file_has_them() {
 
 #[test]
 fn erased_changes_and_locked_buckets_are_named() {
-    let Some(root) = mounted(KINDS[2]) else { return };
+    let root = or_skip!(mounted(KINDS[2]));
     let secret = put(&root, "a", "secret");
     put(&root, "a", "public");
     root.run(&format!("forget {} --yes", text(&secret, "txid"))).expect(0);
@@ -241,7 +241,7 @@ fn erased_changes_and_locked_buckets_are_named() {
 
 #[test]
 fn foreign_versions_and_files_without_hashes_are_marked() {
-    let Some(root) = mounted(KINDS[0]) else { return };
+    let root = or_skip!(mounted(KINDS[0]));
     let before = change(&root, "echo old > grown; echo own > edited");
     fs::write(root.path("buckets/docs/data/edited"), "from outside\n").unwrap();
     // A file with so many holes gets no hashes, like one that is being written.

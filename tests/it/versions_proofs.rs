@@ -20,7 +20,7 @@ fn verify(root: &TestRoot, text: &str, code: i32) -> Value {
 #[test]
 fn an_overwritten_content_is_proven_in_each_kind_of_bucket() {
     for kind in KINDS {
-        let Some(root) = mounted(kind) else { return };
+        let root = or_skip!(mounted(kind));
         let open = if kind.0.contains("encrypt") { "--open" } else { "" };
         let file = format!("docs/d/{}", "n".repeat(200));
         let saved = change(&root, "mkdir d; printf one > new; mv new d/$LONG");
@@ -90,7 +90,7 @@ fn removals_and_absence_are_proven_and_an_erasure_prevents_only_later_states() {
 
 #[test]
 fn the_proof_of_a_file_that_was_being_written_says_so() {
-    let Some(root) = mounted(KINDS[0]) else { return };
+    let root = or_skip!(mounted(KINDS[0]));
     change(&root, "printf one > log");
     let mut file = fs::OpenOptions::new().append(true).open(root.mnt("docs", "log")).unwrap();
     file.write_all(b" more").unwrap();

@@ -22,7 +22,7 @@ fn gauge(root: &TestRoot) -> String {
 
 #[test]
 fn each_command_says_what_does_not_fit_into_a_limit() {
-    let Some(root) = mounted_docs("") else { return };
+    let root = or_skip!(mounted_docs(""));
     root.run("bucket versions docs --space 2M").expect(0);
     let good = [1, 2, 3].map(|seed| Version::put(&root, "docs/a", seed, 300_000));
     assert_eq!(gauge(&root), "0");
@@ -112,7 +112,7 @@ fn repair_copies_fill_a_limit_and_give_way_to_a_version() {
 fn a_first_file_that_is_too_large_takes_no_room_from_the_others_as_root() {
     let root = TestRoot::new();
     // Repair copies get about 16 MiB.
-    let Some(()) = disk(&root.path(""), 400) else { return };
+    or_skip!(disk(&root.path(""), 400));
     let folder = root.outside().join("folder");
     fs::create_dir_all(folder.join("below")).unwrap();
     fs::write(folder.join("a"), random(0, 56 << 20)).unwrap();
@@ -125,9 +125,9 @@ fn a_first_file_that_is_too_large_takes_no_room_from_the_others_as_root() {
 
 #[test]
 fn overwriting_more_than_a_small_disk_has_fails_no_write_and_leaves_the_margin_free_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let (disk_mib, written_mib) = if parameter("WIZEFS_SOAK_MINUTES").is_some() { (1024, 5120) } else { (440, 128) };
-    let Some(()) = disk(&root.path(""), disk_mib) else { return };
+    or_skip!(disk(&root.path(""), disk_mib));
     let free = || rustix::fs::statvfs(root.path("")).map(|disk| disk.f_bavail * disk.f_frsize).unwrap();
     root.run("create docs --mount").expect(0);
     let small = [1, 2].map(|seed| Version::put(&root, "docs/a", seed, 100_000));

@@ -8,14 +8,14 @@ const FUNCTIONS: &str = r#"ln -s "$0" mount.wizefs; mkdir m
 "#;
 
 fn run(script: &str) {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(&format!("{FUNCTIONS}{script}"));
 }
 
 /// The folder `data` is the mountpoint of a disk with the file `a`.
 fn run_with_disk(script: &str) {
     if !rustix::process::geteuid().is_root() {
-        return eprintln!("SKIPPED, only root can mount a disk");
+        return skipped!("only root can mount a disk");
     }
     run(&format!(
         "mkdir disk data; mount -t tmpfs -o size=8m tmpfs disk; mount --make-private disk

@@ -18,7 +18,7 @@ fn cadaver(rest: &Service, folder: &str, commands: &str) -> Option<String> {
     let mut run = match run {
         Ok(run) => run,
         Err(e) => {
-            eprintln!("SKIPPED, this test needs cadaver: {e}");
+            skipped!("this test needs cadaver: {e}");
             return None;
         }
     };
@@ -38,14 +38,14 @@ fn ops(rest: &Service) -> Vec<String> {
 
 #[test]
 fn a_stock_client_works_in_an_unmounted_and_in_a_mounted_bucket() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let rest = Service::start(root);
     rest.root.run("create docs").expect(0);
     let content: Vec<u8> = (0..700_000_u32).map(|i| (i % 251) as u8).collect();
     std::fs::write(rest.root.outside().join("big"), &content).unwrap();
     std::fs::write(rest.root.outside().join("small"), "small").unwrap();
     let script = "mkcol a\nput big a/big\nput small\ncopy small a/copy\nmove small a/moved\nls a\nget a/big back\ndelete a/copy\nmkcol b\nrmcol b\nquit\n";
-    let Some(said) = cadaver(&rest, "docs/", script) else { return };
+    let said = or_skip!(cadaver(&rest, "docs/", script));
     assert!(!said.contains("failed"), "{said}");
     assert!(said.contains("moved") && said.contains("700000"), "{said}");
     assert!(std::fs::read(rest.root.outside().join("back")).unwrap() == content);
@@ -214,7 +214,7 @@ fn a_property_that_cannot_be_changed_is_refused_by_name() {
 
 #[test]
 fn the_date_that_windows_sends_is_kept_unless_the_request_fails() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let rest = Service::start(root);
     let patch = |bucket: &str, date: &str, more: &str| {
         let body = format!(

@@ -251,7 +251,7 @@ fn a_lock_in_a_folder_holds_for_the_whole_folder() {
 #[test]
 fn write_protection_is_forbidden_and_loses_nothing() {
     if rustix::process::geteuid().is_root() {
-        return eprintln!("SKIPPED, permission bits do not bind root");
+        return skipped!("permission bits do not bind root");
     }
     let rest = with_files();
     let chmod = |mode: &str| {
@@ -280,7 +280,7 @@ fn write_protection_is_forbidden_and_loses_nothing() {
 
 #[test]
 fn a_copy_is_as_private_as_its_original() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let rest = Service::start(root);
     rest.root.shell(
         "wizefs create docs; mkdir m; wizefs mount docs m; mkdir -m 700 m/own; echo pay > m/own/f

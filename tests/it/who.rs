@@ -28,7 +28,7 @@ fn mounted(flags: &str) -> Option<TestRoot> {
 
 #[test]
 fn a_change_in_a_mount_names_its_account_and_program_and_a_foreign_one_nobody() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     root.shell(
         "seq 9 >f; cp f docs/a; cp f docs/b; cp f docs/c; cp f docs/d; mkdir docs/e; wizefs sync
         mv docs/b docs/moved; rm docs/c; chmod 600 docs/d; wizefs put f docs
@@ -49,7 +49,7 @@ fn a_change_in_a_mount_names_its_account_and_program_and_a_foreign_one_nobody() 
 
 #[test]
 fn a_link_to_an_open_file_names_who_has_made_it() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     root.shell("exec 3>docs/open; echo a >&3; ln docs/open docs/link 3>&-; exec 3>&-; wizefs sync");
     assert!(by(&root, "docs/link", "program").as_array().unwrap().contains(&json!("ln")));
 }
@@ -57,9 +57,9 @@ fn a_link_to_an_open_file_names_who_has_made_it() {
 #[test]
 fn two_users_of_a_shared_file_are_both_named_also_after_a_kill_as_root() {
     if own_uid() != 0 {
-        return eprintln!("SKIPPED, this test works as two users");
+        return skipped!("this test works as two users");
     }
-    let Some(root) = mounted("--allow-other") else { return };
+    let root = or_skip!(mounted("--allow-other"));
     let script = "as() { setpriv --reuid=$1 --regid=$1 --clear-groups sh -c \"$2\"; }
         chmod 755 .; chmod 777 docs/; as 1234 'umask 0; echo a >docs/own; echo a >docs/shared; echo a >docs/killed'; wizefs sync
         mkfifo -m 666 opened done; node=$(wizefs status --json | grep -o '\"pid\":[0-9]*' | cut -d: -f2)
@@ -81,7 +81,7 @@ fn two_users_of_a_shared_file_are_both_named_also_after_a_kill_as_root() {
 
 #[test]
 fn unpacking_many_files_adds_one_record_and_an_encrypted_bucket_names_no_program() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     let records = || log(&root, "").iter().filter(|line| line["op"] == "who").count();
     let before = records();
     root.shell("mkdir many; for n in $(seq 300); do echo $n >many/$n; done; tar c many | tar x -C docs; wizefs sync");
@@ -158,7 +158,7 @@ fn a_put_that_is_passed_on_names_its_client_and_that_machine() {
 
 #[test]
 fn notes_stand_at_their_places_in_a_history_and_follow_renames() {
-    let Some(root) = mounted("") else { return };
+    let root = or_skip!(mounted(""));
     root.shell(
         "echo 1 >f; wizefs put f docs/a -m ' Prüfung, 100% '; wizefs put f docs/other -m other; mv docs/a docs/b
         wizefs note docs/b moved; wizefs note docs closed; wizefs remove b docs -m gone",

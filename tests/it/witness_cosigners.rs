@@ -179,7 +179,7 @@ fn a_restored_root_is_told_so_and_continues_only_under_a_new_key() {
 fn litewitness_cosigns_and_refuses_a_restored_root() {
     let ann = TestRoot::new();
     if ann.shell("command -v litewitness witnessctl ssh-agent | wc -l || true").stdout.trim() != "3" {
-        return eprintln!("SKIPPED, this test needs litewitness, witnessctl and ssh-agent");
+        return skipped!("this test needs litewitness, witnessctl and ssh-agent");
     }
     ann.run("create docs").expect(0);
     let address = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();

@@ -177,6 +177,7 @@ fn a_wrong_answer_stores_nothing_and_is_reported_until_a_right_one() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_writes_and_the_end_of_the_node_do_not_wait_for_a_silent_authority() {
     let (root, authority) = with_authority();
     root.run("node").expect(0);
@@ -298,7 +299,7 @@ fn without_a_majority_a_proof_gets_its_stamp_and_leaves_nothing_pending() {
 
 #[test]
 fn a_bucket_that_cannot_be_recorded_does_not_keep_the_others_from_being_confirmed() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let (root, _authority) = with_authority();
     root.shell(
         "mkdir m; echo correct horse > pass; wizefs create secret --encrypt --passfile pass

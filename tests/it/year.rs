@@ -8,7 +8,7 @@ use std::process::Command;
 
 fn simulate(options: &str) {
     if !rustix::process::geteuid().is_root() {
-        return eprintln!("SKIPPED, this test needs root");
+        return skipped!("this test needs root");
     }
     let weed = or_skip!(weed());
     or_skip!(TestRoot::with_fuse());
@@ -20,14 +20,16 @@ fn simulate(options: &str) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_week_in_an_office_as_root() {
     simulate("--days 7 --mishaps power_cut erasure mass_overwrite fire_with_disk");
 }
 
 #[test]
+#[ignore = "long"]
 fn soak_a_year_in_an_office_as_root() {
     match parameter("WIZEFS_TEST_DAYS") {
         Some(days) => simulate(&format!("--days {days}")),
-        None => eprintln!("SKIPPED: this test is for ./start.sh soak"),
+        None => skipped!("this test is for ./start.sh soak"),
     }
 }

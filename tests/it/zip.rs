@@ -67,7 +67,7 @@ fn modes(place: &Path) -> Vec<String> {
 
 #[test]
 fn an_archive_is_a_folder_with_the_same_tree() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let archive = photos(&root);
     let created = root.run("create photos --kind zip --from photos.zip --json").expect(0).json();
     assert_eq!((created["kind"].as_str(), created["imported"]["files"].as_u64()), (Some("zip"), Some(202)));
@@ -88,7 +88,7 @@ fn an_archive_is_a_folder_with_the_same_tree() {
         let count = listed.lines().filter(|name| !name.ends_with('/')).count();
         assert_eq!(count, modes(&folder).iter().filter(|line| !line.contains(" d ")).count());
     } else {
-        eprintln!("SKIPPED: the comparison with unzip, which is not installed");
+        skipped!("the comparison with unzip, which is not installed");
     }
     // Read in the middle of a member, and past its end.
     let mut file = File::open(folder.join("year 3/bild-38-ä.jpg")).unwrap();
@@ -141,7 +141,7 @@ fn every_member_is_on_the_ledger() {
 
 #[test]
 fn nothing_in_an_archive_can_be_changed() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     photos(&root);
     root.run("create photos --kind zip --from photos.zip --mount").expect(0);
     let at = |below: &str| root.mnt("photos", below);
@@ -191,7 +191,7 @@ fn a_changed_archive_is_found_and_its_members_are_not_handed_out() {
 
 #[test]
 fn encrypted_members_are_read_with_a_passphrase_from_a_file() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     give(&root, "aes128.zip", "secret.zip");
     fs::write(root.outside().join("right"), "secret\n").unwrap();
     fs::write(root.outside().join("wrong"), "Secret\n").unwrap();
@@ -214,7 +214,7 @@ fn encrypted_members_are_read_with_a_passphrase_from_a_file() {
 
 #[test]
 fn members_that_have_another_passphrase_keep_nobody_from_the_rest() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     fs::write(root.outside().join("right"), "one\n").unwrap();
     shell(root.outside(), "echo a > a; echo b > b; 7z a -bso0 -pone two.zip a; 7z a -bso0 -ptwo two.zip b");
     let created = root.run("create s --kind zip --from two.zip --passfile right").expect(1);
@@ -243,7 +243,7 @@ fn what_is_no_archive_becomes_no_bucket() {
 
 #[test]
 fn an_archive_that_is_replaced_while_the_node_runs_is_noticed() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     photos(&root);
     let replace = |by: &str| fs::rename(give(&root, by, "fresh.zip"), root.outside().join("photos.zip")).unwrap();
     root.run("node --listen off --grpc-listen off").expect(0);

@@ -26,8 +26,7 @@ fn a_killed_node_loses_nothing() {
 #[test]
 fn what_has_come_too_deep_to_be_recorded_keeps_nobody_from_the_rest() {
     if !Driver::IS_PLAIN {
-        eprintln!("SKIPPED: a long encrypted name needs a folder, which cannot be created that deep");
-        return;
+        return eprintln!("SKIPPED: a long encrypted name needs a folder, which cannot be created that deep");
     }
     let driver = Driver::new();
     let (changed, removed) = ("c".repeat(250), "r".repeat(250));
@@ -280,8 +279,7 @@ fn each_side_of_an_exchange_is_claimed_for_itself() {
 #[test]
 fn of_two_names_of_an_inode_one_came_from_the_old_name() {
     if !Driver::LINKS {
-        eprintln!("SKIPPED: an archive has no hard links");
-        return;
+        return eprintln!("SKIPPED: an archive has no hard links");
     }
     let driver = Driver::new();
     driver.write("a", b"1").unwrap();
@@ -295,8 +293,7 @@ fn of_two_names_of_an_inode_one_came_from_the_old_name() {
 #[test]
 fn a_symbolic_link_found_under_another_name_keeps_its_first() {
     if !Driver::LINKS {
-        eprintln!("SKIPPED: an archive has no hard links");
-        return;
+        return eprintln!("SKIPPED: an archive has no hard links");
     }
     let mut driver = Driver::new();
     driver.symlink("l", "target").unwrap();
@@ -344,8 +341,7 @@ fn a_file_recorded_while_it_was_open_gets_its_content_after_a_kill() {
 #[test]
 fn a_name_that_comes_back_before_its_file_is_looked_at_again_is_reported() {
     if !Driver::LINKS {
-        eprintln!("SKIPPED: an archive has no hard links");
-        return;
+        return eprintln!("SKIPPED: an archive has no hard links");
     }
     let driver = Driver::new();
     // The file is large, so that it is still being hashed when the name comes back.

@@ -127,8 +127,7 @@ fn a_whiteout_is_left_behind_and_is_a_rename() {
 #[test]
 fn names_of_one_inode_are_put_together() {
     if !Driver::LINKS {
-        eprintln!("SKIPPED: an archive has no hard links");
-        return;
+        return eprintln!("SKIPPED: an archive has no hard links");
     }
     check(
         |d| {
@@ -148,8 +147,7 @@ fn names_of_one_inode_are_put_together() {
 #[test]
 fn renaming_one_name_of_an_inode_over_another_changes_nothing() {
     if !Driver::LINKS {
-        eprintln!("SKIPPED: an archive has no hard links");
-        return;
+        return eprintln!("SKIPPED: an archive has no hard links");
     }
     check(
         |d| {
@@ -270,8 +268,7 @@ fn foreign_content_stays_foreign_until_it_is_accepted_or_replaced() {
 #[test]
 fn a_foreign_change_is_never_signed_as_a_programs() {
     if !Driver::OPENS_FOREIGN {
-        eprintln!("SKIPPED: this kind of bucket does not open foreign files");
-        return;
+        return eprintln!("SKIPPED: this kind of bucket does not open foreign files");
     }
     let driver = Driver::new();
     driver.write("a", b"mine").unwrap();
@@ -382,8 +379,7 @@ fn puts_of_one_path_at_once_are_all_reported_and_the_last_one_is_there() {
 #[test]
 fn what_a_program_still_writes_is_not_accepted() {
     if !Driver::OPENS_FOREIGN {
-        eprintln!("SKIPPED: this kind of bucket does not open foreign files");
-        return;
+        return eprintln!("SKIPPED: this kind of bucket does not open foreign files");
     }
     let driver = Driver::new();
     driver.write("a", b"1").unwrap();
@@ -465,8 +461,7 @@ fn what_is_removed_while_it_is_hashed_leaves_nothing() {
 #[test]
 fn what_lies_too_deep_to_be_recorded_is_renamed_and_removed() {
     if !Driver::IS_PLAIN {
-        eprintln!("SKIPPED: a long encrypted name needs a folder, which cannot be created that deep");
-        return;
+        return eprintln!("SKIPPED: a long encrypted name needs a folder, which cannot be created that deep");
     }
     let driver = Driver::new();
     let mut dirs = Vec::new();

@@ -6,7 +6,7 @@ use crate::snapshots::{PLAIN, in_bucket};
 
 /// While the file `failing` exists, the call that it names fails on paths that contain `part`.
 fn run(part: &str, script: &str) {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let preload = library(&root, "failing_disk.c");
     let variables = format!("LD_PRELOAD={} FAILING=$PWD/failing FAILING_PATH={part}", preload.display());
     root.shell(&format!("export {variables}; {}", in_bucket(PLAIN, script)));

@@ -19,6 +19,7 @@ fn work_in_an_unmounted_folder_is_kept_backed_up_and_stays_foreign() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_kill_after_the_first_use_of_a_replaced_file_does_not_sign_it() {
     let first_uses = [
         "os.rename('m/a', 'm/b')",
@@ -44,6 +45,7 @@ fn campaign_a_kill_after_the_first_use_of_a_replaced_file_does_not_sign_it() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_kill_after_an_outside_edit_is_opened_and_destroyed_does_not_lose_it() {
     let destructions = [
         "os.write(file, b'mine')",
@@ -79,6 +81,7 @@ fn an_outside_change_that_is_taken_back_leaves_only_a_version() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_whatever_replaces_unrecorded_bytes_keeps_them_first() {
     for kind in [PLAIN, ADOPTED] {
         run(
@@ -335,7 +338,7 @@ fn erasing_an_outside_edit_does_not_cut_a_file_off_from_its_last_good_version() 
 
 #[test]
 fn a_file_that_was_open_before_the_mount_is_edited_and_not_damaged() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(
         r#"mkdir work; noise 64K > work/base; exec 7<> work/base
         wizefs create work --from work 7>&-; wizefs mount work --in-place 7>&-

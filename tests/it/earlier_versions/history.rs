@@ -31,7 +31,7 @@ pub(super) fn ann(commit: &str) -> Option<TestRoot> {
 }
 
 fn versions_are_restored_and_the_hold_still_protects_them(commit: &str) {
-    let Some(ann) = ann(commit) else { return };
+    let ann = or_skip!(ann(commit));
     // Without the store, each version must come from the local packs.
     fs::remove_dir_all(ann.outside().join("store")).unwrap();
     ann.run("mount diary --passfile pass").expect(0);
@@ -53,7 +53,7 @@ fn versions_are_restored_and_the_hold_still_protects_them(commit: &str) {
 }
 
 fn a_snapshot_is_restored_with_its_manifest(commit: &str) {
-    let Some(ann) = ann(commit) else { return };
+    let ann = or_skip!(ann(commit));
     let log = said(&ann, "log.ann");
     let first = log.iter().rfind(|line| line["op"] == "snapshot" && line["bucket"] == "docs").unwrap();
 
@@ -64,7 +64,7 @@ fn a_snapshot_is_restored_with_its_manifest(commit: &str) {
 }
 
 fn the_named_token_still_names_its_user(commit: &str) {
-    let Some(ann) = ann(commit) else { return };
+    let ann = or_skip!(ann(commit));
     let token = fs::read_to_string(ann.outside().join("said/carl.token")).unwrap();
     let rest = Service::start(ann);
 
@@ -77,7 +77,7 @@ fn the_named_token_still_names_its_user(commit: &str) {
 }
 
 fn the_time_stamp_and_the_package_verify(commit: &str) {
-    let Some(ann) = ann(commit) else { return };
+    let ann = or_skip!(ann(commit));
     let day_after_stamp = match commit {
         "e8cf72c" => "2026-12-30",
         "338ce39" => "2027-01-05",
@@ -94,7 +94,7 @@ fn the_time_stamp_and_the_package_verify(commit: &str) {
 }
 
 fn the_root_is_rescued_from_its_store(commit: &str) {
-    let Some(ann) = ann(commit) else { return };
+    let ann = or_skip!(ann(commit));
     ann.shell("rm -r root; wizefs offsite rescue said/ann.rescue --from store; wizefs mount diary --passfile pass");
 
     expect_same_log(&ann, "log.ann", &[]);
@@ -104,7 +104,7 @@ fn the_root_is_rescued_from_its_store(commit: &str) {
 }
 
 fn the_backup_continues_in_the_old_store(commit: &str) {
-    let Some(ann) = ann(commit) else { return };
+    let ann = or_skip!(ann(commit));
     ann.shell(CONTINUE_WITHOUT_UPLOADING_PACKS);
     ann.shell("wizefs offsite check --read; wizefs put pass docs; wizefs sync --offsite");
 
@@ -114,7 +114,7 @@ fn the_backup_continues_in_the_old_store(commit: &str) {
 }
 
 fn the_voters_and_their_shard_continue_under_the_old_policies_as_root(commit: &str) {
-    let Some(network) = loopback_network() else { return };
+    let network = or_skip!(loopback_network());
     let voters = ["office", "lab", "vault", "court"].map(|name| named(TestRoot::new(), commit, name));
     let branch = named(TestRoot::new(), commit, "branch");
     let lab = &voters[1];

@@ -43,7 +43,7 @@ fn set_private_row(root: &TestRoot, key: &[u8], value: Option<&[u8]>) {
 /// Kill the first command in a fresh sample at each of its syncs. `check` gets the sample after each kill.
 fn kill_at_each_step(sample: impl Fn() -> Option<TestRoot>, check: impl Fn(&TestRoot)) {
     for step in 1.. {
-        let Some(root) = sample() else { return };
+        let root = or_skip!(sample());
         let before = hashes(&root);
         let is_killed = is_killed_at(&root, step, "list");
         assert!(bars_old_releases(&root) || hashes(&root) == before, "step {step}");
@@ -58,6 +58,7 @@ fn kill_at_each_step(sample: impl Fn() -> Option<TestRoot>, check: impl Fn(&Test
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_migration_from_0_2_is_killed_at_each_step() {
     kill_at_each_step(
         || ann("338ce39"),
@@ -74,6 +75,7 @@ fn campaign_a_migration_from_0_2_is_killed_at_each_step() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_migration_from_0_3_is_killed_at_each_step() {
     kill_at_each_step(
         || Some(office(TestRoot::new())),

@@ -99,7 +99,7 @@ fn the_archives_keep_their_names() {
 
 #[test]
 fn the_passphrase_in_windows_1252_opens_its_bucket() {
-    let Some(root) = TestRoot::with_fuse().map(office) else { return };
+    let root = or_skip!(TestRoot::with_fuse().map(office));
     root.run("mount safe --passfile pass-1252").expect(0);
     root.shell("cat root/mnt/safe/* | cmp - <(wizefs get \"$(ls root/mnt/safe)\" safe -)");
     expect_whole(&root, 0);

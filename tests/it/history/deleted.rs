@@ -139,7 +139,7 @@ fn a_document_whose_name_is_in_use_is_listed_and_comes_back_beside_the_present_o
 
 #[test]
 fn files_that_went_while_the_node_was_off_are_a_group() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(
         r#"mkdir -p work/d m; for name in a d/b d/c; do echo $name > work/$name; done; chmod 640 work/d/b
         wizefs create s --from work; wizefs mount s m; wizefs sync; rm m/a; wizefs unmount s

@@ -39,9 +39,9 @@ const ON_A_DISK: &str = r#"chmod 755 .; echo 'four words are enough' > pass; mkd
 "#;
 
 fn on_a_disk(script: &str) {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     if !rustix::process::geteuid().is_root() {
-        return eprintln!("SKIPPED, this test mounts small disks, as root");
+        return skipped!("this test mounts small disks, as root");
     }
     root.with_clock().shell(&format!("{ON_A_DISK}{script}"));
 }
@@ -57,6 +57,7 @@ fn all_photos_of_a_full_disk_come_back_after_a_removal_as_root() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_all_photos_come_back_in_each_kind_of_bucket_and_after_each_mishap_as_root() {
     let mut mishaps = ["power_cut", "crash", "none"].into_iter().cycle();
     for account in ["none", "as_user"] {
@@ -68,6 +69,7 @@ fn campaign_all_photos_come_back_in_each_kind_of_bucket_and_after_each_mishap_as
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_established_photos_come_back_after_overwriting_as_root() {
     for (account, kind, mishap) in
         [("none", "adopted", "power_cut"), ("as_user", "own", "crash"), ("none", "encrypted", "none")]
@@ -81,6 +83,7 @@ fn campaign_established_photos_come_back_after_overwriting_as_root() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_restore_undoes_ransomware_that_has_filled_the_disk_as_root() {
     on_a_disk(
         r#"begin ext4 adopted 80; rm m/photos/{61..80}
@@ -117,6 +120,7 @@ fn a_full_disk_skips_only_the_files_that_need_room_and_changes_no_passphrase_as_
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_full_btrfs_lets_remove_and_erase_as_root() {
     on_a_disk(
         r#"begin btrfs adopted 70; never 1 dd if=/dev/zero of=disk/filler bs=1M; sync -f disk; never 1 dd if=/dev/zero of=disk/more bs=4k
@@ -125,6 +129,7 @@ fn campaign_a_full_btrfs_lets_remove_and_erase_as_root() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_file_system_with_reflinks_keeps_an_overwritten_content_without_room_as_root() {
     on_a_disk(
         r#"begin xfs adopted 90; for n in $(seq 90); do echo bad | dd of=m/photos/$n conv=notrunc status=none; done; wizefs sync --strict
@@ -146,7 +151,7 @@ fn a_full_disk_refuses_to_overwrite_an_established_file_and_says_what_frees_room
 
 #[test]
 fn an_established_content_that_cannot_be_kept_is_named_and_fails_a_strict_sync() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let script = r#"wizefs bucket versions s --space 1M; noise 3M > m/thesis; noise 3M video > m/video; wizefs sync; advance 1 days
         echo bad > m/thesis; never 14 wizefs sync --strict 2> said; says s/thesis < said
         { wizefs problems --json || true; } | says '"bytes-lost".*s/thesis'

@@ -72,7 +72,7 @@ fn a_path_without_a_moment_gets_what_it_had_before_its_folder_was_swapped() {
 
 #[test]
 fn a_question_about_one_path_starts_no_snapshot() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(&in_bucket(
         PLAIN,
         r#"mkdir m/d; echo one | tee m/d/note m/d/gone; block=$(wizefs sync --json | grep -o '"height":[0-9]*' | cut -d: -f2)

@@ -38,7 +38,7 @@ fn it_returns_at_each_start_and_ends_with_the_lock() {
 #[test]
 fn an_account_must_pass_the_old_and_the_present_permissions_as_root() {
     if !rustix::process::geteuid().is_root() {
-        return eprintln!("SKIPPED, this test needs root");
+        return skipped!("this test needs root");
     }
     let script = r#"wizefs mount s --history h --allow-other; chmod 755 m
         bob() { setpriv --reuid 1234 --regid 1234 --groups 77 "$@"; }

@@ -19,9 +19,10 @@ fn run(script: &str) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_three_years_on_a_small_disk_with_a_wrong_date_leave_each_month_and_the_last_save_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(()) = disk(&root.path(""), 360) else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    or_skip!(disk(&root.path(""), 360));
     run_with_clock(
         root,
         r#"wizefs bucket versions s --days 3; mkdir m/photos m/docs trees; for n in 1 2 3 4 5 6; do noise 3M photo $n > m/photos/$n; done
@@ -42,6 +43,7 @@ fn campaign_three_years_on_a_small_disk_with_a_wrong_date_leave_each_month_and_t
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_second_copies_of_photos_give_way_before_the_history_of_a_document() {
     run(r#"wizefs bucket versions s --space 16M
         for n in 1 2 3 4; do noise 500K $n > m/report; versions="${versions:-} $(take)"; done
@@ -70,6 +72,7 @@ fn a_database_loses_its_own_versions_first_and_its_folder_comes_back_from_a_comp
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_an_attack_that_writes_much_does_not_push_out_the_state_before_it() {
     run(r#"wizefs bucket versions s --space 8M
         for n in $(seq 20); do noise 200K $n > m/$n; done; day 100; good=$(take); cp -r m expected; day 101
@@ -80,8 +83,8 @@ fn campaign_an_attack_that_writes_much_does_not_push_out_the_state_before_it() {
 
 #[test]
 fn a_brief_shortage_of_the_disk_costs_no_version_and_a_lasting_one_does_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(()) = disk(&root.path(""), 700) else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    or_skip!(disk(&root.path(""), 700));
     run_with_clock(
         root,
         r#"for n in $(seq 10); do noise 10M $n > m/f; at[n]=$(take); done; echo last > m/f; wizefs sync; advance 1 days
@@ -94,6 +97,7 @@ fn a_brief_shortage_of_the_disk_costs_no_version_and_a_lasting_one_does_as_root(
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_an_attack_pushes_out_no_photo_also_if_the_clock_is_wrong_afterwards() {
     for attack in ["noise 1M bad $n > m/$n", "noise 1M bad $n > m/$n.locked; rm m/$n"] {
         run(&format!(
@@ -144,6 +148,7 @@ fn short_lived_files_of_changing_names_leave_room_for_saves_in_their_folder() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_nearly_full_space_drops_nothing_for_a_wrong_year_or_a_file_that_cannot_fit() {
     run(r#"wizefs bucket versions s --space 8M; noise 250K > m/0; first=$(take)
         for n in $(seq 28); do noise 250K $n > m/$((n % 9)); wizefs sync > /dev/null; done
@@ -155,8 +160,8 @@ fn campaign_a_nearly_full_space_drops_nothing_for_a_wrong_year_or_a_file_that_ca
 
 #[test]
 fn a_tight_disk_takes_no_month_while_no_save_waits_as_root() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(()) = disk(&root.path(""), 400) else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    or_skip!(disk(&root.path(""), 400));
     run_with_clock(
         root,
         r#"for n in $(seq 10); do day $((n * 31)); noise 1M $n > m/f; versions="${versions:-} $(take)"; done; day 500; wizefs sync; day 501 1

@@ -21,7 +21,7 @@ impl Browser {
     pub(super) fn start() -> Option<Browser> {
         let ui = Path::new(env!("CARGO_MANIFEST_DIR")).join("ui");
         if !ui.join("node_modules/playwright-core").is_dir() {
-            eprintln!("SKIPPED, this test needs the packages of ui/, which ./start.sh test installs");
+            skipped!("this test needs the packages of ui/, which ./start.sh test --all installs");
             return None;
         }
         let home = tempfile::tempdir().unwrap();

@@ -13,7 +13,7 @@ fn advance(awake: &[&TestRoot], seconds: u64) {
 }
 
 fn live(days: u64) {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let roots = [(); 3].map(|()| TestRoot::new().with_clock());
     let [office, laptop, tablet] = &roots;
     for root in [laptop, tablet] {
@@ -61,11 +61,13 @@ fn live(days: u64) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_two_nights_raise_no_alarm_and_do_not_delay_the_backup() {
     live(2);
 }
 
 #[test]
+#[ignore = "long"]
 fn soak_a_month_raises_no_alarm_and_does_not_delay_the_backup() {
     live(31);
 }

@@ -11,7 +11,7 @@ const FILES: &str =
     chown -R 1502:1601 hr; chmod 2770 hr; chmod 660 hr/*; setfacl -m u:1503:r hr/pay; cd -";
 
 fn take_over_and_hand_back(create: &str, mount: &str) {
-    let Some(office) = TestRoot::with_fuse() else { return };
+    let office = or_skip!(TestRoot::with_fuse());
     let laptop = TestRoot::new();
     let on_laptop = |script: &str| laptop.shell(&format!("{AS_USER}; {script}"));
     let passphrase = "echo four words are enough > pass";
@@ -55,7 +55,7 @@ fn it_does_so_for_an_encrypted_bucket_as_root() {
 
 #[test]
 fn a_planned_hand_to_a_laptop_and_back_loses_no_owner_as_root() {
-    let Some(office) = TestRoot::with_fuse() else { return };
+    let office = or_skip!(TestRoot::with_fuse());
     let laptop = TestRoot::new();
     office.shell(&format!("wizefs create docs --mount; {FILES}"));
     let before = office.shell(RIGHTS).stdout;
@@ -69,8 +69,9 @@ fn a_planned_hand_to_a_laptop_and_back_loses_no_owner_as_root() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_bucket_that_is_lent_under_stake_returns_with_its_rights_as_root() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let all = Consortium::new();
     let [office, lab, ..] = &all.roots;
     let hand = |from: &TestRoot, to: &TestRoot, name: &str| {

@@ -40,16 +40,19 @@ fn damage_each_object(damage: &str) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_each_removed_object_is_named_and_costs_only_its_own_files() {
     damage_each_object("rm $object");
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_each_changed_object_is_named_and_costs_only_its_own_files() {
     damage_each_object("printf damage | dd of=$object bs=1 seek=$(($(stat -c %s $object) - 9)) conv=notrunc");
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_each_swapped_object_is_named_and_costs_only_its_own_files() {
     damage_each_object("cp $(find store/steps -type f ! -name ${object##*/} -print -quit) $object");
 }
@@ -84,7 +87,7 @@ fn doctor_warns_of_a_store_on_the_disk_of_the_files() {
 
 #[test]
 fn a_share_takes_no_rehearsal_and_is_a_problem_while_it_is_read_only() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(
         "wizefs node; wizefs create docs; wizefs mount docs --at-start; wizefs offsite add store --recovery rescue; wizefs sync --offsite
         never 2 wizefs --root root/mnt/docs/a/trial offsite rescue rescue --trial; test ! -e root/mnt/docs/a

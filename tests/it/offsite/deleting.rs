@@ -11,6 +11,7 @@ fn sync_on_days(root: &TestRoot, days: &[i64]) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_an_only_copy_waits_30_days_through_a_rescue_and_a_wrong_clock() {
     let root = with_store();
     root.shell(
@@ -88,7 +89,7 @@ fn an_erased_manifest_is_written_again() {
 
 #[test]
 fn a_version_is_erased_under_its_last_path_although_an_earlier_move_is_erased() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(
         r#"wizefs create docs; mkdir m; wizefs mount docs m; version=$(echo secret | wizefs put - docs/smith/f)
         mv m/smith m/one; wizefs sync; wizefs log docs --json | grep '"op":"rename"' | grep -o '"txid":"[^"]*' > move

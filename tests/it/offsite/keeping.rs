@@ -47,6 +47,7 @@ fn a_person_is_asked_before_a_store_gets_fewer_days() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_store_drops_versions_after_its_keep_but_not_within_their_days_or_under_a_hold() {
     let root = with_store().with_clock();
     root.shell(&format!(
@@ -76,7 +77,7 @@ fn an_erasure_frees_this_machine_while_the_store_is_away() {
 
 #[test]
 fn a_copy_of_a_store_that_lacks_its_last_packs_gives_the_snapshot_before_them() {
-    let Some(root) = crate::root::TestRoot::with_fuse() else { return };
+    let root = or_skip!(crate::root::TestRoot::with_fuse());
     root.shell(
         "wizefs create docs --mount; wizefs offsite add store --recovery rescue
         for name in a b; do echo first-$name > root/mnt/docs/$name; done; wizefs sync --offsite; cp -a store/packs early

@@ -15,6 +15,7 @@ fn burn_and_rescue(root: &TestRoot) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_rescued_node_returns_to_its_cluster_or_continues_alone() {
     let roots = machines(&["office", "lab", "vault"]);
     expect_votes(&roots[0], 3);
@@ -44,6 +45,7 @@ fn campaign_a_rescued_node_returns_to_its_cluster_or_continues_alone() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_the_rescued_master_of_two_machines_continues_with_the_later_files_of_its_follower() {
     let roots = machines(&["office", "lab"]);
     let [office, lab] = &roots[..] else { unreachable!() };
@@ -59,6 +61,7 @@ fn campaign_the_rescued_master_of_two_machines_continues_with_the_later_files_of
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_rescued_voter_abstains_until_it_has_seen_a_new_block() {
     let chain = Consortium::new();
     let [office, lab, ..] = &chain.roots;
@@ -102,6 +105,7 @@ fn pair_with_old_version() -> Vec<TestRoot> {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_an_erasure_that_the_store_missed_reaches_it_after_a_rescue() {
     let roots = pair_with_old_version();
     let office = &roots[0];
@@ -116,6 +120,7 @@ fn campaign_an_erasure_that_the_store_missed_reaches_it_after_a_rescue() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_versions_that_are_lost_with_the_store_come_back_from_another_machine() {
     let roots = pair_with_old_version();
     let office = &roots[0];
@@ -127,6 +132,7 @@ fn campaign_versions_that_are_lost_with_the_store_come_back_from_another_machine
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_after_a_recovery_both_machines_say_what_is_left_to_do() {
     let roots = pair_with_old_version();
     let [office, lab] = &roots[..] else { unreachable!() };
@@ -145,6 +151,7 @@ fn campaign_after_a_recovery_both_machines_say_what_is_left_to_do() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_replaced_master_makes_nothing_final_once_it_is_refused() {
     let roots = machines(&["office", "lab"]);
     let [office, lab] = &roots[..] else { unreachable!() };
@@ -160,6 +167,7 @@ fn campaign_a_replaced_master_makes_nothing_final_once_it_is_refused() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_master_that_was_only_cut_off_during_its_rescue_cannot_fork_unnoticed() {
     let roots = machines(&["office", "lab"]);
     let [office, lab] = &roots[..] else { unreachable!() };

@@ -33,7 +33,7 @@ fn versions_that_only_the_store_has_are_not_lost_by_a_change_of_the_store() {
 
 #[test]
 fn a_surviving_folder_is_used_again_and_an_outdated_copy_is_not() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(
         "mkdir -p papers/sub; for name in a b sub/c; do echo $name > papers/$name; done; ln -s a papers/link; ln papers/b papers/hard
         cp -a papers outdated; touch -d 2020-01-01 outdated/a; echo later > papers/a
@@ -71,7 +71,7 @@ fn a_folder_that_was_made_private_outside_wizefs_comes_back_private() {
 
 #[test]
 fn a_rescue_names_a_missing_mountpoint() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     with_store().shell(
         "mkdir -p srv/share; wizefs mount docs srv/share --at-start; wizefs sync --offsite; wizefs stop; rm -rf root srv
         wizefs offsite rescue rescue 2> said; eval \"$(grep -o 'mkdir -p .*' said)\"; cmp a srv/share/a",
@@ -133,7 +133,7 @@ fn a_folder_that_is_away_keeps_its_rights_in_the_backup() {
 #[test]
 fn a_resumed_rescue_notices_what_has_happened_in_its_folders_as_root() {
     let root = with_store();
-    let Some(()) = crate::disk_full::disk(&root.outside().join("disk"), 16) else { return };
+    or_skip!(crate::disk_full::disk(&root.outside().join("disk"), 16));
     root.shell(
         "mkdir disk/{one,two}; cp a disk/one; cp a disk/two; noise 6M > big; cp big disk/two
         for name in one two; do wizefs create $name --from disk/$name; done; wizefs sync --offsite

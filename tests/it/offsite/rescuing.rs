@@ -42,7 +42,7 @@ fn a_damaged_ledger_is_replaced_and_the_files_stay() {
 
 #[test]
 fn the_newer_saves_in_an_encrypted_bucket_with_a_damaged_ledger_are_named_and_can_be_accepted() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(
         "echo 'four words are enough' > pass; wizefs create safe --encrypt --passfile pass --mount
         for name in a b same; do echo monday > root/mnt/safe/$name; done
@@ -62,7 +62,7 @@ fn the_newer_saves_in_an_encrypted_bucket_with_a_damaged_ledger_are_named_and_ca
 #[test]
 fn a_bucket_that_does_not_fit_is_refused_before_its_first_file_and_the_others_come_back_as_root() {
     let root = with_store();
-    let Some(()) = disk(&root.outside().join("small"), 400) else { return };
+    or_skip!(disk(&root.outside().join("small"), 400));
     root.shell(
         "mkdir scans; noise 1M > scan; for n in $(seq 90); do cp scan scans/$n; touch -d @$n scans/$n; done
         mkdir thin; noise 20M > thin/a; for n in $(seq 9); do ln thin/a thin/$n; done; truncate -s 200M thin/holes
@@ -83,7 +83,7 @@ fn a_bucket_that_does_not_fit_is_refused_before_its_first_file_and_the_others_co
 fn no_file_goes_to_another_account_as_root() {
     let root = TestRoot::new();
     if !is_root() {
-        return eprintln!("SKIPPED, this test gives files away, as root");
+        return skipped!("this test gives files away, as root");
     }
     root.shell(
         r#"export -f wizefs never; unshare --mount bash -euxc 'touch passwd; mount --bind passwd /etc/passwd

@@ -58,9 +58,10 @@ impl Drop for Server {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_everything_comes_back_through_lost_answers_refusals_and_odd_listings() {
     let root = TestRoot::new();
-    let Some(server) = Server::start(&root) else { return };
+    let server = or_skip!(Server::start(&root));
     for behaviour in ["flaky", "pages", "refuse", "ignore"] {
         server.behave(behaviour);
         let added = root.shell(&server.add(behaviour)).stderr;
@@ -81,9 +82,10 @@ fn campaign_everything_comes_back_through_lost_answers_refusals_and_odd_listings
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_both_styles_of_address_work_and_each_refusal_names_its_cause() {
     let root = TestRoot::new();
-    let Some(server) = Server::start(&root) else { return };
+    let server = or_skip!(Server::start(&root));
     root.shell("head -1 s3.key > wrong.key; echo wrong >> wrong.key");
     let port = &server.direct;
     for (line, exit, says) in [
@@ -110,9 +112,10 @@ fn campaign_both_styles_of_address_work_and_each_refusal_names_its_cause() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_an_idle_node_makes_no_request_and_nobody_waits_for_a_store_that_stalls() {
-    let Some(root) = TestRoot::with_fuse().map(TestRoot::with_clock) else { return };
-    let Some(server) = Server::start(&root) else { return };
+    let root = or_skip!(TestRoot::with_fuse().map(TestRoot::with_clock));
+    let server = or_skip!(Server::start(&root));
     // No round begins by itself while the requests of one are counted.
     root.shell(&format!("{} --every 1h; wizefs mount docs; wizefs sync --offsite", server.add("a")));
     server.requests();
@@ -146,9 +149,10 @@ fn campaign_an_idle_node_makes_no_request_and_nobody_waits_for_a_store_that_stal
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_kill_at_each_answer_needs_no_repair() {
     let root = TestRoot::new();
-    let Some(server) = Server::start(&root) else { return };
+    let server = or_skip!(Server::start(&root));
     root.shell(&format!("{}; wizefs sync --offsite; wizefs stop", server.add("a")));
     for step in sample(1.., 4) {
         put(&root, "docs", &step.to_string()).expect(0);
@@ -162,9 +166,10 @@ fn campaign_a_kill_at_each_answer_needs_no_repair() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_stores_that_are_full_locked_cold_or_private_work_or_are_named() {
     let root = TestRoot::new();
-    let Some(server) = Server::start(&root) else { return };
+    let server = or_skip!(Server::start(&root));
     root.shell(&format!("{} --every 1h; wizefs sync --offsite; wizefs stop", server.add("a")));
 
     for behaviour in ["reading", "full", "locked"] {
@@ -211,7 +216,7 @@ fn campaign_stores_that_are_full_locked_cold_or_private_work_or_are_named() {
 #[test]
 fn the_example_of_the_guide_works() {
     let root = TestRoot::new();
-    let Some(server) = Server::start(&root) else { return };
+    let server = or_skip!(Server::start(&root));
     let example = crate::guides::example("BACKUP", "To S3")
         .replace("'ACCESS_KEY_ID' 'SECRET_ACCESS_KEY'", "$(cat s3/s3.key)")
         .replace("https://s3.example/archive", &server.proxy);
@@ -221,7 +226,7 @@ fn the_example_of_the_guide_works() {
 #[test]
 fn the_two_disks_and_s3_of_the_guide_work() {
     let root = TestRoot::new();
-    let Some(server) = Server::start(&root) else { return };
+    let server = or_skip!(Server::start(&root));
     let example = crate::guides::example("BACKUP", "Two disks and S3")
         .replace("# unmount this disk, and mount the other one", "mv usb drawer")
         .replace("/mnt/", "./")
@@ -239,9 +244,10 @@ fn the_two_disks_and_s3_of_the_guide_work() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_each_kind_of_restore_reads_a_pack_once_through_a_small_space() {
-    let Some(root) = TestRoot::with_fuse() else { return };
-    let Some(server) = Server::start(&root) else { return };
+    let root = or_skip!(TestRoot::with_fuse());
+    let server = or_skip!(Server::start(&root));
     // Each round of saves has its own pack, and touches each folder.
     root.shell(&format!(
         "{}; wizefs bucket versions docs --space 4M; wizefs mount docs
@@ -271,9 +277,10 @@ fn campaign_each_kind_of_restore_reads_a_pack_once_through_a_small_space() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_provider_that_only_hides_deleted_objects_is_named() {
     let root = TestRoot::new();
-    let Some(server) = Server::start(&root) else { return };
+    let server = or_skip!(Server::start(&root));
     let erase = "noise 1K $(date +%N) > b; wizefs put b docs; wizefs sync --offsite; wizefs remove b docs; wizefs forget --yes --content docs/b";
     let prune = "wizefs create gone; wizefs put b gone; wizefs sync --offsite; wizefs delete gone 2> said; wizefs sync --offsite
         wizefs offsite prune gone --yes";

@@ -40,6 +40,7 @@ fn outgrown(count: u64) -> TestRoot {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_all_versions_come_back_through_a_small_space_also_after_a_rescue() {
     let root = outgrown(version_count());
     assert!(offsite(&root)["only_there"].as_u64() > Some(50 << 20));
@@ -69,6 +70,7 @@ fn campaign_all_versions_come_back_through_a_small_space_also_after_a_rescue() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_packs_that_only_the_store_has_are_erased_or_reported_as_lost() {
     let root = outgrown(9);
     let kept =
@@ -91,6 +93,7 @@ fn campaign_packs_that_only_the_store_has_are_erased_or_reported_as_lost() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_file_that_is_larger_than_the_space_is_sent_in_turns() {
     let root = with_store();
     root.shell(
@@ -106,6 +109,7 @@ fn campaign_a_file_that_is_larger_than_the_space_is_sent_in_turns() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_block_that_is_too_large_for_another_machine_is_rescued() {
     let root = with_store();
     root.shell("mkdir many; (cd many; seq 9000 | xargs touch); wizefs create many --from many; wizefs sync --offsite; rm -r many");
@@ -133,7 +137,7 @@ fn a_rescued_root_keeps_each_version_of_a_busy_file() {
 
 #[test]
 fn a_snapshot_keeps_its_permissions_when_the_space_is_full() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(
         "wizefs create docs --mount; wizefs bucket versions docs --space 1M
         wizefs offsite add store --recovery rescue; wizefs sync --offsite; mv store away

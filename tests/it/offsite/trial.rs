@@ -27,8 +27,9 @@ fn a_trial_changes_nothing_outside_its_root_and_cannot_act_as_the_original() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_one_path_of_any_time_is_restored_into_a_folder_also_if_it_is_encrypted() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(&format!(
         "{LIST}; echo 'four words are enough' > pass; echo wrong > wrong; mkdir tmp
         wizefs create safe --encrypt --passfile pass --mount; wizefs offsite add store --recovery rescue

@@ -25,7 +25,7 @@ fn a_missing_disk_stops_no_other_check() {
 #[test]
 fn a_hanging_disk_stops_no_other_check() {
     let office = Office::new();
-    let Some(()) = super::table::adopt_from_other_node(&office) else { return };
+    or_skip!(super::table::adopt_from_other_node(&office));
     office.shell(
         "wizefs create work; wizefs put a work; wizefs stop; rm root/buckets/work/data/a; wizefs node
         kill -STOP $(cat $other_root/node.lock); pass_days 31",
@@ -41,7 +41,7 @@ fn a_hanging_disk_stops_no_other_check() {
 #[test]
 fn a_hanging_disk_stops_no_upload_of_other_buckets() {
     let office = Office::new();
-    let Some(()) = super::table::adopt_from_other_node(&office) else { return };
+    or_skip!(super::table::adopt_from_other_node(&office));
     // So a round begins before the node knows that the disk hangs.
     office.shell("wizefs offsite add store --recovery rescue --every 1; wizefs sync --offsite");
     office.shell("kill -STOP $(cat $other_root/node.lock)");
@@ -58,7 +58,7 @@ fn the_page_cache_hides_no_damage_of_the_disk_as_root() {
     let disk =
         "truncate -s 16M image; mkdir disk; mkfs.ext4 -q image && mount -o loop image disk && echo mounted; true";
     if office.shell(disk).stdout.is_empty() {
-        return eprintln!("SKIPPED, this test needs to mount a loop device");
+        return skipped!("this test needs to mount a loop device");
     }
 
     office.shell(
@@ -76,7 +76,7 @@ fn doctor_does_not_take_a_lost_ledger_for_a_new_root() {
 
 #[test]
 fn an_unmount_locks_a_bucket_while_its_check_reads_a_large_file() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let office = Office::new();
     office.shell(
         "echo 'a long passphrase' > pass; wizefs create safe --encrypt --passfile pass --mount
@@ -98,7 +98,7 @@ fn a_check_of_the_ledger_replaces_its_write_ahead_log_and_reads_its_manifest() {
 
 #[test]
 fn no_problem_has_the_name_of_an_encrypted_file() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let office = Office::new();
     // A file of so many holes is recorded without hashes, like one that never comes to rest.
     office.shell(

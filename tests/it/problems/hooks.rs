@@ -83,7 +83,7 @@ fn the_heartbeat_is_sent_only_while_all_is_well() {
 
 #[test]
 fn a_node_with_a_hook_outlasts_its_mounts_and_is_missed() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(
         "wizefs create docs --mount; wizefs notify true; wizefs unmount docs; wizefs problems
         wizefs stop; never 1 wizefs problems > listed; grep 'no node runs' listed",

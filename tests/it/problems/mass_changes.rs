@@ -4,7 +4,7 @@ use super::Office;
 use crate::root::TestRoot;
 
 fn only_the_deletion_counts(create: &str) {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let office = Office::new();
     office.shell(&format!(
         "wizefs user record on; echo 'a long passphrase' > pass; {create}; cd root/mnt/work
@@ -30,17 +30,19 @@ fn only_the_deletion_counts(create: &str) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_deletion_counts_and_builds_checkouts_and_moves_do_not() {
     only_the_deletion_counts("wizefs create work --mount");
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_the_same_holds_in_an_encrypted_bucket() {
     only_the_deletion_counts("wizefs create work --encrypt --passfile pass --mount");
 }
 
 fn counts(script: &str) {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let office = Office::new();
     office.shell(&format!("wizefs user record on; echo 'a long passphrase' > pass; {script}; wizefs sync"));
     office.wait_for_problem("mass-change", "work");
@@ -55,6 +57,7 @@ fn a_deletion_just_before_locking_counts() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_git_clean_of_documents_counts() {
     counts(
         "wizefs create work --mount; cd root/mnt/work; git init -q; write_files letters dear; wizefs sync; pass_days 1
@@ -74,7 +77,7 @@ fn a_project_hides_neither_its_scripts_nor_a_folder_named_out_far_below() {
 
 /// Only the attack at the end is reported, and its remedy leaves the save before it.
 fn chores_and_attack(create: &str, attack: &str) {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let office = Office::new();
     office.shell(&format!(
         r#"echo 'a long passphrase' > pass; wizefs create work {create} --exclude /cache --mount; cd root/mnt/work
@@ -94,6 +97,7 @@ fn chores_and_attack(create: &str, attack: &str) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_chores_that_lose_no_old_content_are_quiet_and_ransomware_is_not() {
     for create in ["", "--encrypt --passfile pass"] {
         chores_and_attack(create, "for name in *; do text=$(<$name); echo ${text^^} > $name; done");
@@ -102,8 +106,9 @@ fn campaign_chores_that_lose_no_old_content_are_quiet_and_ransomware_is_not() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_the_remedy_goes_back_before_the_originals_were_renamed() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let office = Office::new();
     office.shell(
         "wizefs mount docs; cd root/mnt/docs; write_files . good; wizefs sync; pass_days 1
@@ -115,8 +120,9 @@ fn campaign_the_remedy_goes_back_before_the_originals_were_renamed() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_the_remedy_leaves_the_later_work_of_a_colleague() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let office = Office::new();
     office.shell(
         r#"wizefs user record on; wizefs stop; wizefs node --listen 127.0.0.1:0 --json | field rest > address
@@ -143,7 +149,7 @@ fn campaign_the_remedy_leaves_the_later_work_of_a_colleague() {
 
 #[test]
 fn an_undo_removes_neither_a_file_that_cannot_go_back_nor_one_that_a_colleague_has_moved_there() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     Office::new().shell(
         r#"wizefs user record on; wizefs stop; address=$(wizefs node --listen 127.0.0.1:0 --json | field rest)
         token=$(wizefs user add ann --json | field token); as_ann() { wizefs sync; curl -fsS -H "Authorization: Bearer $token" "$@"; }
@@ -158,7 +164,7 @@ fn an_undo_removes_neither_a_file_that_cannot_go_back_nor_one_that_a_colleague_h
 
 #[test]
 fn the_remedy_restores_a_repository_that_was_deleted_first() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let office = Office::new();
     office.shell(
         "wizefs mount docs; cd root/mnt/docs; write_files data one; git init -q; wizefs sync; pass_days 1
@@ -172,7 +178,7 @@ fn the_remedy_restores_a_repository_that_was_deleted_first() {
 #[test]
 fn the_remedy_includes_a_repository_and_new_files_that_were_overwritten_first() {
     for create in ["", "--encrypt --passfile pass"] {
-        let Some(_) = TestRoot::with_fuse() else { return };
+        or_skip!(TestRoot::with_fuse());
         let office = Office::new();
         office.shell(&format!(
             "echo 'a long passphrase' > pass; wizefs create work {create} --mount; cd root/mnt/work; git init -q; write_files old text
@@ -187,7 +193,7 @@ fn the_remedy_includes_a_repository_and_new_files_that_were_overwritten_first() 
 
 #[test]
 fn a_second_burst_on_newer_files_gets_its_own_restore() {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let office = Office::new();
     office.shell(
         "wizefs mount docs; cd root/mnt/docs
@@ -231,6 +237,7 @@ fn accounts_of_the_same_name_on_two_machines_are_undone_apart() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_one_command_undoes_two_accounts_and_the_acknowledgement_survives_a_rescue() {
     let office = Office::new();
     office.shell(

@@ -54,7 +54,7 @@ impl Row {
         let office = Office::new();
         self.expect_in_displays(&office, false);
 
-        let Some(()) = (self.prepare)(&office) else { return };
+        or_skip!((self.prepare)(&office));
         office.shell(self.cause);
         let problem = office.wait_for_problem(code, subject);
         assert!(problem["since"].as_str().unwrap().parse::<jiff::Timestamp>().is_ok(), "{problem}");

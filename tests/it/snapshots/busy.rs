@@ -55,37 +55,43 @@ fn restores_as_root() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_restores_encrypted() {
     run(ENCRYPTED, &programs(), RESTORES);
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_restores_of_an_archive() {
     run(LZ, LIGHT, RESTORES);
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_restore_of_postgresql() {
     run(PLAIN, "postgres", "start; snapshot; progress; stop; check_restore");
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_rescues() {
     run(PLAIN, &programs(), RESCUES);
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_rescues_encrypted_as_root() {
     run(ENCRYPTED, &programs(), RESCUES);
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_rescues_of_an_archive() {
     run(LZ, LIGHT, RESCUES);
 }
 
 fn take_over(kind: (&str, &str), programs: &str) {
-    let Some(_) = TestRoot::with_fuse() else { return };
+    or_skip!(TestRoot::with_fuse());
     let roots = machines(&["office", "lab", "vault"]);
     let list = |each: &dyn Fn(&TestRoot) -> String| roots.iter().map(each).collect::<Vec<_>>().join(" ");
     let script = format!(
@@ -110,20 +116,23 @@ fn takeovers_as_root() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_takeovers_encrypted() {
     take_over(ENCRYPTED, &programs());
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_takeovers_of_an_archive_as_root() {
     take_over(LZ, LIGHT);
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_full_disk_spoils_no_snapshot_as_root() {
     for kind in [PLAIN, ENCRYPTED, LZ] {
-        let Some(root) = TestRoot::with_fuse() else { return };
-        let Some(()) = crate::disk_full::disk(&root.path(""), 800) else { return };
+        let root = or_skip!(TestRoot::with_fuse());
+        or_skip!(crate::disk_full::disk(&root.path(""), 800));
         let script = r#"start; snapshot
             never 1 cat /dev/zero > root/filler; wizefs sync || true; time=$(now); stop; rm root/filler
             eventually wizefs sync; check_restore

@@ -13,6 +13,7 @@ while True: os.pwrite(7, b"later", 0); open("begun", "w")' & writer=$!; exec 7>&
 "#;
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_busy_database_that_was_deleted_comes_back_from_one_moment() {
     for kind in [PLAIN, ENCRYPTED] {
         for options in ["s --deleted", "s/app", "s --at $at --by $(id -un)"] {

@@ -50,9 +50,10 @@ fn a_rescue_brings_back_all_metadata() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_takeover_brings_back_all_metadata() {
     for kind in [PLAIN, ENCRYPTED] {
-        let Some(_) = TestRoot::with_fuse() else { return };
+        or_skip!(TestRoot::with_fuse());
         let roots = machines(&["office", "lab", "vault"]);
         let script = format!(
             "{TREE}; wizefs sync --copies 3; kill_node; export WIZEFS_ROOT={}
@@ -75,7 +76,7 @@ fn a_repair_brings_back_owners_acls_links_and_holes() {
 
 #[test]
 fn a_replaced_disk_gets_the_permissions_of_the_top_folder() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.shell(
         r#"mkdir share m; echo a > share/a; wizefs create s --from share; wizefs mount s m
         chmod 2770 m; setfacl -dm g::rwx,o::- m; setfacl -m u:1234:rx m; wizefs sync; getfacl share > wanted

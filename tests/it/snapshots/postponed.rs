@@ -31,6 +31,7 @@ END
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_removed_saves_become_final_although_nobody_asks() {
     let python = "for name in names: os.unlink(name)\nwhile transactions() < before + 400: time.sleep(.2)";
     let then = r#"wizefs restore s --deleted; for n in $(seq 0 199); do grep -qx "first m/f$n" m/f$n; done"#;
@@ -41,7 +42,7 @@ fn campaign_removed_saves_become_final_although_nobody_asks() {
 
 #[test]
 fn overwritten_and_removed_saves_need_few_descriptors() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let python = "save_all('second')\nfor name in names: os.unlink(name)";
     let then = r#"wizefs sync; wizefs log s --json | grep '"path":"f' | grep -c '"blake3":"' | grep -x 1400"#;
     root.shell(&format!("ulimit -n 512; {}", in_bucket(PLAIN, &while_postponed(700, python, then))));
@@ -76,7 +77,7 @@ fn a_removed_file_comes_back_with_its_last_mode() {
 
 #[test]
 fn a_frozen_save_that_cannot_be_read_is_reported() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     let preload = library(&root, "failing_disk.c");
     // The second descriptor keeps the workers away, so the save is always frozen.
     let script = "echo 'pread 5' > failing; exec 7>> m/letter; echo text >> m/letter; sleep 2

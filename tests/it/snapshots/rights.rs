@@ -115,7 +115,7 @@ fn a_chmod_after_a_rename_is_named_when_it_is_undone() {
 
 #[test]
 fn a_bucket_that_is_not_mounted_gets_its_first_snapshot_from_the_node() {
-    let Some(root) = TestRoot::with_fuse() else { return };
+    let root = or_skip!(TestRoot::with_fuse());
     root.with_clock().shell(&in_bucket(
         ("--versions off", ""),
         r#"mkdir m/d; wizefs unmount s; wizefs bucket versions s on; wizefs node --listen off

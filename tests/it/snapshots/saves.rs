@@ -33,6 +33,7 @@ END
     done"#;
 
 #[test]
+#[ignore = "long"]
 fn campaign_no_save_is_lost_beside_a_busy_program() {
     for kind in [PLAIN, ENCRYPTED, LZ] {
         run(kind, EDITORS);
@@ -40,6 +41,7 @@ fn campaign_no_save_is_lost_beside_a_busy_program() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_an_open_document_can_be_fetched_and_proven_until_it_is_written() {
     for kind in [PLAIN, ENCRYPTED, LZ, ("--versions off", "")] {
         run(
@@ -108,6 +110,7 @@ fn a_restore_of_a_file_skips_what_was_never_a_save() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_sparse_save_survives_its_removal() {
     run(
         PLAIN,

@@ -138,7 +138,8 @@ pub(crate) fn tools_accept(archive: &Path) {
         [("unzip", &["-tqq"]), ("python3", &["-m", "zipfile", "-t"]), ("7z", &["t", "-bd"]), ("bsdtar", &["-tf"])];
     for (program, args) in commands {
         let ran = Command::new(program).args(args).arg(archive).output();
-        let output = ran.unwrap_or_else(|e| panic!("this test needs {program}, which ./start.sh test installs: {e}"));
+        let output =
+            ran.unwrap_or_else(|e| panic!("this test needs {program}, which ./start.sh test --all installs: {e}"));
         let printed = [output.stdout, output.stderr].concat();
         // The random name of a temporary folder can have any word in it.
         let printed = String::from_utf8_lossy(&printed).replace(archive.to_str().unwrap(), "").to_lowercase();
@@ -295,6 +296,7 @@ fn a_small_file_in_a_large_archive_costs_the_directory_and_no_more() {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_what_is_too_big_for_memory_finds_room_and_can_be_read_anywhere() {
     let dir = tempfile::tempdir().unwrap();
     let place = dir.path().join("a.zip");

@@ -139,10 +139,9 @@ fn archives_that_others_collected_end_in_their_listing_or_a_clear_error() {
     folders().iter().for_each(|folder| archives_in(folder, &mut archives));
     archives.sort();
     if archives.is_empty() {
-        eprintln!(
-            "SKIPPED: Cargo has not unpacked the crate rawzip where this looks, and WIZEFS_ZIP_CORPORA names no folder"
+        return skipped!(
+            "Cargo has not unpacked the crate rawzip where this looks, and WIZEFS_ZIP_CORPORA names no folder"
         );
-        return;
     }
     let scratch = tempfile::tempdir().unwrap();
     let mut wrong = Vec::new();

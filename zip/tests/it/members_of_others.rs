@@ -127,6 +127,7 @@ fn check_size(text: &[u8], zeros: u64) {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_a_size_beyond_4_gib_that_the_finder_cut_is_found_again() {
     check_size(b"", 4500);
     // The beginning is compressed less well than the rest.

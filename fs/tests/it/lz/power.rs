@@ -123,7 +123,7 @@ fn check_folder(disk: &Disk, what: &str, act: impl Fn(&LzBucket), expect: &[(&st
 fn with_disk(kind: &str, options: &str, check: impl FnOnce(&Disk)) {
     match Disk::new(kind, options) {
         Ok(disk) => check(&disk),
-        Err(why) => eprintln!("SKIPPED, no disk with {kind} (this mounts one, as root, with mkfs.{kind}): {why}"),
+        Err(why) => skipped!("no disk with {kind} (this mounts one, as root, with mkfs.{kind}): {why}"),
     }
 }
 

@@ -305,6 +305,7 @@ proptest! {
 }
 
 #[test]
+#[ignore = "long"]
 fn campaign_no_damaged_byte_makes_a_change_lose_more() {
     let dir = in_memory();
     let place = dir.path().join("a.zip");

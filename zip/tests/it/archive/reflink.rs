@@ -59,7 +59,7 @@ fn on_disks_that_share_blocks_a_changed_copy_takes_the_place() {
                 edits_do_what_a_model_says(&disk.at(), SHARING);
                 edits_do_what_a_model_says(&disk.at(), IN_PLACE);
             }
-            Err(why) => eprintln!("SKIPPED, no disk with {kind} (this mounts one, as root, with mkfs.{kind}): {why}"),
+            Err(why) => skipped!("no disk with {kind} (this mounts one, as root, with mkfs.{kind}): {why}"),
         }
     }
 }
