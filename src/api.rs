@@ -15,7 +15,7 @@ mod findings;
 mod history;
 mod holds;
 mod lacking;
-pub mod lines;
+pub(crate) mod lines;
 pub(crate) mod log_line;
 mod mail;
 mod nodes;
@@ -38,7 +38,7 @@ mod stake;
 mod status;
 mod tokens;
 mod ui;
-pub mod url;
+pub(crate) mod url;
 mod versions;
 mod warned;
 mod who;
@@ -93,7 +93,7 @@ use std::path::PathBuf;
 use wizefs_fs::BucketPath;
 
 /// The version in every document.
-pub const V: u32 = 1;
+pub(crate) const V: u32 = 1;
 
 /// A failure: `{"error":{"exit":6,"kind":"bucket-unknown","message":"…","hint":"…"}}`.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
@@ -152,7 +152,7 @@ impl From<&BucketPath> for WirePath {
 }
 
 /// Convert the bytes of a path.
-pub fn path_of(bytes: &[u8]) -> WirePath {
+pub(crate) fn path_of(bytes: &[u8]) -> WirePath {
     let (path, path_b64) = text_and_bytes(bytes);
     WirePath { path: Some(path), path_b64 }
 }
@@ -171,7 +171,7 @@ impl WirePath {
 }
 
 /// Bytes as text, and in base64 if they are not UTF-8.
-pub fn text_and_bytes(bytes: &[u8]) -> (String, Option<String>) {
+pub(crate) fn text_and_bytes(bytes: &[u8]) -> (String, Option<String>) {
     match std::str::from_utf8(bytes) {
         Ok(text) => (text.to_owned(), None),
         Err(_) => {
@@ -187,7 +187,7 @@ pub fn hex(bytes: &[u8]) -> String {
 }
 
 /// The 32 bytes of 64 hex digits.
-pub fn unhex(text: &str) -> Option<[u8; 32]> {
+pub(crate) fn unhex(text: &str) -> Option<[u8; 32]> {
     hex::FromHex::from_hex(text).ok()
 }
 

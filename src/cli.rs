@@ -112,7 +112,7 @@ pub struct Global {
 
 impl Global {
     /// The same options as arguments.
-    pub fn to_args(&self) -> Vec<OsString> {
+    pub(crate) fn to_args(&self) -> Vec<OsString> {
         let flags = [("--json", self.json), ("--quiet", self.quiet), ("--debug", self.debug)];
         let mut args: Vec<OsString> = flags.iter().filter(|(_, on)| *on).map(|(flag, _)| flag.into()).collect();
         args.push(format!("--color={}", self.color).into());
@@ -263,7 +263,7 @@ pub enum Command {
 
 impl Command {
     /// Whether the command reads input that can be read only once (standard input, a pipe), so that it cannot be restarted.
-    pub fn reads_once(&self) -> bool {
+    pub(crate) fn reads_once(&self) -> bool {
         match self {
             Command::Put(args) => args.reads_once(),
             Command::Offsite(args) => args.makes_root(),
@@ -273,7 +273,7 @@ impl Command {
     }
 
     /// How the command fails if its root folder is missing. `None` for commands that create a root or need none.
-    pub fn needs_root(&self) -> Option<Kind> {
+    pub(crate) fn needs_root(&self) -> Option<Kind> {
         match self {
             Command::Create(_) | Command::Node(_) | Command::Mine(_) | Command::Stop(_) | Command::Doctor(_) => None,
             Command::Completions(_) | Command::Man(_) | Command::Bucket(_) => None,

@@ -8,10 +8,10 @@ mod version;
 mod waiting;
 
 pub(crate) use mixed::Part;
-pub use waiting::say_on;
+pub(crate) use waiting::say_on;
 
-pub(crate) use crate::api::url::route;
-pub use crate::api::url::{segment, segments};
+pub use crate::api::url::segment;
+pub(crate) use crate::api::url::{route, segments};
 use crate::api::{ErrorBody, NOTE_FIELD, Working, note_text, warnings_in, warnings_in_fields};
 use crate::config::Config;
 use crate::error::{Error, Kind, Result};
@@ -113,7 +113,7 @@ impl Client {
     }
 
     /// Whether this process had to be the node itself.
-    pub fn is_own(&self) -> bool {
+    pub(crate) fn is_own(&self) -> bool {
         matches!(self.transport, Transport::Own { .. })
     }
 
@@ -225,7 +225,7 @@ impl Client {
     ///
     /// # Errors
     /// As [`Client::call`].
-    pub fn post_text<T: DeserializeOwned>(&self, uri: &str, text: &str) -> Result<T> {
+    pub(crate) fn post_text<T: DeserializeOwned>(&self, uri: &str, text: &str) -> Result<T> {
         decode(&self.whole(request(Method::POST, uri, Body::from(text.to_owned()))?)?)
     }
 
@@ -234,7 +234,7 @@ impl Client {
     ///
     /// # Errors
     /// As [`Client::call`].
-    pub fn upload<T: DeserializeOwned>(
+    pub(crate) fn upload<T: DeserializeOwned>(
         &self,
         uri: &str,
         content: impl Read + Send + 'static,
@@ -258,7 +258,7 @@ impl Client {
     ///
     /// # Errors
     /// As [`Client::call`], and what `each` returns.
-    pub fn download(
+    pub(crate) fn download(
         &self,
         uri: &str,
         expect: impl FnOnce(Option<u64>),
@@ -279,7 +279,12 @@ impl Client {
     ///
     /// # Errors
     /// As [`Client::call`]; [`Kind::Unreachable`] if the node stops before that.
-    pub fn watch<T: DeserializeOwned>(&self, uri: &str, event: &str, mut done: impl FnMut(T) -> bool) -> Result<()> {
+    pub(crate) fn watch<T: DeserializeOwned>(
+        &self,
+        uri: &str,
+        event: &str,
+        mut done: impl FnMut(T) -> bool,
+    ) -> Result<()> {
         let wanted = format!("event: {event}");
         self.block_on(async {
             // Subscribe first, so that no event between two requests is missed.
@@ -304,7 +309,7 @@ impl Client {
     ///
     /// # Errors
     /// [`Kind::Busy`] if the node is still there after 10 s.
-    pub fn wait_for_end(&self) -> Result<()> {
+    pub(crate) fn wait_for_end(&self) -> Result<()> {
         let holder = || lock_holder(&self.root).and_then(|pid| Pid::from_raw(pid.try_into().ok()?));
         let is_next = || self.node.is_some() && holder().is_some() && holder() != self.node;
         if self.is_own() || RootLock::wait_until_free(&self.root, is_next)? {

@@ -1,70 +1,70 @@
 //! The commands. Each has one file with its arguments, its requests to the node, and what it prints.
 
-pub mod accept;
-pub mod agree;
+pub(crate) mod accept;
+pub(crate) mod agree;
 pub(crate) mod alerts;
-pub mod block;
-pub mod boxes;
-pub mod bucket;
-pub mod chat;
-pub mod check;
-pub mod compact;
+pub(crate) mod block;
+pub(crate) mod boxes;
+pub(crate) mod bucket;
+pub(crate) mod chat;
+pub(crate) mod check;
+pub(crate) mod compact;
 mod complete;
 pub mod completions;
-pub mod contact;
-pub mod create;
-pub mod delete;
-pub mod diff;
-pub mod doctor;
-pub mod export;
-pub mod follow;
-pub mod forget;
-pub mod get;
-pub mod hand;
-pub mod integrity;
-pub mod invite;
-pub mod join;
+pub(crate) mod contact;
+pub(crate) mod create;
+pub(crate) mod delete;
+pub(crate) mod diff;
+pub(crate) mod doctor;
+pub(crate) mod export;
+pub(crate) mod follow;
+pub(crate) mod forget;
+pub(crate) mod get;
+pub(crate) mod hand;
+pub(crate) mod integrity;
+pub(crate) mod invite;
+pub(crate) mod join;
 pub(crate) mod key;
-pub mod leave;
-pub mod list;
-pub mod log;
-pub mod login;
-pub mod man;
+pub(crate) mod leave;
+pub(crate) mod list;
+pub(crate) mod log;
+pub(crate) mod login;
+pub(crate) mod man;
 mod meant;
 mod moment;
-pub mod mount;
-pub mod node;
-pub mod nodes;
-pub mod note;
+pub(crate) mod mount;
+pub(crate) mod node;
+pub(crate) mod nodes;
+pub(crate) mod note;
 pub(crate) mod offsite;
-pub mod open;
+pub(crate) mod open;
 mod overwrite;
 pub(crate) mod problems;
-pub mod proof;
-pub mod publish;
-pub mod put;
+pub(crate) mod proof;
+pub(crate) mod publish;
+pub(crate) mod put;
 mod real_path;
-pub mod recover;
-pub mod remove;
-pub mod repair;
-pub mod restore;
-pub mod search;
-pub mod send;
+pub(crate) mod recover;
+pub(crate) mod remove;
+pub(crate) mod repair;
+pub(crate) mod restore;
+pub(crate) mod search;
+pub(crate) mod send;
 mod sending;
-pub mod shards;
-pub mod share;
-pub mod stake;
-pub mod status;
-pub mod stop;
-pub mod sync;
-pub mod token;
-pub mod ui;
-pub mod unmount;
-pub mod user;
-pub mod verify;
-pub mod versions;
-pub mod wallet;
-pub mod witness;
+pub(crate) mod shards;
+pub(crate) mod share;
+pub(crate) mod stake;
+pub(crate) mod status;
+pub(crate) mod stop;
+pub(crate) mod sync;
+pub(crate) mod token;
+pub(crate) mod ui;
+pub(crate) mod unmount;
+pub(crate) mod user;
+pub(crate) mod verify;
+pub(crate) mod versions;
+pub(crate) mod wallet;
+pub(crate) mod witness;
 
 use crate::api::ErrorBody;
 use crate::cli::{Command, Global};
@@ -105,7 +105,7 @@ impl Context {
     ///
     /// # Errors
     /// As [`Config::load`].
-    pub fn serving_config(&self, listen: &ListenArgs) -> Result<Config> {
+    pub(crate) fn serving_config(&self, listen: &ListenArgs) -> Result<Config> {
         Config::load(self.global.root.as_deref(), listen)
     }
 
@@ -126,7 +126,7 @@ impl Context {
     ///
     /// # Errors
     /// Those of `work`, or what kept the temporary node from sealing.
-    pub fn with_node<T>(&self, work: impl FnOnce(&Client) -> Result<T>) -> Result<T> {
+    pub(crate) fn with_node<T>(&self, work: impl FnOnce(&Client) -> Result<T>) -> Result<T> {
         let client = self.client()?;
         let result = work(&client);
         let closed = client.close();

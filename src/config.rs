@@ -5,7 +5,7 @@
 //! true, "names": ["node.example"], "insecure": false}`. The stamp applies to a chain that does not exist yet. `peer-listen` is
 //! noted there by the first `invite` or `join`.
 
-pub mod autostart;
+pub(crate) mod autostart;
 pub(crate) mod file;
 
 use crate::api::{NodeStatus, Status};
@@ -24,10 +24,10 @@ use std::str::FromStr;
 use wizefs_ledger::{DEFAULT_STAMP_BITS, MAX_STAMP_BITS};
 
 /// The default address of REST (the port of the predecessor).
-pub const DEFAULT_LISTEN: &str = "127.0.0.1:13000";
+pub(crate) const DEFAULT_LISTEN: &str = "127.0.0.1:13000";
 
 /// The default address of gRPC (the port of the predecessor).
-pub const DEFAULT_GRPC_LISTEN: &str = "127.0.0.1:10000";
+pub(crate) const DEFAULT_GRPC_LISTEN: &str = "127.0.0.1:10000";
 
 /// A listening address, or none.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -135,7 +135,7 @@ impl ListenArgs {
     }
 
     /// The same options as arguments.
-    pub fn to_args(&self) -> Vec<OsString> {
+    pub(crate) fn to_args(&self) -> Vec<OsString> {
         let flags = [
             ("listen", self.listen),
             ("grpc-listen", self.grpc_listen),

@@ -229,7 +229,7 @@ impl Kind {
     }
 
     /// The kind that another process calls `name`; unknown names are [`Kind::Failed`].
-    pub fn named(name: &str) -> Kind {
+    pub(crate) fn named(name: &str) -> Kind {
         TABLE.iter().find(|row| row.name == name).map_or(Kind::Failed, |row| row.kind)
     }
 }
@@ -258,14 +258,14 @@ impl Error {
 
     /// The same failure with a more specific hint.
     #[must_use]
-    pub fn hint(mut self, hint: impl Into<String>) -> Error {
+    pub(crate) fn hint(mut self, hint: impl Into<String>) -> Error {
         self.hint = Some(hint.into());
         self
     }
 
     /// The same failure without a hint, if that of the row does not help.
     #[must_use]
-    pub fn without_hint(mut self) -> Error {
+    pub(crate) fn without_hint(mut self) -> Error {
         self.hint = None;
         self
     }

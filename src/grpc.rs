@@ -46,7 +46,7 @@ const LOOK: Duration = Duration::from_secs(1);
 ///
 /// # Errors
 /// [`Kind::Internal`]: the description of the service cannot be read.
-pub fn router(node: &Arc<Node>, guard: Arc<Guard>) -> Result<Router, Error> {
+pub(crate) fn router(node: &Arc<Node>, guard: Arc<Guard>) -> Result<Router, Error> {
     let described = |e: tonic_reflection::server::Error| Error::new(Kind::Internal, format!("gRPC reflection: {e}"));
     let reflection = || {
         tonic_reflection::server::Builder::configure()

@@ -18,7 +18,7 @@ use std::time::SystemTime;
 use wizefs_fs::meter::{self, BOUNDS_US, Reading};
 
 /// The media type of [`text()`].
-pub const MEDIA_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
+pub(crate) const MEDIA_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
 /// All metrics in the text format of OpenMetrics, from a status that has the features and the problems.
 pub(crate) fn text(node: &Node, status: Status) -> Result<String> {

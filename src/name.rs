@@ -41,14 +41,14 @@ impl BucketName {
     }
 
     /// Whether it can be a part of a host name, and so the name of a site.
-    pub fn is_host_name(&self) -> bool {
+    pub(crate) fn is_host_name(&self) -> bool {
         let is_plain = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
         self.0.len() <= 63 && !self.0.ends_with('-') && self.0.bytes().all(is_plain)
     }
 }
 
 /// Whether a part of a path stays out of published sites: names that begin with a dot are notes of programs.
-pub fn is_left_out(part: &[u8]) -> bool {
+pub(crate) fn is_left_out(part: &[u8]) -> bool {
     part.starts_with(b".") && part != b".well-known"
 }
 
@@ -100,7 +100,7 @@ pub enum BucketKind {
 
 impl BucketKind {
     /// The kind that follows from the name: `NAME.zip` is lz, `_NAME.zip` is zip, and everything else is loopback.
-    pub fn of_name(name: &BucketName) -> BucketKind {
+    pub(crate) fn of_name(name: &BucketName) -> BucketKind {
         match (name.as_str().ends_with(".zip"), name.as_str().starts_with('_')) {
             (false, _) => BucketKind::Loopback,
             (true, true) => BucketKind::Zip,
@@ -118,7 +118,7 @@ impl BucketKind {
     }
 
     /// The kind that has this number in a configuration file.
-    pub fn of_number(number: u8) -> Option<BucketKind> {
+    pub(crate) fn of_number(number: u8) -> Option<BucketKind> {
         [BucketKind::Loopback, BucketKind::Zip, BucketKind::Lz].into_iter().find(|kind| kind.number() == number)
     }
 
@@ -164,7 +164,7 @@ impl Target {
 ///
 /// # Errors
 /// [`Kind::BadPath`] names the rule that is broken.
-pub fn bucket_path(bytes: &[u8]) -> Result<BucketPath> {
+pub(crate) fn bucket_path(bytes: &[u8]) -> Result<BucketPath> {
     BucketPath::new(bytes).map_err(|problem| {
         let shown: String = escape(&String::from_utf8_lossy(bytes)).chars().take(80).collect();
         Error::new(Kind::BadPath, format!("{shown:?} is not a path in a bucket: {problem}"))
@@ -172,7 +172,7 @@ pub fn bucket_path(bytes: &[u8]) -> Result<BucketPath> {
 }
 
 /// Text that is safe to print on a terminal: control characters become escapes.
-pub fn escape(text: &str) -> String {
+pub(crate) fn escape(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     for c in text.chars() {
         match c {

@@ -22,34 +22,34 @@ pub(crate) mod stake;
 pub(crate) mod versions;
 pub(crate) mod wallets;
 
-pub use buckets::encryption::key_file;
+pub(crate) use buckets::encryption::key_file;
 pub(crate) use buckets::findings::Finished;
-pub use buckets::imports::Started;
+pub(crate) use buckets::imports::Started;
 pub(crate) use buckets::rescue::Rescue;
-pub use chain::events::Cursor;
-pub use chain::history::{LogQuery, integrity_of_folder, rebuild_folder};
+pub(crate) use chain::events::Cursor;
+pub(crate) use chain::history::{LogQuery, integrity_of_folder, rebuild_folder};
 pub(crate) use cluster::Opening;
 pub(crate) use cluster::membership::own_name;
 pub(crate) use files::PutOptions;
-pub use files::Recorded;
-pub use files::conditions::Conditions;
+pub(crate) use files::Recorded;
+pub(crate) use files::conditions::Conditions;
 pub(crate) use files::foreign::Foreign;
 pub(crate) use files::from_copy::FromCopy;
 pub(crate) use files::guard::Fate;
-pub use files::listing::ListQuery;
+pub(crate) use files::listing::ListQuery;
 pub(crate) use files::order::Order;
 pub(crate) use files::replaced::Replaced;
-pub use files::search::SearchQuery;
+pub(crate) use files::search::SearchQuery;
 pub(crate) use mounts::ending::{MOUNT_WATCHER, Stop};
 pub(crate) use mounts::history::{HISTORY_MOUNTER, HistoryMounts};
-pub use mounts::in_place::uncovered;
-pub use mounts::mountpoint::{ALLOW_OTHERS, may_allow_other, our_mounts};
+pub(crate) use mounts::in_place::uncovered;
+pub(crate) use mounts::mountpoint::{ALLOW_OTHERS, may_allow_other, our_mounts};
 pub(crate) use mounts::notes::MountNotes;
 pub(crate) use mounts::own_path::OWN_PATH_WATCHER;
 pub(crate) use mounts::past::{PastMounts, Shown};
 pub(crate) use mounts::wanted::WantedMounts;
 pub(crate) use sessions::Download;
-pub use sessions::Sessions;
+pub(crate) use sessions::Sessions;
 
 use crate::api;
 use crate::config::Config;
@@ -84,7 +84,7 @@ pub(crate) fn workers() -> impl Iterator<Item = &'static Worker<Node>> {
 
 /// Why this process opened the root.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Role {
+pub(crate) enum Role {
     /// For one command that needs no mount.
     Command,
     /// To serve mounts and requests until its last mount is gone.
@@ -94,7 +94,7 @@ pub enum Role {
 }
 
 /// The process that serves one root. See the module documentation.
-pub struct Node {
+pub(crate) struct Node {
     root: Root,
     role: Role,
     /// Somebody wants the node to stay after its last mount.
@@ -155,11 +155,11 @@ pub struct Node {
 }
 
 /// A bucket in use.
-pub struct OpenBucket {
+pub(crate) struct OpenBucket {
     /// Its name.
-    pub name: BucketName,
+    pub(crate) name: BucketName,
     /// Its id on the ledger.
-    pub id: BucketId,
+    pub(crate) id: BucketId,
     /// The file system. Replaced when a mount asks for other promises, hence the lock.
     fs: RwLock<AnyBucket>,
     /// Of an encrypted bucket: what finds its paths in the ledger.
@@ -187,7 +187,7 @@ impl OpenBucket {
     ///
     /// # Errors
     /// [`Kind::Busy`] when the bucket was closed since it was found.
-    pub fn fs(&self) -> Result<RwLockReadGuard<'_, AnyBucket>> {
+    pub(crate) fn fs(&self) -> Result<RwLockReadGuard<'_, AnyBucket>> {
         self.is_used();
         let fs = self.fs.read();
         if self.closed.load(Ordering::Acquire) {
@@ -238,7 +238,7 @@ impl Node {
     ///
     /// # Errors
     /// Configuration (20-23), the ledger (26), a full disk.
-    pub fn open(config: &Config, lock: RootLock, role: Role, phase: &dyn Fn(&str)) -> Result<Arc<Node>> {
+    pub(crate) fn open(config: &Config, lock: RootLock, role: Role, phase: &dyn Fn(&str)) -> Result<Arc<Node>> {
         crate::offsite::settings::expect_no_rescue(&Root::new(&config.root))?;
         Node::open_any(config, lock, role, phase)
     }
@@ -316,12 +316,12 @@ impl Node {
     }
 
     /// The chain.
-    pub fn ledger(&self) -> &Arc<Ledger> {
+    pub(crate) fn ledger(&self) -> &Arc<Ledger> {
         &self.ledger
     }
 
     /// The root folder.
-    pub fn root(&self) -> &Root {
+    pub(crate) fn root(&self) -> &Root {
         &self.root
     }
 
@@ -351,7 +351,7 @@ impl Node {
     }
 
     /// The address of the node's wallet, and its name.
-    pub fn wallet(&self) -> (String, &'static str) {
+    pub(crate) fn wallet(&self) -> (String, &'static str) {
         (self.wallet.address().to_string(), crate::wallets::DEFAULT)
     }
 
@@ -359,7 +359,7 @@ impl Node {
     ///
     /// # Errors
     /// The kernel cannot say how much space is free.
-    pub fn free_space(&self) -> Result<(u64, Duration)> {
+    pub(crate) fn free_space(&self) -> Result<(u64, Duration)> {
         let space = rustix::fs::statvfs(self.root.path())
             .map_err(|e| Error::io(Kind::Root, "cannot see how much space is free", &e.into()))?;
         let uptime = self.since.elapsed().unwrap_or_default();
@@ -372,7 +372,7 @@ impl Node {
     }
 
     /// Sessions of browsers.
-    pub fn sessions(&self) -> &Arc<Sessions> {
+    pub(crate) fn sessions(&self) -> &Arc<Sessions> {
         &self.sessions
     }
 
@@ -387,23 +387,23 @@ impl Node {
     }
 
     /// Stay after the last mount is gone, until the node is asked to end.
-    pub fn stay(&self) {
+    pub(crate) fn stay(&self) {
         self.stays.store(true, Ordering::Release);
     }
 
     /// Ask the server to stop the node.
-    pub fn request_stop(&self) {
+    pub(crate) fn request_stop(&self) {
         self.runner.stop();
         self.stop.send_replace(true);
     }
 
     /// Whether the node is stopping.
-    pub fn is_stopping(&self) -> bool {
+    pub(crate) fn is_stopping(&self) -> bool {
         *self.stop.borrow()
     }
 
     /// Changes to true when the node is asked to stop.
-    pub fn stopping(&self) -> watch::Receiver<bool> {
+    pub(crate) fn stopping(&self) -> watch::Receiver<bool> {
         self.stop.subscribe()
     }
 
@@ -413,7 +413,7 @@ impl Node {
     }
 
     /// Why the node accepts no writes, does not answer the kernel, or makes nothing final. `None` if it works.
-    pub fn problem(&self) -> Option<String> {
+    pub(crate) fn problem(&self) -> Option<String> {
         let first = health::blockers(self).into_iter().next().or_else(|| Cluster::of(self).stall())?;
         Some(first.message)
     }
@@ -422,7 +422,7 @@ impl Node {
     ///
     /// # Errors
     /// The ledger or a bucket's configuration cannot be read.
-    pub fn status(&self) -> Result<api::Status> {
+    pub(crate) fn status(&self) -> Result<api::Status> {
         let running = self.role != Role::Command;
         let tip = self.ledger.tip();
         let (buckets, witnessed) = (self.buckets()?, self.last_witnessed()?);
@@ -475,7 +475,7 @@ impl Node {
     ///
     /// # Errors
     /// Something could not be settled or sealed. It stays pending until the next start.
-    pub fn close(&self) -> Result<()> {
+    pub(crate) fn close(&self) -> Result<()> {
         // Workers open buckets, so they end first.
         self.runner.shut_down();
         let mut result = self.settle_within(Duration::ZERO);

@@ -28,20 +28,20 @@ const LINE: usize = 4096;
 
 /// Ways to give a passphrase.
 #[derive(Debug, Clone, Default, clap::Args)]
-pub struct PassArgs {
+pub(crate) struct PassArgs {
     /// Read the passphrase from the first line of FILE
     #[arg(long, value_name = "FILE", env = "WIZEFS_PASSFILE", hide_env = true, conflicts_with = "extpass")]
-    pub passfile: Option<PathBuf>,
+    pub(crate) passfile: Option<PathBuf>,
     /// Take the first line that COMMAND prints as the passphrase; it is run without a shell
     #[arg(long, value_name = "COMMAND", env = "WIZEFS_EXTPASS", hide_env = true)]
-    pub extpass: Option<String>,
+    pub(crate) extpass: Option<String>,
 }
 
 /// Bytes that are wiped from memory when they are dropped.
-pub type Secret = Zeroizing<Vec<u8>>;
+pub(crate) type Secret = Zeroizing<Vec<u8>>;
 
 /// A passphrase as it was given.
-pub struct Passphrase {
+pub(crate) struct Passphrase {
     given: Secret,
     /// The same as text, without the byte-order mark and the blanks at the end.
     text: Zeroizing<String>,
@@ -56,7 +56,7 @@ pub struct Passphrase {
 
 impl Passphrase {
     /// Create a passphrase from the bytes `given`. Its text is the first line of `content`.
-    pub fn new(given: Secret, content: &[u8]) -> Passphrase {
+    pub(crate) fn new(given: Secret, content: &[u8]) -> Passphrase {
         let (line, is_unicode) = stored::first_line(content);
         let text = Zeroizing::new(line.trim_end().to_owned());
         let is_flawless = |line: &str| !line.contains(['\0', char::REPLACEMENT_CHARACTER]);
@@ -70,13 +70,13 @@ impl Passphrase {
     }
 
     /// What to do about a wrong passphrase, if its encoding may be the reason.
-    pub fn hint(&self) -> Option<&'static str> {
+    pub(crate) fn hint(&self) -> Option<&'static str> {
         (!self.is_unicode).then_some("the passphrase is not in UTF-8: save its file as UTF-8, and try again")
     }
 
     /// The forms in which it may have been used before, each once: as it was given, as text, with accents joined to their letters
     /// (as most systems type them), and with separate accents (as macOS stores them).
-    pub fn forms(&self) -> Vec<Secret> {
+    pub(crate) fn forms(&self) -> Vec<Secret> {
         let text = self.text.as_bytes().to_vec();
         let composed = self.composed().as_bytes().to_vec();
         let apart = DecomposingNormalizerBorrowed::new_nfd().normalize(&self.text).into_owned().into_bytes();
@@ -90,7 +90,7 @@ impl Passphrase {
     }
 
     /// The form that protects something new. All ways to save or type the passphrase lead to this form.
-    pub fn for_new(&self) -> Secret {
+    pub(crate) fn for_new(&self) -> Secret {
         match self.is_unicode && !self.text.is_empty() {
             true => Zeroizing::new(self.composed().as_bytes().to_vec()),
             false => self.given.clone(),
@@ -101,7 +101,7 @@ impl Passphrase {
     ///
     /// # Errors
     /// Those of `open`. If all forms are wrong, the error for the first one.
-    pub fn open<T, E>(
+    pub(crate) fn open<T, E>(
         &self,
         is_wrong: impl Fn(&E) -> bool,
         mut open: impl FnMut(&[u8]) -> std::result::Result<T, E>,
@@ -138,7 +138,7 @@ impl Passphrase {
 
 impl PassArgs {
     /// Whether a passphrase was given on the command line.
-    pub fn is_given(&self) -> bool {
+    pub(crate) fn is_given(&self) -> bool {
         self.passfile.is_some() || self.extpass.is_some()
     }
 
@@ -146,7 +146,7 @@ impl PassArgs {
     ///
     /// # Errors
     /// [`Kind::Passphrase`] if there is none, or no terminal to ask for it.
-    pub fn read(&self, what: &str) -> Result<Passphrase> {
+    pub(crate) fn read(&self, what: &str) -> Result<Passphrase> {
         match (&self.passfile, &self.extpass) {
             (Some(path), _) => of_file(path),
             (None, Some(command)) => of_program(command),
@@ -158,7 +158,7 @@ impl PassArgs {
     ///
     /// # Errors
     /// As [`PassArgs::read`]; [`Kind::Passphrase`] if the two differ, or if it is certainly not the secret that the user means.
-    pub fn read_new(&self, what: &str) -> Result<Secret> {
+    pub(crate) fn read_new(&self, what: &str) -> Result<Secret> {
         self.read_twice(what).map(|passphrase| passphrase.for_new())
     }
 

@@ -24,14 +24,14 @@ mod votes;
 mod voting_rights;
 
 pub(crate) use address::bind;
-pub use address::reachable_address;
+pub(crate) use address::reachable_address;
 pub(crate) use call::Call;
 pub(crate) use connection::Traffic;
 pub(crate) use content::{Arriving, Holder, PART_BYTES, Part, Wanted};
-pub use invitation::Invitation;
+pub(crate) use invitation::Invitation;
 pub(crate) use invitation::{GOOD_FOR, Guest, Invitations, with_port};
 pub(crate) use join::{Admitted, Asking, expect_no_anchors, expect_no_buckets, expect_no_store, greet, join};
-pub use join::{Joined, Joining};
+pub(crate) use join::{Joined, Joining};
 pub(crate) use keys::key_in;
 pub use keys::{Expected, PeerKeys};
 pub(crate) use link::{CopyPositions, Links, Undelivered, Ways};
@@ -49,7 +49,7 @@ use tokio::sync::watch;
 use wizefs_ledger::LedgerError;
 
 /// Default port for other nodes.
-pub const DEFAULT_PORT: u16 = 12_000;
+pub(crate) const DEFAULT_PORT: u16 = 12_000;
 /// Version of the protocol between nodes.
 pub(crate) const PROTOCOL: u32 = 1;
 /// The newest rules that 0.3.0 knows. A greeting names no release, so they tell its programs from earlier ones.

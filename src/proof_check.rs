@@ -5,7 +5,7 @@ mod compare;
 mod dates;
 pub(crate) mod fingerprint;
 mod page;
-pub mod slice;
+pub(crate) mod slice;
 mod stake;
 mod time;
 
@@ -58,7 +58,7 @@ pub struct Claim<'a> {
 }
 
 /// The first line of a file that opens the commitment to a content.
-pub const OPENING: &str = "wizefs.invalid/opened-content@v1\n";
+pub(crate) const OPENING: &str = "wizefs.invalid/opened-content@v1\n";
 
 /// The text of the file that opens a commitment with this salt.
 pub fn opening_text(salt: &[u8; 32]) -> String {
@@ -69,7 +69,7 @@ pub fn opening_text(salt: &[u8; 32]) -> String {
 ///
 /// # Errors
 /// [`Kind::Damaged`].
-pub fn opening_of(text: &str) -> Result<[u8; 32]> {
+pub(crate) fn opening_of(text: &str) -> Result<[u8; 32]> {
     let salt = text.strip_prefix(OPENING).and_then(|rest| STANDARD.decode(rest.strip_suffix('\n')?).ok());
     let salt = salt.and_then(|salt| salt.try_into().ok());
     salt.ok_or_else(|| damaged("the file that should open the commitment is not one".to_owned()))
@@ -137,7 +137,7 @@ fn is_of_unknown_kind(proof: &ProofFile) -> bool {
 ///
 /// # Errors
 /// [`Kind::Damaged`] if it does not.
-pub fn check_consistency(file: &Path, proof: &str, policy: &Policy) -> Result<Verified> {
+pub(crate) fn check_consistency(file: &Path, proof: &str, policy: &Policy) -> Result<Verified> {
     let proof = ConsistencyFile::parse(proof).map_err(refuted)?;
     let verified = judged("consistency", policy, &proof.checkpoint)?;
     let mut old = Vec::new();
@@ -168,7 +168,7 @@ fn state_verdict(claim: &Claim<'_>) -> Result<Verified> {
 ///
 /// # Errors
 /// As [`verdict`].
-pub fn check_token(file: &Path, text: &str, policy: &Policy) -> Result<Verified> {
+pub(crate) fn check_token(file: &Path, text: &str, policy: &Policy) -> Result<Verified> {
     let proof = TokenProof::parse(text).map_err(refuted)?;
     let (token, key) = proof.check().map_err(refuted)?;
     let mut verified = judged_entry("token", policy, &proof.coinbase)?;

@@ -90,44 +90,44 @@ struct MountEntry {
 
 /// `buckets/ORIGIN/wizefs.conf`: what a bucket is.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct BucketConf {
+pub(crate) struct BucketConf {
     /// The program that created the bucket, for information only.
-    pub creator: String,
+    pub(crate) creator: String,
     /// Format of this file.
-    pub version: u32,
+    pub(crate) version: u32,
     /// The bucket's name.
-    pub origin: BucketName,
+    pub(crate) origin: BucketName,
     /// The absolute path of the backing. For a bucket with its own folder it is only information: the root folder may have been
     /// moved or copied, and a copy must not touch the files of the original.
-    pub originpath: PathBuf,
+    pub(crate) originpath: PathBuf,
     /// 1 loopback, 2 zip, 3 lz.
     #[serde(rename = "type")]
-    pub kind: u8,
+    pub(crate) kind: u8,
     /// The bucket's id: the transaction that created it, lower-case hex.
-    pub id: String,
+    pub(crate) id: String,
     /// The backing existed before, and belongs to the user.
     #[serde(default)]
-    pub adopted: bool,
+    pub(crate) adopted: bool,
     /// Not every file of an adopted directory or archive is in the ledger yet.
     #[serde(default)]
-    pub importing: bool,
+    pub(crate) importing: bool,
     /// The file with the passphrase of encrypted members; never the passphrase itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub passfile: Option<PathBuf>,
+    pub(crate) passfile: Option<PathBuf>,
     /// The folder that is being copied into an encrypted bucket, until the copy is complete.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub source: Option<PathBuf>,
+    pub(crate) source: Option<PathBuf>,
     /// How browsers get the bucket as a site.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub site: Option<SiteNote>,
+    pub(crate) site: Option<SiteNote>,
     /// What the node keeps in the bucket.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub role: Option<BucketRole>,
+    pub(crate) role: Option<BucketRole>,
 }
 
 impl BucketConf {
     /// The description of a new bucket.
-    pub fn new(origin: BucketName, kind: BucketKind, backing: PathBuf, adopted: bool) -> BucketConf {
+    pub(crate) fn new(origin: BucketName, kind: BucketKind, backing: PathBuf, adopted: bool) -> BucketConf {
         BucketConf {
             creator: concat!("wizefs ", env!("CARGO_PKG_VERSION")).to_owned(),
             version: CONF_VERSION,
@@ -148,7 +148,7 @@ impl BucketConf {
     ///
     /// # Errors
     /// [`Kind::ConfigParse`] for a number that this version does not know.
-    pub fn kind(&self) -> Result<BucketKind> {
+    pub(crate) fn kind(&self) -> Result<BucketKind> {
         BucketKind::of_number(self.kind).ok_or_else(|| {
             let text = format!("bucket {} has the unknown type {}", self.origin, self.kind);
             Error::new(Kind::ConfigParse, text)
@@ -158,7 +158,7 @@ impl BucketConf {
 
 /// The buckets of a root folder. The caller holds its lock.
 #[derive(Debug)]
-pub struct Registry {
+pub(crate) struct Registry {
     root: PathBuf,
     /// The content of the file, now or after the next change.
     db: Db,
@@ -175,7 +175,7 @@ impl Registry {
     ///
     /// # Errors
     /// [`Kind::ConfigOpen`] if it cannot be read, [`Kind::ConfigParse`] if it cannot be understood.
-    pub fn open(root: &Path) -> Result<Registry> {
+    pub(crate) fn open(root: &Path) -> Result<Registry> {
         let path = root.join("wizedb.conf");
         let (db, has_notice) = match std::fs::read(&path) {
             Ok(text) => {
@@ -194,17 +194,17 @@ impl Registry {
     }
 
     /// The names of all buckets, sorted.
-    pub fn names(&self) -> impl Iterator<Item = &BucketName> {
+    pub(crate) fn names(&self) -> impl Iterator<Item = &BucketName> {
         self.db.created.keys()
     }
 
     /// Whether this bucket exists.
-    pub fn contains(&self, name: &BucketName) -> bool {
+    pub(crate) fn contains(&self, name: &BucketName) -> bool {
         self.db.created.contains_key(name)
     }
 
     /// The folder with everything about the bucket: `buckets/ORIGIN`.
-    pub fn state_dir(&self, name: &BucketName) -> PathBuf {
+    pub(crate) fn state_dir(&self, name: &BucketName) -> PathBuf {
         self.root.join("buckets").join(name.as_str())
     }
 
@@ -215,7 +215,7 @@ impl Registry {
     }
 
     /// The backing of a bucket that has its own folder.
-    pub fn own_backing(&self, name: &BucketName, kind: BucketKind) -> PathBuf {
+    pub(crate) fn own_backing(&self, name: &BucketName, kind: BucketKind) -> PathBuf {
         let suffix = if name.as_str().ends_with(".zip") { "" } else { ".zip" };
         self.state_dir(name).join(match kind {
             BucketKind::Loopback => "data".to_owned(),
@@ -227,7 +227,7 @@ impl Registry {
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`]; [`Kind::ConfigOpen`] or [`Kind::ConfigParse`] for its `wizefs.conf`.
-    pub fn bucket(&self, name: &BucketName) -> Result<BucketConf> {
+    pub(crate) fn bucket(&self, name: &BucketName) -> Result<BucketConf> {
         if !self.contains(name) {
             return Err(Error::new(Kind::BucketUnknown, format!("no bucket is called {name}")));
         }
@@ -255,20 +255,20 @@ impl Registry {
     }
 
     /// Whether the bucket has its folder, but no `wizefs.conf` in it.
-    pub fn lacks_conf(&self, name: &BucketName) -> bool {
+    pub(crate) fn lacks_conf(&self, name: &BucketName) -> bool {
         let conf = std::fs::symlink_metadata(self.conf_path(name));
         self.state_dir(name).is_dir() && conf.is_err_and(|e| e.kind() == std::io::ErrorKind::NotFound)
     }
 
     /// The backing of the bucket, even if its `wizefs.conf` is damaged.
-    pub fn backing(&self, name: &BucketName) -> Option<PathBuf> {
+    pub(crate) fn backing(&self, name: &BucketName) -> Option<PathBuf> {
         let conf = self.bucket(name).ok().or_else(|| self.known(name, String::new()));
         Some(conf?.originpath)
     }
 
     /// What `wizedb.conf` knows about the bucket with this id. It does not know the passphrase file, or whether an import is
     /// finished. The contents of the bucket's folder show whether the backing is adopted.
-    pub fn known(&self, name: &BucketName, id: String) -> Option<BucketConf> {
+    pub(crate) fn known(&self, name: &BucketName, id: String) -> Option<BucketConf> {
         let created = self.db.created.get(name)?;
         let kind = BucketKind::of_number(created.kind)?;
         let own = self.own_backing(name, kind);
@@ -282,7 +282,7 @@ impl Registry {
     ///
     /// # Errors
     /// [`Kind::ConfigSave`]; [`Kind::ConfigChange`] for a path that JSON cannot contain. Then nothing has changed.
-    pub fn put_bucket(&mut self, conf: &BucketConf) -> Result<()> {
+    pub(crate) fn put_bucket(&mut self, conf: &BucketConf) -> Result<()> {
         let backing = text_of(&conf.originpath)?;
         self.confs.remove(&conf.origin);
         write_json(&self.conf_path(&conf.origin), conf)?;
@@ -297,7 +297,7 @@ impl Registry {
     ///
     /// # Errors
     /// [`Kind::ConfigSave`]; then nothing has changed.
-    pub fn remove_bucket(&mut self, name: &BucketName) -> Result<()> {
+    pub(crate) fn remove_bucket(&mut self, name: &BucketName) -> Result<()> {
         self.confs.remove(name);
         let mut db = self.db.clone();
         db.created.remove(name);
@@ -306,7 +306,7 @@ impl Registry {
     }
 
     /// Where the bucket was last mounted and not unmounted since, by this node or by one that was killed.
-    pub fn mountpoint(&self, name: &BucketName) -> Option<&Path> {
+    pub(crate) fn mountpoint(&self, name: &BucketName) -> Option<&Path> {
         let entry = self.db.mounted.get(&mount_key(name))?;
         Some(&entry.mountpointpath)
     }
@@ -315,7 +315,7 @@ impl Registry {
     ///
     /// # Errors
     /// [`Kind::ConfigSave`]; [`Kind::ConfigChange`] for a path that JSON cannot contain. Then nothing has changed.
-    pub fn set_mountpoint(&mut self, name: &BucketName, mountpoint: &Path) -> Result<()> {
+    pub(crate) fn set_mountpoint(&mut self, name: &BucketName, mountpoint: &Path) -> Result<()> {
         let mut db = self.db.clone();
         let key = mount_key(name);
         let entry = MountEntry { mountpointpath: text_of(mountpoint)?.into(), origin: name.clone() };
@@ -335,7 +335,7 @@ impl Registry {
 
     /// Note that the bucket is no longer mounted, even if the disk refuses the change. The file then follows with the next
     /// change, and readers ask the kernel anyway.
-    pub fn clear_mountpoint(&mut self, name: &BucketName) {
+    pub(crate) fn clear_mountpoint(&mut self, name: &BucketName) {
         self.own_mounts.remove(name);
         let mut db = self.db.clone();
         db.mounted.remove(&mount_key(name));

@@ -82,13 +82,13 @@ fn private_routes() -> Routes {
 }
 
 /// All routes, for callers that need no further check: the socket's owner and this process itself.
-pub fn router(node: Arc<Node>) -> Router {
+pub(crate) fn router(node: Arc<Node>) -> Router {
     let routes = all(&node, Sender::Client).merge(private_routes().router(&node, Sender::Client));
     middleware::private(routes, node)
 }
 
 /// All routes for TCP. Requests that a foreign web page caused are refused, and slow ones are cut off.
-pub fn public_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
+pub(crate) fn public_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
     middleware::public(all(&node, Sender::Client), node, guard, "rest")
 }
 
@@ -108,7 +108,7 @@ fn all(node: &Arc<Node>, sender: Sender) -> Router<Arc<Node>> {
 }
 
 /// Published sites, the card, the boxes and the witness, for everybody.
-pub fn site_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
+pub(crate) fn site_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
     let serve = move |request: Request| {
         let (node, guard) = (Arc::clone(&node), Arc::clone(&guard));
         async move {
@@ -123,7 +123,7 @@ pub fn site_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
 }
 
 /// The predecessor's chain routes alone, as its own service had them.
-pub fn chain_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
+pub(crate) fn chain_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
     let routes = chain::routes()
         .get("/", Need::Any, chain::home, about("A greeting with the chain's id").reply::<String>())
         .router(&node, Sender::Client)
@@ -132,7 +132,7 @@ pub fn chain_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
 }
 
 /// The routes for keys and values alone, as the predecessor's separate service had them.
-pub fn key_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
+pub(crate) fn key_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
     let routes = values::listener_routes().router(&node, Sender::Client).fallback(unknown_route);
     middleware::public(routes, node, guard, "key")
 }

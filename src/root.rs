@@ -4,7 +4,7 @@ pub(crate) mod container;
 pub(crate) mod format;
 pub(crate) mod problems;
 pub(crate) mod rows;
-pub mod socket;
+pub(crate) mod socket;
 pub(crate) mod trial;
 
 use crate::error::{Error, Kind, Result};
@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// How long a command waits until another command releases the root folder.
-pub const LOCK_PATIENCE: Duration = Duration::from_secs(10);
+pub(crate) const LOCK_PATIENCE: Duration = Duration::from_secs(10);
 
 /// How often a waiting command tries again.
 pub(crate) const LOCK_INTERVAL: Duration = Duration::from_millis(20);
@@ -41,13 +41,13 @@ impl Root {
     }
 
     /// Whether it is on a read-only disk.
-    pub fn is_read_only(&self) -> bool {
+    pub(crate) fn is_read_only(&self) -> bool {
         let disk = rustix::fs::statvfs(&self.0);
         disk.is_ok_and(|disk| disk.f_flag.contains(rustix::fs::StatVfsMountFlags::RDONLY))
     }
 
     /// The owner, if root is working in the folder of another user.
-    pub fn other_owner(&self) -> Option<u32> {
+    pub(crate) fn other_owner(&self) -> Option<u32> {
         let owner = std::fs::metadata(&self.0).ok()?.uid();
         (rustix::process::geteuid().is_root() && owner != 0).then_some(owner)
     }
@@ -83,7 +83,7 @@ impl Root {
     }
 
     /// The key that signs checkpoints.
-    pub fn log_key(&self) -> PathBuf {
+    pub(crate) fn log_key(&self) -> PathBuf {
         self.wallets().join("log.key")
     }
 
@@ -93,7 +93,7 @@ impl Root {
     }
 
     /// The keys that open letters.
-    pub fn sealing_key(&self) -> PathBuf {
+    pub(crate) fn sealing_key(&self) -> PathBuf {
         self.wallets().join("sealing.key")
     }
 
@@ -108,7 +108,7 @@ impl Root {
     }
 
     /// The log of a background node.
-    pub fn log_file(&self) -> PathBuf {
+    pub(crate) fn log_file(&self) -> PathBuf {
         self.0.join("node.log")
     }
 
@@ -143,7 +143,7 @@ impl Root {
     ///
     /// # Errors
     /// [`Kind::Root`] if the file cannot be written.
-    pub fn create_users(&self) -> Result<()> {
+    pub(crate) fn create_users(&self) -> Result<()> {
         let path = self.users();
         let made = OpenOptions::new().write(true).create_new(true).mode(0o644).open(&path);
         match made.and_then(|mut file| file.write_all(USERS.as_bytes())) {
@@ -238,7 +238,7 @@ impl RootLock {
     ///
     /// # Errors
     /// As [`RootLock::take`].
-    pub fn wait_until_free(root: &Root, mut is_next: impl FnMut() -> bool) -> Result<bool> {
+    pub(crate) fn wait_until_free(root: &Root, mut is_next: impl FnMut() -> bool) -> Result<bool> {
         let mut next = false;
         let waited = RootLock::wait(root, || {
             next = is_next();

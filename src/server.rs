@@ -4,10 +4,10 @@
 //! serves until programs have left its mounts. When it stops, the socket closes first. Then requests in progress are answered, buckets are unmounted (those in use are detached), and the
 //! remaining changes are settled and sealed.
 
-pub mod background;
+pub(crate) mod background;
 mod renewal;
-pub mod supervisor;
-pub mod tls;
+pub(crate) mod supervisor;
+pub(crate) mod tls;
 mod users;
 
 use crate::api;
@@ -49,11 +49,11 @@ const MOUNT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The mount that a node makes when it starts.
 #[derive(Debug, Clone)]
-pub struct FirstMount {
+pub(crate) struct FirstMount {
     /// The bucket.
-    pub bucket: BucketName,
+    pub(crate) bucket: BucketName,
     /// Its options.
-    pub request: api::MountRequest,
+    pub(crate) request: api::MountRequest,
     /// Only for a mount of the past.
     pub(crate) when: Option<When>,
 }
@@ -447,6 +447,6 @@ fn names_of(config: &Config) -> Vec<String> {
 }
 
 /// The error of `wizefs node` if another node serves the root.
-pub fn already_running(config: &Config) -> Error {
+pub(crate) fn already_running(config: &Config) -> Error {
     locked(&Root::new(&config.root))
 }

@@ -11,7 +11,7 @@ pub mod stdin;
 mod table;
 pub(crate) mod warnings;
 
-pub use crate::quantity::{count, short, size};
+pub(crate) use crate::quantity::{count, short, size};
 pub use progress::{Measure, Progress};
 pub use table::Table;
 
@@ -65,7 +65,7 @@ impl Terminal {
     }
 
     /// Whether a person is there to answer.
-    pub fn is_interactive(&self) -> bool {
+    pub(crate) fn is_interactive(&self) -> bool {
         std::io::stdin().is_terminal() && std::io::stderr().is_terminal() && !self.json
     }
 
@@ -109,7 +109,7 @@ impl Terminal {
     }
 
     /// Print a command that the user may want next.
-    pub fn hint(&self, text: &str) {
+    pub(crate) fn hint(&self, text: &str) {
         if !self.quiet && !self.json {
             talk(&format!("\x1b[2mhint: {}\x1b[0m", escape(&self.pasted(text))));
         }
@@ -119,7 +119,7 @@ impl Terminal {
     ///
     /// # Errors
     /// The terminal cannot be read; [`Kind::Signal`].
-    pub fn confirm(&self, question: &str) -> Result<bool> {
+    pub(crate) fn confirm(&self, question: &str) -> Result<bool> {
         Ok(YES.contains(&self.ask(&format!("{question} [y/N]"))?.trim()))
     }
 
@@ -198,7 +198,7 @@ impl Terminal {
     }
 
     /// The mark of a good or bad result in data.
-    pub fn mark(&self, good: bool) -> &'static str {
+    pub(crate) fn mark(&self, good: bool) -> &'static str {
         match (good, self.marks) {
             (true, true) => "✓",
             (true, false) => "+",
@@ -208,7 +208,7 @@ impl Terminal {
     }
 
     /// The sign for an empty cell of a table.
-    pub fn dash(&self) -> &'static str {
+    pub(crate) fn dash(&self) -> &'static str {
         if self.marks { "–" } else { "-" }
     }
 

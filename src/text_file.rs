@@ -8,7 +8,7 @@ use std::borrow::Cow;
 ///
 /// # Errors
 /// The bytes are not text. The message begins with "it".
-pub fn decode(bytes: &[u8]) -> Result<String, String> {
+pub(crate) fn decode(bytes: &[u8]) -> Result<String, String> {
     text_in(bytes).map(Cow::into_owned)
 }
 
@@ -57,7 +57,7 @@ pub(crate) fn tidy(bytes: &[u8]) -> String {
 ///
 /// # Errors
 /// Why the text is not the expected JSON.
-pub fn json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
+pub(crate) fn json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
     let text = text_in(bytes)?;
     serde_json::from_str(&text).map_err(|problem| mistake(&text).map_or_else(|| problem.to_string(), str::to_owned))
 }

@@ -118,7 +118,7 @@ fn is_journal() -> bool {
 ///
 /// # Errors
 /// The file cannot be opened.
-pub fn to_file(path: &Path) -> Result<()> {
+pub(crate) fn to_file(path: &Path) -> Result<()> {
     let mut sink = SINK.lock();
     if matches!(*sink, Sink::Journal) {
         return Ok(());
@@ -130,7 +130,7 @@ pub fn to_file(path: &Path) -> Result<()> {
 }
 
 /// Open the file again after another program has rotated it. False if there is no file, and SIGHUP keeps its usual meaning.
-pub fn reopen() -> bool {
+pub(crate) fn reopen() -> bool {
     match &mut *SINK.lock() {
         Sink::Stderr => false,
         Sink::Journal => true,
@@ -154,7 +154,7 @@ pub fn filter() -> String {
 ///
 /// # Errors
 /// [`Kind::Usage`] if it is not valid.
-pub fn set_filter(text: &str) -> Result<()> {
+pub(crate) fn set_filter(text: &str) -> Result<()> {
     let filter = parse(text)?;
     match SETTING.get() {
         Some(setting) => setting.handle.reload(filter).map_err(|e| refused(text, &e)),

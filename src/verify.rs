@@ -16,7 +16,7 @@ mod resume;
 pub(crate) mod scheduled;
 
 pub(crate) use changes::{MOUNTER, accept_reviewed, look_for_changes, review};
-pub use kept::{begin, run_alone};
+pub(crate) use kept::begin;
 pub(crate) use repair::repair;
 
 use crate::api::{self, VerifyLine, VerifyPath, VerifyProgress, VerifySummary};
@@ -47,11 +47,11 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 /// What to report besides differences.
 #[derive(Debug, Clone, Copy, Default, serde::Deserialize, utoipa::IntoParams)]
 #[serde(default)]
-pub struct Tell {
+pub(crate) struct Tell {
     /// Also each match.
-    pub verbose: bool,
+    pub(crate) verbose: bool,
     /// Also the progress from time to time.
-    pub progress: bool,
+    pub(crate) progress: bool,
 }
 
 /// Compare all buckets, one bucket, or a path in one, and report each difference and what else is requested. The summary comes
@@ -59,7 +59,7 @@ pub struct Tell {
 ///
 /// # Errors
 /// Those that prevent the comparison, also of a part: a locked bucket, or a copy that cannot be updated. Differences are lines.
-pub fn run(
+pub(crate) fn run(
     node: &Node,
     scope: Option<(&BucketName, &BucketPath)>,
     detail: Tell,

@@ -11,27 +11,25 @@ use std::path::{Path, PathBuf};
 use wizefs_ledger::{AddressHash, KeyError, Label, Wallet, WalletFile};
 
 /// The wallet that signs the changes in buckets, seals blocks and gets the coins.
-pub const DEFAULT: &str = "default";
+pub(crate) const DEFAULT: &str = "default";
 /// Names that other keys in the folder use.
 const TAKEN: [&str; 4] = ["log.key", "node.key", "sealing.key", "witness.key"];
 
 /// A wallet in the root folder.
-pub struct Kept {
+pub(crate) struct Kept {
     /// Its name.
-    pub name: String,
+    pub(crate) name: String,
     /// The address of its key. After a rotation, only the ledger knows the wallet's own address.
-    pub address: AddressHash,
+    pub(crate) address: AddressHash,
     /// Its key file.
-    pub file: WalletFile,
-    /// Its path.
-    pub path: PathBuf,
+    pub(crate) file: WalletFile,
 }
 
 /// The path of the wallet with this name, whether or not it exists.
 ///
 /// # Errors
 /// [`Kind::Usage`] if this cannot be a name.
-pub fn path(root: &Root, name: &str) -> Result<PathBuf> {
+pub(crate) fn path(root: &Root, name: &str) -> Result<PathBuf> {
     if Label::new(name).is_err() || TAKEN.contains(&name) {
         let error = Error::new(Kind::Usage, format!("{name:?} cannot be the name of a wallet"));
         return Err(
@@ -45,7 +43,7 @@ pub fn path(root: &Root, name: &str) -> Result<PathBuf> {
 ///
 /// # Errors
 /// The folder cannot be read.
-pub fn list(root: &Root) -> Result<Vec<Kept>> {
+pub(crate) fn list(root: &Root) -> Result<Vec<Kept>> {
     Ok(files(root)?.into_iter().filter_map(Result::ok).collect())
 }
 
@@ -53,7 +51,7 @@ pub fn list(root: &Root) -> Result<Vec<Kept>> {
 ///
 /// # Errors
 /// As [`list`].
-pub fn unread(root: &Root) -> Result<Vec<KeyError>> {
+pub(crate) fn unread(root: &Root) -> Result<Vec<KeyError>> {
     Ok(files(root)?.into_iter().filter_map(Result::err).collect())
 }
 
@@ -67,7 +65,7 @@ fn files(root: &Root) -> Result<Vec<std::result::Result<Kept, KeyError>>> {
     files.sort();
     let read = |(path, name): (PathBuf, String)| {
         let file = WalletFile::read(&path)?;
-        Ok(Kept { name, address: file.public().address(), file, path })
+        Ok(Kept { name, address: file.public().address(), file })
     };
     Ok(files.into_iter().map(read).collect())
 }
@@ -76,12 +74,12 @@ fn files(root: &Root) -> Result<Vec<std::result::Result<Kept, KeyError>>> {
 ///
 /// # Errors
 /// [`Kind::NotFound`] if there is none; [`Kind::ConfigParse`] if its file is damaged.
-pub fn find(root: &Root, name_or_address: &str) -> Result<Kept> {
+pub(crate) fn find(root: &Root, name_or_address: &str) -> Result<Kept> {
     if let Ok(path) = path(root, name_or_address)
         && path.exists()
     {
         let file = WalletFile::read(&path).map_err(failed)?;
-        return Ok(Kept { name: name_or_address.to_owned(), address: file.public().address(), file, path });
+        return Ok(Kept { name: name_or_address.to_owned(), address: file.public().address(), file });
     }
     let address = name_or_address.parse::<AddressHash>().ok();
     let found = list(root)?.into_iter().find(|wallet| Some(wallet.address) == address);
@@ -96,7 +94,7 @@ impl Kept {
     ///
     /// # Errors
     /// [`Kind::Passphrase`].
-    pub fn open(&self, pass: &PassArgs) -> Result<Wallet> {
+    pub(crate) fn open(&self, pass: &PassArgs) -> Result<Wallet> {
         match &self.file {
             WalletFile::Plain(wallet) => Ok(wallet.clone()),
             WalletFile::Sealed(_) => Ok(open(&self.file, &pass.read(&format!("wallet {}", self.name))?)?.0),
@@ -104,7 +102,7 @@ impl Kept {
     }
 
     /// Whether a passphrase protects it.
-    pub fn is_sealed(&self) -> bool {
+    pub(crate) fn is_sealed(&self) -> bool {
         matches!(self.file, WalletFile::Sealed(_))
     }
 }
@@ -113,7 +111,7 @@ impl Kept {
 ///
 /// # Errors
 /// [`Kind::Passphrase`] when it is wrong.
-pub fn open(file: &WalletFile, passphrase: &Passphrase) -> Result<(Wallet, Secret)> {
+pub(crate) fn open(file: &WalletFile, passphrase: &Passphrase) -> Result<(Wallet, Secret)> {
     let is_wrong = |error: &KeyError| matches!(error, KeyError::Passphrase(_));
     passphrase.open(is_wrong, |form| file.open(form)).map_err(|error| match passphrase.hint() {
         Some(hint) if is_wrong(&error) => failed(error).hint(hint),
@@ -125,7 +123,7 @@ pub fn open(file: &WalletFile, passphrase: &Passphrase) -> Result<(Wallet, Secre
 ///
 /// # Errors
 /// [`Kind::FileExists`] if the name is taken; [`Kind::Usage`] for an invalid one.
-pub fn keep(root: &Root, name: &str, wallet: &Wallet, passphrase: Option<&[u8]>) -> Result<PathBuf> {
+pub(crate) fn keep(root: &Root, name: &str, wallet: &Wallet, passphrase: Option<&[u8]>) -> Result<PathBuf> {
     let path = path(root, name)?;
     save(wallet, &path, passphrase)?;
     Ok(path)
@@ -135,7 +133,7 @@ pub fn keep(root: &Root, name: &str, wallet: &Wallet, passphrase: Option<&[u8]>)
 ///
 /// # Errors
 /// [`Kind::FileExists`]; the file cannot be written.
-pub fn save(wallet: &Wallet, path: &Path, passphrase: Option<&[u8]>) -> Result<()> {
+pub(crate) fn save(wallet: &Wallet, path: &Path, passphrase: Option<&[u8]>) -> Result<()> {
     let saved = match passphrase {
         Some(passphrase) => wallet.save_sealed(path, passphrase),
         None => wallet.save(path),
@@ -152,7 +150,7 @@ pub fn save(wallet: &Wallet, path: &Path, passphrase: Option<&[u8]>) -> Result<(
 ///
 /// # Errors
 /// Those of `attempt`; [`Kind::Spent`] if that happens too often.
-pub fn until_unspent<T>(mut attempt: impl FnMut() -> Result<T>) -> Result<T> {
+pub(crate) fn until_unspent<T>(mut attempt: impl FnMut() -> Result<T>) -> Result<T> {
     /// In each round one of the competing transfers succeeds, so this is enough for a realistic number of them.
     const MOST_ATTEMPTS: usize = 256;
     for _ in 1..MOST_ATTEMPTS {
@@ -165,7 +163,7 @@ pub fn until_unspent<T>(mut attempt: impl FnMut() -> Result<T>) -> Result<T> {
 }
 
 /// A failure with a key file.
-pub fn failed(error: KeyError) -> Error {
+pub(crate) fn failed(error: KeyError) -> Error {
     match &error {
         KeyError::Passphrase(_) | KeyError::Sealed(_) => Error::new(Kind::Passphrase, error.to_string()),
         KeyError::Malformed(_) => Error::new(Kind::ConfigParse, error.to_string()),

@@ -29,7 +29,7 @@ static STREAMS: Semaphore = Semaphore::const_new(128);
 type Work = Box<dyn FnOnce(&mut Lines) -> Result<()> + Send>;
 
 /// Where a worker writes its lines. `Break` means that the client is gone and the work should stop.
-pub struct Lines {
+pub(crate) struct Lines {
     sender: Sender<Result<Bytes>>,
     batch: Vec<u8>,
     sent: Instant,
@@ -37,7 +37,7 @@ pub struct Lines {
 
 impl Lines {
     /// Add a line.
-    pub fn line(&mut self, value: &impl Serialize) -> ControlFlow<()> {
+    pub(crate) fn line(&mut self, value: &impl Serialize) -> ControlFlow<()> {
         if serde_json::to_writer(&mut self.batch, value).is_err() {
             return ControlFlow::Break(());
         }
@@ -50,12 +50,12 @@ impl Lines {
     }
 
     /// Whether the client is still there, for work that has not found anything for a while.
-    pub fn are_read(&self) -> ControlFlow<()> {
+    pub(crate) fn are_read(&self) -> ControlFlow<()> {
         if self.sender.is_closed() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     }
 
     /// Send the lines so far, for example before waiting for more.
-    pub fn flush(&mut self) -> ControlFlow<()> {
+    pub(crate) fn flush(&mut self) -> ControlFlow<()> {
         self.sent = Instant::now();
         if self.batch.is_empty() {
             return self.are_read();

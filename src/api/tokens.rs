@@ -5,7 +5,7 @@ use crate::name::BucketName;
 use serde::{Deserialize, Serialize};
 
 /// Where the port for strangers has the token of a content. Its id follows.
-pub const PUBLIC_TOKENS: &str = "/.well-known/wizefs/token/";
+pub(crate) const PUBLIC_TOKENS: &str = "/.well-known/wizefs/token/";
 
 /// A token: ERC-721 metadata, with its owner and its users.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]

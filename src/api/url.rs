@@ -21,7 +21,7 @@ pub(crate) fn route(bucket: &BucketName, name: &str, path: &BucketPath) -> Strin
 }
 
 /// A path in a bucket. Its slashes are kept.
-pub fn segments(bytes: &[u8]) -> String {
+pub(crate) fn segments(bytes: &[u8]) -> String {
     percent_encode(bytes, PLAIN_PATH).to_string()
 }
 

@@ -20,7 +20,7 @@ const PATIENCE: Duration = Duration::from_secs(5);
 static OUT: OnceLock<Terminal> = OnceLock::new();
 
 /// Set where to print the warnings of replies, and why a command waits.
-pub fn say_on(out: Terminal) {
+pub(crate) fn say_on(out: Terminal) {
     OUT.get_or_init(|| out);
 }
 

@@ -49,7 +49,7 @@ pub struct Args {
 ///
 /// # Errors
 /// As `Node::accept`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let Target { bucket, path, .. } = super::real_path::target(context, &args.target)?;
     if args.all {
         return accept_all(context, args, &bucket, &path);

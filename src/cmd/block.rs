@@ -33,7 +33,7 @@ pub struct MineArgs {}
 ///
 /// # Errors
 /// There is no block with that height or hash.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let which = args.which.as_deref().map_or_else(String::new, |which| format!("/{}", segment(which.as_bytes())));
     let block: Block = context.with_node(|client| client.get(&format!("/v1/blocks{which}")))?;
     if context.out.json { context.out.document(&block) } else { show(context, &block) }
@@ -43,7 +43,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
 ///
 /// # Errors
 /// As `Node::mine`.
-pub fn mine(context: &Context, _args: &MineArgs) -> Result<()> {
+pub(crate) fn mine(context: &Context, _args: &MineArgs) -> Result<()> {
     let block: Block = context.with_node(|client| client.call(Method::POST, "/v1/mine", None::<&()>))?;
     if context.out.json {
         return context.out.document(&block);

@@ -53,7 +53,7 @@ enum What {
 
 impl Args {
     /// Whether the command may be the first one in a root folder.
-    pub fn makes_root(&self) -> bool {
+    pub(crate) fn makes_root(&self) -> bool {
         matches!(self.what, What::Add { .. } | What::Use { .. })
     }
 }
@@ -62,7 +62,7 @@ impl Args {
 ///
 /// # Errors
 /// As `Node::add_box`, `Node::use_box` and `Node::remove_box`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let (out, uri) = (&context.out, |name: &str| format!("/v1/boxes/{}", segment(name.as_bytes())));
     context.with_node(|client| {
         let boxes: Boxes = match &args.what {

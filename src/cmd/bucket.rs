@@ -95,7 +95,7 @@ enum What {
 ///
 /// # Errors
 /// As `Node::set_copies` and `Node::change_passphrase`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     match &args.what {
         What::Copies { origin, copies } => show_copies(context, &BucketName::new(origin)?, *copies),
         What::Readers { origin, readers, none } => {

@@ -49,7 +49,7 @@ pub struct Args {
 ///
 /// # Errors
 /// As `Node::messages` and `Node::send_message`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let out = &context.out;
     let Some(who) = &args.who else { return context.with_node(|client| list(out, client)) };
     let people: Vec<&str> = who.split(',').map(str::trim).collect();

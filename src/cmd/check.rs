@@ -27,7 +27,7 @@ pub struct Args {
 ///
 /// # Errors
 /// As `Node::check`.
-pub fn run(context: &Context, args: &Args) -> Result<u8> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<u8> {
     let name = meant::bucket(context, &args.origin, ForPart::Command("verify"))?;
     let uri = format!("/v1/buckets/{}/check", segment(args.origin.as_bytes()));
     let mut checked: Checked = context.with_node(|client| client.get(&uri))?;

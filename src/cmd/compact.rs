@@ -26,7 +26,7 @@ pub struct Args {
 ///
 /// # Errors
 /// As `Node::compact`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let name = meant::bucket(context, &args.origin, ForPart::WholeBucket)?;
     let uri = format!("/v1/buckets/{}/compact", segment(name.as_str().as_bytes()));
     let compacted: Compacted = context.with_node(|client| client.call(Method::POST, &uri, None::<&()>))?;

@@ -64,7 +64,7 @@ enum What {
 
 impl Args {
     /// Whether the command may be the first one in a root folder.
-    pub fn makes_root(&self) -> bool {
+    pub(crate) fn makes_root(&self) -> bool {
         matches!(self.what, What::Card { .. } | What::Add { .. })
     }
 }
@@ -73,7 +73,7 @@ impl Args {
 ///
 /// # Errors
 /// As `Node::card`, `Node::add_contact` and `Node::remove_contact`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let (out, uri) = (&context.out, |name: &str| format!("/v1/contacts/{}", segment(name.as_bytes())));
     let changed: ContactChanged = match &args.what {
         What::Card { output, name, age } => {

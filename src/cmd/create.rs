@@ -82,7 +82,7 @@ pub struct Args {
 ///
 /// # Errors
 /// As `Node::create` and `Node::mount`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     if args.passfile.is_some() && args.from.is_none() && !args.encrypt {
         let text = "--passfile needs --encrypt, or --from with an archive that has encrypted members";
         return Err(Error::new(Kind::Usage, text));

@@ -46,7 +46,7 @@ pub struct Args {
 ///
 /// # Errors
 /// As `Node::delete`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let for_file = if args.dry_run { "remove --dry-run" } else { "remove" };
     let name = meant::bucket(context, &args.origin, ForPart::Command(for_file))?;
     context.prepare_erasure()?;

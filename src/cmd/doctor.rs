@@ -104,7 +104,7 @@ struct Report<'a> {
 ///
 /// # Errors
 /// The result cannot be written.
-pub fn run(context: &Context, args: &Args) -> Result<u8> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<u8> {
     let mut found = machine::check(args.fix);
     match context.serving_config(&args.listen) {
         Ok(config) => found.extend(root(context, &config, args.fix)),

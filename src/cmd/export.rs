@@ -78,7 +78,7 @@ fn expect_writable(wanted: &Path) -> io::Result<()> {
 ///
 /// # Errors
 /// [`Kind::FileExists`]; [`Kind::NotKept`], [`Kind::Damaged`] or [`Kind::Busy`] for a content that cannot be had.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let Target { bucket, path, .. } = super::real_path::target(context, &args.target)?;
     let (out, failed) = (&context.out, |error| cannot_write(&args.file, &error));
     let is_archive = args.file.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("zip"));

@@ -58,7 +58,7 @@ pub struct Args {
 
 impl Args {
     /// Whether the sites are meant that are followed already.
-    pub fn is_of_all(&self) -> bool {
+    pub(crate) fn is_of_all(&self) -> bool {
         self.url.is_none()
     }
 }
@@ -67,7 +67,7 @@ impl Args {
 ///
 /// # Errors
 /// [`Kind::Damaged`], [`Kind::Untrusted`], [`Kind::Unreachable`]; as `Node::change_site`. Of several, the first failure.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     if let Some((shard, bucket)) = args.url.as_deref().and_then(listed::parse) {
         let name = args.name.as_deref().map_or_else(|| Ok(bucket.clone()), BucketName::new)?;
         let done = context.with_node(|client| {

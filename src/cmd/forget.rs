@@ -61,7 +61,7 @@ pub struct Args {
 ///
 /// # Errors
 /// [`crate::error::Kind::Refused`] for a transaction that is unknown, pending, current or not about a file, and under a hold.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     context.prepare_erasure()?;
     match &args.content {
         Some(target) => forget_contents(context, args, target),

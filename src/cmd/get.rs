@@ -60,7 +60,7 @@ struct Fetched {
 ///
 /// # Errors
 /// [`Kind::FileExists`] without `--force`, [`Kind::Damaged`] if content and ledger differ; as `Node::get`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let (bucket, path, dest) = operands(context, args)?;
     let Some((_, name)) = path.split_last() else {
         return Err(Error::new(Kind::Usage, "name the file to get, with its bucket").hint("wizefs get ORIGIN/PATH"));

@@ -34,7 +34,7 @@ pub struct Args {
 ///
 /// # Errors
 /// As `Node::hand`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let name = meant::bucket(context, &args.origin, ForPart::WholeBucket)?;
     let uri = format!("/v1/buckets/{}/home", segment(name.as_str().as_bytes()));
     let request = HandRequest { node: args.node.clone(), force: args.force };

@@ -30,7 +30,7 @@ pub struct Args {
 ///
 /// # Errors
 /// The check could not run.
-pub fn run(context: &Context, args: &Args) -> Result<u8> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<u8> {
     let what = if args.rebuild { "rebuilding from the chain" } else { "checking the chain" };
     let progress = Progress::start(&context.out, what, Measure::Transactions, None);
     let mut heard = |Replayed { done, total }| {

@@ -42,7 +42,7 @@ pub struct Args {
 ///
 /// # Errors
 /// As `Node::invite`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let request = InviteRequest {
         at: args.at.clone(),
         name: args.name.as_ref().map(Label::to_string),

@@ -54,7 +54,7 @@ pub(super) fn label(text: &str) -> Result<Label, String> {
 ///
 /// # Errors
 /// As `peer::join`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     if args.invitation.is_for_shard {
         return join_as_shard(context, args);
     }

@@ -35,7 +35,7 @@ pub struct Args {
 ///
 /// # Errors
 /// As `Node::remove_node`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     if args.shard {
         return end_shard(context, args);
     }

@@ -43,7 +43,7 @@ pub struct Args {
 
 impl Args {
     /// Whether the command lists all buckets.
-    pub fn is_of_all(&self) -> bool {
+    pub(crate) fn is_of_all(&self) -> bool {
         self.target.is_none()
     }
 }
@@ -52,7 +52,7 @@ impl Args {
 ///
 /// # Errors
 /// As `Node::list`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let Some(target) = args.target.as_deref().map(|typed| super::real_path::target(context, typed)).transpose()? else {
         let found: Buckets = match missing_root(context)? {
             None => context.with_node(|client| client.get("/v1/buckets"))?,

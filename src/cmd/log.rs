@@ -35,7 +35,7 @@ pub struct Args {
 ///
 /// # Errors
 /// As `Node::log`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let target = args.target.as_deref().map(|typed| super::real_path::target(context, typed)).transpose()?;
     let scope = match &target {
         None => "/v1/log".to_owned(),

@@ -14,7 +14,7 @@ const SYSTEM_ROOT: &str = "/var/lib/wizefs";
 
 /// Whether the node starts when you log in.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
-pub enum Switch {
+pub(crate) enum Switch {
     /// It does.
     On,
     /// It does not.
@@ -41,7 +41,7 @@ pub struct Args {
 ///
 /// # Errors
 /// As `autostart::set`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let root = context.config()?.root;
     if let Some(switch) = args.switch {
         autostart::set(&root, switch == Switch::On)?;

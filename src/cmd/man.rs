@@ -26,7 +26,7 @@ pub struct Args {
 ///
 /// # Errors
 /// The folder cannot be written.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let cannot =
         |path: &Path, e: &std::io::Error| Error::io(Kind::Failed, format!("cannot write {}", path.display()), e);
     std::fs::create_dir_all(&args.dir).map_err(|e| cannot(&args.dir, &e))?;

@@ -99,7 +99,7 @@ pub struct Args {
 
 impl Args {
     /// Whether the node stays in the foreground.
-    pub fn is_foreground(&self) -> bool {
+    pub(crate) fn is_foreground(&self) -> bool {
         self.fg
     }
 }
@@ -108,7 +108,7 @@ impl Args {
 ///
 /// # Errors
 /// As `Node::mount` and `server::run`; [`Kind::Background`] if the node dies without a message.
-pub fn run(context: &Context, args: &Args) -> Result<u8> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<u8> {
     let bucket = match args.at.is_some() || args.history.is_some() {
         true => super::real_path::bucket(context, &args.origin)?,
         false => meant::bucket(context, &args.origin, ForPart::WholeBucket)?,
@@ -284,7 +284,7 @@ fn ask(client: &Client, first: &FirstMount, query: &str) -> Result<Mounted> {
 
 /// Whether the bucket is already mounted there: mount(8) calls us again for lines of fstab that are mounted. After umount(8),
 /// the node learns of it a moment later than the kernel, so both are asked.
-pub fn is_there(context: &Context, args: &Args) -> bool {
+pub(crate) fn is_there(context: &Context, args: &Args) -> bool {
     let Some(wanted) = args.mountpoint.as_deref().and_then(|place| super::absolute(place).ok()) else { return false };
     if !our_mounts().is_ok_and(|mounts| mounts.contains(&wanted)) {
         return false;

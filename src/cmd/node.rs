@@ -31,7 +31,7 @@ pub struct Args {
 
 impl Args {
     /// Whether the node stays in the foreground.
-    pub fn is_foreground(&self) -> bool {
+    pub(crate) fn is_foreground(&self) -> bool {
         self.fg
     }
 }
@@ -40,7 +40,7 @@ impl Args {
 ///
 /// # Errors
 /// [`Kind::RootLocked`] if a node is already running; as `server::run`.
-pub fn run(context: &Context, args: &Args) -> Result<u8> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<u8> {
     let config = context.serving_config(&args.listen).inspect_err(|error| announce_bad_settings(context, error))?;
     if let Some(client) = Client::running(&config)? {
         args.listen.agree(|| client.get("/v1/status"))?;

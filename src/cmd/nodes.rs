@@ -48,7 +48,7 @@ pub struct Args {
 ///
 /// # Errors
 /// No node answers.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     if args.policy {
         let uri = if args.c2sp { "/v1/nodes/policy?c2sp=true" } else { "/v1/nodes/policy" };
         let found: NodePolicy = context.with_node(|client| client.get(uri))?;

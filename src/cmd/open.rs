@@ -82,7 +82,7 @@ impl Args {
 ///
 /// # Errors
 /// [`Kind::Unauthorised`] if it is sealed for somebody else; [`Kind::Passphrase`]; [`Kind::Damaged`]; [`Kind::FileExists`].
-pub fn run(context: &Context, args: &Args) -> Result<u8> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<u8> {
     open(context, args).map_err(|error| match error.kind {
         Kind::Damaged if args.has_blanks() => {
             let text = format!("cannot open {}: it has blanks at the beginning or end of a line", args.file.display());

@@ -84,7 +84,7 @@ pub(super) fn beside(proof: &Path, ending: &str) -> PathBuf {
 ///
 /// # Errors
 /// As `Node::prove` and `Node::slice`; [`Kind::FileExists`] for a file that is not a proof.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     if let Some(size) = args.since {
         let proof: Consistency =
             context.with_node(|client| client.get(&format!("/v1/log/since/{size}?anchor=true")))?;

@@ -135,7 +135,7 @@ fn name_of(args: &Args, source: &Source) -> Result<BucketName> {
 ///
 /// # Errors
 /// As `Node::change_site` and `Node::put`; [`Kind::FileMissing`] or [`Kind::NotAFile`] for SOURCE.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     if args.stop {
         return stop(context, args);
     }

@@ -40,7 +40,7 @@ impl Args {
     }
 
     /// Whether the content can be read only once, because it is not in a file.
-    pub fn reads_once(&self) -> bool {
+    pub(crate) fn reads_once(&self) -> bool {
         self.is_stdin() || !std::fs::metadata(&self.file).is_ok_and(|found| found.is_file())
     }
 }
@@ -49,7 +49,7 @@ impl Args {
 ///
 /// # Errors
 /// [`Kind::FileMissing`] and the like for FILE; as `Node::put`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     // Inside a mount, a mistyped bucket must not become the name of a new file.
     let target = if real_path::is_real(&args.target) {
         real_path::target(context, &args.target)?

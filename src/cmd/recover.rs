@@ -32,7 +32,7 @@ pub struct Args {
 ///
 /// # Errors
 /// As `Node::recover`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     if args.vote {
         return vote_again(context, args);
     }

@@ -38,7 +38,7 @@ pub struct Args {
 ///
 /// # Errors
 /// As `Node::remove`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let (bucket, path) = operands(context, args)?;
     if path.is_root() {
         return Err(Error::new(Kind::Usage, "name the file to remove").hint("wizefs remove ORIGIN/PATH"));

@@ -36,7 +36,7 @@ pub struct Args {
 ///
 /// # Errors
 /// As `verify::repair`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let Target { bucket, path, .. } = super::real_path::target(context, &args.target)?;
     let reply: Repaired = match &args.from {
         None => context.with_node(|client| client.call(Method::POST, &route(&bucket, "repair", &path), None::<&()>))?,

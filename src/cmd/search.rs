@@ -37,7 +37,7 @@ pub struct Args {
 ///
 /// # Errors
 /// As `Node::search`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let bucket = args.origin.as_deref().map(|typed| super::real_path::bucket(context, typed)).transpose()?;
     let bucket = bucket.map_or_else(String::new, |name| format!("&bucket={}", segment(name.as_str().as_bytes())));
     let uri = format!("/v1/search?pattern={}{bucket}&loose={}", segment(args.pattern.as_bytes()), args.loose);

@@ -48,7 +48,7 @@ pub struct Args {
 ///
 /// # Errors
 /// [`Kind::Refused`] if there are not enough coins; [`Kind::Passphrase`].
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let mut minenow = args.minenow;
     let sent: Sent = context.with_node(|client| {
         let root = Root::new(&context.config()?.root);

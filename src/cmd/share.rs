@@ -59,7 +59,7 @@ pub struct Args {
 ///
 /// # Errors
 /// As `Node::send_message` and `Node::end_share`; [`Kind::FileExists`] for the output.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     match (&args.target, &args.end) {
         (Some(target), _) => share(context, args, target),
         (None, Some(id)) => context.with_node(|client| end(&context.out, client, id)),

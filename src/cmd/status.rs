@@ -21,7 +21,7 @@ pub struct Args {}
 ///
 /// # Errors
 /// As `Node::status`.
-pub fn run(context: &Context, _args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, _args: &Args) -> Result<()> {
     let (reply, safety) = context.with_node(|client| {
         let reply: Status = client.get("/v1/status")?;
         let has_verdict = !context.out.json && !reply.buckets.is_empty();

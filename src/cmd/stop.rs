@@ -22,7 +22,7 @@ pub struct Args {}
 /// # Errors
 /// [`Kind::Unreachable`] if none is running, [`Kind::Busy`] if it does not stop within 10 s, [`Kind::Failed`] if it has
 /// left a mount or changes that are not recorded.
-pub fn run(context: &Context, _args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, _args: &Args) -> Result<()> {
     let config = context.config()?;
     if !end_node(&config)? {
         return Err(Error::new(Kind::Unreachable, "no node is running"));

@@ -54,7 +54,7 @@ struct Printed<'r> {
 ///
 /// # Errors
 /// As `Node::sync`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let began = Timestamp::now();
     let bucket = args.origin.as_deref().map(|typed| super::real_path::bucket(context, typed)).transpose()?;
     let scope =

@@ -121,7 +121,7 @@ enum What {
 
 impl Args {
     /// Whether the command mints a token. It may then be the first command in a root folder.
-    pub fn is_mint(&self) -> bool {
+    pub(crate) fn is_mint(&self) -> bool {
         matches!(self.what, What::Mint(_))
     }
 }
@@ -139,7 +139,7 @@ pub(super) fn until(text: &str) -> std::result::Result<jiff::Timestamp, String> 
 ///
 /// # Errors
 /// [`Kind::NotFound`] if the content has no token; [`Kind::Refused`] if the rules do not allow a change; [`Kind::Passphrase`].
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let out = &context.out;
     let done = context.with_node(|client| {
         let change = |token: &Token, action: &str, request: TokenRequest, pass: &PassArgs, done: &str| {

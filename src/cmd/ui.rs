@@ -48,7 +48,7 @@ pub struct Args {
 ///
 /// # Errors
 /// As `server::run`; [`Kind::PortTaken`] if the running node has no REST port.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     if let Some(file) = &args.save_checker {
         return save_page(context, file, assets::CHECKER, "checks proofs");
     }

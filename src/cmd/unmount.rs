@@ -41,7 +41,7 @@ pub struct Args {
 ///
 /// # Errors
 /// As `Node::unmount`.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     if let Some((name, block)) = args.origin.split_once('@') {
         return unmount_past(context, args, &BucketName::new(name)?, block);
     }

@@ -86,7 +86,7 @@ pub struct Args {
 
 impl Args {
     /// Whether a file is compared with a proof, for which no root is needed.
-    pub fn is_offline(&self) -> bool {
+    pub(crate) fn is_offline(&self) -> bool {
         self.proof.is_some() || self.export
     }
 }
@@ -95,7 +95,7 @@ impl Args {
 ///
 /// # Errors
 /// As `verify::run`.
-pub fn run(context: &Context, args: &Args) -> Result<u8> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<u8> {
     if let Some(days) = args.every {
         return schedule(context, days).map(|()| 0);
     }

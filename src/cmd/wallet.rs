@@ -102,7 +102,7 @@ enum What {
 
 impl Args {
     /// Whether the command creates or imports a key. It may then be the first command in a root folder.
-    pub fn makes_key(&self) -> bool {
+    pub(crate) fn makes_key(&self) -> bool {
         matches!(self.what, What::New { .. } | What::Import { .. })
     }
 }
@@ -111,7 +111,7 @@ impl Args {
 ///
 /// # Errors
 /// Configuration (20-22), [`Kind::Passphrase`], [`Kind::FileExists`].
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     match &args.what {
         What::New { name, passphrase, pass } => {
             let wallet = Wallet::generate().map_err(wallets::failed)?;

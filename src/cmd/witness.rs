@@ -50,7 +50,7 @@ impl Args {
 ///
 /// # Errors
 /// [`Kind::LedgerDamaged`] if the log does not continue it; [`Kind::FileExists`] for a file that is not a checkpoint.
-pub fn run(context: &Context, args: &Args) -> Result<()> {
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     match &args.what {
         Some(what) => others::run(context, what),
         None => context.with_node(|client| witness(context, args, client)),

@@ -92,7 +92,7 @@ pub(crate) fn is_on(root: &Path) -> Option<bool> {
 ///
 /// # Errors
 /// [`Kind::Unsupported`] without systemd; [`Kind::ConfigSave`] if the files cannot be written; [`Kind::Root`].
-pub fn set(root: &Path, on: bool) -> Result<()> {
+pub(crate) fn set(root: &Path, on: bool) -> Result<()> {
     let units = units().ok_or_else(|| {
         let error = Error::new(Kind::Unsupported, "this machine has no systemd, which would start wizefs at login");
         error.hint("add this to what your desktop starts: wizefs node")

@@ -22,7 +22,7 @@ use std::sync::Arc;
 
 /// What clients on TCP must provide.
 #[derive(Debug, Default)]
-pub struct Guard {
+pub(crate) struct Guard {
     /// The hash of the token. Comparing hashes always takes the same time, and reveals nothing.
     token: Option<blake3::Hash>,
     names: Vec<String>,
@@ -60,14 +60,14 @@ enum Token {
 impl Guard {
     /// Require this token, if there is one, and allow these names besides localhost. `reachable` if other machines can reach the
     /// address.
-    pub fn new(token: Option<&str>, names: Vec<String>, reachable: bool) -> Guard {
+    pub(crate) fn new(token: Option<&str>, names: Vec<String>, reachable: bool) -> Guard {
         let token = token.map(|token| blake3::hash(token.as_bytes()));
         Guard { token, names, reachable, ..Guard::default() }
     }
 
     /// Allow only these users of this machine, if there are any, and those who have a session.
     #[must_use]
-    pub fn for_users(mut self, users: Option<Vec<u32>>, sessions: Arc<Sessions>) -> Guard {
+    pub(crate) fn for_users(mut self, users: Option<Vec<u32>>, sessions: Arc<Sessions>) -> Guard {
         (self.users, self.sessions) = (users, sessions);
         self
     }

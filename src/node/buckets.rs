@@ -51,12 +51,12 @@ impl Promises {
 
 impl Node {
     /// The names of all buckets, sorted.
-    pub fn bucket_names(&self) -> Vec<BucketName> {
+    pub(crate) fn bucket_names(&self) -> Vec<BucketName> {
         self.registry.lock().names().cloned().collect()
     }
 
     /// Whether a bucket of that name exists, and whether it is mounted.
-    pub fn bucket_state(&self, name: &BucketName) -> (bool, bool) {
+    pub(crate) fn bucket_state(&self, name: &BucketName) -> (bool, bool) {
         let created = self.registry.lock().contains(name);
         (created, created && self.mount_state(name).0 == api::MountState::Mounted)
     }
@@ -65,7 +65,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`], and configuration that cannot be read.
-    pub fn check(&self, name: &BucketName) -> Result<api::Checked> {
+    pub(crate) fn check(&self, name: &BucketName) -> Result<api::Checked> {
         let status = self.bucket_status(name)?;
         let (conf, damage) = self.conf_or_known(name)?;
         let mut problems: Vec<String> = self.flaws(&status)?.into_iter().map(|flaw| flaw.message).collect();
@@ -127,7 +127,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Unsupported`] for the other kinds; [`Kind::NoSpace`], [`Kind::Archive`].
-    pub fn compact(&self, name: &BucketName) -> Result<api::Compacted> {
+    pub(crate) fn compact(&self, name: &BucketName) -> Result<api::Compacted> {
         let conf = self.conf(name)?;
         if conf.kind()? != BucketKind::Lz {
             let text = format!("{name} is a {} bucket: only lz buckets can be compacted", conf.kind()?.as_str());
@@ -150,7 +150,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`], and whatever prevents opening the bucket.
-    pub fn bucket(&self, name: &BucketName) -> Result<Arc<OpenBucket>> {
+    pub(crate) fn bucket(&self, name: &BucketName) -> Result<Arc<OpenBucket>> {
         let bucket = self.stored_bucket(name)?;
         if bucket.is_locked || self.has_lost_key(&bucket) { Err(encryption::locked(name)) } else { Ok(bucket) }
     }

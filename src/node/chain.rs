@@ -38,7 +38,7 @@ impl Node {
     ///
     /// # Errors
     /// The data could not be made durable, or the block could not be written; [`Kind::NotFinal`] if a majority of several nodes is away.
-    pub fn seal(&self) -> Result<()> {
+    pub(crate) fn seal(&self) -> Result<()> {
         self.sealer.seal(self, cluster::PATIENCE)
     }
 

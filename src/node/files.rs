@@ -17,7 +17,7 @@ pub(super) mod search;
 pub(super) mod stored;
 mod syncing;
 
-pub use reading::Recorded;
+pub(crate) use reading::Recorded;
 
 use self::guard::Fate;
 use super::copies::Copies;
@@ -127,7 +127,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::FileMissing`]; [`Kind::NotAFile`] for a directory; [`Kind::Precondition`] if the conditions do not hold.
-    pub fn remove(&self, conditions: &Conditions, name: &BucketName, path: &BucketPath) -> Result<api::Changed> {
+    pub(crate) fn remove(&self, conditions: &Conditions, name: &BucketName, path: &BucketPath) -> Result<api::Changed> {
         let (changed, fate) = self.remove_file(conditions, name, path)?;
         self.report_fate(name, path, &fate);
         Ok(changed)
@@ -264,7 +264,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::FileMissing`]; [`Kind::FileExists`] if a folder is not empty; [`Kind::Precondition`] if the conditions do not hold.
-    pub fn remove_pending(&self, conditions: &Conditions, name: &BucketName, path: &BucketPath) -> Result<()> {
+    pub(crate) fn remove_pending(&self, conditions: &Conditions, name: &BucketName, path: &BucketPath) -> Result<()> {
         self.remove_entry(conditions, name, path).map(|fate| self.report_fate(name, path, &fate))
     }
 

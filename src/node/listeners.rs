@@ -29,37 +29,37 @@ impl Node {
     }
 
     /// Set the address of REST.
-    pub fn set_rest(&self, address: SocketAddr) {
+    pub(crate) fn set_rest(&self, address: SocketAddr) {
         self.listeners.lock().rest = Some(address);
     }
 
     /// Set the address of gRPC.
-    pub fn set_grpc(&self, address: SocketAddr) {
+    pub(crate) fn set_grpc(&self, address: SocketAddr) {
         self.listeners.lock().grpc = Some(address);
     }
 
     /// Set the separate address of the chain routes.
-    pub fn set_chain(&self, address: SocketAddr) {
+    pub(crate) fn set_chain(&self, address: SocketAddr) {
         self.listeners.lock().chain = Some(address);
     }
 
     /// Note the address of the listener for keys and values.
-    pub fn set_keys(&self, address: SocketAddr) {
+    pub(crate) fn set_keys(&self, address: SocketAddr) {
         self.listeners.lock().keys = Some(address);
     }
 
     /// Set the address of the listener that has only sites.
-    pub fn set_sites(&self, address: SocketAddr) {
+    pub(crate) fn set_sites(&self, address: SocketAddr) {
         self.listeners.lock().sites = Some(address);
     }
 
     /// Set the fingerprint of the certificate for clients on TCP.
-    pub fn set_fingerprint(&self, fingerprint: String) {
+    pub(crate) fn set_fingerprint(&self, fingerprint: String) {
         self.listeners.lock().fingerprint = Some(fingerprint);
     }
 
     /// Remember that clients on TCP need a token.
-    pub fn set_token(&self) {
+    pub(crate) fn set_token(&self) {
         self.listeners.lock().token = true;
     }
 }

@@ -94,7 +94,7 @@ impl Node {
     /// # Errors
     /// [`Kind::BucketUnknown`], [`Kind::BucketImporting`], [`Kind::AlreadyMounted`], [`Kind::Mountpoint`],
     /// [`Kind::MountpointNotEmpty`], [`Kind::Fuse`].
-    pub fn mount(&self, name: &BucketName, request: &api::MountRequest) -> Result<api::Mounted> {
+    pub(crate) fn mount(&self, name: &BucketName, request: &api::MountRequest) -> Result<api::Mounted> {
         self.wait_for_files(name)?;
         let _one_at_a_time = self.lifecycle.lock();
         self.mount_now(name, request)

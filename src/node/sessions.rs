@@ -32,7 +32,7 @@ pub(crate) struct Download {
 
 /// Who may use the services with a browser.
 #[derive(Debug, Default)]
-pub struct Sessions(Mutex<Kept>);
+pub(crate) struct Sessions(Mutex<Kept>);
 
 #[derive(Debug, Default)]
 struct Kept {
@@ -88,7 +88,7 @@ impl Sessions {
     ///
     /// # Errors
     /// [`Kind::Refused`] if the ticket was used before, [`Kind::Unauthorised`] if it is unknown or too old.
-    pub fn open(&self, ticket: &str) -> Result<String> {
+    pub(crate) fn open(&self, ticket: &str) -> Result<String> {
         self.open_at(ticket, Instant::now())
     }
 
@@ -143,7 +143,7 @@ impl Sessions {
     }
 
     /// End all sessions, for somebody who has a session or a used ticket. Returns how many there were.
-    pub fn end_all(&self) -> usize {
+    pub(crate) fn end_all(&self) -> usize {
         let mut kept = self.0.lock();
         let many = kept.tokens.len();
         *kept = Kept { voided: Some(Instant::now()), ..Kept::default() };
@@ -159,7 +159,7 @@ impl Sessions {
     }
 
     /// Whether this ticket opened a session already.
-    pub fn was_used(&self, ticket: &str) -> bool {
+    pub(crate) fn was_used(&self, ticket: &str) -> bool {
         let hash = blake3::hash(ticket.as_bytes());
         self.0.lock().tickets.iter().any(|(known, _, used, _)| *known == hash && *used)
     }

@@ -51,12 +51,12 @@ impl Chosen {
 
 impl Node {
     /// Note what `node.conf` and the file of users say.
-    pub fn set_habits(&self, mount: Vec<BucketName>, verify_every: u32, users: Option<Vec<u32>>) {
+    pub(crate) fn set_habits(&self, mount: Vec<BucketName>, verify_every: u32, users: Option<Vec<u32>>) {
         *self.chosen.0.lock() = Habits { mount, verify_every, users };
     }
 
     /// What is in force, without the relay, which belongs to the interface.
-    pub fn settings(&self) -> Settings {
+    pub(crate) fn settings(&self) -> Settings {
         let Habits { mount, verify_every, users } = self.chosen.0.lock().clone();
         let listeners = self.listeners();
         Settings {
@@ -77,7 +77,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`]; [`Kind::ConfigParse`] or [`Kind::ConfigSave`] for `node.conf`.
-    pub fn change_settings(&self, change: &SettingsChange) -> Result<()> {
+    pub(crate) fn change_settings(&self, change: &SettingsChange) -> Result<()> {
         let known = self.chosen.mounts();
         if let Some(name) =
             change.mount.iter().flatten().find(|name| !known.contains(name) && !self.bucket_state(name).0)

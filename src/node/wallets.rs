@@ -20,7 +20,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::FileExists`] if the name is taken, [`Kind::Usage`] for one that is not valid.
-    pub fn create_wallet(&self, name: &str, passphrase: Option<&str>) -> Result<api::Wallet> {
+    pub(crate) fn create_wallet(&self, name: &str, passphrase: Option<&str>) -> Result<api::Wallet> {
         let wallet = Wallet::generate().map_err(wallets::failed)?;
         let secret = passphrase.filter(|text| !text.is_empty()).map(|text| typed(text).for_new());
         wallets::keep(&self.root, name, &wallet, secret.as_ref().map(|secret| secret.as_slice()))?;
@@ -31,7 +31,13 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Passphrase`] if it is missing or wrong; as [`Node::transfer`].
-    pub fn send_from(&self, name: &str, to: AddressHash, amount: u64, passphrase: Option<&str>) -> Result<api::Sent> {
+    pub(crate) fn send_from(
+        &self,
+        name: &str,
+        to: AddressHash,
+        amount: u64,
+        passphrase: Option<&str>,
+    ) -> Result<api::Sent> {
         let kept = self.kept_wallet(name)?;
         if kept.address == to {
             return Err(Error::new(Kind::Usage, "sender and receiver are the same address"));
@@ -50,7 +56,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::NotFound`] if there is no such wallet; the ledger cannot be read.
-    pub fn wallet_log(&self, name: &str, n: usize) -> Result<Vec<api::LogLine>> {
+    pub(crate) fn wallet_log(&self, name: &str, n: usize) -> Result<Vec<api::LogLine>> {
         let address = match name.parse::<AddressHash>() {
             Ok(address) => address,
             Err(_) => self.kept_wallet(name)?.address,

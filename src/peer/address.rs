@@ -45,7 +45,7 @@ fn bind_both(at: SocketAddr) -> rustix::io::Result<TcpListener> {
 }
 
 /// Get the first address at which other machines can reach this one, IPv4 before IPv6. `None` without a network.
-pub fn reachable_address() -> Option<IpAddr> {
+pub(crate) fn reachable_address() -> Option<IpAddr> {
     let mut first = std::ptr::null_mut();
     // SAFETY: the call fills `first` with a list that is freed below, once, and read only before that.
     if unsafe { libc::getifaddrs(&raw mut first) } != 0 {

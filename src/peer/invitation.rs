@@ -37,9 +37,9 @@ pub(crate) enum Guest {
 
 /// What `wizefs join` takes: `HOST:PORT/TOKEN`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Invitation {
+pub(crate) struct Invitation {
     /// Host and port of the node that invites.
-    pub address: String,
+    pub(crate) address: String,
     /// The beginning of the SHA-256 of its key.
     pub(crate) digest: [u8; 16],
     /// Proves that the new machine is invited.

@@ -92,28 +92,28 @@ pub(crate) struct Admitted {
 
 /// The result of joining.
 #[derive(Debug, Clone)]
-pub struct Joined {
+pub(crate) struct Joined {
     /// Name of this machine on the chain.
-    pub name: String,
+    pub(crate) name: String,
     /// Name of the inviting node.
-    pub host: String,
+    pub(crate) host: String,
     /// Height of the last block here.
-    pub height: u64,
+    pub(crate) height: u64,
     /// The number of its blocks that the chain has given up.
-    pub lost_blocks: u64,
+    pub(crate) lost_blocks: u64,
 }
 
 /// How a machine joins.
 #[derive(Debug, Clone)]
-pub struct Joining {
+pub(crate) struct Joining {
     /// The name that it asks for.
-    pub name: Label,
+    pub(crate) name: Label,
     /// Where it will listen for the other nodes.
-    pub listen: SocketAddr,
+    pub(crate) listen: SocketAddr,
     /// It was a node of this chain before, and may have buckets.
-    pub again: bool,
+    pub(crate) again: bool,
     /// The root may still be a node of another chain, and one that joins again gets a new wallet.
-    pub force: bool,
+    pub(crate) force: bool,
 }
 
 /// Make this root a node of another machine's chain. The caller must hold the root's lock. `bytes` is called with the

@@ -3,42 +3,23 @@
 //! A slice has the size of the file (u64, little-endian) and then, from the top of the tree, the pairs of inner hashes and the
 //! groups of content that the range needs.
 
-use bao_tree::io::outboard::PreOrderMemOutboard;
-use bao_tree::io::sync::{DecodeResponseIter, encode_ranges_validated};
+use bao_tree::io::sync::DecodeResponseIter;
 use bao_tree::io::{BaoContentItem, DecodeError};
 use bao_tree::{BaoTree, BlockSize, ChunkNum, ChunkRanges};
-use std::fs::File;
-use std::io;
 
 /// Groups of 2^4 chunks of 1 KiB.
 const GROUP: BlockSize = BlockSize::from_chunk_log(4);
 /// The size of a chunk.
 const CHUNK: u64 = 1024;
 /// The most content in a slice, because slices are created and read in memory.
-pub const MOST: u64 = 64 << 20;
+pub(crate) const MOST: u64 = 64 << 20;
 
 fn chunks(first: u64, last: u64) -> ChunkRanges {
     ChunkRanges::from(ChunkNum(first / CHUNK)..ChunkNum(last / CHUNK + 1))
 }
 
-/// The slice with bytes `first..=last` of `file`, which has `size` bytes and the BLAKE3 `root`. Reads the whole file.
-///
-/// # Errors
-/// The file cannot be read, or has a different content.
-pub fn encode(file: &File, root: &[u8; 32], size: u64, first: u64, last: u64) -> io::Result<Vec<u8>> {
-    let tree = BaoTree::new(size, GROUP);
-    let mut outboard = PreOrderMemOutboard { root: (*root).into(), tree, data: vec![0; tree.outboard_size() as usize] };
-    let found = bao_tree::io::sync::outboard(io::BufReader::with_capacity(1 << 20, file), tree, &mut outboard)?;
-    if found.as_bytes() != root {
-        return Err(io::Error::new(io::ErrorKind::InvalidData, "the content changed while it was read"));
-    }
-    let mut slice = size.to_le_bytes().to_vec();
-    encode_ranges_validated(Content(file), &outboard, &chunks(first, last), &mut slice).map_err(io::Error::from)?;
-    Ok(slice)
-}
-
 /// The bytes `first..=last` that a slice proves for the file with this BLAKE3 and size; none if the slice is not valid for it.
-pub fn decode(slice: &[u8], root: &[u8; 32], size: u64, first: u64, last: u64) -> Option<Vec<u8>> {
+pub(crate) fn decode(slice: &[u8], root: &[u8; 32], size: u64, first: u64, last: u64) -> Option<Vec<u8>> {
     let (content, end) = decode_beginning(slice, root, size, first, last);
     (end == End::Whole).then_some(content)
 }
@@ -80,13 +61,24 @@ pub(crate) fn decode_beginning(slice: &[u8], root: &[u8; 32], size: u64, first: 
     (content, if is_whole { End::Whole } else { End::Wrong })
 }
 
-/// A file that is read by position.
-struct Content<'a>(&'a File);
+/// The slice with bytes `first..=last` of `file`, which has `size` bytes and the BLAKE3 `root`.
+#[cfg(test)]
+pub(crate) fn encode(
+    file: &std::fs::File,
+    root: &[u8; 32],
+    size: u64,
+    first: u64,
+    last: u64,
+) -> std::io::Result<Vec<u8>> {
+    use bao_tree::io::outboard::PreOrderMemOutboard;
+    use bao_tree::io::sync;
 
-impl positioned_io::ReadAt for Content<'_> {
-    fn read_at(&self, pos: u64, buf: &mut [u8]) -> io::Result<usize> {
-        std::os::unix::fs::FileExt::read_at(self.0, buf, pos)
-    }
+    let tree = BaoTree::new(size, GROUP);
+    let mut outboard = PreOrderMemOutboard { root: (*root).into(), tree, data: vec![0; tree.outboard_size() as usize] };
+    sync::outboard(std::io::BufReader::new(file), tree, &mut outboard)?;
+    let mut slice = size.to_le_bytes().to_vec();
+    sync::encode_ranges_validated(file, &outboard, &chunks(first, last), &mut slice)?;
+    Ok(slice)
 }
 
 #[cfg(test)]

@@ -16,7 +16,7 @@ const NAME: &str = "node.sock";
 ///
 /// # Errors
 /// [`Kind::Root`] if the socket cannot be created.
-pub fn listen_on(root: &(impl AsRef<Path> + ?Sized)) -> Result<UnixListener> {
+pub(crate) fn listen_on(root: &(impl AsRef<Path> + ?Sized)) -> Result<UnixListener> {
     let root = root.as_ref();
     let failed = |what: &str, e: std::io::Error| {
         Error::io(Kind::Root, format!("cannot {what} {}", root.join(NAME).display()), &e)
@@ -38,7 +38,7 @@ pub fn listen_on(root: &(impl AsRef<Path> + ?Sized)) -> Result<UnixListener> {
 }
 
 /// Remove the socket so that commands no longer find this node.
-pub fn remove(root: &(impl AsRef<Path> + ?Sized)) {
+pub(crate) fn remove(root: &(impl AsRef<Path> + ?Sized)) {
     let root = root.as_ref();
     if let Err(e) = std::fs::remove_file(root.join(NAME)) {
         tracing::debug!(error = %e, "node.sock was gone already");
@@ -49,7 +49,7 @@ pub fn remove(root: &(impl AsRef<Path> + ?Sized)) {
 ///
 /// # Errors
 /// [`Kind::Unauthorised`] if the node belongs to another user, [`Kind::Unreachable`] for anything unexpected.
-pub fn connect(root: &(impl AsRef<Path> + ?Sized)) -> Result<Option<UnixStream>> {
+pub(crate) fn connect(root: &(impl AsRef<Path> + ?Sized)) -> Result<Option<UnixStream>> {
     let root = root.as_ref();
     let connected = open_root(root).and_then(|folder| UnixStream::connect(short_path(&folder)));
     match connected {

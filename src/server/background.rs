@@ -39,7 +39,7 @@ enum Word {
 }
 
 /// Reports how far the start is to the process or person that started the node.
-pub struct Reporter(Arc<Told>);
+pub(crate) struct Reporter(Arc<Told>);
 
 struct Told {
     listener: Mutex<Listener>,
@@ -62,7 +62,7 @@ impl Reporter {
     }
 
     /// For a node in the foreground: `ready` is called once it serves.
-    pub fn foreground(ready: impl FnOnce(Value) + Send + 'static) -> Reporter {
+    pub(crate) fn foreground(ready: impl FnOnce(Value) + Send + 'static) -> Reporter {
         Reporter::new(Listener::Here(Box::new(ready)))
     }
 
@@ -78,7 +78,7 @@ impl Reporter {
     }
 
     /// Report what the node is doing now. The parent keeps waiting.
-    pub fn phase(&self, text: &str) {
+    pub(crate) fn phase(&self, text: &str) {
         tracing::info!("{text}");
         supervisor::phase(text);
         if let Listener::Pipe(pipe, last) = &mut *self.0.listener.lock() {
@@ -88,7 +88,7 @@ impl Reporter {
     }
 
     /// Report something that the user should know, even if the start is quick.
-    pub fn note(&self, text: &str) {
+    pub(crate) fn note(&self, text: &str) {
         // A node in the foreground shows this line.
         tracing::warn!("{text}");
         if let Listener::Pipe(pipe, _) = &mut *self.0.listener.lock() {
@@ -97,7 +97,7 @@ impl Reporter {
     }
 
     /// The node serves; `value` is what the command prints.
-    pub fn ready(&self, value: Value) {
+    pub(crate) fn ready(&self, value: Value) {
         supervisor::ready();
         match self.end() {
             Listener::Pipe(mut pipe, _) => say(&mut pipe, &Word::Ready(value)),
@@ -107,7 +107,7 @@ impl Reporter {
     }
 
     /// Report that the node cannot start, or that it failed later.
-    pub fn failed(&self, error: &Error) {
+    pub(crate) fn failed(&self, error: &Error) {
         if let Listener::Pipe(mut pipe, _) = self.end() {
             say(&mut pipe, &Word::Error(ErrorBody::from(error)));
         }
@@ -149,7 +149,7 @@ fn say(pipe: &mut PipeWriter, word: &Word) {
 }
 
 /// Return the exit code of the background node. An error is logged in `node.log`.
-pub fn exit_code(ended: Result<Option<u8>>) -> u8 {
+pub(crate) fn exit_code(ended: Result<Option<u8>>) -> u8 {
     match ended {
         Ok(None) => 0,
         Ok(Some(signal)) => Kind::Signal(signal).exit(),
@@ -167,7 +167,7 @@ pub fn exit_code(ended: Result<Option<u8>>) -> u8 {
 ///
 /// # Errors
 /// The child's own error; [`Kind::Background`] when it dies or stays silent.
-pub fn start(root: &Root, slow: &dyn Fn(&str), node: impl FnOnce(Reporter) -> u8) -> Result<Value> {
+pub(crate) fn start(root: &Root, slow: &dyn Fn(&str), node: impl FnOnce(Reporter) -> u8) -> Result<Value> {
     root.create()?;
     let log = open_log(root).inspect_err(|error| super::failed_start::announce(root, error))?;
     let failed = |what: &str, e: &dyn std::fmt::Display| Error::new(Kind::Background, format!("{what}: {e}"));

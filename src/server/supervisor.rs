@@ -14,22 +14,22 @@ use std::time::Duration;
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Report that the node serves.
-pub fn ready() {
+pub(crate) fn ready() {
     notify_systemd(&[NotifyState::Ready, NotifyState::Status("serving")]);
 }
 
 /// Report that the start continues.
-pub fn phase(text: &str) {
+pub(crate) fn phase(text: &str) {
     notify_systemd(&[NotifyState::Status(text), more_time()]);
 }
 
 /// Report that the node stops.
-pub fn stopping() {
+pub(crate) fn stopping() {
     notify_systemd(&[NotifyState::Stopping, NotifyState::Status("unmounting and sealing")]);
 }
 
 /// Until the result is dropped, ask the manager for more time as long as `done`, which counts the work, grows.
-pub fn more_time_while(done: impl Fn() -> u64 + Send + 'static) -> Sender<()> {
+pub(crate) fn more_time_while(done: impl Fn() -> u64 + Send + 'static) -> Sender<()> {
     let (stopping, ended) = channel();
     let beat = move || ask_for_time(&ended, PATIENCE / 3, &done, &|| notify_systemd(&[more_time()]));
     if let Err(e) = std::thread::Builder::new().name("stopping".to_owned()).spawn(beat) {
@@ -55,7 +55,7 @@ fn more_time() -> NotifyState<'static> {
 }
 
 /// Report that the node is alive, twice as often as the manager requires, until the runtime ends.
-pub async fn live() {
+pub(crate) async fn live() {
     let Some(patience) = sd_notify::watchdog_enabled() else { return };
     let mut beat = tokio::time::interval((patience / 2).max(Duration::from_millis(1)));
     loop {

@@ -27,7 +27,7 @@ const TOKEN_LEAST: usize = 16;
 ///
 /// # Errors
 /// [`Kind::ConfigOpen`], [`Kind::ConfigParse`] or [`Kind::ConfigSave`] for the files in `<root>/tls`.
-pub fn acceptor(root: &Root, names: &[String]) -> Result<(TlsAcceptor, String)> {
+pub(crate) fn acceptor(root: &Root, names: &[String]) -> Result<(TlsAcceptor, String)> {
     let folder = root.path().join("tls");
     let (certificate, key) = (folder.join("cert.pem"), folder.join("key.pem"));
     // A broken link counts as a file, because somebody put it there.
@@ -75,7 +75,7 @@ pub(super) fn expiry(root: &Root) -> Result<jiff::Timestamp> {
 }
 
 /// The same for gRPC, which uses only HTTP/2.
-pub fn for_grpc(acceptor: &TlsAcceptor) -> TlsAcceptor {
+pub(crate) fn for_grpc(acceptor: &TlsAcceptor) -> TlsAcceptor {
     let mut config = ServerConfig::clone(acceptor.config());
     config.alpn_protocols = vec![b"h2".to_vec()];
     TlsAcceptor::from(Arc::new(config))
@@ -126,7 +126,7 @@ fn make(folder: &Path, names: &[String]) -> Result<()> {
 ///
 /// # Errors
 /// [`Kind::ConfigOpen`] if other users may read it; [`Kind::ConfigParse`] if it is too short.
-pub fn token(file: &Path) -> Result<String> {
+pub(crate) fn token(file: &Path) -> Result<String> {
     if !file.exists() {
         let bytes = crate::random::bytes::<32>().map_err(|e| Error::io(Kind::Internal, "cannot make a token", &e))?;
         write_private(file, format!("{}\n", api::hex(&bytes)).as_bytes())?;

@@ -5,14 +5,14 @@ use crate::error::{Error, Kind, Result};
 
 /// The public address of a site, without the scheme: `//example.org/` or `//example.org/blog/`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Base(String);
+pub(crate) struct Base(String);
 
 impl Base {
     /// Read an address, such as `https://example.org/`.
     ///
     /// # Errors
     /// [`Kind::Usage`] if it is not one.
-    pub fn parse(text: &str) -> Result<Base> {
+    pub(crate) fn parse(text: &str) -> Result<Base> {
         let rest =
             text.strip_prefix("https:").or_else(|| text.strip_prefix("http:")).and_then(|rest| rest.strip_prefix("//"));
         let rest = rest.map(|rest| rest.split(['?', '#']).next().unwrap_or_default().trim_end_matches('/'));
@@ -26,7 +26,7 @@ impl Base {
     }
 
     /// The address that the site gives itself: the canonical one of its first page, or the shortest one in its `sitemap.xml`.
-    pub fn of_site(page: Option<&[u8]>, sitemap: Option<&[u8]>) -> Option<Base> {
+    pub(crate) fn of_site(page: Option<&[u8]>, sitemap: Option<&[u8]>) -> Option<Base> {
         let page = page.unwrap_or_default();
         let canonical = links::in_page(page).into_iter().find(|link| link.purpose == Purpose::Canonical);
         let canonical = canonical.map(|link| String::from_utf8_lossy(&page[link.range]).into_owned());
@@ -37,7 +37,7 @@ impl Base {
     }
 
     /// Whether links in this file are changed. In scripts and data, an address may be anything else.
-    pub fn is_for(path: &[u8]) -> bool {
+    pub(crate) fn is_for(path: &[u8]) -> bool {
         links::finder_for(path).is_some()
     }
 

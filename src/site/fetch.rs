@@ -28,7 +28,7 @@ const GZIP_BYTES: usize = 4096;
 type Each<'a> = &'a mut dyn FnMut(&[u8]) -> Result<()>;
 
 /// The address of a site, and the connection to it.
-pub struct Fetcher {
+pub(crate) struct Fetcher {
     web: WebClient,
     base: Url,
     /// Where requests go: `base`, or the same with HTTPS once the server has led there.
@@ -45,7 +45,7 @@ impl Fetcher {
     ///
     /// # Errors
     /// [`Kind::Usage`] if it is not an address of HTTP or HTTPS.
-    pub fn new(address: &str) -> Result<Fetcher> {
+    pub(crate) fn new(address: &str) -> Result<Fetcher> {
         let odd = || {
             let text = format!("{address:?} is not the address of a site");
             Error::new(Kind::Usage, text).hint("it begins with https:// or http://")
@@ -57,12 +57,12 @@ impl Fetcher {
     }
 
     /// The address, which ends with a slash.
-    pub fn address(&self) -> String {
+    pub(crate) fn address(&self) -> String {
         self.base.to_string()
     }
 
     /// The host of the address.
-    pub fn host(&self) -> &str {
+    pub(crate) fn host(&self) -> &str {
         self.base.host_str().unwrap_or_default()
     }
 
@@ -70,7 +70,7 @@ impl Fetcher {
     ///
     /// # Errors
     /// As [`Fetcher::fetch`]; [`Kind::TooLarge`].
-    pub fn small(&mut self, path: &str, most: usize) -> Result<Option<Vec<u8>>> {
+    pub(crate) fn small(&mut self, path: &str, most: usize) -> Result<Option<Vec<u8>>> {
         self.small_at(self.url_of(path.as_bytes()), most)
     }
 
@@ -91,7 +91,7 @@ impl Fetcher {
     ///
     /// # Errors
     /// [`Kind::Unreachable`]; [`Kind::Refused`] if the site leads to another host; what `each` returns.
-    pub fn fetch(&mut self, path: &[u8], each: &mut dyn FnMut(&[u8]) -> Result<()>) -> Result<bool> {
+    pub(crate) fn fetch(&mut self, path: &[u8], each: &mut dyn FnMut(&[u8]) -> Result<()>) -> Result<bool> {
         self.fetch_at(self.url_of(path), each)
     }
 

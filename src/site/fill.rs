@@ -14,11 +14,11 @@ use std::path::Path;
 
 /// What is in a bucket or a folder of it.
 #[derive(Debug, Default)]
-pub struct Listing {
+pub(crate) struct Listing {
     /// Files and everything else that is not a folder, with the SHA-256 of regular files.
-    pub files: BTreeMap<Vec<u8>, Option<String>>,
+    pub(crate) files: BTreeMap<Vec<u8>, Option<String>>,
     /// Folders.
-    pub folders: BTreeSet<Vec<u8>>,
+    pub(crate) folders: BTreeSet<Vec<u8>>,
 }
 
 impl Listing {
@@ -26,7 +26,7 @@ impl Listing {
     ///
     /// # Errors
     /// As `Node::list`.
-    pub fn read(client: &Client, name: &BucketName, below: &[u8]) -> Result<Listing> {
+    pub(crate) fn read(client: &Client, name: &BucketName, below: &[u8]) -> Result<Listing> {
         let (mut found, mut left) = (Listing::default(), vec![below.to_vec()]);
         while let Some(folder) = left.pop() {
             let uri = format!("/v1/buckets/{}/entries/{}", segment(name.as_str().as_bytes()), segments(&folder));
@@ -50,7 +50,7 @@ impl Listing {
 ///
 /// # Errors
 /// The node does not answer.
-pub fn known(client: &Client, name: &BucketName) -> Result<Option<Site>> {
+pub(crate) fn known(client: &Client, name: &BucketName) -> Result<Option<Site>> {
     let all: Sites = client.get("/v1/sites")?;
     Ok(all.sites.into_iter().find(|site| site.name == *name))
 }
@@ -59,21 +59,21 @@ pub fn known(client: &Client, name: &BucketName) -> Result<Option<Site>> {
 ///
 /// # Errors
 /// As `Node::change_site`.
-pub fn change(client: &Client, name: &BucketName, change: &SiteChange) -> Result<Site> {
+pub(crate) fn change(client: &Client, name: &BucketName, change: &SiteChange) -> Result<Site> {
     let uri = format!("/v1/buckets/{}/site", segment(name.as_str().as_bytes()));
     Ok(client.call::<SiteChanged>(Method::PUT, &uri, Some(change))?.site)
 }
 
 /// A bucket that this command fills.
-pub struct Filling<'a> {
+pub(crate) struct Filling<'a> {
     client: &'a Client,
     uri: String,
     name: BucketName,
     there: Listing,
     /// How many files were stored.
-    pub stored: u64,
+    pub(crate) stored: u64,
     /// How many files were removed.
-    pub removed: u64,
+    pub(crate) removed: u64,
     /// Held as long as this command fills the bucket.
     _only: File,
 }
@@ -83,7 +83,7 @@ impl<'a> Filling<'a> {
     ///
     /// # Errors
     /// As `Node::change_site`; [`Kind::Busy`] if another command fills it.
-    pub fn begin(client: &'a Client, root: &Path, name: &BucketName, from: Option<&str>) -> Result<Filling<'a>> {
+    pub(crate) fn begin(client: &'a Client, root: &Path, name: &BucketName, from: Option<&str>) -> Result<Filling<'a>> {
         change(client, name, &SiteChange { fill: true, from: from.map(str::to_owned), ..SiteChange::default() })?;
         let folder = root.join("buckets").join(name.as_str());
         let only =
@@ -98,7 +98,7 @@ impl<'a> Filling<'a> {
     }
 
     /// Whether the bucket has a file with this content at the path.
-    pub fn has(&self, path: &[u8], sha256: &str) -> bool {
+    pub(crate) fn has(&self, path: &[u8], sha256: &str) -> bool {
         self.there.files.get(path).is_some_and(|there| there.as_deref() == Some(sha256))
     }
 
@@ -106,7 +106,7 @@ impl<'a> Filling<'a> {
     ///
     /// # Errors
     /// As `Node::put`.
-    pub fn store(&mut self, path: &[u8], content: impl Read + Send + 'static) -> Result<Stored> {
+    pub(crate) fn store(&mut self, path: &[u8], content: impl Read + Send + 'static) -> Result<Stored> {
         self.make_way(path)?;
         let uri = format!("{}/files/{}?pending=true&mode=420", self.uri, segments(path));
         let stored: Stored = self.client.upload(&uri, content, |_| ())?;
@@ -133,7 +133,7 @@ impl<'a> Filling<'a> {
     ///
     /// # Errors
     /// As `Node::remove`.
-    pub fn keep_only(&mut self, keep: &dyn Fn(&[u8]) -> bool) -> Result<()> {
+    pub(crate) fn keep_only(&mut self, keep: &dyn Fn(&[u8]) -> bool) -> Result<()> {
         let gone: Vec<Vec<u8>> = self.there.files.keys().filter(|path| !keep(path)).cloned().collect();
         for path in &gone {
             self.remove(path)?;
@@ -168,12 +168,12 @@ impl<'a> Filling<'a> {
     ///
     /// # Errors
     /// As `Node::sync`.
-    pub fn sync(&self) -> Result<()> {
+    pub(crate) fn sync(&self) -> Result<()> {
         self.client.call::<Synced>(Method::POST, &format!("{}/sync", self.uri), None::<&()>).map(drop)
     }
 
     /// The bucket.
-    pub fn name(&self) -> &BucketName {
+    pub(crate) fn name(&self) -> &BucketName {
         &self.name
     }
 }

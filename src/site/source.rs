@@ -19,15 +19,15 @@ use std::time::SystemTime;
 /// Larger files are read twice instead of being kept in memory.
 const SMALL: u64 = 4 << 20;
 /// How often a file is read that a program is just writing.
-pub const LOOKS: usize = 5;
+pub(crate) const LOOKS: usize = 5;
 /// The size of a read.
 const CHUNK: usize = 1 << 20;
 
 /// A file of the site.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SourceFile {
+pub(crate) struct SourceFile {
     /// Its path in the site.
-    pub path: Vec<u8>,
+    pub(crate) path: Vec<u8>,
     place: Place,
 }
 
@@ -38,19 +38,19 @@ enum Place {
 }
 
 /// A file as it was read.
-pub struct Content {
+pub(crate) struct Content {
     /// The SHA-256 in hex.
-    pub sha256: String,
+    pub(crate) sha256: String,
     /// How many bytes it has.
-    pub size: u64,
+    pub(crate) size: u64,
     /// The bytes, if the file is small.
-    pub text: Option<Vec<u8>>,
+    pub(crate) text: Option<Vec<u8>>,
     again: Box<dyn Read + Send>,
 }
 
 impl Content {
     /// The content, to be stored. A small one stays in `text`.
-    pub fn take_reader(&mut self) -> Box<dyn Read + Send> {
+    pub(crate) fn take_reader(&mut self) -> Box<dyn Read + Send> {
         match &self.text {
             Some(text) => Box::new(Cursor::new(text.clone())),
             None => std::mem::replace(&mut self.again, Box::new(std::io::empty())),
@@ -198,7 +198,7 @@ impl SourceFile {
     }
 
     /// The error for a file that is different each time.
-    pub fn changing(&self) -> Error {
+    pub(crate) fn changing(&self) -> Error {
         let name = escape(&String::from_utf8_lossy(&self.path));
         Error::new(Kind::Busy, format!("{name} keeps changing")).hint("publish the site when it is complete")
     }

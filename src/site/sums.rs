@@ -7,15 +7,15 @@ use std::collections::BTreeMap;
 use wizefs_fs::BucketPath;
 
 /// The most files in a site.
-pub const MOST_FILES: usize = 100_000;
+pub(crate) const MOST_FILES: usize = 100_000;
 /// The longest list of files that is followed, in bytes.
 pub(crate) const MOST_SUMS: usize = MOST_FILES * 256;
 
 /// The SHA-256 of each file, by its path.
-pub type Sums = BTreeMap<Vec<u8>, [u8; 32]>;
+pub(crate) type Sums = BTreeMap<Vec<u8>, [u8; 32]>;
 
 /// The text of the file. As in coreutils, a line begins with a backslash if its path is escaped.
-pub fn to_text(sums: &Sums) -> Vec<u8> {
+pub(crate) fn to_text(sums: &Sums) -> Vec<u8> {
     let mut text = Vec::new();
     for (path, hash) in sums {
         let is_odd = path.iter().any(|byte| b"\\\n\r".contains(byte));
@@ -39,7 +39,7 @@ pub fn to_text(sums: &Sums) -> Vec<u8> {
 ///
 /// # Errors
 /// [`Kind::Damaged`] names the first line that cannot be right.
-pub fn parse(text: &[u8]) -> Result<Sums> {
+pub(crate) fn parse(text: &[u8]) -> Result<Sums> {
     let damaged =
         |line: usize, why: &str| Error::new(Kind::Damaged, format!("line {line} of SHA256SUMS {why}")).without_hint();
     let mut sums = Sums::new();
@@ -94,7 +94,7 @@ fn unescaped(path: &[u8]) -> Option<Vec<u8>> {
 }
 
 /// The folders that contain a path, from the top.
-pub fn folders_above(path: &[u8]) -> impl Iterator<Item = &[u8]> {
+pub(crate) fn folders_above(path: &[u8]) -> impl Iterator<Item = &[u8]> {
     path.iter().enumerate().filter(|(_, byte)| **byte == b'/').map(|(at, _)| &path[..at])
 }
 

@@ -20,7 +20,7 @@ thread_local! {
 }
 
 /// Waits for the next INT, TERM, HUP or QUIT, and returns it as a failure. One that has come since the last wait of this thread counts.
-pub async fn interrupted() -> Error {
+pub(crate) async fn interrupted() -> Error {
     let next = poll_fn(|context| {
         let has_come =
             |(number, listener): &mut (u8, Signal)| listener.poll_recv(context).is_ready().then_some(*number);
@@ -34,7 +34,7 @@ pub async fn interrupted() -> Error {
 ///
 /// # Errors
 /// [`Kind::Signal`].
-pub fn unless_interrupted<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T> {
+pub(crate) fn unless_interrupted<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T> {
     let cannot = |e: io::Error| Error::io(Kind::Internal, "cannot start", &e);
     let (done, result) = oneshot::channel();
     // This is not a thread of the runtime, which would wait for it when it ends.

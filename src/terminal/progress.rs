@@ -112,17 +112,17 @@ impl Progress {
     }
 
     /// Set the total.
-    pub fn set_total(&self, total: u64) {
+    pub(crate) fn set_total(&self, total: u64) {
         self.counts.total.store(total, Ordering::Relaxed);
     }
 
     /// Print above the bar.
-    pub fn above<T>(&self, print: impl FnOnce() -> T) -> T {
+    pub(crate) fn above<T>(&self, print: impl FnOnce() -> T) -> T {
         self.counts.above(print)
     }
 
     /// A function that adds to the bytes that are done, for a reader that counts while it reads.
-    pub fn counter(&self) -> impl Fn(u64) + Send + Sync + 'static + use<> {
+    pub(crate) fn counter(&self) -> impl Fn(u64) + Send + Sync + 'static + use<> {
         let counts = Arc::clone(&self.counts);
         move |more| {
             counts.done.fetch_add(more, Ordering::Relaxed);

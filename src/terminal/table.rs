@@ -37,7 +37,7 @@ impl Table {
     ///
     /// # Errors
     /// As [`Terminal::raw`].
-    pub fn flush(&mut self, out: &Terminal) -> Result<()> {
+    pub(crate) fn flush(&mut self, out: &Terminal) -> Result<()> {
         self.lines().iter().try_for_each(|line| out.line(line))
     }
 

@@ -26,7 +26,7 @@ pub(super) fn finding(line: &VerifyLine, time: &str) -> Option<Finding> {
 ///
 /// # Errors
 /// As [`run`]; [`Kind::Busy`] if a check of this bucket runs already.
-pub fn run_alone(node: &Node, name: &BucketName, path: &BucketPath) -> Result<()> {
+fn run_alone(node: &Node, name: &BucketName, path: &BucketPath) -> Result<()> {
     let _checking = Checking::begin(node, name)?;
     run_noted(node, name, path)
 }
@@ -63,7 +63,7 @@ pub(super) fn run_noted(node: &Node, name: &BucketName, path: &BucketPath) -> Re
 ///
 /// # Errors
 /// The thread cannot be started.
-pub fn begin(node: &Arc<Node>, name: &BucketName) -> Result<()> {
+pub(crate) fn begin(node: &Arc<Node>, name: &BucketName) -> Result<()> {
     scheduled::run_now(node, name, |node, name| {
         scheduled::yielding(node, name, || run_alone(node, name, &BucketPath::ROOT))?;
         scheduled::run(node, &Target::Versions(name.clone()))

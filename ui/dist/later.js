@@ -9309,11 +9309,10 @@ var Change = ({ token, step: { op, to }, people, close: close3, done }) => {
   const send2 = async (field) => {
     const typed = field("to").trim();
     if (op === "give" && typed !== warnedOf) {
-      const { warning } = await ask(`/v1/token-receivers/${encodeURIComponent(typed)}`, {
-        showsWarnings: true
-      });
-      setWarnedOf(warning ? typed : null);
-      if (warning) throw new Failure("other-chain", warning);
+      const address = `/v1/token-receivers/${encodeURIComponent(typed)}`;
+      const receiver = await ask(address, { showsWarnings: true });
+      setWarnedOf(receiver.can_use ? null : typed);
+      if (!receiver.can_use) throw new Failure("other-chain", receiver.warning_list?.[0]?.message ?? "");
     }
     const wanted2 = {
       give: { to: typed },

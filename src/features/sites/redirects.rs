@@ -47,7 +47,7 @@ enum Part {
 pub(crate) struct Redirects {
     rules: Vec<Rule>,
     /// The numbers of the lines that are not understood, from 1. They have no effect.
-    pub odd_lines: Vec<usize>,
+    pub(crate) odd_lines: Vec<usize>,
 }
 
 impl Redirects {

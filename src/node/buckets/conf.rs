@@ -24,7 +24,7 @@ impl Node {
     ///
     /// # Errors
     /// The ledger cannot be read.
-    pub fn buckets(&self) -> Result<Vec<api::BucketStatus>> {
+    pub(crate) fn buckets(&self) -> Result<Vec<api::BucketStatus>> {
         let all = self.bucket_names().into_iter().map(|name| self.bucket_status(&name));
         all.filter(|found| !matches!(found, Err(error) if error.kind == Kind::BucketUnknown)).collect()
     }
@@ -33,7 +33,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`]; as [`Node::buckets`].
-    pub fn bucket_status(&self, name: &BucketName) -> Result<api::BucketStatus> {
+    pub(crate) fn bucket_status(&self, name: &BucketName) -> Result<api::BucketStatus> {
         let (conf, problem) = self.conf_or_known(name)?;
         let (state, mountpoint) = self.visible_mount_state(name);
         let counts = match bucket_id(&conf) {

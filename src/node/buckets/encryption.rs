@@ -33,7 +33,7 @@ pub(in crate::node) struct Unlocked {
 
 /// The key file of an encrypted bucket in its own folder below `root`, or among its files if that one is gone. `None` for a bucket
 /// that is not encrypted.
-pub fn key_file(root: &Path, name: &BucketName) -> Option<PathBuf> {
+pub(crate) fn key_file(root: &Path, name: &BucketName) -> Option<PathBuf> {
     let folder = root.join("buckets").join(name.as_str());
     let (own, stored) = (folder.join(KEY_FILE), folder.join("data").join(KEY_FILE));
     if own.is_file() {
@@ -365,7 +365,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Unsupported`] if it is not encrypted; as [`Node::mount`] for a wrong passphrase.
-    pub fn recovery_of(&self, name: &BucketName, request: &api::RecoveryRequest) -> Result<api::Recovery> {
+    pub(crate) fn recovery_of(&self, name: &BucketName, request: &api::RecoveryRequest) -> Result<api::Recovery> {
         let conf = self.encrypted_conf(name)?;
         let text = recovery_key::text(&self.open_key_file(&conf, &request.passphrase)?.key);
         let content = api::Passphrase(text.as_bytes().to_vec().into());
@@ -403,7 +403,11 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Unsupported`] if it is not encrypted; as [`Node::mount`] for a wrong passphrase; the recovery file is not its own.
-    pub fn change_passphrase(&self, name: &BucketName, request: &api::NewPassphrase) -> Result<api::PassphraseChanged> {
+    pub(crate) fn change_passphrase(
+        &self,
+        name: &BucketName,
+        request: &api::NewPassphrase,
+    ) -> Result<api::PassphraseChanged> {
         let _one_at_a_time = self.lifecycle.lock();
         let conf = self.encrypted_conf(name)?;
         if let Some(home) = Copies::of(self).home_of(&conf)? {

@@ -174,7 +174,7 @@ impl Node {
     }
 
     /// What the last check of a bucket has found, and how far one is that runs.
-    pub fn findings(&self, name: &BucketName) -> Findings {
+    pub(crate) fn findings(&self, name: &BucketName) -> Findings {
         self.list_notices(name);
         let (last, running) = self.last_check(name);
         Findings { checking: running, ..Findings::clone(&last) }

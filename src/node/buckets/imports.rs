@@ -63,7 +63,7 @@ impl Imports {
 }
 
 /// What an import has reached when its client is answered.
-pub enum Started {
+pub(crate) enum Started {
     /// It continues.
     Goes(Progress),
     /// It is done.

@@ -37,7 +37,7 @@ struct Kept {
 
 /// The position of a watcher: the next block, how much of it was sent, and the next of this node's own events.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Cursor {
+pub(crate) struct Cursor {
     height: u64,
     /// How much of the block at `height` was sent. 0: nothing; 1: the block itself; then one more for each of its transactions.
     sent: u64,
@@ -152,7 +152,7 @@ fn now() -> String {
 
 impl Node {
     /// The position of a watcher that wants only future events.
-    pub fn watch_from_now(&self) -> Cursor {
+    pub(crate) fn watch_from_now(&self) -> Cursor {
         let own = self.events.kept.lock().next;
         Cursor { height: self.height() + 1, sent: 0, session: self.events.session, own }
     }
@@ -163,7 +163,7 @@ impl Node {
     }
 
     /// Subscribe to a signal that changes with every event.
-    pub fn bell(&self) -> watch::Receiver<u64> {
+    pub(crate) fn bell(&self) -> watch::Receiver<u64> {
         self.events.bell.subscribe()
     }
 
@@ -172,7 +172,7 @@ impl Node {
     ///
     /// # Errors
     /// The ledger cannot be read.
-    pub fn events_after(&self, cursor: &mut Cursor) -> Result<Vec<(Cursor, Event)>> {
+    pub(crate) fn events_after(&self, cursor: &mut Cursor) -> Result<Vec<(Cursor, Event)>> {
         /// The most transactions at once.
         const MOST: u64 = 256;
         cursor.not_after(self.height());

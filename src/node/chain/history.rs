@@ -32,15 +32,15 @@ const FOLLOW_PATIENCE: Duration = Duration::from_secs(1);
 /// Which part of the log to return.
 #[derive(Debug, Clone, Copy, Default, Deserialize, utoipa::IntoParams)]
 #[serde(default)]
-pub struct LogQuery {
+pub(crate) struct LogQuery {
     /// Return at most this many transactions, the newest ones.
-    pub n: Option<usize>,
+    pub(crate) n: Option<usize>,
     /// Print the oldest first, and then new ones as they appear.
-    pub follow: bool,
+    pub(crate) follow: bool,
     /// Begin at this position in the log: only final transactions, the oldest first.
-    pub from: Option<u64>,
+    pub(crate) from: Option<u64>,
     /// Newest first, only final ones, before this position in the log.
-    pub before: Option<u64>,
+    pub(crate) before: Option<u64>,
 }
 
 impl Node {
@@ -188,7 +188,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::NotFound`] when there is no such block; the ledger cannot be read.
-    pub fn block(&self, which: Option<&str>) -> Result<api::Block> {
+    pub(crate) fn block(&self, which: Option<&str>) -> Result<api::Block> {
         let found = match which.map(|text| (text.parse::<u64>(), text.parse::<wizefs_ledger::Hash>())) {
             None => Ok(Some(self.ledger.tip())),
             Some((_, Ok(hash))) => self.ledger.block_by_hash(&hash),
@@ -248,7 +248,7 @@ impl Node {
     ///
     /// # Errors
     /// The check itself failed. Problems that it finds are in the reply.
-    pub fn integrity(&self, each: &mut dyn FnMut(api::Replayed) -> ControlFlow<()>) -> Result<api::Integrity> {
+    pub(crate) fn integrity(&self, each: &mut dyn FnMut(api::Replayed) -> ControlFlow<()>) -> Result<api::Integrity> {
         let report = self.ledger.fsck(&mut |progress| {
             each(replayed(progress))?;
             self.unless_stopping()
@@ -290,7 +290,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::NotFound`]; the ledger cannot be read.
-    pub fn transaction(&self, txid: &str) -> Result<api::TransactionDetails> {
+    pub(crate) fn transaction(&self, txid: &str) -> Result<api::TransactionDetails> {
         let missing = || Error::new(Kind::NotFound, format!("there is no transaction {txid}"));
         let id: wizefs_ledger::Hash = txid.parse().map_err(|_| missing())?;
         let logged = self.ledger.transaction(&id).map_err(errors::ledger)?.ok_or_else(missing)?;
@@ -305,7 +305,7 @@ impl Node {
     ///
     /// # Errors
     /// The ledger cannot be read.
-    pub fn heads(&self, before: Option<u64>, n: u64) -> Result<api::Heads> {
+    pub(crate) fn heads(&self, before: Option<u64>, n: u64) -> Result<api::Heads> {
         let next = self.ledger.tip().header.height + 1;
         let end = before.unwrap_or(next).min(next);
         let heights = (end.saturating_sub(n)..end).rev();
@@ -323,7 +323,7 @@ fn replayed(progress: wizefs_ledger::Progress) -> api::Replayed {
 ///
 /// # Errors
 /// The ledger is in use, or does not exist.
-pub fn integrity_of_folder(folder: &Path, each: &mut dyn FnMut(api::Replayed)) -> Result<api::Integrity> {
+pub(crate) fn integrity_of_folder(folder: &Path, each: &mut dyn FnMut(api::Replayed)) -> Result<api::Integrity> {
     let report = wizefs_ledger::fsck_dir(folder, &mut |progress| {
         each(replayed(progress));
         ControlFlow::Continue(())
@@ -336,7 +336,7 @@ pub fn integrity_of_folder(folder: &Path, each: &mut dyn FnMut(api::Replayed)) -
 ///
 /// # Errors
 /// [`Kind::LedgerDamaged`] if the damaged part does not follow from the chain; the folder cannot be written.
-pub fn rebuild_folder(folder: &Path, each: &mut dyn FnMut(api::Replayed)) -> Result<api::Integrity> {
+pub(crate) fn rebuild_folder(folder: &Path, each: &mut dyn FnMut(api::Replayed)) -> Result<api::Integrity> {
     let report = wizefs_ledger::rebuild_dir(folder, &mut |progress| {
         each(replayed(progress));
         ControlFlow::Continue(())

@@ -24,13 +24,13 @@ const WITNESSED: &[u8] = b"witnessed";
 
 /// A checkpoint that was saved outside the root folder.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct LastWitnessed {
+pub(crate) struct LastWitnessed {
     /// Size of its log.
-    pub size: u64,
+    pub(crate) size: u64,
     /// Root of its log.
-    pub root: Option<String>,
+    pub(crate) root: Option<String>,
     /// When it was saved.
-    pub time: Option<String>,
+    pub(crate) time: Option<String>,
 }
 
 impl Node {
@@ -321,7 +321,7 @@ impl Node {
     /// # Errors
     /// [`Kind::BucketUnknown`]; [`Kind::Busy`] while the file is being written. Without `state`, [`Kind::FileMissing`] if nothing
     /// was ever recorded there, and [`Kind::NotAFile`] for a folder without its own transaction.
-    pub fn prove(&self, name: &BucketName, path: &BucketPath, state: bool) -> Result<api::Proof> {
+    pub(crate) fn prove(&self, name: &BucketName, path: &BucketPath, state: bool) -> Result<api::Proof> {
         let request = ProofRequest { state, ..ProofRequest::default() };
         request.prove(self, name, path, request.subject(self, name, path)?)
     }
@@ -346,7 +346,7 @@ impl Node {
     ///
     /// # Errors
     /// As there; [`Kind::Unsupported`] if the file is not encrypted.
-    pub fn prove_opened(&self, name: &BucketName, path: &BucketPath, state: bool) -> Result<api::Proof> {
+    pub(crate) fn prove_opened(&self, name: &BucketName, path: &BucketPath, state: bool) -> Result<api::Proof> {
         let request = ProofRequest { state, open: true, ..ProofRequest::default() };
         request.prove(self, name, path, request.subject(self, name, path)?)
     }
@@ -380,7 +380,7 @@ impl Node {
     ///
     /// # Errors
     /// As [`Node::get`]; [`Kind::Usage`] for a range that the file does not have or that is too long.
-    pub fn slice(&self, name: &BucketName, path: &BucketPath, first: u64, last: u64) -> Result<Vec<u8>> {
+    pub(crate) fn slice(&self, name: &BucketName, path: &BucketPath, first: u64, last: u64) -> Result<Vec<u8>> {
         let (recorded, content) = self.get(name, path)?;
         check_range(name, path, recorded.stored.size, (first, last), self.bucket(name)?.keys.is_some())?;
         content.slice(first, last).map_err(errors::fs)
@@ -390,7 +390,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Usage`] if the log is shorter than that.
-    pub fn prove_since(&self, old: u64) -> Result<api::Consistency> {
+    pub(crate) fn prove_since(&self, old: u64) -> Result<api::Consistency> {
         let size = self.ledger.size();
         if old > size {
             return Err(Error::new(Kind::Usage, format!("the log has {size} entries, not {old}")));
@@ -404,7 +404,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Usage`] if it is not a checkpoint of the current log.
-    pub fn witnessed(&self, size: u64, root: &Hash) -> Result<()> {
+    pub(crate) fn witnessed(&self, size: u64, root: &Hash) -> Result<()> {
         let known = self.ledger.log_root(size).map_err(errors::ledger)?;
         if known != Some(*root) {
             return Err(Error::new(Kind::Usage, "that is not a checkpoint of this log"));
@@ -418,7 +418,7 @@ impl Node {
     ///
     /// # Errors
     /// The ledger cannot be read.
-    pub fn last_witnessed(&self) -> Result<Option<LastWitnessed>> {
+    pub(crate) fn last_witnessed(&self) -> Result<Option<LastWitnessed>> {
         let Some(row) = self.ledger.local(WITNESSED).map_err(errors::ledger)? else { return Ok(None) };
         let number = |at: usize| row.get(at..at + 8).and_then(|bytes| bytes.try_into().ok()).map(u64::from_be_bytes);
         let Some(size) = number(0) else { return Ok(None) };

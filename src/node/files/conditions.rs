@@ -10,17 +10,17 @@ use wizefs_fs::{AnyBucket, BucketPath, FoundKind};
 
 /// The conditions for the present file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Conditions {
+pub(crate) struct Conditions {
     /// `If-Match`: its tag must be one of these.
-    pub matches: Option<Vec<String>>,
+    pub(crate) matches: Option<Vec<String>>,
     /// `If-None-Match`: its tag must be none of these.
-    pub differs: Option<Vec<String>>,
+    pub(crate) differs: Option<Vec<String>>,
 }
 
 impl Conditions {
     /// Whether the conditions hold for the present file, which has this entity tag (in quotes), or for no file. A file without
     /// recorded content has an empty tag.
-    pub fn hold(&self, there: Option<&str>) -> bool {
+    pub(crate) fn hold(&self, there: Option<&str>) -> bool {
         let any = |tags: &[String], same: &dyn Fn(&str) -> bool| tags.iter().any(|tag| tag == "*" || same(tag));
         // `If-Match` compares strongly, `If-None-Match` weakly.
         let matches = |tags: &[String]| there.is_some_and(|there| any(tags, &|tag| tag == there));

@@ -12,7 +12,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`], [`Kind::FileMissing`].
-    pub fn entry_at(&self, name: &BucketName, path: &BucketPath) -> Result<api::Entry> {
+    pub(crate) fn entry_at(&self, name: &BucketName, path: &BucketPath) -> Result<api::Entry> {
         let bucket = self.bucket(name)?;
         let found = existing(&*bucket.fs()?, name, path)?;
         if found.kind == FoundKind::Directory {
@@ -26,7 +26,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::FileExists`], [`Kind::FileMissing`] if the parent is missing, [`Kind::Unsupported`].
-    pub fn make_dir(&self, name: &BucketName, path: &BucketPath) -> Result<()> {
+    pub(crate) fn make_dir(&self, name: &BucketName, path: &BucketPath) -> Result<()> {
         let bucket = self.bucket(name)?;
         let fs = bucket.fs()?;
         let made = crate::who::uploading(move || fs.make_dir(path, 0o755))?;
@@ -48,7 +48,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::FileMissing`], [`Kind::FileExists`] if it is not empty, [`Kind::NotAFile`] if it is not a folder.
-    pub fn remove_dir(&self, name: &BucketName, path: &BucketPath) -> Result<()> {
+    pub(crate) fn remove_dir(&self, name: &BucketName, path: &BucketPath) -> Result<()> {
         let bucket = self.bucket(name)?;
         let removed = bucket.fs()?.remove_dir(path);
         removed.map_err(|e| errors::cannot("remove", name, path, e))?;
@@ -59,7 +59,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::FileMissing`]; [`Kind::FileExists`], [`Kind::NotAFile`] for a target that cannot be replaced.
-    pub fn rename(&self, name: &BucketName, from: &BucketPath, to: &BucketPath) -> Result<()> {
+    pub(crate) fn rename(&self, name: &BucketName, from: &BucketPath, to: &BucketPath) -> Result<()> {
         let fate = self.rename_pending(name, from, to)?;
         self.report_fate(name, to, &fate);
         self.seal_or_keep()

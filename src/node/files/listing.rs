@@ -21,13 +21,13 @@ const FEW: usize = 1000;
 /// Which entries of a folder are wanted.
 #[derive(Debug, Clone, Default, serde::Deserialize, utoipa::IntoParams)]
 #[serde(default)]
-pub struct ListQuery {
+pub(crate) struct ListQuery {
     /// Leave out this many at the beginning.
-    pub skip: usize,
+    pub(crate) skip: usize,
     /// At most so many.
-    pub n: Option<usize>,
+    pub(crate) n: Option<usize>,
     /// Only names that contain this text, in capitals or not.
-    pub name: String,
+    pub(crate) name: String,
 }
 
 impl ListQuery {
@@ -41,7 +41,7 @@ impl Node {
     ///
     /// # Errors
     /// [`BucketUnknown`](crate::error::Kind::BucketUnknown), [`FileMissing`](crate::error::Kind::FileMissing).
-    pub fn list(&self, name: &BucketName, path: &BucketPath) -> Result<api::Entries> {
+    pub(crate) fn list(&self, name: &BucketName, path: &BucketPath) -> Result<api::Entries> {
         self.list_ordered(name, path, &ListQuery::default(), Order::default())
     }
 

@@ -20,13 +20,13 @@ pub(super) enum OutsideEdit {
 
 /// The ledger's record of an existing file.
 #[derive(Debug)]
-pub struct Recorded {
+pub(crate) struct Recorded {
     /// The record as clients get it.
-    pub stored: api::Stored,
+    pub(crate) stored: api::Stored,
     /// Permission bits.
-    pub mode: u32,
+    pub(crate) mode: u32,
     /// When the content was last changed, in nanoseconds since 1970.
-    pub mtime_ns: i64,
+    pub(crate) mtime_ns: i64,
     /// Bytes of the stored file, which is larger than its content if it is encrypted.
     recorded_size: u64,
     /// BLAKE3 of the stored file.
@@ -47,7 +47,7 @@ impl Recorded {
     }
 
     /// Its entity tag.
-    pub fn tag(&self) -> String {
+    pub(crate) fn tag(&self) -> String {
         format!("\"{}\"", self.stored.blake3)
     }
 }
@@ -62,7 +62,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::FileMissing`], [`Kind::NotAFile`], [`Kind::Busy`] while it is being written, [`Kind::Damaged`] if it is foreign.
-    pub fn recorded(&self, name: &BucketName, path: &BucketPath) -> Result<Recorded> {
+    pub(crate) fn recorded(&self, name: &BucketName, path: &BucketPath) -> Result<Recorded> {
         self.find_record(name, path, OutsideEdit::Refuse)
     }
 
@@ -156,7 +156,7 @@ impl Node {
     ///
     /// # Errors
     /// As [`Node::recorded`]; [`Kind::Damaged`] if the content differs from the ledger.
-    pub fn open_recorded(
+    pub(crate) fn open_recorded(
         &self,
         name: &BucketName,
         path: &BucketPath,
@@ -203,7 +203,7 @@ impl Node {
     ///
     /// # Errors
     /// As [`Node::open_recorded`].
-    pub fn get(&self, name: &BucketName, path: &BucketPath) -> Result<(Recorded, Verified)> {
+    pub(crate) fn get(&self, name: &BucketName, path: &BucketPath) -> Result<(Recorded, Verified)> {
         let recorded = self.recorded(name, path)?;
         self.open_recorded(name, path, recorded, true)
     }
@@ -211,7 +211,7 @@ impl Node {
     /// Like [`Node::get`], but only for a small file of an open bucket that is final, matches its record, and is not being
     /// changed. Otherwise returns `None`, which is not an error. Waits only for the disk. The ledger is not asked if it has not
     /// changed since `known` was read.
-    pub fn get_at_once(
+    pub(crate) fn get_at_once(
         &self,
         name: &BucketName,
         path: &BucketPath,

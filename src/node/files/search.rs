@@ -25,12 +25,12 @@ const HASH_DIGITS: std::ops::RangeInclusive<usize> = 8..=64;
 
 /// A search.
 #[derive(Debug, Clone, Deserialize, utoipa::IntoParams)]
-pub struct SearchQuery {
+pub(crate) struct SearchQuery {
     /// A glob, a part of a name, or the beginning of a hash or transaction id.
-    pub pattern: String,
+    pub(crate) pattern: String,
     /// Only in this bucket.
     #[serde(default)]
-    pub bucket: Option<String>,
+    pub(crate) bucket: Option<String>,
 }
 
 /// How names are compared.

@@ -20,7 +20,7 @@ impl Node {
     /// # Errors
     /// If `strict`, [`Kind::Busy`] names those files; [`Kind::BucketUnknown`]; [`Kind::Passphrase`] for a locked bucket, but only
     /// if a killed node left changes in it; the first failure of a bucket.
-    pub fn sync(&self, name: Option<&BucketName>, strict: bool) -> Result<api::Synced> {
+    pub(crate) fn sync(&self, name: Option<&BucketName>, strict: bool) -> Result<api::Synced> {
         let (mut unhashed, mut failed) = (Unhashed::default(), None);
         match name {
             Some(name) => self.sync_bucket(name, &mut unhashed)?,

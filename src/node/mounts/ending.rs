@@ -72,7 +72,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::NotMounted`]; unless `lazy`, [`Kind::Busy`] names the processes that use it.
-    pub fn unmount(&self, name: &BucketName, lazy: bool) -> Result<api::Unmounted> {
+    pub(crate) fn unmount(&self, name: &BucketName, lazy: bool) -> Result<api::Unmounted> {
         self.end_mount(name, lazy, Stop::ByUser, Some(&mut self.lifecycle.lock()))
     }
 
@@ -307,7 +307,7 @@ impl Node {
     ///
     /// # Errors
     /// Their changes could not be recorded.
-    pub fn look_after_mounts(&self) -> Result<()> {
+    pub(crate) fn look_after_mounts(&self) -> Result<()> {
         self.let_unused_go();
         let Some(mut lifecycle) = self.lifecycle.try_lock() else { return Ok(()) };
         let mut has_ended = PastMounts::of(self).remove_ended();

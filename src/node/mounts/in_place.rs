@@ -82,7 +82,7 @@ pub(super) fn still_bypassing(mounted: &Mounted) -> Vec<String> {
 }
 
 /// The message about a dead mount that was cleared.
-pub fn uncovered(name: &BucketName, folder: &Path) -> String {
+pub(crate) fn uncovered(name: &BucketName, folder: &Path) -> String {
     format!("cleared a dead mount of {name} over {}, left by a node that was killed", folder.display())
 }
 
@@ -140,7 +140,7 @@ impl Node {
 
     /// Buckets whose folders were covered by a dead mount of a killed node, with the folders. The mounts were cleared at the
     /// start.
-    pub fn uncovered(&self) -> Vec<(BucketName, PathBuf)> {
+    pub(crate) fn uncovered(&self) -> Vec<(BucketName, PathBuf)> {
         self.uncovered.lock().iter().map(|(name, place)| (name.clone(), place.clone())).collect()
     }
 }

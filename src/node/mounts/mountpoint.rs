@@ -22,7 +22,7 @@ pub(in crate::node) enum MountedThere {
 }
 
 /// How to allow ordinary users to mount for other users.
-pub const ALLOW_OTHERS: &str = "if you need it: echo user_allow_other | sudo tee -a /etc/fuse.conf";
+pub(crate) const ALLOW_OTHERS: &str = "if you need it: echo user_allow_other | sudo tee -a /etc/fuse.conf";
 
 const APPARMOR: &str = "AppArmor or SELinux refuses it, and dmesg shows the rule. Choose a mountpoint in your home folder or in /mnt, \
     or start a container with --security-opt apparmor=unconfined";
@@ -43,7 +43,7 @@ pub(super) fn refusal(what: String, cause: &FsError) -> Error {
 }
 
 /// Whether this user may give other users access to a mount.
-pub fn may_allow_other() -> bool {
+pub(crate) fn may_allow_other() -> bool {
     rustix::process::geteuid().is_root()
         || std::fs::read_to_string("/etc/fuse.conf").is_ok_and(|text| lets_others_in(&text))
 }
@@ -75,7 +75,7 @@ pub(super) fn entry_of_disk(path: &Path) -> Option<MountEntry> {
 ///
 /// # Errors
 /// The table of mounts cannot be read.
-pub fn our_mounts() -> Result<Vec<PathBuf>> {
+pub(crate) fn our_mounts() -> Result<Vec<PathBuf>> {
     Ok(table()?.into_iter().filter(|entry| entry.bucket.is_some()).map(|entry| entry.mountpoint).collect())
 }
 

@@ -86,10 +86,8 @@ impl Repository {
     /// The most bytes that the packs may have, and what each kind of content may take.
     pub(super) fn limits(&self) -> (u64, Allowance) {
         let (budget, usage) = (self.budget(), self.usage());
-        let mut allowance = Allowance::default();
-        allowance.may_fill_disk = !budget.is_capped;
         // A link needs no room, and a sweep follows.
-        allowance.loose = u64::MAX;
+        let mut allowance = Allowance { may_fill_disk: !budget.is_capped, loose: u64::MAX, ..Allowance::default() };
 
         let for_packs = |bytes: u64| bytes.saturating_sub(self.packs.loose_bytes());
         let with_copies = usage.versions + budget.for_copies(usage.versions);

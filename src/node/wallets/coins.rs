@@ -96,7 +96,7 @@ impl Node {
     ///
     /// # Errors
     /// The ledger cannot be read.
-    pub fn balance(&self, address: &AddressHash) -> Result<u64> {
+    pub(crate) fn balance(&self, address: &AddressHash) -> Result<u64> {
         self.ledger.balance(address).map_err(errors::ledger)
     }
 
@@ -104,7 +104,7 @@ impl Node {
     ///
     /// # Errors
     /// The folder or the ledger cannot be read.
-    pub fn wallets(&self) -> Result<Vec<api::Wallet>> {
+    pub(crate) fn wallets(&self) -> Result<Vec<api::Wallet>> {
         let kept = self.kept_wallets()?;
         let balances = self.ledger.balances(kept.iter().map(|kept| kept.address)).map_err(errors::ledger)?;
         let balance_of = |kept: &Kept| balances.get(&kept.address).copied().unwrap_or_default();
@@ -115,7 +115,7 @@ impl Node {
     ///
     /// # Errors
     /// The folder cannot be read.
-    pub fn wallet_addresses(&self) -> Result<Vec<AddressHash>> {
+    pub(crate) fn wallet_addresses(&self) -> Result<Vec<AddressHash>> {
         Ok(self.kept_wallets()?.into_iter().map(|kept| kept.address).collect())
     }
 
@@ -123,7 +123,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::NotFound`] if there is none.
-    pub fn wallet_named(&self, name: &str) -> Result<api::Wallet> {
+    pub(crate) fn wallet_named(&self, name: &str) -> Result<api::Wallet> {
         let kept = self.kept_wallet(name)?;
         self.wallet_line(&kept, self.balance(&kept.address)?)
     }
@@ -132,7 +132,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Refused`] if there are not enough coins.
-    pub fn draft_transfer(&self, from: &PublicKey, to: AddressHash, amount: u64) -> Result<Transaction> {
+    pub(crate) fn draft_transfer(&self, from: &PublicKey, to: AddressHash, amount: u64) -> Result<Transaction> {
         self.ledger.draft_transfer(from, to, amount).map_err(errors::ledger)
     }
 
@@ -140,7 +140,7 @@ impl Node {
     ///
     /// # Errors
     /// As [`Node::draft_transfer`].
-    pub fn prepare_transfer(&self, from: &PublicKey, to: AddressHash, amount: u64) -> Result<Hash> {
+    pub(crate) fn prepare_transfer(&self, from: &PublicKey, to: AddressHash, amount: u64) -> Result<Hash> {
         Ok(self.prepared.keep(self.draft_transfer(from, to, amount)?))
     }
 
@@ -148,7 +148,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Refused`] for a wrong signature, after which the right one is still accepted; as [`Node::transfer`].
-    pub fn sign_transfer(&self, handle: &Hash, signature: Signature, mine: bool) -> Result<Option<api::Sent>> {
+    pub(crate) fn sign_transfer(&self, handle: &Hash, signature: Signature, mine: bool) -> Result<Option<api::Sent>> {
         let signed = self.prepared.sign(handle, signature)?;
         signed.map(|bytes| self.transfer(bytes, mine)).transpose()
     }
@@ -158,7 +158,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Refused`] if it is not valid; [`Kind::Spent`] if another transfer has spent the coins.
-    pub fn transfer(&self, bytes: Vec<u8>, mine: bool) -> Result<api::Sent> {
+    pub(crate) fn transfer(&self, bytes: Vec<u8>, mine: bool) -> Result<api::Sent> {
         let txid = self.ledger.submit_transfer(bytes).map_err(errors::ledger)?;
         let kept = if mine { self.seal_or_keep() } else { self.ledger.sync().map_err(errors::ledger) };
         self.sealer.notice();
@@ -180,7 +180,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Passphrase`] if the wallet has one; as [`Node::transfer`].
-    pub fn send(&self, from: &str, to: AddressHash, amount: u64, mine: bool) -> Result<api::Sent> {
+    pub(crate) fn send(&self, from: &str, to: AddressHash, amount: u64, mine: bool) -> Result<api::Sent> {
         let kept = self.kept_wallet(from)?;
         let WalletFile::Plain(wallet) = &kept.file else {
             return Err(Error::new(Kind::Passphrase, format!("wallet {} has a passphrase", kept.name)));

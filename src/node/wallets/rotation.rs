@@ -16,7 +16,7 @@ impl Node {
     /// # Errors
     /// [`Kind::NotFound`]; [`Kind::Passphrase`]; [`Kind::Refused`] for a retired key, and for a copy of a node's key;
     /// [`Kind::NotFinal`] if a majority of several nodes is away.
-    pub fn rotate(&self, name: &str, pass: &api::WalletPassphrase) -> Result<api::Rotated> {
+    pub(crate) fn rotate(&self, name: &str, pass: &api::WalletPassphrase) -> Result<api::Rotated> {
         Cluster::of(self).ready_to_decide()?;
         // An earlier rotation may still be pending.
         self.seal()?;
@@ -46,7 +46,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Refused`] if the handover is not valid, is already recorded, or is about a node's wallet.
-    pub fn record_handover(&self, handover: &Handover) -> Result<api::Sent> {
+    pub(crate) fn record_handover(&self, handover: &Handover) -> Result<api::Sent> {
         if self.ledger.first_key(&handover.old).map_err(errors::ledger)? == *self.wallet.public() {
             return Err(Error::new(Kind::Refused, "only wizefs wallet rotate can change the key of this node"));
         }
