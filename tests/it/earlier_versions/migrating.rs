@@ -52,7 +52,7 @@ fn kill_at_each_step(sample: impl Fn() -> Option<TestRoot>, check: impl Fn(&Test
         assert_eq!(json_in(&root, "format.json"), json!({"format": 1, "migrated": 1}), "step {step}");
         if !is_killed {
             assert!(step > 10, "the migration has only {step} steps");
-            return;
+            break;
         }
     }
 }

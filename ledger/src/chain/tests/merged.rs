@@ -452,10 +452,11 @@ proptest! {
         for step in steps {
             let mut change = |node: u64, op| {
                 let at = node as usize - 1;
-                let Some(bucket) = buckets[at] else { return };
-                changes[at] += 1;
-                // A statement that can never be true is refused at once, as in a chain of one node.
-                drop(cluster.ledger(node).submit(&wallet(node), vec![drafted(bucket, changes[at], op)], &[]));
+                if let Some(bucket) = buckets[at] {
+                    changes[at] += 1;
+                    // A statement that can never be true is refused at once, as in a chain of one node.
+                    drop(cluster.ledger(node).submit(&wallet(node), vec![drafted(bucket, changes[at], op)], &[]));
+                }
             };
             match step {
                 Step::Create(node, name) => {
