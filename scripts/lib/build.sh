@@ -31,15 +31,29 @@ prepare() {
     export MAKEFLAGS="${MAKEFLAGS:-} C_OBJS= EXTRA_CFLAGS=-g0"
 }
 
-# cargo compares only file times. So it would reuse what another checkout has built into the same folder, with its code and its path.
+# cargo compares only file times. So it would reuse whatever another checkout has built into the same folder, also from other code.
 claim_target_folder() {
     local note="$CARGO_TARGET_DIR/checkout"
     if [ -e "$note" ] && [ "$(cat "$note")" != "$(pwd -P)" ]; then
-        find . -name node_modules -prune -o -path "./${CARGO_TARGET_DIR#"$PWD"/}" -prune -o -name '*.rs' -exec touch {} + ||
+        take_file_times_of "$(cat "$note")" ||
             die "another checkout has built into $CARGO_TARGET_DIR: set CARGO_TARGET_DIR to a new folder"
     fi
     mkdir -p "$CARGO_TARGET_DIR"
     pwd -P >"$note"
+}
+
+# A file that is the same in the other checkout gets its time, so cargo judges it as it would there. Every other file counts as new,
+# and so does one that compiles the path of its checkout into a test.
+take_file_times_of() {
+    local file
+    while IFS= read -r -d '' file; do
+        if cmp -s "$file" "$1/$file"; then touch -r "$1/$file" "$file"; else touch "$file"; fi || return 1
+    done < <(find_sources -print0)
+    find_sources -name '*.rs' -exec grep -lZF CARGO_MANIFEST_DIR {} + | xargs -0 -r touch
+}
+
+find_sources() {
+    find . \( -name .git -o -name node_modules -o -name target -o -path "./${CARGO_TARGET_DIR#"$PWD"/}" \) -prune -o -type f "$@"
 }
 
 find_rust() {
