@@ -7,7 +7,9 @@ use crate::root::{TestRoot, finish};
 use rustix::process::Signal;
 use serde_json::Value;
 use std::fs;
-use std::io::{BufRead, BufReader, Read};
+use std::io::{BufRead, BufReader, Write};
+use std::net::Shutdown;
+use std::os::unix::net::UnixListener;
 
 /// The home of `docs`, and a second machine with a copy and all listeners. The bucket has the file `a`.
 fn home_and_lab() -> (Service, Service) {
@@ -86,16 +88,26 @@ fn a_change_whose_answer_is_lost_has_an_unknown_result() {
     home.root.kill_node();
     let refused = lab.root.run_long("remove b docs").expect(60);
     assert!(refused.stderr.contains("nothing was changed"), "{refused:?}");
+}
 
-    // The command's own node dies, and the name of the file is that of a request that may be repeated.
-    lab.root.signal(Signal::STOP);
-    let mut command = lab.root.start("remove sync docs");
-    let mut stderr = BufReader::new(command.stderr.take().unwrap());
-    let mut said = String::new();
-    stderr.read_line(&mut said).unwrap();
-    lab.root.kill_node();
-    stderr.read_to_string(&mut said).unwrap();
-    finish(command).expect(60);
+/// The name of the file is that of a request that may be repeated.
+#[test]
+fn a_change_whose_own_node_dies_has_an_unknown_result() {
+    let root = TestRoot::new();
+    fs::create_dir(root.path("")).unwrap();
+    let socket = UnixListener::bind(root.path("node.sock")).unwrap();
+    let command = root.start("remove sync docs");
+
+    let (node, _) = socket.accept().unwrap();
+    let mut requests = BufReader::new(&node).lines().map(Result::unwrap).filter(|line| line.ends_with(" HTTP/1.1"));
+    assert_eq!(requests.next().unwrap(), "GET /version HTTP/1.1");
+    let version = env!("CARGO_PKG_VERSION");
+    write!(&node, "HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{version}", version.len()).unwrap();
+    assert!(requests.next().unwrap().starts_with("DELETE /v1/buckets/docs/files/sync"));
+    drop(socket);
+    node.shutdown(Shutdown::Both).unwrap();
+
+    let said = finish(command).expect(60).stderr;
     assert!(said.contains("the result is unknown"), "{said}");
 }
 

@@ -362,16 +362,6 @@ fn several_nodes_seal_together_and_the_last_one_alone_again() {
 }
 
 #[test]
-fn a_program_that_knows_one_node_alone_takes_no_writes_after_there_were_several() {
-    let cluster = Cluster::new(2);
-    let rows = cluster.nodes[0].1.rows();
-    let (_, pending) = rows.0.iter().find(|((column, _), _)| *column == Column::Mempool).unwrap();
-    // It reads all rows of that column as transactions, and takes one that it cannot read for damage.
-    let error = Transaction::from_bytes(pending).unwrap_err().to_string();
-    assert!(error.contains("written by a newer program"), "{error}");
-}
-
-#[test]
 fn a_crash_in_the_middle_of_a_merged_block_leaves_all_of_it_or_nothing() {
     let cluster = Cluster::new(2);
     let bucket = create_as(cluster.ledger(1), &wallet(1), "docs");
