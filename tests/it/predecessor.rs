@@ -172,7 +172,8 @@ fn each_mistake_has_its_test() {
             let (file, function) = test.split_once(' ').unwrap();
             let source = fs::read_to_string(package.join(file)).unwrap_or_else(|e| panic!("{file}: {e}"));
             let before = source.split_once(&format!("fn {function}(")).map(|(before, _)| before.trim_end());
-            let is_test = before.is_some_and(|before| before.ends_with("#[test]"));
+            let attributes = before.and_then(|before| before.rsplit("\n\n").next());
+            let is_test = attributes.is_some_and(|attributes| attributes.contains("#[test]"));
             assert!(is_test, "{mistake}: there is no test {function} in {file}");
         }
     }
