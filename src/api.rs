@@ -93,7 +93,7 @@ use std::path::PathBuf;
 use wizefs_fs::BucketPath;
 
 /// The version in every document.
-pub(crate) const V: u32 = 1;
+pub const V: u32 = 1;
 
 /// A failure: `{"error":{"exit":6,"kind":"bucket-unknown","message":"…","hint":"…"}}`.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]

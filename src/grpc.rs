@@ -1,6 +1,6 @@
-//! gRPC: the calls of the predecessor on the same [`Node`], streams for files of any size, reflection and health.
+//! gRPC: the calls of the predecessor on the same node, streams for files of any size, reflection and health.
 //!
-//! Calls only translate, like the routes of [`crate::rest`]. A failure has the status of its row in [`crate::error`].
+//! Calls only translate, like the REST routes. A failure has the status of its row in [`crate::error`].
 
 #[allow(clippy::all, clippy::too_many_lines, unreachable_pub, reason = "made by prost and tonic")]
 pub mod generated;

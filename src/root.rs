@@ -215,7 +215,7 @@ impl RootLock {
         Ok(Some(RootLock { _held: file }))
     }
 
-    /// Wait for the lock, at most [`LOCK_PATIENCE`], as long as `keep_waiting` agrees.
+    /// Wait for the lock, at most `LOCK_PATIENCE`, as long as `keep_waiting` agrees.
     ///
     /// # Errors
     /// [`Kind::RootLocked`] names the process that holds it.
