@@ -75,7 +75,7 @@ skip_python_shim() {
 use_rocksdb() {
     [ -z "${ROCKSDB_LIB_DIR:-}" ] || return 0
     compgen -G "$CARGO_TARGET_DIR/rocksdb/*/librocksdb.a" >/dev/null ||
-        say "building RocksDB and wizefs; the first time this takes about 15 minutes on two cores"
+        say "building RocksDB and wizefs; the first time this takes 12 to 25 minutes on two cores"
     ROCKSDB_LIB_DIR=$(packaging/rocksdb.sh "$CARGO_TARGET_DIR/rocksdb") || die "RocksDB cannot be built"
     export ROCKSDB_LIB_DIR ROCKSDB_STATIC=1
     link_runtimes_statically
