@@ -44,12 +44,12 @@ impl Target {
     }
 }
 
-/// Unpack the samples into a folder, and set up the target with this name.
+/// Unpack the samples into a folder, and set up the target with this name. Call it at the top of the repository.
 pub fn target(name: &str, folder: &Path) -> Target {
-    let archive = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/data/history-e8cf72c.tar.zst");
+    let archive = std::path::absolute("tests/data/history-e8cf72c.tar.zst").unwrap();
     let script =
         r#"rm -rf said; tar -xf "$0" --strip-components 1 wizefs-history/{said,store}; unzip -q said/case.zip -d said"#;
-    assert!(Command::new("bash").args(["-ec", script, archive]).current_dir(folder).status().unwrap().success());
+    assert!(Command::new("bash").args(["-ec", script]).arg(archive).current_dir(folder).status().unwrap().success());
 
     let (_, setup) = TARGETS.iter().find(|(known, _)| *known == name).unwrap();
     setup(&folder.join("said"))

@@ -235,18 +235,17 @@ fn vectors() -> String {
 
 #[test]
 fn committed_vectors_hold_and_the_documentation_links_them() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let file = root.join("testdata/vectors.txt");
+    let file = Path::new("testdata/vectors.txt");
     let vectors = vectors();
     if std::env::var_os("WIZEFS_BLESS").is_some() {
-        fs::write(&file, &vectors).unwrap();
+        fs::write(file, &vectors).unwrap();
     }
-    let committed = fs::read_to_string(&file).unwrap();
+    let committed = fs::read_to_string(file).unwrap();
     for (ours, theirs) in vectors.lines().zip(committed.lines()) {
         assert_eq!(ours, theirs);
     }
     assert_eq!(vectors.lines().count(), committed.lines().count());
-    let documentation = fs::read_to_string(root.join("../docs/FORMAT.md")).unwrap();
+    let documentation = fs::read_to_string("../docs/FORMAT.md").unwrap();
     assert!(documentation.contains("](../ledger/testdata/vectors.txt)"), "FORMAT.md does not link the vectors");
 }
 

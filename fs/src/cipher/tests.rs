@@ -52,13 +52,12 @@ fn vectors() -> String {
 
 #[test]
 fn committed_vectors_hold_and_the_documentation_links_them() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let (file, vectors) = (root.join("testdata/sealed.txt"), vectors());
+    let (file, vectors) = (Path::new("testdata/sealed.txt"), vectors());
     if std::env::var_os("WIZEFS_BLESS").is_some() {
-        std::fs::write(&file, &vectors).unwrap();
+        std::fs::write(file, &vectors).unwrap();
     }
-    assert_eq!(std::fs::read_to_string(&file).unwrap(), vectors);
-    let documentation = std::fs::read_to_string(root.join("../docs/FORMAT.md")).unwrap();
+    assert_eq!(std::fs::read_to_string(file).unwrap(), vectors);
+    let documentation = std::fs::read_to_string("../docs/FORMAT.md").unwrap();
     assert!(documentation.contains("](../fs/testdata/sealed.txt)"), "FORMAT.md does not link the vectors");
 }
 

@@ -19,7 +19,7 @@ use wizefs_fs::{ArchiveCheck, BucketPath, Cause, Content, FsError, MemorySink, O
 pub(crate) const ME: Caller = Caller { uid: 0, gid: 0, pid: 0 };
 
 pub(crate) fn data(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../zip/tests/data").join(name)
+    std::path::absolute("../zip/tests/data").unwrap().join(name)
 }
 
 fn open(name: &str, passphrase: Option<&str>) -> ZipFs {

@@ -17,7 +17,7 @@ pub(crate) struct Shown {
 }
 
 pub(crate) fn data(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data").join(name)
+    Path::new("tests/data").canonicalize().unwrap().join(name)
 }
 
 pub(crate) fn read(file: File, passphrase: Option<&str>) -> Result<Reader, ZipError> {

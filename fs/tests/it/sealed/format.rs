@@ -12,7 +12,7 @@ use wizefs_fs::BucketPath;
 
 /// Run `encrypted_format.py`, and return what it prints.
 fn python(arguments: &[&OsStr]) -> String {
-    let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/encrypted_format.py");
+    let program = Path::new("tests/it/encrypted_format.py");
     let ran = Command::new("python3").arg(program).args(arguments).output().unwrap();
     assert!(ran.status.success(), "{}", String::from_utf8_lossy(&ran.stderr));
     String::from_utf8(ran.stdout).unwrap()
@@ -111,6 +111,6 @@ fn rust_reads_what_the_second_implementation_stored() {
 
 #[test]
 fn both_implementations_make_the_same_vectors() {
-    let committed = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata/sealed.txt");
+    let committed = Path::new("testdata/sealed.txt");
     assert_eq!(python(&["vectors".as_ref()]), fs::read_to_string(committed).unwrap());
 }
