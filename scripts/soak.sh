@@ -41,7 +41,7 @@ with_both_accounts() {
 run_part() {
     case "$1" in
     load) campaign soak:: suites listing large_tree openapi versions_space ;;
-    kills) campaign kills_under_load encrypted box_kills versions_kills ;;
+    kills) campaign kills_under_load encrypted box_kills versions_kills migrating:: ;;
     cluster) campaign cluster_kills copy_model role_model laptops::month key_history faulty stake_kills shards::kills ;;
     offsite) campaign offsite:: ;;
     damage) WIZEFS_TEST_DAMAGE="${WIZEFS_TEST_DAMAGE:-50}" campaign damage::model ledger_damage ;;

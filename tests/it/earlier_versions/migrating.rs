@@ -4,6 +4,7 @@ use super::history::{CONTINUE_WITHOUT_UPLOADING_PACKS, READ_VERSIONS, ann};
 use super::settings::{expect_settings, office};
 use crate::offsite::is_killed_at;
 use crate::root::TestRoot;
+use crate::sweep::sample;
 use rustix::fs::{FlockOperation, flock};
 use serde_json::{Value, json};
 use std::fs;
@@ -40,10 +41,10 @@ fn set_private_row(root: &TestRoot, key: &[u8], value: Option<&[u8]>) {
     RocksStore::open_existing(&root.path("ledger")).unwrap().write(batch, SyncMode::Synced).unwrap();
 }
 
-/// Kill the first command in a fresh sample at each of its syncs. `check` gets the sample after each kill.
-fn kill_at_each_step(sample: impl Fn() -> Option<TestRoot>, check: impl Fn(&TestRoot)) {
-    for step in 1.. {
-        let root = or_skip!(sample());
+/// Kill the first command in a fresh data directory at its syncs. `check` gets that directory after each kill.
+fn kill_at_each_step(old_root: impl Fn() -> Option<TestRoot>, check: impl Fn(&TestRoot)) {
+    for step in sample(1.., 4) {
+        let root = or_skip!(old_root());
         let before = hashes(&root);
         let is_killed = is_killed_at(&root, step, "list");
         assert!(bars_old_releases(&root) || hashes(&root) == before, "step {step}");
