@@ -467,7 +467,7 @@ pub(crate) fn decode_line<T: DeserializeOwned>(line: &[u8]) -> Result<T> {
     }
 }
 
-/// The error in a reply that is no success.
+/// The error in a reply that is not a success.
 fn failure(status: StatusCode, body: &[u8]) -> Error {
     match serde_json::from_slice::<ErrorBody>(body) {
         Ok(body) => body.into(),

@@ -40,8 +40,10 @@ type LedgerStep = fn(&Root, &Ledger) -> Result<()>;
 /// It must not open the bucket or its versions, because both wait for it.
 type BucketStep = fn(&Node, &BucketId) -> Result<()>;
 
-const FILE_STEPS: Steps<FileStep> =
-    &[(1, access_tokens::flatten), (1, backup_settings::add_name), (1, mount_guards::make_list)];
+/// Settings that people repair or put back by hand, also after the migration. They show their own form, so each start converts them.
+const CONVERSIONS: &[FileStep] = &[access_tokens::flatten, backup_settings::add_name];
+
+const FILE_STEPS: Steps<FileStep> = &[(1, mount_guards::make_list)];
 
 const LEDGER_STEPS: Steps<LedgerStep> = &[
     (1, ledger_mode::make_private),
@@ -77,12 +79,14 @@ fn steps_after<Step: Copy>(format: u32, steps: Steps<Step>) -> impl Iterator<Ite
 /// Migrate the files of a data directory. From the first step on, older programs refuse it.
 pub(crate) fn migrate_files(root: &Root, _lock: &RootLock) -> Result<()> {
     let Numbers { migrated, .. } = Numbers::load(root)?;
+    let convert = || CONVERSIONS.iter().try_for_each(|step| step(root));
     if migrated >= CURRENT {
-        return Ok(());
+        return convert();
     }
 
     Registry::open(root.path())?.bar_unnumbered_releases()?;
     Numbers { format: CURRENT, migrated }.save(root)?;
+    convert()?;
     steps_after(migrated, FILE_STEPS).try_for_each(|step| step(root))?;
     Numbers { format: CURRENT, migrated: CURRENT }.save(root)
 }

@@ -117,7 +117,7 @@ impl Passphrase {
         Err(first.expect("invariant: there is a form, and all were refused"))
     }
 
-    /// Refuse a new passphrase whose encoding would be a guess. Returns a warning if it is no text at all, such as a random key.
+    /// Refuse a new passphrase whose encoding would be a guess. Returns a warning if it is not text at all, such as a random key.
     fn check_encoding(&self, from: &str) -> Result<Option<String>> {
         if !self.is_unicode {
             return Ok(Some(format!(

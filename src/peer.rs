@@ -52,7 +52,7 @@ use wizefs_ledger::LedgerError;
 pub(crate) const DEFAULT_PORT: u16 = 12_000;
 /// Version of the protocol between nodes.
 pub(crate) const PROTOCOL: u32 = 1;
-/// The newest rules that 0.3.0 knows. A greeting names no release, so they tell its programs from earlier ones.
+/// A peer must know these rules, which came with 0.3.0. A greeting has no version of the program to compare.
 const OLDEST_PEER_RULES: u32 = 4;
 
 /// Refuse to work with the machine `name` if its program is older than 0.3.0. `rules` are the newest that it knows.

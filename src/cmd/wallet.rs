@@ -243,7 +243,7 @@ fn import(file: &Path, pass: &PassArgs) -> Result<(Wallet, Option<Secret>)> {
         }
         Err(_) => {}
     }
-    let not_text = |why| Error::new(Kind::Usage, format!("{} is no private key, because {why}", file.display()));
+    let not_text = |why| Error::new(Kind::Usage, format!("{} is not a private key, because {why}", file.display()));
     let text = Zeroizing::new(text_file::decode(&bytes).map_err(not_text)?);
     let wallet = api::unhex(text.trim()).and_then(|secret| Wallet::from_secret(&secret));
     let none =

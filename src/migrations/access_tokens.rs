@@ -10,7 +10,7 @@ pub(super) fn flatten(root: &Root) -> Result<()> {
     let file = root.path().join("user-tokens");
     for path in [last_valid::copy_of(&file), file] {
         small_file::edit_json(&path, |tokens| {
-            for token in tokens.as_array_mut().into_iter().flatten().filter(|token| token.get("hash").is_none()) {
+            for token in tokens.as_array_mut().into_iter().flatten().filter(|token| token.get("blake3").is_some()) {
                 *token = flat(token);
             }
         })?;

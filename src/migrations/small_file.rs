@@ -16,9 +16,9 @@ pub(super) fn read(path: &Path) -> Result<Option<Vec<u8>>> {
     }
 }
 
-/// Replace a file durably if `edit` changes its JSON. A damaged file stays as it is, and its reader reports it.
+/// Replace a file durably if `edit` changes its JSON. A damaged or unreadable file stays as it is, and its reader reports it.
 pub(super) fn edit_json(path: &Path, edit: impl FnOnce(&mut Value)) -> Result<()> {
-    let Some(bytes) = read(path)? else { return Ok(()) };
+    let Ok(bytes) = std::fs::read(path) else { return Ok(()) };
     let Ok(old) = text_file::json::<Value>(&bytes) else { return Ok(()) };
 
     let mut new = old.clone();

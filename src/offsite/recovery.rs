@@ -118,7 +118,9 @@ impl Recovery {
     /// `from` says where the text came from.
     pub(crate) fn parse(bytes: &[u8], from: &str) -> Result<Recovery> {
         if let Some(flaw) = text_file::flaw(bytes) {
-            return Err(Error::new(Kind::Usage, format!("{from} is no recovery file, because {flaw}")).without_hint());
+            return Err(
+                Error::new(Kind::Usage, format!("{from} is not a recovery file, because {flaw}")).without_hint()
+            );
         }
         let text = Zeroizing::new(text_file::trimmed(bytes));
         let comments = text.lines().filter_map(|line| line.strip_prefix('#')?.split_once(':'));

@@ -25,7 +25,7 @@ thread_local! {
 }
 
 /// Call `write`, which stores the pages of a mapping. They come back whole, with the bytes that the program has not written. So all
-/// groups are compared first. The released [`crate::vfs::Vfs::write`] has no parameter for that.
+/// groups are compared first.
 pub(crate) fn writing_back<T>(write: impl FnOnce() -> T) -> T {
     IS_WRITING_BACK.set(true);
     let written = write();

@@ -127,6 +127,19 @@ fn a_bucket_that_cannot_be_migrated_keeps_nobody_from_the_others() {
 }
 
 #[test]
+fn tokens_that_are_repaired_after_the_migration_are_converted() {
+    let root = office(TestRoot::new());
+    root.shell(
+        "mv root/user-tokens old-tokens
+        rm -f root/user-tokens.last-valid
+        echo '[{' > root/user-tokens
+        wizefs list
+        mv old-tokens root/user-tokens",
+    );
+    expect_settings(&root);
+}
+
+#[test]
 fn the_old_releases_refuse_a_new_directory_also_after_its_list_of_buckets_was_removed() {
     let root = TestRoot::new();
     root.run("status").expect(0);
