@@ -12,11 +12,14 @@ use std::fs::{self, DirBuilder, File};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::{DirBuilderExt, FileExt};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Once};
+use std::sync::{Arc, LazyLock, Once};
 
 /// Objects are written here first, and what a crash leaves here is deleted. A backup may share its disk with other files, so no
 /// folder of the user may have this name.
 const UNFINISHED: &str = ".wizefs-unfinished";
+
+/// Begins the names of the unfinished objects of this process, which may have the same backup open several times.
+static OWN_PREFIX: LazyLock<String> = LazyLock::new(|| format!("{}-{}-", std::process::id(), crate::api::now_us()));
 
 #[derive(Clone)]
 pub(super) struct Folder {
@@ -126,18 +129,17 @@ impl Folder {
         let (unfinished, folder) = (self.path.join(UNFINISHED), path.parent().unwrap_or(path));
         // What a crash has left may have bytes that are erased later.
         self.swept.call_once(|| {
-            fs::read_dir(&unfinished)
-                .into_iter()
-                .flatten()
-                .flatten()
-                .for_each(|file| drop(fs::remove_file(file.path())));
+            let is_left_over = |file: &fs::DirEntry| !file.file_name().to_string_lossy().starts_with(&*OWN_PREFIX);
+            let files = fs::read_dir(&unfinished).into_iter().flatten().flatten();
+            files.filter(is_left_over).for_each(|file| drop(fs::remove_file(file.path())));
         });
         // A retry must not need room for a second copy.
         if path.try_exists()? {
             return File::open(folder)?.sync_all().map(|()| false);
         }
         self.make_inside(&unfinished).and_then(|()| self.make_inside(folder))?;
-        let (temporary, folder) = (unfinished.join(crate::random::text()?), File::open(folder)?);
+        let temporary = unfinished.join(format!("{}{}", *OWN_PREFIX, crate::random::text()?));
+        let folder = File::open(folder)?;
         let is_new = match Replacement::write(&temporary, bytes, 0o600)?.rename_new(path) {
             Err(e) if e.kind() == ErrorKind::AlreadyExists => false,
             named => named.map(|()| true)?,
@@ -204,11 +206,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_write_deletes_unfinished_objects_and_no_file_of_the_user() {
+    fn the_first_write_deletes_unfinished_objects_and_neither_running_uploads_nor_files_of_the_user() {
         let disk = tempfile::tempdir().unwrap();
         let unfinished = disk.path().join(UNFINISHED).join(crate::random::text().unwrap());
         let of_the_user = ["tmp/thesis.odt", "tmp/d41d8cd98f00b204e9800998ecf8427e"].map(|name| disk.path().join(name));
-        for path in of_the_user.iter().chain([&unfinished]) {
+        let running = disk.path().join(UNFINISHED).join(&*OWN_PREFIX);
+        for path in of_the_user.iter().chain([&unfinished, &running]) {
             fs::create_dir_all(path.parent().unwrap()).unwrap();
             fs::write(path, "bytes").unwrap();
         }
@@ -218,6 +221,7 @@ mod tests {
         assert!(folder.put_new("packs/first", &Bytes::from("object")).unwrap());
 
         assert!(!unfinished.exists());
+        assert!(running.exists());
         for path in of_the_user {
             assert_eq!(fs::read(path).unwrap(), b"bytes");
         }
