@@ -41,10 +41,10 @@ create_roots() {
 start_nodes() {
     local name line
     for name in "${names[@]}"; do
-        if [ "$name" = office ] || grep -q peer-listen "$top/$name/node.conf"; then
+        if grep -q peer-listen "$top/$name/node.conf"; then
             # In the root of a cluster, any command starts the node.
             on "$name" status --json >/dev/null
-        else
+        elif [ "$name" != office ]; then
             line=$(on office invite --as office --at 127.0.0.1:0 --quiet)
             on "$name" join "${line#wizefs join }" --as "$name" --quiet
         fi

@@ -310,10 +310,10 @@ pub(crate) enum WantedBy {
 #[derive(Debug, Clone, Default, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(default)]
 pub struct MountRequest {
-    /// Absolute; the default is `<root>/mnt/ORIGIN`.
+    /// Absolute. The default is the bucket's adopted folder. For other buckets and read-only mounts, it is `ROOT/mnt/BUCKET`.
     #[schema(value_type = Option<String>)]
     pub mountpoint: Option<PathBuf>,
-    /// Mount an adopted folder over itself, so that programs find the bucket at the folder's own path.
+    /// Mount an adopted folder over itself even if it has another place, or other accounts lose their access to it.
     pub in_place: bool,
     /// Refuse all writes.
     pub read_only: bool,
@@ -335,6 +335,11 @@ pub struct MountRequest {
 }
 
 impl MountRequest {
+    /// Whether it says where the bucket is to be mounted.
+    pub(crate) fn has_place(&self) -> bool {
+        self.mountpoint.is_some() || self.in_place
+    }
+
     /// Whether it has failed because its backing or its passfile is not there yet.
     pub(crate) fn awaits_disk(&self, error: &Error) -> bool {
         match error.kind {

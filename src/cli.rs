@@ -39,7 +39,10 @@ pub(crate) const FILES: [(&str, &str); 6] = [
         "Optional settings as JSON: where the node listens, and the stamp of a new chain. Flags and variables override them.",
     ),
     ("ROOT/wizedb.conf, ROOT/buckets/BUCKET/wizefs.conf", "Which buckets exist, and what each one is."),
-    ("ROOT/mnt/BUCKET", "The default mountpoint of a bucket. It exists only while the bucket is mounted."),
+    (
+        "ROOT/mnt/BUCKET",
+        "The default mountpoint of a bucket, or a link to its adopted folder. It exists only while the bucket is mounted.",
+    ),
     ("ROOT/wallets", "Keys, which only their owner can read. A person who has them can sign in your name."),
     ("ROOT/node.log", "Messages of a node in the background."),
 ];
@@ -272,25 +275,24 @@ impl Command {
         }
     }
 
-    /// How the command fails if its root folder is missing. `None` for commands that create a root or need none.
-    pub(crate) fn needs_root(&self) -> Option<Kind> {
+    /// How the command fails when it asks for a data directory that is missing. `None` if it goes on without one.
+    pub fn needs_root(&self) -> Option<Kind> {
         match self {
-            Command::Create(_) | Command::Node(_) | Command::Mine(_) | Command::Stop(_) | Command::Doctor(_) => None,
-            Command::Completions(_) | Command::Man(_) | Command::Bucket(_) => None,
-            Command::Export(_) => Some(Kind::BucketUnknown),
-            Command::Invite(_) | Command::Join(_) => None,
-            Command::Open(_) => None,
+            // These create something, and the directory with it.
+            Command::Create(_) | Command::Node(_) | Command::Ui(_) | Command::Login(_) | Command::Mine(_) => None,
+            Command::Invite(_) | Command::Join(_) | Command::Publish(_) => None,
             Command::Contact(args) if args.makes_root() => None,
             Command::Box(args) if args.makes_root() => None,
             Command::Witness(args) if args.makes_root() => None,
-            Command::Ui(_) | Command::Login(_) | Command::Publish(_) => None,
             Command::Follow(args) if !args.is_of_all() => None,
             Command::Wallet(args) if args.makes_key() => None,
             Command::Token(args) if args.is_mint() => None,
-            Command::Verify(args) if args.is_offline() => None,
-            Command::List(args) if args.is_of_all() => None,
-            Command::Key(args) if args.file.is_some() => None,
             Command::Offsite(args) if args.makes_root() => None,
+
+            // These only look for it.
+            Command::Stop(_) | Command::Doctor(_) | Command::Open(_) => None,
+            Command::List(args) if args.is_of_all() => None,
+
             Command::Delete(_) | Command::Mount(_) | Command::Unmount(_) | Command::Check(_) | Command::Compact(_) => {
                 Some(Kind::BucketUnknown)
             }
@@ -300,12 +302,7 @@ impl Command {
             Command::Versions(_) | Command::Diff(_) | Command::Restore(_) | Command::Undelete(_) | Command::Note(_) => {
                 Some(Kind::BucketUnknown)
             }
-            Command::User(_) | Command::Stake(_) | Command::Agree(_) | Command::Shards(_) | Command::Offsite(_) => {
-                Some(Kind::BucketUnknown)
-            }
-            Command::Key(_) | Command::Problems(_) | Command::Notify(_) | Command::Heartbeat(_) => {
-                Some(Kind::BucketUnknown)
-            }
+            Command::Bucket(_) | Command::Export(_) => Some(Kind::BucketUnknown),
             _ => Some(Kind::Root),
         }
     }

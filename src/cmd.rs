@@ -75,14 +75,17 @@ use crate::root::{Root, RootLock, socket, trial};
 use crate::service::{self, PACKAGED_ROOT, Unit};
 use crate::terminal::Terminal;
 use std::os::unix::process::CommandExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// What every command gets: the global options, and where to print.
+#[derive(Clone)]
 pub struct Context {
     /// The global options.
     pub global: Global,
     /// Where to print.
     pub out: Terminal,
+    /// The answer of [`Command::needs_root`].
+    pub needs_root: Option<Kind>,
 }
 
 impl Context {
@@ -96,17 +99,22 @@ impl Context {
     /// The configuration, for commands that start no listening node.
     ///
     /// # Errors
-    /// As [`Config::load`].
+    /// As [`Config::load`]; the data directory is missing, and the command needs it.
     pub fn config(&self) -> Result<Config> {
         self.serving_config(&ListenArgs::default())
     }
 
-    /// The configuration, for commands that may start the node.
+    /// The configuration, for commands that may start the node. Every command finds its data directory here, so none can create
+    /// one by mistake.
     ///
     /// # Errors
-    /// As [`Config::load`].
+    /// As [`Context::config`].
     pub(crate) fn serving_config(&self, listen: &ListenArgs) -> Result<Config> {
-        Config::load(self.global.root.as_deref(), listen)
+        let config = Config::load(self.global.root.as_deref(), listen)?;
+        match self.needs_root {
+            Some(kind) if Root::new(&config.root).is_missing() => Err(missing_root(self, kind, &config.root)),
+            _ => Ok(config),
+        }
     }
 
     /// Warn if this process will create files in a root folder whose owner cannot change them.
@@ -146,6 +154,10 @@ impl Context {
         let client = Client::open(&config)?;
         if client.is_own() {
             self.warn_of_owner(&config);
+            // What a script would not show is left for the next command or node.
+            if !self.global.json && !self.global.quiet {
+                crate::migrations::news::tell(&Root::new(&config.root), |text| self.out.warn(text));
+            }
         }
         client.notes().iter().for_each(|note| self.out.warn(note));
         Ok(client)
@@ -226,15 +238,6 @@ pub fn run(context: &Context, command: &Command) -> Result<u8> {
     if !context.out.json && context.config().is_ok_and(|config| trial::is_trial(&config.root)) {
         context.out.alert(trial::NOTICE);
     }
-    refuse_missing_root(context, command.needs_root())?;
-    if matches!(command, Command::Verify(args) if !args.is_offline()) {
-        // A new, empty root would pass.
-        let root = context.config()?.root;
-        if root.try_exists().is_ok_and(|is_there| !is_there) {
-            let error = Error::new(Kind::Root, format!("there is no root folder {}", root.display()));
-            return Err(error.hint("check --root and WIZEFS_ROOT, and whether its disk is mounted"));
-        }
-    }
     let result = run_once(context, command);
     if command.reads_once() { result } else { restart_if_stopping(context, result) }
 }
@@ -266,23 +269,13 @@ fn seconds(text: &str) -> Result<u32, String> {
     seconds.ok_or_else(|| "expected a time from 1s to 24h, such as 10s, 5m or 1h".to_owned())
 }
 
-/// The folder that was given with `--root`, if it does not exist, because it may be mistyped.
-fn missing_root(context: &Context) -> Result<Option<PathBuf>> {
-    let variable = std::env::var_os("WIZEFS_ROOT").map(PathBuf::from);
-    if context.global.root.is_none() || context.global.root == variable {
-        return Ok(None);
-    }
-    let root = context.config()?.root;
-    Ok(root.try_exists().is_ok_and(|is_there| !is_there).then_some(root))
-}
-
 /// The default root, if the machine also has a packaged one, which the user may mean.
 fn beside_packaged_root(context: &Context) -> Option<PathBuf> {
     if context.global.root.is_some() || !service::is_root(PACKAGED_ROOT) {
         return None;
     }
     // The command reports this error, if it needs a root.
-    context.config().ok().map(|config| config.root).filter(|root| root != std::path::Path::new(PACKAGED_ROOT))
+    Config::root_for(None).ok().filter(|root| root != Path::new(PACKAGED_ROOT))
 }
 
 fn warn_of_packaged_root(context: &Context) {
@@ -297,16 +290,12 @@ fn warn_of_packaged_root(context: &Context) {
     }
 }
 
-/// Refuse a command that needs an existing root folder if there is none, so that it does not create an empty one.
-fn refuse_missing_root(context: &Context, kind: Option<Kind>) -> Result<()> {
-    let Some(kind) = kind else { return Ok(()) };
-    if let Some(own) = beside_packaged_root(context).filter(|own| !own.exists()) {
-        let error = Error::new(kind, format!("there is no root folder {}", own.display()));
-        return Err(error.hint(format!("for the server's root folder {PACKAGED_ROOT}, use sudo")));
+fn missing_root(context: &Context, kind: Kind, root: &Path) -> Error {
+    let error = Error::new(kind, format!("there is no data directory {}", root.display()));
+    match beside_packaged_root(context) {
+        Some(_) => error.hint(format!("for the server's data directory {PACKAGED_ROOT}, use sudo")),
+        None => error.hint("check --root, WIZEFS_ROOT and its disk. To begin a new one: wizefs create BUCKET"),
     }
-    let Some(root) = missing_root(context)? else { return Ok(()) };
-    let error = Error::new(kind, format!("there is no root folder {}", root.display()));
-    Err(error.hint("check --root; wizefs create ORIGIN makes a root with its first bucket"))
 }
 
 fn run_once(context: &Context, command: &Command) -> Result<u8> {
@@ -377,7 +366,7 @@ fn run_once(context: &Context, command: &Command) -> Result<u8> {
 }
 
 /// An absolute path, from one that may be relative to the working directory.
-fn absolute(path: &std::path::Path) -> Result<std::path::PathBuf> {
+fn absolute(path: &Path) -> Result<PathBuf> {
     std::path::absolute(path).map_err(|e| Error::io(Kind::Usage, format!("cannot resolve {}", path.display()), &e))
 }
 

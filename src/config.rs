@@ -288,7 +288,7 @@ impl Config {
             names,
             users: flags.users.iter().filter(|name| !name.is_empty()).cloned().collect(),
             mount: file.mount,
-            verify_every: file.verify_every.unwrap_or(0),
+            verify_every: file.verify_every.unwrap_or(file::VERIFY_EVERY),
         })
     }
 }

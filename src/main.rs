@@ -94,7 +94,7 @@ fn run(cli: CommandLine) -> u8 {
         Some(root) if variable.as_ref() != Some(root) => out.in_root(root),
         _ => out,
     };
-    let context = Context { global: cli.global, out };
+    let context = Context { global: cli.global, out, needs_root: cli.command.needs_root() };
     match cmd::run(&context, &cli.command) {
         Ok(code) => code,
         Err(error) => {

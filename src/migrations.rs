@@ -18,7 +18,9 @@ mod backup_position;
 mod backup_settings;
 mod ledger_mode;
 mod mount_guards;
+pub(crate) mod news;
 mod past_index;
+mod safe_defaults;
 mod second_history;
 mod small_file;
 mod tables;
@@ -40,8 +42,14 @@ type LedgerStep = fn(&Root, &Ledger) -> Result<()>;
 /// It must not open the bucket or its versions, because both wait for it.
 type BucketStep = fn(&Node, &BucketId) -> Result<()>;
 
-const FILE_STEPS: Steps<FileStep> =
-    &[(1, access_tokens::flatten), (1, backup_settings::add_name), (1, mount_guards::make_list)];
+const FILE_STEPS: Steps<FileStep> = &[
+    (1, access_tokens::flatten),
+    (1, backup_settings::add_name),
+    (1, mount_guards::make_list),
+    (1, safe_defaults::give_roles),
+    (1, safe_defaults::keep_authors_off),
+    (1, safe_defaults::announce_settings),
+];
 
 const LEDGER_STEPS: Steps<LedgerStep> = &[
     (1, ledger_mode::make_private),

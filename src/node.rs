@@ -256,7 +256,7 @@ impl Node {
         let ledger = Arc::new(keys::open_ledger(&root, &registry, config.stamp_bits)?);
         migrations::migrate_ledger(&root, &ledger)?;
         let attribution = Attribution::new(Arc::clone(&ledger), crate::config::file::records_who(root.path())?);
-        let chosen = settings::Chosen::of(config)?;
+        let chosen = settings::Chosen::of(config);
         let node = Arc::new_cyclic(|node| Node {
             users: Arc::new(Users::open(&root)),
             attribution: Arc::new(attribution),

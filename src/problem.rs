@@ -57,8 +57,6 @@ impl Code {
     pub(crate) const CLOCK_WRONG: Code = acceptable(error("clock-wrong", "clock"));
     pub(crate) const KEYS_EXPOSED: Code = error("keys-exposed", "keys");
     pub(crate) const KEYS_DAMAGED: Code = error("keys-damaged", "keys");
-    pub(crate) const PORTS_OPEN: Code = acceptable(warning("ports-open", "users"));
-    pub(crate) const TOKEN_WITHOUT_ROLE: Code = acceptable(warning("token-without-role", "users"));
 
     pub(crate) const UNREADABLE: Code = error("unreadable", "node");
     pub(crate) const TASK_FAILED: Code = warning("task-failed", "node");

@@ -112,10 +112,16 @@ impl Root {
         self.0.join("node.log")
     }
 
-    /// Who may use the ports besides the node's own user. An older root does not have it, and is open to everybody on the
-    /// machine.
+    /// Who may use the ports besides the node's own user and root. The file is optional.
     pub fn users(&self) -> PathBuf {
         self.0.join("users")
+    }
+
+    /// Whether no command has made a data directory here. The folder itself may exist, as the mountpoint of an absent disk does.
+    pub(crate) fn is_missing(&self) -> bool {
+        let parts = [self.ledger(), self.wallets(), self.buckets(), self.0.join(format::FILE)];
+        // Whoever opens the directory reports other errors.
+        parts.iter().all(|part| matches!(part.try_exists(), Ok(false)))
     }
 
     /// Create missing folders. Their modes do not depend on the umask of the caller.
@@ -128,30 +134,12 @@ impl Root {
         make_folder(&self.buckets(), 0o755)?;
         make_folder(&self.mnt(), 0o755)?;
         make_folder(&self.wallets(), 0o700)?;
-        if !self.ledger().exists() {
-            self.create_users()?;
-        }
         make_folder(&self.ledger(), 0o700)
     }
 
     /// Whether every user can read the ledger, and so all file names.
     pub(crate) fn is_ledger_exposed(&self) -> bool {
         self.ledger().metadata().is_ok_and(|ledger| ledger.permissions().mode() & 0o007 != 0)
-    }
-
-    /// Close the ports to other users of this machine, unless there is a file of users already.
-    ///
-    /// # Errors
-    /// [`Kind::Root`] if the file cannot be written.
-    pub(crate) fn create_users(&self) -> Result<()> {
-        let path = self.users();
-        let made = OpenOptions::new().write(true).create_new(true).mode(0o644).open(&path);
-        match made.and_then(|mut file| file.write_all(USERS.as_bytes())) {
-            Err(e) if e.kind() != std::io::ErrorKind::AlreadyExists => {
-                Err(Error::io(Kind::Root, format!("cannot make {}", path.display()), &e))
-            }
-            _ => Ok(()),
-        }
     }
 }
 
@@ -160,12 +148,6 @@ impl AsRef<Path> for Root {
         self.path()
     }
 }
-
-/// What is in a new file of users.
-const USERS: &str = "\
-# Which users of this machine may use the ports of the node besides its own user and root.
-# One name or number in each line; * means everybody. wizefs reads this when the node starts.
-";
 
 /// Make a folder and those above it, unless it exists.
 pub(crate) fn make_folder(path: &Path, mode: u32) -> Result<()> {

@@ -56,6 +56,8 @@ pub(crate) struct FirstMount {
     pub(crate) request: api::MountRequest,
     /// Only for a mount of the past.
     pub(crate) when: Option<When>,
+    /// Whether a unit or a line of fstab asks for it.
+    pub(crate) is_for_system: bool,
 }
 
 /// Run the node of a root until it is asked to stop, or until its last mount is gone. Returns the signal that ended it.
@@ -133,6 +135,7 @@ fn prepare(
         .build()
         .map_err(|e| Error::io(Kind::Internal, "cannot start", &e))?;
     let node = Node::open(config, lock, role, &|phase| reporter.phase(phase))?;
+    crate::migrations::news::tell(&root, |text| reporter.note(text));
     // For the bucket that is mounted first, the mount command reports it.
     for (name, folder) in node.uncovered().iter().filter(|(name, _)| first.is_none_or(|first| first.bucket != *name)) {
         reporter.note(&uncovered(name, folder));
@@ -273,7 +276,7 @@ async fn begin(node: &Arc<Node>, first: Option<FirstMount>, reporter: &Reporter)
 }
 
 async fn mount_first(node: Arc<Node>, first: FirstMount, reporter: &Reporter) -> Result<api::Mounted> {
-    let FirstMount { bucket, request, when } = first;
+    let FirstMount { bucket, request, when, is_for_system } = first;
     reporter.phase(&format!("mounting {bucket}"));
     let working = match when {
         Some(_) => format!("reading the history of {bucket}"),
@@ -283,9 +286,14 @@ async fn mount_first(node: Arc<Node>, first: FirstMount, reporter: &Reporter) ->
         if let Some(when) = when {
             return PastMounts::of(&node).mount(&bucket, &when.to_string(), &request);
         }
-        let mounted = WantedMounts::of(&node).mount(&bucket, &request)?;
+        let mounts = WantedMounts::of(&node);
+        let mounted = if is_for_system {
+            mounts.mount_for_system(&bucket, &request)?
+        } else {
+            mounts.mount(&bucket, &request)?
+        };
         verify::look_for_changes(&node, &bucket);
-        Ok(WantedMounts::of(&node).reply(mounted))
+        Ok(mounts.reply(mounted))
     });
     loop {
         match tokio::time::timeout(STILL, &mut mounting).await {

@@ -97,7 +97,7 @@ fn describe_marked(actors: &Actors, describe: fn(&Actors) -> Vec<api::Actor>) ->
 
 /// Whether the client of this thread or task has the role `write`.
 pub(crate) fn has_role_write() -> bool {
-    limits(&crate::acting::client()).is_some_and(|limits| limits.role == Some(api::UserRole::Write))
+    limits(&crate::acting::client()).is_some_and(|limits| limits.role == api::UserRole::Write)
 }
 
 /// Whether the client of this thread may see deleted buckets. A token for some buckets does not cover earlier ones of their names.

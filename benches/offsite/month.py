@@ -86,7 +86,8 @@ def main() -> None:
         restic: Line = ["restic", "--quiet", "--repo", f"s3:{direct}/restic", "--no-cache", "--password-command", "echo bench"]
         size = sum(save(data, number) for number in range(FILES))
         call(*restic, "init")
-        call(*wizefs, "create", "work", "--from", data, "--mount")
+        call(*wizefs, "create", "work", "--from", data)
+        call(*wizefs, "mount", "work", folder / "root/mnt/work")
         try:
             call(*wizefs, "offsite", "add", f"{proxied}/office", "--recovery", folder / "rescue")
             call(*wizefs, "sync", "--offsite")

@@ -210,7 +210,7 @@ pub(crate) struct NewNote {
 }
 
 /// What a token may do.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum, utoipa::ToSchema)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum, utoipa::ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum UserRole {
     /// Read the status, the problems and the metrics
@@ -218,6 +218,7 @@ pub(crate) enum UserRole {
     /// Read files, versions, history and proofs
     Read,
     /// Also upload, move, delete and restore files, but erase no history
+    #[default]
     Write,
     /// Everything, including paths of the machine and commands
     Owner,
@@ -233,8 +234,9 @@ impl std::fmt::Display for UserRole {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct Permissions {
-    /// Without one, the token can do almost everything, and has no other limit.
-    pub(crate) role: Option<UserRole>,
+    /// The default is `write`.
+    #[serde(deserialize_with = "role_or_default")]
+    pub(crate) role: UserRole,
     /// The only buckets that it can use. Empty for all.
     pub(crate) buckets: Vec<crate::name::BucketName>,
     /// The last day on which it works, such as 2027-03-31, in the time zone of the node.
@@ -243,10 +245,15 @@ pub(crate) struct Permissions {
     pub(crate) account: Option<String>,
 }
 
+/// `null` counts as missing, as in the other fields.
+fn role_or_default<'de, D: serde::Deserializer<'de>>(role: D) -> Result<UserRole, D::Error> {
+    Option::deserialize(role).map(Option::unwrap_or_default)
+}
+
 impl Permissions {
     /// Whether the token covers all buckets except those with the owner's mail, whose paths are the names of contacts.
     pub(crate) fn excludes_mail(&self) -> bool {
-        self.role.is_some_and(|role| role != UserRole::Owner) && self.buckets.is_empty()
+        self.role != UserRole::Owner && self.buckets.is_empty()
     }
 }
 
@@ -258,7 +265,7 @@ pub(crate) struct Me {
     /// The name of its token, if it has one.
     pub(crate) name: Option<String>,
     pub(crate) permissions: Permissions,
-    /// Whether it may do everything, including what a token without a role may not.
+    /// Whether it may do everything, including the administration of the node.
     #[serde(default)]
     pub(crate) is_owner: bool,
 }

@@ -68,10 +68,10 @@ pub struct Args {
     /// Write the recovery key to a new FILE; for encrypted files in --from, read theirs from FILE
     #[arg(long, value_name = "FILE", requires = "encrypt")]
     recovery: Option<PathBuf>,
-    /// Also mount the bucket at ROOT/mnt/BUCKET; for an adopted folder, use --at-start
+    /// Also mount it: an adopted folder over itself, and another bucket at ROOT/mnt/BUCKET
     #[arg(long)]
     mount: bool,
-    /// Mount it now and whenever the node starts, an adopted folder over itself
+    /// Mount it now and whenever the node starts
     #[arg(long)]
     at_start: bool,
     #[command(flatten)]
@@ -135,10 +135,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     if context.out.json {
         return context.out.document(&created);
     }
-    // Programs keep using the folder's path, and what they do there is recorded.
-    let is_adopted = created.kind == BucketKind::Loopback && args.from.is_some() && !encrypts;
-    let in_place = if is_adopted { " --in-place" } else { "" };
-    context.out.hint(&format!("wizefs mount {}{in_place}", created.bucket));
+    context.out.hint(&format!("wizefs mount {}", created.bucket));
     Ok(())
 }
 
@@ -279,7 +276,6 @@ fn incomplete(context: &Context, created: &Created, copied: Option<&Path>) -> Er
     let error = Error::new(Kind::Failed, format!("the bucket {name} was created, but with {paths} {lack}"));
     error.hint(match copied {
         Some(folder) => format!("do not delete {}; the rest is in the bucket: wizefs mount {name}", folder.display()),
-        None if created.kind == BucketKind::Loopback => format!("the rest is recorded: wizefs mount {name} --in-place"),
         None => format!("the rest is recorded: wizefs mount {name}"),
     })
 }

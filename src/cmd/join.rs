@@ -115,7 +115,6 @@ fn join(context: &Context, args: &Args, config: &Config) -> Result<Joined> {
     let lock = RootLock::wait(&root, || true)?;
     crate::migrations::migrate_files(&root, &lock)?;
     let listen = free_address(config.peer_listen, &args.invitation)?;
-    let is_new = !root.log_key().exists();
     let name = given_name(args).or_else(|| args.again.then(|| peer::former_name(&root))?);
     let joining =
         Joining { name: name.unwrap_or_else(crate::node::own_name), listen, again: args.again, force: args.force };
@@ -138,9 +137,6 @@ fn join(context: &Context, args: &Args, config: &Config) -> Result<Joined> {
         ));
     }
     config::file::change(root.path(), &[Setting::PeerListen(Some(listen))])?;
-    if is_new {
-        config::file::write_defaults(root.path());
-    }
     Ok(joined)
 }
 

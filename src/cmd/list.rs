@@ -1,11 +1,12 @@
 //! `wizefs list`.
 
 use super::status::{bucket_table, last_findings};
-use super::{Context, complete, missing_root, moment};
+use super::{Context, complete, moment};
 use crate::api::{self, Actor, Buckets, Deletion, Entries, Entry, EntryState, PastEntries, PastEntry};
 use crate::client::{segment, segments};
 use crate::error::Result;
 use crate::name::{Target, escape, pasted};
+use crate::root::Root;
 use crate::terminal::{Table, Terminal, count, short, size};
 use crate::when::When;
 use clap_complete::engine::ArgValueCompleter;
@@ -54,13 +55,12 @@ impl Args {
 /// As `Node::list`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let Some(target) = args.target.as_deref().map(|typed| super::real_path::target(context, typed)).transpose()? else {
-        let found: Buckets = match missing_root(context)? {
-            None => context.with_node(|client| client.get("/v1/buckets"))?,
-            // Listing buckets must not create a root folder.
-            Some(root) => {
-                context.out.warn(&format!("there is no root folder {}", root.display()));
-                Buckets { v: api::V, ..Buckets::default() }
-            }
+        let root = Root::new(&context.config()?.root);
+        let found: Buckets = if root.is_missing() {
+            context.out.warn(&format!("there is no data directory {}", root.path().display()));
+            Buckets { v: api::V, ..Buckets::default() }
+        } else {
+            context.with_node(|client| client.get("/v1/buckets"))?
         };
         if context.out.json {
             return context.out.document(&found);

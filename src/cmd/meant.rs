@@ -23,9 +23,7 @@ pub(super) enum ForPart {
 /// # Errors
 /// As [`BucketName::new`].
 pub(super) fn bucket(context: &Context, typed: &str, for_part: ForPart) -> Result<BucketName> {
-    // Asking for the buckets would make a root folder.
-    let has_root = || context.config().is_ok_and(|config| config.root.exists());
-    let target = || has_root().then(|| real_path::target(context, OsStr::new(typed)).ok()).flatten();
+    let target = || real_path::target(context, OsStr::new(typed)).ok();
     BucketName::new(typed).map_err(|error| match (target(), for_part) {
         (Some(Target { bucket, path, .. }), ForPart::Command(command)) if !path.is_root() => {
             error.hint(format!("wizefs {command} {}", pasted(format!("{bucket}/{path}"))))

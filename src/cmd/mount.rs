@@ -35,7 +35,7 @@ use wizefs_fs::BucketPath;
 Examples:
   wizefs mount docs                       at ROOT/mnt/docs; returns when the folder is usable
   wizefs mount docs ~/docs --read-only    at another place, for reading only
-  wizefs mount work --in-place            an adopted folder over itself: programs keep using its path
+  wizefs mount work                       an adopted folder over itself: programs keep using its path
   wizefs mount work ~/new --in-place      the same after it was renamed or moved to ~/new
   wizefs mount work --at-start            now, and again whenever the node starts
   wizefs mount docs --fg                  stay in the foreground; Ctrl-C unmounts
@@ -45,13 +45,13 @@ pub struct Args {
     /// The bucket
     #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
     origin: String,
-    /// An empty folder, or with --in-place the adopted one [default: ROOT/mnt/BUCKET]
+    /// An empty folder, or with --in-place the adopted one [default: the adopted folder, or else ROOT/mnt/BUCKET]
     #[arg(value_name = "MOUNTPOINT")]
     mountpoint: Option<PathBuf>,
-    /// Mount an adopted folder over itself, so that programs find the bucket at the folder's own path
+    /// Mount an adopted folder over itself even if it is read-only, has another place, or other accounts lose their access
     #[arg(long)]
     in_place: bool,
-    /// Also mount it like this whenever the node starts; without MOUNTPOINT, an adopted folder over itself
+    /// Also mount it like this whenever the node starts
     #[arg(long, conflicts_with = "fg")]
     at_start: bool,
     /// Mount the bucket as it was at WHEN, read-only and beside the present
@@ -129,7 +129,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<u8> {
         passfile: args.passfile.as_deref().filter(|_| passphrase.is_none()).map(super::absolute).transpose()?,
         passphrase,
     };
-    let first = FirstMount { bucket, request, when: None };
+    let first = FirstMount { bucket, request, when: None, is_for_system: args.wanted_by.is_some() };
 
     if args.new_backing {
         let mut uri = format!("/v1/buckets/{}/backing", first.bucket);

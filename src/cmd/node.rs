@@ -65,7 +65,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<u8> {
         let ready = background::start(&root, &slow, |reporter| exit_code(server::run(&config, None, &reporter)))?;
         return print_result(context, ready).map(|()| 0);
     }
-    let (out, for_printing) = (context.out, Context { global: context.global.clone(), out: context.out });
+    let (out, for_printing) = (context.out, context.clone());
     let reporter = Reporter::foreground(move |ready| {
         if let Err(e) = print_result(&for_printing, ready) {
             out.error(&e);

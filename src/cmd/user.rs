@@ -7,7 +7,6 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::terminal::{Table, Terminal};
 use axum::http::Method;
-use std::io::IsTerminal;
 
 /// What to do if a root does not record names.
 pub(super) const NOT_RECORDED: &str = "this root does not record who makes a change; to begin: wizefs user record on";
@@ -23,7 +22,7 @@ Examples:
   wizefs user add auditor --role read --until 2027-03-31
   wizefs user set auditor --until 2027-06-30
   wizefs user remove scanner              its access token stops working, and the ledger keeps the name
-  wizefs user record on                   let an older data directory record names too")]
+  wizefs user record off                  record no names from now on")]
 pub struct Args {
     #[command(subcommand)]
     action: Option<Action>,
@@ -68,7 +67,7 @@ enum Action {
 
 #[derive(Debug, clap::Args)]
 struct Limits {
-    /// What the access token may do
+    /// What the access token may do [default for a new one: write]
     #[arg(long, value_name = "ROLE", ignore_case = true)]
     role: Option<UserRole>,
     /// A bucket that it may use; can be repeated [default: all]
@@ -87,22 +86,12 @@ impl Limits {
         let buckets: Vec<BucketName> = self.bucket.iter().map(|name| BucketName::new(name)).collect::<Result<_>>()?;
         let uploads = !matches!(self.role, Some(UserRole::Monitor | UserRole::Read));
         Ok(Permissions {
-            role: self.role.or(old.role),
+            role: self.role.unwrap_or(old.role),
             buckets: if buckets.is_empty() { old.buckets } else { buckets },
             until: self.until.as_deref().map(|day| day.trim().to_owned()).or(old.until),
             account: self.account.clone().or(old.account.filter(|_| uploads)),
         })
     }
-}
-
-fn ask_for_role(out: &Terminal) -> Result<UserRole> {
-    let answer = out.ask("Role: monitor, read, write or owner? [write]")?;
-    if answer == "\n" {
-        return Ok(UserRole::Write);
-    }
-    clap::ValueEnum::from_str(answer.trim(), true).map_err(|_| {
-        Error::new(Kind::Usage, format!("{:?} is not a role", answer.trim())).hint("wizefs user add --help")
-    })
 }
 
 fn send<T: serde::de::DeserializeOwned>(context: &Context, uri: &str, permissions: &Permissions) -> Result<T> {
@@ -116,16 +105,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     let (users, done): (Users, Option<String>) = match args.action.as_ref().unwrap_or(&Action::List) {
         Action::Add { name, limits } => {
             let is_recorded = list()?.record_who;
-            let mut permissions = limits.applied_to(Permissions::default())?;
-            if permissions.role.is_none() && out.is_interactive() && std::io::stdout().is_terminal() {
-                permissions.role = Some(ask_for_role(out)?);
-            }
-
-            let added: UserToken = send(context, &uri(name), &permissions)?;
-            if permissions.role.is_none() {
-                out.warn("without a role, this token can also erase history");
-                out.hint(&format!("wizefs user set {} --role write", added.name));
-            }
+            let added: UserToken = send(context, &uri(name), &limits.applied_to(Permissions::default())?)?;
             return show_token(out, &added, is_recorded);
         }
         Action::Set { name, limits, reset } => {
@@ -186,7 +166,7 @@ fn show_list(out: &Terminal, Users { record_who, users, .. }: &Users) -> Result<
         let buckets: Vec<&str> = buckets.iter().map(BucketName::as_str).collect();
 
         let mut row = vec![user.name.clone(), out.time(&user.added), token.to_owned()];
-        row.push(role.map_or("none".to_owned(), |role| role.to_string()));
+        row.push(role.to_string());
         row.push(if buckets.is_empty() { "all".to_owned() } else { buckets.join(",") });
         row.extend([until, account].map(|limit| limit.unwrap_or_else(|| out.dash().to_owned())));
         table.row(out, row)?;

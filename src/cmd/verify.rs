@@ -84,13 +84,6 @@ pub struct Args {
     pass: PassArgs,
 }
 
-impl Args {
-    /// Whether a file is compared with a proof, for which no root is needed.
-    pub(crate) fn is_offline(&self) -> bool {
-        self.proof.is_some() || self.export
-    }
-}
-
 /// Print each difference as it is found, then a summary. Returns 26 if there are differences.
 ///
 /// # Errors

@@ -20,7 +20,7 @@ const MODE: u32 = 0o644;
 /// The default for `witness-every`, in minutes.
 const WITNESS_EVERY: u32 = 60;
 
-/// The days between two checks in a new root.
+/// The default for `verify-every`, in days.
 pub(crate) const VERIFY_EVERY: u32 = 30;
 
 /// One change at a time. The lock of the root folder keeps other processes away.
@@ -172,8 +172,8 @@ pub(crate) fn set_aside_if_invalid(root: &Path) -> Result<()> {
 
     let moved = std::fs::rename(path(root), invalid_path(root));
     moved.map_err(|e| Error::io(Kind::ConfigSave, "cannot move node.conf away", &e))?;
-    write_defaults(root);
-    Ok(())
+    // Otherwise the migration of an older backup would take the missing setting for its owner's choice.
+    change(root, &[Setting::RecordWho(true)])
 }
 
 pub(crate) fn relay(root: &Path) -> Result<Option<Relay>> {
@@ -191,32 +191,14 @@ pub(crate) fn witnesses(root: &Path) -> Result<Witnesses> {
 
 /// Whether the node records who makes a change.
 pub(crate) fn records_who(root: &Path) -> Result<bool> {
-    read(root).map(|file| file.record_who == Some(true))
+    read(root).map(|file| file.record_who.unwrap_or(true))
 }
 
-/// The days between two checks, if the file says it.
-pub(crate) fn verify_every(root: &Path) -> Result<Option<u32>> {
-    read(root).map(|file| file.verify_every)
-}
-
-/// Let a new root record who makes a change and check itself, unless its owner has decided otherwise.
-pub(crate) fn write_defaults(root: &Path) {
-    let write = || {
-        let file = read(root)?;
-        let mut defaults = Vec::new();
-        if file.record_who.is_none() {
-            defaults.push(Setting::RecordWho(true));
-        }
-        if file.verify_every.is_none() {
-            defaults.push(Setting::VerifyEvery(VERIFY_EVERY));
-        }
-        change(root, &defaults)
-    };
-
-    // The root works without them, and the file may be read-only on purpose.
-    if let Err(error) = write() {
-        tracing::warn!(%error, "names are not recorded, and nothing is checked");
-    }
+/// Whether the file gives this setting a value.
+pub(crate) fn has(root: &Path, name: &str) -> Result<bool> {
+    let path = path(root);
+    let settings = settings(&content(&path)?).map_err(|problem| unreadable(&path, &problem))?;
+    Ok(settings.get(name).is_some_and(|value| !value.is_null()))
 }
 
 /// Change these settings, and keep all others. If nothing changes, the file stays as its owner saved it.

@@ -15,7 +15,7 @@ use crate::http::places::place;
 use crate::http::{blocking, body, content_stream};
 use crate::name::{BucketName, bucket_path};
 use crate::node::buckets::removal::Deletion;
-use crate::node::{Conditions, Node, PutOptions, Recorded};
+use crate::node::{Conditions, Node, PutOptions, Recorded, WantedMounts};
 use axum::body::Body;
 use axum::http::Method;
 use bytes::Bytes;
@@ -138,7 +138,7 @@ impl WizeFsService for Service {
 
     async fn mount(&self, request: Request<FilesystemRequest>) -> Reply<FilesystemResponse> {
         let how = api::MountRequest::default();
-        self.on_bucket(request, move |node, name| node.mount(&name, &how).map(drop)).await
+        self.on_bucket(request, move |node, name| WantedMounts::of(node).mount(&name, &how).map(drop)).await
     }
 
     async fn unmount(&self, request: Request<FilesystemRequest>) -> Reply<FilesystemResponse> {

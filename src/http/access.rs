@@ -28,7 +28,7 @@ pub(crate) enum Need {
     ReadSome,
     /// Changing files in the bucket of the request, or in all buckets if it names none.
     Write,
-    /// The role `owner`, or no role.
+    /// The role `owner`.
     Owner,
     /// A path of the machine. Only the role `owner` can name one.
     Path,
@@ -85,7 +85,7 @@ impl Access {
     }
 
     pub(crate) fn role(&self) -> Option<UserRole> {
-        self.user()?.permissions.role
+        Some(self.user()?.permissions.role)
     }
 
     /// Whether some buckets are hidden from the client.
@@ -103,11 +103,10 @@ impl Access {
         };
 
         match (user.permissions.role, need) {
-            (Some(UserRole::Owner), _) | (_, Need::Any) => true,
-            (None, need) => need != Need::Path,
-            (Some(UserRole::Monitor), need) => need == Need::Monitor,
+            (UserRole::Owner, _) | (_, Need::Any) => true,
+            (UserRole::Monitor, need) => need == Need::Monitor,
             (_, Need::ReadSome) => true,
-            (_, Need::Monitor | Need::Read) | (Some(UserRole::Write), Need::Write) => is_in_scope(),
+            (_, Need::Monitor | Need::Read) | (UserRole::Write, Need::Write) => is_in_scope(),
             _ => false,
         }
     }

@@ -67,9 +67,9 @@ mod tests {
             flatten(&root).unwrap();
             let users = Users::open(&root);
             let state = |token: &[u8]| users.with_token(token).map(|user| (user.removed, user.permissions.role));
-            assert_eq!(state(b"plain"), Some((false, None)));
-            assert_eq!(state(b"reader"), Some((false, Some(UserRole::Read))));
-            assert_eq!(state(b"removed"), Some((true, Some(UserRole::Read))));
+            assert_eq!(state(b"plain"), Some((false, UserRole::Write)));
+            assert_eq!(state(b"reader"), Some((false, UserRole::Read)));
+            assert_eq!(state(b"removed"), Some((true, UserRole::Read)));
             assert!(users.named("gone").unwrap().removed);
         }
     }

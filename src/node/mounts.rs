@@ -16,6 +16,7 @@ pub(super) mod in_place;
 mod leaving;
 pub(super) mod mountpoint;
 pub(super) mod notes;
+pub(super) mod other_accounts;
 pub(super) mod own_path;
 pub(super) mod past;
 mod recording;
@@ -169,6 +170,9 @@ impl Node {
         self.with_mount(name, |mounted| mounted.bypassing.replace(bypassing.clone()));
         Guard::of(self, name).move_strays();
         Guard::of(self, name).set();
+        if request.in_place {
+            self.add_link(name, &place.path);
+        }
         if is_copy {
             self.show_read_only(name, true);
         }
@@ -235,7 +239,9 @@ impl Node {
         self.ledger.ease().map_err(errors::ledger)?;
         self.registry.lock().set_mountpoint(name, &place.path)?;
 
-        let api::MountRequest { allow_other, read_only, noexec, .. } = *request;
+        let api::MountRequest { read_only, noexec, .. } = *request;
+        // The permissions of a folder that is mounted over itself go on deciding who may enter it.
+        let allow_other = request.allow_other || (request.in_place && mountpoint::may_allow_other());
         let options = MountOptions { allow_other, read_only, noexec, name: name.to_string(), threads: threads() };
         let mounted = match bare.as_ref().filter(|_| !Guard::buckets_at(self, &place.path).is_empty()) {
             Some(guarded) => guarded.while_writable(|| fs.mount(&place.path, options)),
@@ -435,7 +441,7 @@ fn busy(name: &str, holders: &[wizefs_fs::Holder], mounts: &[String]) -> Error {
     let listed: Vec<String> = programs.chain(mounts.iter().map(|place| format!("the mount at {place}"))).collect();
     let who = if listed.is_empty() { "a program".to_owned() } else { listed.join(", ") };
     Error::new(Kind::Busy, format!("{name} is in use by {who}"))
-        .hint(format!("close them, or detach the folder now: wizefs unmount {name} --lazy"))
+        .hint(format!("close them or let them leave the folder, or detach it now: wizefs unmount {name} --lazy"))
 }
 
 /// Remove a mountpoint that wizefs created. It stays if it is not empty.

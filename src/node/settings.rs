@@ -21,13 +21,8 @@ pub(super) struct Habits {
 pub(super) struct Chosen(Mutex<Habits>);
 
 impl Chosen {
-    pub(super) fn of(config: &Config) -> Result<Chosen> {
-        // A new root gets its defaults after `config` was read.
-        let verify_every = match config.verify_every {
-            0 => config::file::verify_every(&config.root)?.unwrap_or(0),
-            days => days,
-        };
-        Ok(Chosen(Mutex::new(Habits { mount: config.mount.clone(), verify_every, users: None })))
+    pub(super) fn of(config: &Config) -> Chosen {
+        Chosen(Mutex::new(Habits { mount: config.mount.clone(), verify_every: config.verify_every, users: None }))
     }
 
     /// The buckets that are mounted at each start.
@@ -84,6 +79,8 @@ impl Node {
         {
             return Err(Error::new(Kind::BucketUnknown, format!("there is no bucket {name}")));
         }
+        let wanted = WantedMounts::of(self);
+        change.mount.iter().flatten().try_for_each(|name| wanted.check_own_folder(name))?;
         if let Some(on) = change.login {
             autostart::set(self.root.path(), on)?;
         }
@@ -96,7 +93,6 @@ impl Node {
             chosen.mount = change.mount.clone().unwrap_or(std::mem::take(&mut chosen.mount));
             chosen.verify_every = change.verify_every.unwrap_or(chosen.verify_every);
         }
-        let wanted = WantedMounts::of(self);
         for name in known.iter().chain(change.mount.iter().flatten()) {
             wanted.follow_list(name);
         }

@@ -52,11 +52,8 @@ pub(crate) enum Action {
     SetVersions {
         bucket: BucketName,
     },
-    /// Close the ports and the key files to other users.
+    /// Close the key files to other users.
     Fix,
-    SetRole {
-        user: String,
-    },
     AddBackup,
     BackUp,
     /// Check the offsite stores; with `read`, every byte of them.
@@ -98,7 +95,6 @@ impl fmt::Display for Action {
             Action::KeepVersions { bucket } => write!(f, "bucket versions {bucket} on"),
             Action::SetVersions { bucket } => write!(f, "bucket versions {bucket}"),
             Action::Fix => f.write_str("doctor --fix"),
-            Action::SetRole { user } => write!(f, "user set {user} --role write"),
             Action::AddBackup => f.write_str("offsite add --help"),
             Action::BackUp => f.write_str("sync --offsite"),
             Action::CheckBackup { read } => write!(f, "offsite check{}", if *read { " --read" } else { "" }),
@@ -128,7 +124,6 @@ impl Action {
             Action::KeepVersions { bucket: bucket() },
             Action::SetVersions { bucket: bucket() },
             Action::Fix,
-            Action::SetRole { user: "ann".to_owned() },
             Action::AddBackup,
             Action::BackUp,
             Action::CheckBackup { read: true },

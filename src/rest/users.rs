@@ -54,7 +54,8 @@ async fn record(State(node): State<Arc<Node>>, _: Owner, sent: Sent) -> Response
 
 async fn me(access: Access, owner: Result<Owner, NotOwner>) -> Response {
     let name = access.user().map(|user| user.name.clone());
-    let permissions = access.user().map(|user| user.permissions.clone()).unwrap_or_default();
+    let unlimited = api::Permissions { role: api::UserRole::Owner, ..api::Permissions::default() };
+    let permissions = access.user().map_or(unlimited, |user| user.permissions.clone());
     crate::http::json(&api::Me { v: api::V, name, permissions, is_owner: owner.is_ok() })
 }
 
@@ -92,6 +93,10 @@ async fn add(State(node): State<Arc<Node>>, _: Owner, uri: Uri, sent: Sent) -> R
 async fn set(State(node): State<Arc<Node>>, _: Owner, uri: Uri, sent: Sent) -> Response {
     answer(move || {
         let name = name_in(&uri);
+        // The default role could be more than the token has.
+        if sent.json_or_default::<serde_json::Value>()?["role"].is_null() {
+            return Err(Error::new(Kind::Usage, "the token needs a role").without_hint());
+        }
         node.users().set(&name, permissions_in(&node, &name, &sent)?)?;
         node.sessions().void_downloads();
         Ok(api::Warned::new(users(&node)?, Offsite::of(&node).secure_restriction()))

@@ -15,7 +15,7 @@ use crate::http::v0_failure::failure;
 use crate::http::{blocking, bucket_at, content, json, rest_of};
 use crate::name::{BucketName, bucket_path};
 use crate::node::buckets::removal::Deletion;
-use crate::node::{Conditions, Node, PutOptions};
+use crate::node::{Conditions, Node, PutOptions, WantedMounts};
 use crate::rest::files;
 use crate::rest::v0_put::{Text, TextFile};
 use axum::body::Body;
@@ -147,7 +147,10 @@ async fn remove(Extract(node): Extract<Arc<Node>>, uri: Uri) -> Response {
 }
 
 async fn mount(Extract(node): Extract<Arc<Node>>, uri: Uri) -> Response {
-    on_bucket(uri, "Bucket was mounted!", move |name| node.mount(name, &api::MountRequest::default()).map(drop)).await
+    on_bucket(uri, "Bucket was mounted!", move |name| {
+        WantedMounts::of(&node).mount(name, &api::MountRequest::default()).map(drop)
+    })
+    .await
 }
 
 async fn unmount(Extract(node): Extract<Arc<Node>>, uri: Uri) -> Response {

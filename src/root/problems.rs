@@ -1,4 +1,4 @@
-//! The problems of a root folder that need no node: free space, and who can use its keys and ports.
+//! The problems of a root folder that need no node: free space, and who can use its keys.
 
 use super::Root;
 use crate::error::{Error, Kind, Result};
@@ -36,19 +36,6 @@ pub(crate) fn inspect(root: &Root) -> Vec<Problem> {
                 );
             }
         }
-    }
-
-    if has_open_ports(root) {
-        let message = "other users of this machine can use the ports, and so read and change every bucket";
-        found.push(
-            Problem::new(
-                Code::PORTS_OPEN,
-                "",
-                message,
-                format!("close them from the next start of the node on: {}", Action::Fix),
-            )
-            .offering([Action::Fix]),
-        );
     }
     found
 }
@@ -115,9 +102,4 @@ pub(crate) fn exposed_keys(root: &Root) -> Result<Vec<(PathBuf, u32)>> {
         exposed.push((root.ledger(), 0o700));
     }
     Ok(exposed)
-}
-
-/// An older root lets every user of the machine use the ports.
-pub(crate) fn has_open_ports(root: &Root) -> bool {
-    root.ledger().exists() && !root.users().exists()
 }

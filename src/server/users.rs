@@ -18,7 +18,6 @@ pub(crate) fn allowed(root: &Root, named: &[String]) -> Result<Option<Vec<u32>>>
     let text = match std::fs::read(&path) {
         Ok(bytes) => text_file::decode(&bytes)
             .map_err(|why| Error::new(Kind::ConfigParse, format!("{} cannot be read: {why}", path.display())))?,
-        Err(e) if e.kind() == ErrorKind::NotFound && named.is_empty() => return Ok(None),
         Err(e) if e.kind() == ErrorKind::NotFound => String::new(),
         Err(e) => return Err(Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e)),
     };
@@ -58,15 +57,11 @@ mod tests {
         let root = Root::new(dir.path());
         let me = rustix::process::geteuid().as_raw();
         let allowed = |named: &[&str]| allowed(&root, &named.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>());
-        assert_eq!(allowed(&[]).unwrap(), None, "an older root is open");
+        assert_eq!(allowed(&[]).unwrap(), Some(vec![0, me]), "without the file, nobody else is admitted");
         assert_eq!(allowed(&["7"]).unwrap(), Some(vec![0, me, 7]));
-        root.create_users().unwrap();
-        assert_eq!(allowed(&[]).unwrap(), Some(vec![0, me]));
         std::fs::write(root.users(), "daemon # as a service\r\n\r\n 77 \n").unwrap();
         assert_eq!(allowed(&["root"]).unwrap(), Some(vec![0, me, 1, 77, 0]));
         assert_eq!(allowed(&["*"]).unwrap(), None);
         assert_eq!(allowed(&["nobody-is-called-so"]).unwrap_err().kind, Kind::ConfigParse);
-        root.create_users().unwrap();
-        assert!(std::fs::read_to_string(root.users()).unwrap().contains("77"), "it is not overwritten");
     }
 }

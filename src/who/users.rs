@@ -6,8 +6,7 @@ use crate::config;
 use crate::error::{Error, Kind, Result};
 use crate::last_valid;
 use crate::name::pasted;
-use crate::problem::Action;
-use crate::problem::{Code, Problem};
+use crate::problem::Problem;
 use crate::root::Root;
 use crate::text_file;
 use jiff::civil::Date;
@@ -47,11 +46,10 @@ fn check(permissions: &Permissions) -> Result<()> {
     let refuse = |why: &str| Err(Error::new(Kind::Usage, why).without_hint());
 
     match role {
-        None if *permissions != Permissions::default() => return refuse("a token with limits needs a role"),
-        Some(UserRole::Monitor | UserRole::Owner) if !buckets.is_empty() => {
+        UserRole::Monitor | UserRole::Owner if !buckets.is_empty() => {
             return refuse("only the roles read and write can be limited to buckets");
         }
-        Some(UserRole::Monitor | UserRole::Read) if account.is_some() => {
+        UserRole::Monitor | UserRole::Read if account.is_some() => {
             return refuse("this role uploads nothing, so it takes no account");
         }
         _ => {}
@@ -128,18 +126,12 @@ impl Users {
     }
 
     pub(crate) fn problems(&self) -> Vec<Problem> {
-        let without_role = |api::User { name, .. }| {
-            let message = format!("the token of {name} has no role, so it can also erase history");
-            Problem::solved_by(Action::SetRole { user: name.clone() }, Code::TOKEN_WITHOUT_ROLE, &name, message)
-        };
         match (self.list(), read(&self.path)) {
             (Ok(_), Err(error)) => {
                 let error = error.hint("add or change a token with wizefs user, which writes the file again");
                 vec![Problem::unreadable("users", "tokens", "no named token will work after a restart", &error)]
             }
-            (Ok(all), Ok(_)) => {
-                all.into_iter().filter(|it| !it.removed && it.permissions.role.is_none()).map(without_role).collect()
-            }
+            (Ok(_), Ok(_)) => Vec::new(),
             (Err(error), _) => vec![Problem::unreadable("users", "tokens", "no named token works", &error)],
         }
     }
@@ -175,9 +167,6 @@ impl Users {
 
     /// Replace all permissions of a token.
     pub(crate) fn set(&self, name: &str, (permissions, bucket_ids): (Permissions, BucketIds)) -> Result<()> {
-        if permissions.role.is_none() {
-            return Err(Error::new(Kind::Usage, "the token needs a role").without_hint());
-        }
         check(&permissions)?;
 
         self.change(|all| {

@@ -104,7 +104,8 @@ fn an_append_goes_behind_what_another_program_appended_outside() {
     let folder = root.outside().join("work");
     fs::create_dir(&folder).unwrap();
     fs::write(folder.join("log"), "start\n").unwrap();
-    root.run("create docs --from work --mount").expect(0);
+    root.run("create docs --from work").expect(0);
+    root.run("mount docs root/mnt/docs").expect(0);
     let append = |path: &Path, flags: OFlags| {
         OpenOptions::new().append(true).custom_flags(flags.bits() as i32).open(path).unwrap()
     };

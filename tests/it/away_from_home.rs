@@ -94,7 +94,7 @@ fn a_change_whose_answer_is_lost_has_an_unknown_result() {
 #[test]
 fn a_change_whose_own_node_dies_has_an_unknown_result() {
     let root = TestRoot::new();
-    fs::create_dir(root.path("")).unwrap();
+    fs::create_dir_all(root.path("buckets")).unwrap();
     let socket = UnixListener::bind(root.path("node.sock")).unwrap();
     let command = root.start("remove sync docs");
 

@@ -131,7 +131,7 @@ fn a_machine_joins_by_one_line_that_is_good_once() {
     let (office, lab, late) = (TestRoot::new(), TestRoot::new(), TestRoot::new());
     office.run("create docs").expect(0);
     put(&office, "docs", "a").expect(0);
-    assert!(!std::fs::read_to_string(office.path("node.conf")).unwrap().contains("peer-listen"));
+    assert!(!office.path("node.conf").exists());
     assert!(!office.path("wallets/node.key").exists());
     let line = invite(&office);
     let last = if line.ends_with('2') { '3' } else { '2' };

@@ -132,13 +132,45 @@ fn a_mistyped_root_is_named_and_not_made() {
         ("list docs", 6),
     ] {
         let refused = root.run(&format!("{line} --root typo")).expect(code);
-        assert!(refused.stderr.contains("there is no root folder") && refused.stderr.contains("typo"), "{refused:?}");
+        assert!(
+            refused.stderr.contains("there is no data directory") && refused.stderr.contains("typo"),
+            "{refused:?}"
+        );
     }
     let list = root.run("list --root typo --json").expect(0);
     assert_eq!((list.json()["buckets"].as_array().unwrap().len(), list.stderr.contains("typo")), (0, true));
     assert!(!root.outside().join("typo").exists());
     root.run("wallet new first --root typo").expect(0);
     assert!(root.outside().join("typo").exists());
+}
+
+#[test]
+fn only_a_command_that_creates_something_makes_a_data_directory() {
+    let root = TestRoot::new();
+    let is_untouched = || fs::read_dir(root.path("")).map_or(true, |mut entries| entries.next().is_none());
+    for case in ["no folder", "the mountpoint of an absent disk"] {
+        for (line, code) in [
+            ("sync", 8),
+            ("problems", 8),
+            ("integrity", 8),
+            ("verify", 8),
+            ("status", 8),
+            ("key", 8),
+            ("user add ann", 8),
+            ("notify true", 8),
+            ("offsite add store", 8),
+            ("bucket versions docs", 6),
+            ("put - docs/a", 6),
+            ("delete docs", 6),
+            ("list", 0),
+        ] {
+            let ran = root.run(line).expect(code);
+            assert!(ran.stderr.contains("there is no data directory") && is_untouched(), "{case}: {line}: {ran:?}");
+        }
+        fs::create_dir_all(root.path("")).unwrap();
+    }
+    root.run("create docs").expect(0);
+    root.run("sync").expect(0);
 }
 
 #[test]

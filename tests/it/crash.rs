@@ -223,7 +223,8 @@ fn a_folder_that_is_gone_with_its_disk_keeps_nobody_else_from_the_ledger() {
     let root = or_skip!(TestRoot::with_fuse());
     let (folder, away) = (root.outside().join("disk/folder"), root.outside().join("away"));
     fs::create_dir_all(&folder).unwrap();
-    root.run("create ext --from disk/folder --mount").expect(0);
+    root.run("create ext --from disk/folder").expect(0);
+    root.run("mount ext root/mnt/ext").expect(0);
     root.run("create docs").expect(0);
     // Kill the node while a change of this bucket is pending.
     let mut count = 0;

@@ -74,14 +74,13 @@ fn the_mountpoints_of_a_locked_bucket_stay_guarded() {
 
 #[test]
 fn work_in_the_own_path_of_a_folder_that_is_mounted_elsewhere_is_a_problem() {
-    run(
-        r#"mkdir -p work/d; echo one > work/d/a; wizefs create work --from work --mount 2>&1 | says 'work itself is not recorded'
+    run(r#"mkdir -p work/d; echo one > work/d/a; wizefs create work --from work
+        wizefs mount work root/mnt/work 2>&1 | says 'work itself is not recorded'
         mount=root/mnt/work; cp -r $mount/d $mount/e; mv $mount/e $mount/f; rm $mount/f/a; wizefs sync --strict; wizefs problems
 
         echo two > work/f/b; is_reported() { wizefs status 2>&1 | grep 'not recording.*f/b'; }; eventually is_reported
         rm work/f/b; wizefs sync --strict; echo three > work/d/a; never 14 wizefs sync --strict 2> said
-        eval "$(sed -n 's/^hint: //p' said)"; wizefs sync --strict; is_mounted work; wizefs get d/a work - --at now | says three"#,
-    );
+        eval "$(sed -n 's/^hint: //p' said)"; wizefs sync --strict; is_mounted work; wizefs get d/a work - --at now | says three"#);
 }
 
 #[test]

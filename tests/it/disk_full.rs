@@ -82,7 +82,8 @@ fn a_full_backing_refuses_writes_and_records_only_what_is_there_as_root() {
     let root = or_skip!(TestRoot::with_fuse());
     let backing = root.outside().join("small");
     or_skip!(disk(&backing, 8));
-    root.run("create docs --from small --mount").expect(0);
+    root.run("create docs --from small").expect(0);
+    root.run("mount docs root/mnt/docs").expect(0);
     let mount = root.mnt("docs", "");
     fs::write(mount.join("kept"), vec![b'k'; MIB as usize]).unwrap();
     root.run("sync").expect(0);

@@ -54,7 +54,9 @@ fn exit_0_is_success() {
 
 #[test]
 fn exit_1_is_failure() {
-    check(&TestRoot::new(), "block 4711", 1, "not-found");
+    let root = TestRoot::new();
+    root.run("create docs").expect(0);
+    check(&root, "block 4711", 1, "not-found");
 }
 
 #[test]

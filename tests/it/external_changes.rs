@@ -81,7 +81,7 @@ fn what_was_in_a_folder_that_was_made_again_is_missing_until_it_is_accepted() {
     let folder = root.outside().join("folder");
     fs::create_dir(&folder).unwrap();
     root.run("create docs --from folder").expect(0);
-    root.run("mount docs").expect(0);
+    root.run("mount docs root/mnt/docs").expect(0);
     let mounted = root.mnt("docs", "");
     shell(&mounted, "mkdir d d/sub; echo a > d/a; echo b > d/sub/b; echo kept > d/kept");
     root.run("sync").expect(0);
@@ -293,7 +293,8 @@ fn what_cannot_be_looked_at_keeps_nobody_from_the_rest_as_root() {
         "mkdir -p folder/dead folder/late folder/sub; cd folder; echo a > a; echo s > sub/s; echo l > late/l",
     );
     or_skip!(dead_mount(&folder.join("dead")));
-    let created = root.run("create docs --from folder --mount").expect(0);
+    let created = root.run("create docs --from folder").expect(0);
+    root.run("mount docs root/mnt/docs").expect(0);
     assert!(created.stderr.contains("other FUSE mounts: /dead"), "{created:?}");
     root.run("bucket exclude docs /dead --remove").expect(0);
     let mounted = root.mnt("docs", "");
@@ -317,7 +318,7 @@ fn what_cannot_be_looked_at_keeps_nobody_from_the_rest_as_root() {
     // A recovery looks at everything, but does not treat what it cannot see as removed.
     append(&mounted.join("a"), "killed\n");
     root.kill_node();
-    root.run("mount docs").expect(0);
+    root.run("mount docs root/mnt/docs").expect(0);
     assert_eq!(names(&mounted), names(&folder));
     root.run("sync").expect(0);
     root.run("unmount docs").expect(0);
@@ -337,7 +338,7 @@ fn what_an_ordinary_user_cannot_read_is_excluded_and_the_rest_is_mounted_as_root
     }
     let root = or_skip!(TestRoot::with_fuse());
     root.shell(
-        r#"mkdir -m 700 -p work/{lost+found,of-root}; echo a > work/a; chown 65534 . work work/a; cp "$0" program
+        r#"mkdir -m 700 -p work/{lost+found,of-root}; echo a > work/a; chmod 700 work; chown 65534 . work work/a; cp "$0" program
         as_user() { setpriv --reuid 65534 --regid 65534 --clear-groups ./program --root own "$@"; }
         mknod -m 666 fuse c 10 229; export -f as_user never
 

@@ -167,7 +167,8 @@ fn a_mount_can_be_the_upper_layer_of_an_overlay_as_root() {
 fn a_stacked_backing_is_served_and_its_evidence_is_weaker_as_root() {
     let root = or_skip!(TestRoot::with_fuse());
     let tree = or_skip!(overlay(&root));
-    root.run("create docs --from tree --mount").expect(0);
+    root.run("create docs --from tree").expect(0);
+    root.run("mount docs root/mnt/docs").expect(0);
     let mounted = root.mnt("docs", "");
     OpenOptions::new().append(true).open(mounted.join("below")).unwrap().write_all(b", and more").unwrap();
     fs::write(mounted.join("new"), "new").unwrap();
@@ -207,7 +208,8 @@ fn what_comes_up_from_a_layer_on_another_disk_stays_the_same_file_as_root() {
     or_skip!(disk(&root.outside().join("upper"), 4));
     fs::write(root.outside().join("lower/second"), "second").unwrap();
     let tree = or_skip!(overlay(&root));
-    root.run("create docs --from tree --mount").expect(0);
+    root.run("create docs --from tree").expect(0);
+    root.run("mount docs root/mnt/docs").expect(0);
     let at = |name: &str| root.mnt("docs", name);
     let append = |name: &str, text: &str| {
         OpenOptions::new().append(true).open(at(name)).unwrap().write_all(text.as_bytes()).unwrap();
@@ -222,7 +224,7 @@ fn what_comes_up_from_a_layer_on_another_disk_stays_the_same_file_as_root() {
     fs::set_permissions(at("second"), fs::Permissions::from_mode(0o600)).unwrap();
     root.expect_clean("new permission bits");
     root.kill_node();
-    root.run("mount docs").expect(0);
+    root.run("mount docs root/mnt/docs").expect(0);
     append("below", ", after a kill");
     append("second", " too");
     append("moved", ", too");
@@ -262,7 +264,8 @@ fn a_backing_that_knows_no_birth_and_forgets_what_is_removed_is_served() {
         assert_ne!(std::env::var("WIZEFS_REQUIRE_FUSE").as_deref(), Ok("1"), "bindfs is required: install it");
         return skipped!("this test needs bindfs");
     }
-    root.run("create docs --from tree --mount").expect(0);
+    root.run("create docs --from tree").expect(0);
+    root.run("mount docs root/mnt/docs").expect(0);
     let done = Command::new("python3").args(["-c", REPLACING]).arg(root.mnt("docs", "")).output().unwrap();
     assert!(done.status.success(), "{done:?}");
     root.expect_clean("replaced and removed");

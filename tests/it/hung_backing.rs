@@ -16,8 +16,8 @@ fn a_request_that_is_not_answered_is_reported_and_answered_in_the_end() {
     fs::create_dir(&tree).unwrap();
     fs::write(tree.join("file"), "content").unwrap();
     below.run("sync").expect(0);
-    let args = ["create", "docs", "--from", tree.to_str().unwrap(), "--mount"];
-    root.run_args(&args).expect(0);
+    root.run_args(&["create", "docs", "--from", tree.to_str().unwrap()]).expect(0);
+    root.run("mount docs root/mnt/docs").expect(0);
     assert_eq!(fs::read_to_string(root.mnt("docs", "file")).unwrap(), "content");
     let problem = || root.run("status --json").expect(0).json()["node"]["problem"].clone();
     assert_eq!(problem(), serde_json::Value::Null);

@@ -3,6 +3,7 @@
 use crate::disk_full::disk;
 use crate::first_day::shell;
 use crate::load::{Load, Random};
+use crate::rest::Service;
 use crate::root::{Ran, TestRoot};
 use rustix::mount::{UnmountFlags, unmount};
 use std::fs;
@@ -17,7 +18,7 @@ fn adopted() -> Option<(TestRoot, PathBuf)> {
     fs::create_dir_all(tree.join("sub")).unwrap();
     fs::write(tree.join("a"), "precious").unwrap();
     let created = root.run("create work --from tree").expect(0);
-    assert!(created.stderr.contains("wizefs mount work --in-place"), "{created:?}");
+    assert!(created.stderr.contains("wizefs mount work\n"), "{created:?}");
     Some((root, tree))
 }
 
@@ -30,7 +31,7 @@ fn log(root: &TestRoot, path: &str) -> (String, String) {
 #[test]
 fn what_programs_do_at_the_folders_own_path_is_recorded() {
     let (root, tree) = or_skip!(adopted());
-    let mounted = root.run("mount work --in-place --json").expect(0).json();
+    let mounted = root.run("mount work --json").expect(0).json();
     assert_eq!(mounted["mountpoint"].as_str(), tree.to_str());
     assert_eq!(fs::read_to_string(tree.join("a")).unwrap(), "precious");
     shell(&tree, "echo new > sub/b; mv a c");
@@ -44,6 +45,150 @@ fn what_programs_do_at_the_folders_own_path_is_recorded() {
     root.run("verify work").expect(0);
     root.run("delete work").expect(0);
     assert!(tree.join("c").exists());
+}
+
+#[test]
+fn the_default_mountpoint_leads_to_the_folder_only_while_that_is_mounted() {
+    let (root, _) = or_skip!(adopted());
+    root.shell(
+        "wizefs mount work
+        is_mounted tree
+        echo second > root/mnt/work/a
+        wizefs sync --strict
+        test $(wizefs get a work - --at now) = second
+        wizefs unmount work
+        test ! -L root/mnt/work
+        wizefs mount work",
+    );
+    root.kill_node();
+    root.shell(
+        "wizefs status
+        test ! -L root/mnt/work
+        wizefs mount work root/mnt/work",
+    );
+    // This node leaves a guarded folder where the link belongs.
+    root.kill_node();
+    root.shell(
+        "wizefs mount work
+        test root/mnt/work -ef tree
+        wizefs delete work --unmount --yes
+        test ! -L root/mnt/work
+        grep second tree/a",
+    );
+}
+
+#[test]
+fn a_request_without_a_place_mounts_the_folder_over_itself() {
+    let (root, tree) = or_skip!(adopted());
+    let rest = Service::start(root);
+    for path in ["/buckets/work/mount", "/v1/buckets/work/mount"] {
+        assert_eq!(rest.ask("POST", path, "", if path.starts_with("/v1") { "{}" } else { "" }).0, 200, "{path}");
+        assert_eq!(rest.root.mounts(), [tree.as_path()], "{path}");
+        rest.root.run("unmount work").expect(0);
+    }
+}
+
+#[test]
+fn units_read_only_mounts_and_remembered_mountpoints_have_their_own_places() {
+    let (root, _) = or_skip!(adopted());
+    root.shell(
+        "wizefs mount work --read-only
+        is_mounted root/mnt/work
+        wizefs unmount work
+
+        wizefs mount work --wanted-by unit
+        is_mounted root/mnt/work
+        wizefs unmount work --for-unit
+
+        mkdir m
+        wizefs mount work m --at-start
+        wizefs unmount work
+        wizefs mount work
+        is_mounted m
+        wizefs unmount work
+        curl -fsS -X POST --unix-socket root/node.sock http://localhost/buckets/work/mount
+        is_mounted m
+        wizefs stop",
+    );
+}
+
+#[test]
+fn other_accounts_keep_their_access_as_root() {
+    if !rustix::process::geteuid().is_root() {
+        return skipped!("this test becomes another user, as root");
+    }
+    let (root, _) = or_skip!(adopted());
+    root.shell(
+        r#"as_other() { setpriv --reuid 1234 --regid 1234 --clear-groups "$@"; }
+        chmod 755 . tree
+        chmod 777 tree/sub
+        chmod 600 tree/a
+        wizefs mount work
+        as_other sh -c 'echo theirs > tree/sub/b'
+        test $(stat -c %u tree/sub/b) = 1234
+        never 1 as_other cat tree/a
+        never 1 as_other touch tree/new
+        wizefs sync --strict
+        wizefs log work/sub/b --json | grep '"uid":1234'
+        wizefs unmount work"#,
+    );
+}
+
+#[test]
+fn a_mount_that_would_take_away_the_access_of_other_accounts_is_refused() {
+    if rustix::process::geteuid().is_root() {
+        return skipped!("the mounts of the superuser admit everybody");
+    }
+    let (root, tree) = or_skip!(adopted());
+    root.shell(
+        "chmod 755 .
+        chmod 777 tree
+        mkdir -m 777 more
+        never 7 wizefs mount work 2> said
+        grep 'access of other accounts' said
+        never 7 wizefs mount work --at-start
+        wizefs stop",
+    );
+
+    let rest = Service::start(root);
+    let more = serde_json::json!({"origin": "more", "from": rest.root.outside().join("more")}).to_string();
+    for (method, path, body) in [
+        ("POST", "/v1/buckets?detached=true&mount=true", more.as_str()),
+        ("PATCH", "/v1/settings", r#"{"mount": ["work"]}"#),
+    ] {
+        let (_, reply) = rest.ask(method, path, "", body);
+        assert!(reply.contains("access of other accounts"), "{path}: {reply}");
+    }
+    assert!(rest.root.mounts().is_empty());
+
+    rest.root.shell(
+        "wizefs mount work --in-place
+        wizefs unmount work
+        chmod go= tree
+        wizefs mount work",
+    );
+    assert_eq!(rest.root.mounts(), [tree]);
+    rest.root.run("stop").expect(0);
+}
+
+#[test]
+fn a_shell_in_the_folder_is_told_how_to_enter_and_to_leave_the_mount() {
+    or_skip!(TestRoot::with_fuse()).shell(
+        r#"mkdir tree
+        cd tree
+        wizefs create work --from . --mount 2> ../said
+        grep 'cd "$PWD"' ../said
+        cd "$PWD"
+        echo first > a
+        wizefs sync --strict
+        test $(wizefs get a work - --at now) = first
+        never 13 wizefs unmount work 2> ../said
+        grep 'leave the folder' ../said
+        never 13 wizefs delete work --unmount --yes
+        cd ..
+        wizefs delete work --unmount --yes
+        grep first tree/a"#,
+    );
 }
 
 #[test]
@@ -213,7 +358,7 @@ fn a_file_that_is_copied_or_moved_onto_itself_by_its_other_path_stays() {
     let (root, tree) = or_skip!(adopted());
     fs::write(tree.join("b"), "precious").unwrap();
     root.run("accept work/b").expect(0);
-    root.run("mount work").expect(0);
+    root.run("mount work root/mnt/work").expect(0);
     let mounted = root.mnt("work", "");
     let run = |folder: &Path, line: &str| {
         let line = line.replace("TREE", tree.to_str().unwrap()).replace("MOUNT", mounted.to_str().unwrap());

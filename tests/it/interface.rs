@@ -54,14 +54,13 @@ fn other_users_of_the_machine_are_refused_unless_they_are_named_as_root() {
         rest.address
     ));
     rest.root.run("stop").expect(0);
-    // A root that was made before there was such a file.
-    fs::remove_file(rest.root.path("users")).unwrap();
+    fs::write(rest.root.path("users"), format!("{OTHER}\n")).unwrap();
     let rest = Service::start(rest.root);
     assert_eq!(status_for_other(&rest, "/v1/buckets", "").unwrap(), "200");
-    let found = rest.root.run("doctor --json").json();
-    assert!(found["checks"].as_array().unwrap().iter().any(|check| check["check"] == "users"), "{found}");
-    rest.root.run("doctor --fix");
-    assert!(rest.root.path("users").exists());
+    rest.root.run("stop").expect(0);
+    fs::remove_file(rest.root.path("users")).unwrap();
+    let rest = Service::start(rest.root);
+    assert_eq!(status_for_other(&rest, "/v1/buckets", "").unwrap(), "403");
 }
 
 #[test]

@@ -71,7 +71,7 @@ fn campaign_what_the_disk_did_not_take_is_reported_and_is_not_the_last_word_as_r
     let root = or_skip!(TestRoot::with_fuse());
     let tree = or_skip!(thin_disk(&root, "tree"));
     root.run("create docs --from tree").expect(0);
-    root.run("mount docs").expect(0);
+    root.run("mount docs root/mnt/docs").expect(0);
     let mounted = root.mnt("docs", "");
     let kept = content(1, MIB);
     fs::write(mounted.join("kept"), &kept).unwrap();

@@ -148,8 +148,9 @@ fn without_passthrough_a_content_is_read_again_only_after_a_change() {
 fn a_change_through_a_mapping_behind_the_mount_is_read_although_no_time_shows_it() {
     let root = or_skip!(TestRoot::with_fuse());
     fs::create_dir(root.outside().join("shared")).unwrap();
-    for args in [&["create", "docs", "--mount"][..], &["create", "work", "--from", "shared", "--mount"]] {
-        assert!(root.command(args).env("WIZEFS_PASSTHROUGH", "off").output().unwrap().status.success());
+    root.run("create work --from shared").expect(0);
+    for args in [["create", "docs", "--mount"], ["mount", "work", "root/mnt/work"]] {
+        assert!(root.command(&args).env("WIZEFS_PASSTHROUGH", "off").output().unwrap().status.success());
     }
     // The second write finds the page dirty, so the disk does not learn of it.
     let script = "import mmap, sys

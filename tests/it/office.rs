@@ -65,7 +65,7 @@ fn campaign_the_manual_sets_up_a_server_for_people_a_scanner_and_an_auditor_as_r
         return skipped!("this test needs root");
     }
     let root = or_skip!(TestRoot::with_fuse());
-    root.shell(r#"chmod 755 .; wizefs status; sed -i '0,/{/s//{"names": ["files.example"],/' root/node.conf"#);
+    root.shell(r#"chmod 755 .; mkdir root; echo '{"names": ["files.example"]}' > root/node.conf"#);
     let rest = Service::start(root);
     let root = &rest.root;
 

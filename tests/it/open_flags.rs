@@ -275,7 +275,8 @@ fn what_may_only_be_appended_to_or_not_be_changed_is_so_in_the_mount_as_root() {
     fs::create_dir(&folder).unwrap();
     let log = or_skip!(Fixed::new(folder.join("log"), IFlags::APPEND));
     let _seal = or_skip!(Fixed::new(folder.join("seal"), IFlags::IMMUTABLE));
-    root.run("create docs --from folder --mount").expect(0);
+    root.run("create docs --from folder").expect(0);
+    root.run("mount docs root/mnt/docs").expect(0);
     let at = |name: &str| root.mnt("docs", name);
     for flags in [OFlags::WRONLY, OFlags::RDWR, OFlags::RDONLY | OFlags::TRUNC, OFlags::WRONLY | OFlags::APPEND] {
         // The same errors as on the disk beneath.

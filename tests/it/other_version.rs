@@ -17,7 +17,7 @@ const OLDER: Reply = (404, r#"{"error":{"exit":1,"kind":"not-found","message":"t
 /// Listen on `node.sock`, and answer the question for the version with `version`, and all others with `body`. Returns the method
 /// and the path of each request. They must have no body.
 pub(crate) fn fake_node(root: &TestRoot, version: Reply, body: &'static str) -> Receiver<String> {
-    fs::create_dir_all(root.path("")).unwrap();
+    fs::create_dir_all(root.path("buckets")).unwrap();
     let socket = UnixListener::bind(root.path("node.sock")).unwrap();
     let (sender, requests) = channel();
     std::thread::spawn(move || {

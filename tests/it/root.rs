@@ -8,6 +8,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use std::ffi::OsStr;
 use std::fs;
 use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::PermissionsExt;
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
@@ -96,7 +97,12 @@ impl TestRoot {
             skipped!("this test needs /dev/fuse: {e}");
             return None;
         }
-        Some(TestRoot::new())
+        let root = TestRoot::new();
+        if !rustix::process::geteuid().is_root() {
+            // As a home folder is. Otherwise the mount of an adopted folder would take away the access of other accounts.
+            fs::set_permissions(root.outside(), fs::Permissions::from_mode(0o700)).unwrap();
+        }
+        Some(root)
     }
 
     /// The folder around the root, for files of the test.

@@ -267,7 +267,8 @@ fn a_ledger_from_before_the_bucket_takes_no_change_of_it_and_says_so() {
 #[test]
 fn a_first_start_that_was_broken_off_is_gone_on_with() {
     let root = TestRoot::new();
-    root.run("status").expect(0);
+    root.run("node").expect(0);
+    root.run("stop").expect(0);
     let (key, begun, ledger) = (root.path("wallets/log.key"), root.path("wallets/.log.key"), root.path("ledger"));
     let vkey = |root: &TestRoot| root.run("status --json").expect(0).json()["ledger"]["vkey"].to_string();
     fs::rename(&key, &begun).unwrap();

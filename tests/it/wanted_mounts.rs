@@ -159,8 +159,3 @@ fn saves_into_a_recreated_mountpoint_are_reported() {
     run("mkdir m/docs; wizefs create docs; wizefs mount docs m/docs --at-start
         mv m old; mkdir -p m/docs; touch m/docs/letter; says 'but mounted at'; says 'letter. (in'");
 }
-
-#[test]
-fn verify_approves_no_root_that_it_would_have_to_create() {
-    run("WIZEFS_ROOT=$PWD/typo never 8 wizefs verify; [ ! -e typo ]");
-}

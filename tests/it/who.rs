@@ -101,13 +101,22 @@ fn unpacking_many_files_adds_one_record_and_an_encrypted_bucket_names_no_program
 }
 
 #[test]
-fn an_older_root_records_names_only_when_its_owner_says_so() {
+fn names_are_recorded_unless_the_owner_turns_that_off() {
     let root = TestRoot::new();
-    root.shell("wizefs create docs; echo '{}' >root/node.conf; touch f; wizefs put f docs/before");
+    root.shell(
+        "wizefs create docs
+        echo '{}' > root/node.conf
+        touch f
+        wizefs put f docs/before
+        wizefs user record off
+        wizefs put f docs/during
+        wizefs user record on
+        wizefs put f docs/after
+        wizefs user record off",
+    );
     assert!(root.run("user list").expect(0).stderr.contains("wizefs user record on"));
-    root.shell("wizefs user record on; wizefs put f docs/during; wizefs user record off; wizefs put f docs/after");
     let named = ["before", "during", "after"].map(|name| by(&root, &format!("docs/{name}"), "uid"));
-    assert_eq!(json!(named), json!([[], [own_uid()], []]));
+    assert_eq!(json!(named), json!([[own_uid()], [], [own_uid()]]));
     let settings: Value = serde_json::from_slice(&fs::read(root.path("node.conf")).unwrap()).unwrap();
     assert_eq!(settings, json!({"record-who": false}));
 }

@@ -18,7 +18,8 @@ const withCase = (t, ...options) => {
   node.file('pass', 'several long words in a row');
   node.file('own/plan.txt', 'the plan');
   node.file('own/letters/offer.txt', 'my offer');
-  node.run('create', 'case', '--from', 'own', '--mount', ...options);
+  node.run('create', 'case', '--from', 'own', ...options);
+  node.run('mount', 'case', node.mnt('case'), ...(options.includes('--encrypt') ? ['--passfile', 'pass'] : []));
   return node;
 };
 

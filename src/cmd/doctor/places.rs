@@ -35,7 +35,7 @@ pub(super) fn folders(root: &Root) -> Finding {
             "choose another folder with --root DIR, or repair the permissions",
         ),
         (_, _, true) => owner(path).unwrap_or_else(|| Finding::ok("folders", format!("root folder {shown}"))),
-        (_, _, false) => Finding::ok("folders", format!("root folder {shown}, created by the first command")),
+        (_, _, false) => Finding::ok("folders", format!("root folder {shown}, which wizefs create makes")),
     }
 }
 
@@ -48,7 +48,7 @@ fn owner(path: &Path) -> Option<Finding> {
     })
 }
 
-/// Close the keys and the ports to other users. What stays open is in the list of problems.
+/// Close the keys to other users. What stays open is in the list of problems.
 pub(super) fn make_private(root: &Root) -> Vec<Finding> {
     let mut found = Vec::new();
 
@@ -59,13 +59,6 @@ pub(super) fn make_private(root: &Root) -> Vec<Finding> {
                 let text = format!("cannot make {} private: {}", path.display(), crate::error::plain(&e));
                 Finding::error("keys", text, "use wizefs as the owner of the folder")
             }
-        });
-    }
-
-    if problems::has_open_ports(root) {
-        found.push(match root.create_users() {
-            Ok(()) => Finding::fixed("users", "only you can use the ports, from the next start of the node on"),
-            Err(error) => Finding::failed("users", &error),
         });
     }
     found
@@ -86,7 +79,7 @@ pub(super) fn node_and_ledger(context: &Context, config: &Config, root: &Root, f
                     .with_node(|client| listed::of_node(client, root))
                     .map_err(|error| Finding::failed("ledger", &error))
             } else {
-                Err(Finding::ok("ledger", "none yet; the first command creates it"))
+                Err(Finding::ok("ledger", "none yet; wizefs create makes it"))
             }
         }
     };

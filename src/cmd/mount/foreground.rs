@@ -61,7 +61,7 @@ fn be_the_node(context: &Context, config: &Config, first: FirstMount, notify: Op
     let since = Instant::now();
     context.warn_of_owner(config);
 
-    let for_printing = Context { global: context.global.clone(), out: context.out };
+    let for_printing = context.clone();
     let reporter = Reporter::foreground(move |ready| match first_reply(&for_printing, ready) {
         Ok(mounted) => {
             if let Err(e) = print_result(&for_printing, &mounted, notify) {

@@ -3,6 +3,7 @@
 use crate::api::{self, Importing, Progress};
 use crate::error::{Error, Result};
 use crate::name::BucketName;
+use crate::node::mounts::other_accounts;
 use crate::node::{Node, WantedMounts};
 use crate::registry::BucketConf;
 use parking_lot::Mutex;
@@ -77,6 +78,11 @@ impl Node {
     /// # Errors
     /// As [`Node::create`], if it fails before that.
     pub(crate) fn create_detached(self: &Arc<Node>, request: api::Create, mount: bool) -> Result<Started> {
+        let is_new_mount = mount && !WantedMounts::of(self).has(&request.origin);
+        let adopted = request.from.as_deref().filter(|_| request.passphrase.is_none());
+        if let Some(folder) = adopted.filter(|from| is_new_mount && from.is_dir()) {
+            other_accounts::check(&request.origin, folder)?;
+        }
         let (sender, receiver) = sync_channel(1);
         let node = Arc::clone(self);
         let begun = std::thread::Builder::new().name("import".to_owned()).spawn(move || {

@@ -27,9 +27,6 @@ pub(in crate::node) fn open_ledger(root: &Root, registry: &Registry, stamp_bits:
         );
         return Err(Error::new(Kind::LedgerDamaged, text).hint(hint));
     }
-    if is_first {
-        crate::config::file::write_defaults(root.path());
-    }
     let wallet = key(&root.wallets().join(wallets::DEFAULT), is_first, Wallet::load, Wallet::generate, Wallet::save)?;
     let log_path = if is_first { begun.clone() } else { root.log_key() };
     let log_key = key(&log_path, is_first, LogKey::load, LogKey::generate, LogKey::save)?;

@@ -210,6 +210,7 @@ impl Node {
         }
         bucket.has_ended_mount.store(true, Ordering::Release);
 
+        self.remove_link(name);
         self.registry.lock().clear_mountpoint(name);
         tracing::info!(bucket = %name, detached, "unmounted");
         self.events.unmounted(self.height(), name, &path, detached);

@@ -92,13 +92,36 @@ impl Node {
         self.mount_request(&conf.origin).is_some_and(|request| request.in_place)
     }
 
-    /// The command that mounts a bucket where its user expects it, or else where it records all work.
+    /// Let `mnt/BUCKET` lead to the folder over which the bucket is mounted.
+    pub(super) fn add_link(&self, name: &BucketName, folder: &Path) {
+        let link = self.root.mnt().join(name.as_str());
+        // An earlier mount may have left its mountpoint. If files were written to that, its guard goes on reporting them.
+        if std::fs::remove_dir(&link).is_ok() {
+            Guard::release_at(self, &real(&self.root.mnt()).join(name.as_str()));
+        }
+        if let Err(error) = std::os::unix::fs::symlink(folder, &link) {
+            tracing::warn!(bucket = %name, %error, "{} does not lead to its mount", link.display());
+        }
+    }
+
+    /// Remove that link when the mount is gone, because work through it would no longer be recorded.
+    pub(super) fn remove_link(&self, name: &BucketName) {
+        let link = self.root.mnt().join(name.as_str());
+        // Unlike `stat`, this sends no request to a mount at that path. The link of another bucket is the user's own.
+        if link.read_link().is_ok()
+            && self.conf(name).is_ok_and(|conf| is_possible(&conf))
+            && let Err(error) = std::fs::remove_file(&link)
+        {
+            tracing::warn!(bucket = %name, %error, "cannot remove {}", link.display());
+        }
+    }
+
+    /// The command that mounts a bucket where its user expects it.
     pub(in crate::node) fn mount_hint(&self, name: &BucketName) -> String {
         let mount = format!("wizefs mount {name}");
         let Some(conf) = self.conf(name).ok().filter(|_| !WantedMounts::of(self).has(name)) else { return mount };
         match Guard::of(self, name).last_place(&conf) {
             Some(place) => format!("{mount} {}", pasted(place)),
-            None if is_possible(&conf) => format!("{mount} --in-place"),
             None => mount,
         }
     }
@@ -116,11 +139,12 @@ impl Node {
         Ok(())
     }
 
-    /// At the start, detach dead mounts that a killed node left over folders mounted in place. Otherwise no command could reach
-    /// these folders.
+    /// At the start, remove the links and the dead mounts that a killed node left for folders mounted in place. Otherwise no command
+    /// could reach these folders.
     pub(in crate::node) fn uncover_folders(&self) {
+        let names = self.bucket_names();
+        names.iter().for_each(|name| self.remove_link(name));
         let mut registry = self.registry.lock();
-        let names: Vec<BucketName> = registry.names().cloned().collect();
         for name in names {
             let Some(place) = registry.mountpoint(&name).map(Path::to_owned) else { continue };
             if registry.backing(&name).is_none_or(|folder| real(&folder) != place) {

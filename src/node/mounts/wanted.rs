@@ -5,7 +5,7 @@
 
 use super::guard::Guard;
 use super::mountpoint::real;
-use super::{Mounted, in_place};
+use super::{Mounted, in_place, other_accounts};
 use crate::api::{self, MountRequest, WantedBy};
 use crate::config::{self, unreadable};
 use crate::error::{Error, Kind, Result};
@@ -88,12 +88,36 @@ impl<'n> WantedMounts<'n> {
         }
     }
 
-    /// Mount a bucket. If it is wanted, a request without a place means the one that it has in the list.
+    /// Mount a bucket. A request without a place means the one that the bucket has in the list. Otherwise an adopted folder is
+    /// mounted over itself, unless the mount is read-only, which would stop the programs that work there.
     ///
     /// # Errors
-    /// As [`Node::mount`].
+    /// As [`Node::mount`] and [`WantedMounts::check_own_folder`].
     pub(crate) fn mount(&self, name: &BucketName, request: &MountRequest) -> Result<api::Mounted> {
+        let leaves_choice = !request.has_place() && !request.read_only && !self.has(name);
+        if leaves_choice && self.node.conf(name).is_ok_and(|conf| in_place::is_possible(&conf)) {
+            self.check_own_folder(name)?;
+            return self.node.mount(name, &MountRequest { in_place: true, ..request.clone() });
+        }
+        self.mount_for_system(name, request)
+    }
+
+    /// As [`WantedMounts::mount`], for a unit. Its default place is always `mnt/BUCKET`.
+    pub(crate) fn mount_for_system(&self, name: &BucketName, request: &MountRequest) -> Result<api::Mounted> {
         self.node.mount(name, &self.resolved(name, request)?)
+    }
+
+    /// Call this before wizefs itself chooses a bucket's adopted folder as its mountpoint.
+    ///
+    /// # Errors
+    /// [`Kind::Mountpoint`] if other accounts would lose their access to the folder.
+    pub(in crate::node) fn check_own_folder(&self, name: &BucketName) -> Result<()> {
+        let has_place = self.has(name) || self.node.mount_request(name).is_some();
+        match self.node.conf(name) {
+            Ok(conf) if in_place::is_possible(&conf) && !has_place => other_accounts::check(name, &conf.originpath),
+            // The mount reports an unknown bucket.
+            _ => Ok(()),
+        }
     }
 
     fn resolved(&self, name: &BucketName, request: &MountRequest) -> Result<MountRequest> {
@@ -133,6 +157,9 @@ impl<'n> WantedMounts<'n> {
     /// # Errors
     /// As [`Node::mount`]; [`Kind::ConfigSave`].
     pub(crate) fn add(&self, name: &BucketName, request: &MountRequest) -> Result<api::Mounted> {
+        if !request.has_place() {
+            self.check_own_folder(name)?;
+        }
         let (mounted, used) = self.mount_or_keep(name, &self.completed(name, request)?, request)?;
         let saved = self.save(name, &used).and_then(|()| self.node.chosen.want_mount(&self.node.root, name, true));
         let unsaved =
@@ -210,7 +237,7 @@ impl<'n> WantedMounts<'n> {
     /// mounted over itself, so that programs keep using its path.
     pub(super) fn completed(&self, name: &BucketName, request: &MountRequest) -> Result<MountRequest> {
         let conf = self.node.conf(name)?;
-        if request.mountpoint.is_some() || request.in_place {
+        if request.has_place() {
             return Ok(request.clone());
         }
         let saved = match self.node.mount_notes.get(name).system {

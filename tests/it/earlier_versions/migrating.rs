@@ -129,7 +129,7 @@ fn a_bucket_that_cannot_be_migrated_keeps_nobody_from_the_others() {
 #[test]
 fn the_old_releases_refuse_a_new_directory_also_after_its_list_of_buckets_was_removed() {
     let root = TestRoot::new();
-    root.run("status").expect(0);
+    root.run("create docs").expect(0);
     assert!(bars_old_releases(&root));
 
     fs::remove_file(root.path("wizedb.conf")).unwrap();

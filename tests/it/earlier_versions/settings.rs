@@ -38,7 +38,7 @@ pub(super) fn expect_settings(root: &TestRoot) {
     let users = root.run("user list --json").expect(0).json();
     assert_eq!(
         json!(fields(&users["users"], &["/name", "/removed", "/permissions/role", "/permissions/buckets"])),
-        json!([["plain", false, null, []], ["scanner", false, "write", ["docs"]], ["auditor", false, "read", []]])
+        json!([["plain", false, "write", []], ["scanner", false, "write", ["docs"]], ["auditor", false, "read", []]])
     );
 }
 
@@ -117,6 +117,7 @@ fn each_access_token_has_its_limits() {
     let put = |path: &str, token: &str| rest.ask("PUT", &format!("/v1/buckets/{path}"), token, "new").0;
 
     assert_eq!(put("docs/files/new", &plain), 200);
+    assert_eq!(rest.ask("DELETE", "/v1/buckets/docs", &plain, "").0, 403);
     assert_eq!(get("docs/files/letter", &auditor), 200);
     assert_eq!(put("docs/files/other", &auditor), 403);
     assert_eq!(get("docs/files/letter", &scanner), 200);
@@ -124,6 +125,54 @@ fn each_access_token_has_its_limits() {
     let in_archive = "german/files/%C3%9Cbersicht%20M%C3%A4rz.txt";
     assert_eq!(get(in_archive, &auditor), 200);
     assert_eq!(get(in_archive, &scanner), 403);
+}
+
+#[test]
+fn what_was_missing_gets_the_safe_value_and_that_is_said_once() {
+    let root = office(TestRoot::new());
+    root.shell(
+        "rm root/users
+        echo '{}' > root/node.conf",
+    );
+    assert_eq!(root.run("user list --json").expect(0).json()["record_who"], false);
+
+    let said = root.run("node").expect(0).stderr;
+    for news in ["wizefs user set plain --role owner", "root/users", "wizefs verify --every 0"] {
+        assert!(said.contains(news), "{news}: {said}");
+    }
+    assert_eq!(said.matches("since this upgrade").count(), 3, "{said}");
+    root.shell(
+        r#"curl -fsS --unix-socket root/node.sock http://localhost/v1/settings > settings
+        grep '"verify_every":30' settings
+        grep '"users":\[' settings
+        wizefs stop"#,
+    );
+    assert!(!root.run("list").expect(0).stderr.contains("since this upgrade"));
+}
+
+#[test]
+fn settings_that_were_made_stay_and_are_not_announced() {
+    let root = office(TestRoot::new());
+    root.shell(r#"echo '{"Record_Who": true, "verify-every": 0}' | tee before > root/node.conf"#);
+    let said = root.run("list").expect(0).stderr;
+    assert_eq!(said.matches("since this upgrade").count(), 1, "only the token: {said}");
+    root.shell("cmp before root/node.conf");
+}
+
+#[test]
+fn a_new_directory_has_the_safe_values_also_after_its_restore() {
+    TestRoot::new().shell(
+        r#"mkdir store
+        wizefs create docs 2> said
+        wizefs offsite add store --recovery rescue
+        wizefs sync --offsite
+        wizefs stop || test $? = 60
+        rm -r root
+        wizefs offsite rescue rescue
+        wizefs user list --json | grep '"record_who":true'
+        wizefs list 2>> said
+        never 1 grep 'since this upgrade' said"#,
+    );
 }
 
 #[test]

@@ -218,7 +218,7 @@ fn git_clean_counts_also_after_a_reset() {
 #[test]
 fn the_machine_that_takes_over_reports_what_the_home_had_no_time_for() {
     counts(
-        "join_other; write_files files/data sum; other create work --from files --mount
+        "join_other; write_files files/data sum; other create work --from files; other mount work $other_root/mnt/work
         rm -r $other_root/mnt/work/data; other unmount work; other hand work office",
     );
 }

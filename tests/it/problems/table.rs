@@ -187,17 +187,6 @@ rows! {
         },
         repair: "advises 'continues by itself'; rm failing",
     }
-    old_token {
-        code: "token-without-role",
-        subject: "scanner",
-        cause: "wizefs user add scanner",
-        repair: "follow 'wizefs user set [^(]*'",
-    }
-    old_root_without_users {
-        code: "ports-open",
-        cause: "rm root/users",
-        repair: "follow 'wizefs doctor --fix'",
-    }
     damaged_offsite_settings {
         code: "unreadable",
         subject: "offsite",
@@ -361,9 +350,9 @@ rows! {
             rot $pack 500000; pass_days 31; wizefs node",
         repair: "advises 'check the disk'; acknowledge",
     }
-    old_root_without_checks {
+    checks_turned_off {
         code: "checks-off",
-        cause: "wizefs stop; rm root/node.conf; wizefs node",
+        cause: "wizefs verify --every 0",
         repair: "follow 'wizefs verify --every 30'",
     }
     bucket_that_stays_locked {

@@ -71,6 +71,7 @@ fn each_role_can_use_exactly_its_routes() {
         ("reader --role read", &[ANY, MONITOR, READ, READ_ALL]),
         ("scanner --role write --bucket docs", &[ANY, READ, WRITE]),
         ("writer --role write", &[ANY, MONITOR, READ, READ_ALL, WRITE, "POST/v1/sync"]),
+        ("plain", &[ANY, MONITOR, READ, READ_ALL, WRITE, "POST/v1/sync"]),
     ] {
         let who = user(&rest.root, limits);
         for route in &routes {
@@ -87,45 +88,28 @@ fn each_role_can_use_exactly_its_routes() {
 }
 
 #[test]
-fn the_owner_can_use_all_routes_and_a_token_without_a_role_names_no_path() {
+fn the_owner_can_use_all_routes() {
     let rest = office();
     let owner = user(&rest.root, "owner --role owner");
-    let old = user(&rest.root, "old");
-
-    let folder = rest.root.outside();
-    for (route, body) in [
-        ("POST /v1/buckets", json!({"origin": "new", "from": folder})),
-        ("POST /v1/buckets", json!({"origin": "new", "passfile": folder})),
-        ("POST /v1/buckets", json!({"origin": "new", "recovery": folder})),
-        ("POST /v1/buckets/docs/mount", json!({"mountpoint": folder})),
-        ("POST /v1/buckets/docs/mount", json!({"passfile": folder})),
-        ("POST /v1/buckets/docs/mounts?at=now", json!({"mountpoint": folder})),
-        ("PUT /v1/buckets/docs/passphrase", json!({"new": "bmV3", "recovery": folder})),
-    ] {
-        let (method, path) = route.split_once(' ').unwrap();
-        assert!(is_refusal(&rest.ask(method, path, &old, &body.to_string())), "{route} {body}");
-    }
-    assert_eq!(rest.ask("PATCH", "/v1/alerts", &old, r#"{"notify":"true"}"#).0, 403);
     assert_eq!(rest.ask("PATCH", "/v1/alerts", &owner, r#"{"notify":"true"}"#).0, 200);
 
     for route in Route::all(&rest) {
         assert!(!is_refusal(&route.ask(&rest, &owner, "absent")), "{}", route.path);
-        if route.path != "/v1/stop" {
-            assert_eq!(
-                is_refusal(&route.ask(&rest, &old, "absent")),
-                [
-                    "/v1/places",
-                    "/v1/keep",
-                    "/v1/buckets/{bucket}/backing",
-                    "/v1/offsite/rescue",
-                    "/v1/offsite/rehearse"
-                ]
-                .contains(&route.path.as_str()),
-                "{}",
-                route.path
-            );
-        }
     }
+}
+
+#[test]
+fn a_request_without_a_role_adds_a_writer_and_changes_no_token() {
+    let rest = office();
+    let owner = user(&rest.root, "owner --role owner");
+    user(&rest.root, "reader --role read");
+    assert_eq!(rest.ask("PUT", "/v1/users/empty", &owner, "").0, 200);
+    assert_eq!(rest.ask("PUT", "/v1/users/null", &owner, r#"{"role": null}"#).0, 200);
+    assert_eq!(rest.ask("PUT", "/v1/users/reader/permissions", &owner, r#"{"buckets": ["docs"]}"#).0, 400);
+
+    let users = rest.root.run("user list --json").expect(0).json();
+    let roles = users["users"].as_array().unwrap().iter().map(|user| &user["permissions"]["role"]);
+    assert_eq!(json!(Vec::from_iter(roles)), json!(["owner", "read", "write", "write"]));
 }
 
 #[test]

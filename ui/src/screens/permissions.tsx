@@ -9,9 +9,9 @@ import { useData } from '../live.ts';
 import { Trouble } from '../parts.tsx';
 import { t } from '../texts.ts';
 
-export const summaryOf = ({ role, buckets = [], until, account }: Permissions): string => {
+export const summaryOf = ({ role = 'write', buckets = [], until, account }: Permissions): string => {
   const words = t.people;
-  const parts = [role ? words.roles[role] : words.noRole, buckets.map(labelOf).join(', ')];
+  const parts = [words.roles[role], buckets.map(labelOf).join(', ')];
   if (until) parts.push(`${words.until}: ${until}`);
   if (account) parts.push(`${words.account}: ${account}`);
   return parts.filter(Boolean).join(' · ');

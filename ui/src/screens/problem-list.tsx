@@ -20,7 +20,6 @@ const placeOf = ({ code, area, subject }: NodeProblem): string | null => {
   if (area === 'versions' || code === 'files-excluded') return link('versions', subject);
   if (area === 'buckets') return link('folders');
   if (area === 'witness') return WITNESSES;
-  if (code === 'token-without-role') return link('settings');
   if (area === 'mail') return link('messages');
   if (area === 'offsite') return link('backup');
   return ['cluster', 'shard'].includes(area) ? link('computers') : null;

@@ -65,11 +65,6 @@ const carryOut = (action: RemedyAction): Promise<unknown> => {
       return all(`${folder}/versions`, { method: 'PUT', json: { mode: 'on' } });
     case 'fix':
       return post('/v1/doctor/fix');
-    case 'set-role':
-      return ask(`/v1/users/${encodeURIComponent(action.user)}/permissions`, {
-        method: 'PUT',
-        json: { role: 'write' },
-      });
     case 'back-up':
       return all('/v1/offsite/sync?list=true', { method: 'POST' });
     case 'check-backup':
@@ -120,7 +115,6 @@ const restore = async ({ bucket, at, by }: Of<'restore'>): Promise<void> => {
 
 const subjectOf = (action: RemedyAction): string => {
   if ('bucket' in action) return labelOf(action.bucket);
-  if ('user' in action) return safe(action.user);
   return 'days' in action ? number(action.days) : '';
 };
 

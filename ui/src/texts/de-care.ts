@@ -9,8 +9,6 @@ export const advice: typeof en.advice = {
   'clock-wrong': 'Stellen Sie die Uhr richtig, am besten mit automatischer Zeitsynchronisation.',
   'keys-exposed': 'Schließen Sie die Schlüssel für andere Benutzer.',
   'keys-damaged': 'Stellen Sie den Schlüssel aus einer Sicherung wieder her, bevor Sie wizefs neu starten.',
-  'token-without-role': 'Geben Sie dem Token eine Rolle.',
-  'ports-open': 'Schließen Sie die Ports für andere Benutzer.',
   unreadable: 'Weitere Probleme bleiben dadurch unerkannt. Prüfen Sie die Datei, die in den Details steht.',
   'task-failed': 'wizefs versucht es weiter. Die Ursache steht in den Details.',
   'unclean-stop': 'Prüfen Sie Ihre Ordner. Die Meldung endet nach einem Tag.',
@@ -83,14 +81,7 @@ export const actions: typeof en.actions = {
     'Ab jetzt bewahrt wizefs die alten Inhalte von {} auf. Das braucht Platz.',
   ],
   'set-versions': ['Versionierung einstellen'],
-  fix: [
-    'Schließen für andere',
-    'Andere Benutzer dieses Computers können die Schlüssel nicht mehr lesen. Ab dem nächsten Start von wizefs können sie auch die Ports nicht mehr benutzen.',
-  ],
-  'set-role': [
-    'Auf Schreiben beschränken',
-    'Das Token von {} kann dann Dateien lesen und ändern, aber keine Versionen mehr löschen und keine Einstellungen ändern.',
-  ],
+  fix: ['Schließen für andere', 'Andere Benutzer dieses Computers können die Schlüssel nicht mehr lesen.'],
   'add-backup': ['Sicherung einrichten'],
   'back-up': ['Jetzt sichern', 'wizefs sendet alles, was den angeschlossenen Sicherungen fehlt.'],
   'check-backup': [

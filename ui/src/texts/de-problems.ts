@@ -15,8 +15,6 @@ export const health: typeof en.health = {
     'clock-wrong': 'Die Uhr geht falsch',
     'keys-exposed': 'Andere Benutzer können die Schlüssel lesen',
     'keys-damaged': 'Ein Schlüssel fehlt oder ist beschädigt',
-    'token-without-role': 'Ein Token hat keine Rolle',
-    'ports-open': 'Andere Benutzer können wizefs ohne Token benutzen',
     unreadable: 'wizefs kann einen Teil seines Zustands nicht lesen',
     'task-failed': 'Eine Hintergrundaufgabe schlägt fehl',
     'unclean-stop': 'wizefs wurde nicht sauber beendet',

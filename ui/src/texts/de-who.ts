@@ -55,7 +55,6 @@ export const people: typeof en.people = {
     write: 'Lesen und schreiben',
     owner: 'Eigentümer, mit Vollzugriff',
   },
-  noRole: 'Ohne Rolle, kann also auch den Verlauf löschen',
   onlySome: 'Nur bestimmte Ordner',
   chooseFolder: 'Wählen Sie mindestens einen Ordner.',
   until: 'Gültig bis',

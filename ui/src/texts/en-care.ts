@@ -10,8 +10,6 @@ export const advice = {
   'clock-wrong': 'Set the clock, best by turning on automatic time.',
   'keys-exposed': 'Close the keys to other users.',
   'keys-damaged': 'Restore the key from a backup before wizefs is restarted.',
-  'token-without-role': 'Give the token a role.',
-  'ports-open': 'Close the ports to other users.',
   unreadable: 'Other problems may stay unnoticed. Check the file that is named above.',
   'task-failed': 'wizefs keeps trying. Remove the cause that is named above.',
   'unclean-stop': 'Check your folders. This ends after a day.',
@@ -78,14 +76,7 @@ export const actions: Record<RemedyAction['do'], [string, string?]> = {
   sync: ['Take a snapshot', 'wizefs records all changes of {}, and takes a new snapshot.'],
   'keep-versions': ['Keep versions', 'From now on, wizefs keeps the old contents of {}. That takes space.'],
   'set-versions': ['Version settings'],
-  fix: [
-    'Close them',
-    'Other users of this computer can no longer read the keys. From the next start of wizefs on, they cannot use its ports either.',
-  ],
-  'set-role': [
-    'Limit it to writing',
-    'The token of {} can then read and change files, and can no longer erase history or change settings.',
-  ],
+  fix: ['Close them', 'Other users of this computer can no longer read the keys.'],
   'add-backup': ['Set up backup'],
   'back-up': ['Back up now', 'wizefs sends everything that the connected backups lack.'],
   'check-backup': [

@@ -14,8 +14,6 @@ export const health = {
     'clock-wrong': 'The clock is wrong',
     'keys-exposed': 'Other users can read the keys',
     'keys-damaged': 'A key is damaged or missing',
-    'token-without-role': 'A token has no role',
-    'ports-open': 'Other users can use wizefs without a token',
     unreadable: 'wizefs cannot read a part of its state',
     'task-failed': 'A background task fails',
     'unclean-stop': 'wizefs was not shut down cleanly',

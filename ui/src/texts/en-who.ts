@@ -47,7 +47,6 @@ export const people = {
   tokenText: 'Whoever has it can sign in under this name, with its role. In WebDAV, it is the password.',
   role: 'Role',
   roles: { monitor: 'Monitoring only', read: 'Read', write: 'Read and write', owner: 'Owner, with full control' },
-  noRole: 'No role, so it can also erase history',
   onlySome: 'Only some folders',
   chooseFolder: 'Choose at least one folder.',
   until: 'Valid until',

@@ -170,11 +170,6 @@ impl Source<'_> {
         // The files get the format number of the backup, or none. The node migrates them when it opens.
         Numbers::default().save(root)?;
 
-        // The root before had no such file, so its ports were open to all users.
-        if !files.keys().any(|path| root.path().join(path) == root.users()) {
-            drop(std::fs::remove_file(root.users()));
-        }
-
         let is_for_later = |path: &str| {
             path.starts_with("buckets/") || [ROOT_PATH, LACKS, HEIGHT, BEFORE_ERASURE, accounts::FILE].contains(&path)
         };
