@@ -22,11 +22,11 @@ pub(crate) mod openapi;
 pub(crate) mod places;
 mod proxies;
 pub(crate) mod ranges;
+mod strict;
 pub(crate) mod v0_failure;
 
 use crate::api;
 use crate::error::{Error, Kind, Result};
-use axum::body::Bytes;
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use percent_encoding::percent_decode_str;
@@ -73,7 +73,7 @@ async fn on_worker(work: Work<Box<dyn Any + Send>>) -> Result<Box<dyn Any + Send
 }
 
 /// Parse the JSON body of a request. The content type is ignored, because curl sends that of a form.
-fn parse<T: for<'a> Deserialize<'a>>(body: &Bytes) -> Result<T> {
+fn parse<T: for<'a> Deserialize<'a>>(body: &[u8]) -> Result<T> {
     crate::text_file::json(body)
         .map_err(|e| Error::new(Kind::Usage, format!("the body is not the JSON that is expected: {e}")))
 }

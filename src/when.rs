@@ -8,12 +8,19 @@ use jiff::fmt::temporal::Pieces;
 use jiff::tz::{AmbiguousOffset, TimeZone};
 use jiff::{SignedDuration, Span, Timestamp, ToSpan, ZonedDateTime};
 use std::fmt;
+use std::ops::Range;
 
 /// The fewest hex digits that name a transaction. A shorter number is a block.
 const TRANSACTION_DIGITS: usize = 12;
 
+/// Before a number, it says that a block is meant.
+pub(crate) const BLOCK_PREFIX: &str = "block:";
+
+/// The numbers that a person may mean as a year.
+const YEARS: Range<u64> = 1900..2200;
+
 /// The hint for a text that is not understood.
-const FORMS: &str = "WHEN is a block (812), a transaction, a time (2026-03-31 14:05, yesterday 2pm, monday), or a span back from now (2h, 3d)";
+const FORMS: &str = "WHEN is a block (812 or block:812), a transaction, a time (2026-03-31 14:05, yesterday 2pm, monday), or a span back from now (2h, 3d)";
 
 /// A moment, which no longer depends on the time zone.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -37,6 +44,16 @@ impl When {
     /// [`Kind::Usage`] if it is not understood, is ambiguous, or is in the future.
     pub(crate) fn parse(text: &str) -> Result<When> {
         When::parse_at(text, &ZonedDateTime::now())
+    }
+
+    /// Call this before an erasure, where a mistaken moment cannot be corrected.
+    ///
+    /// # Errors
+    /// [`Kind::Usage`] for a number that could be a year.
+    pub(crate) fn refuse_year(text: &str) -> Result<()> {
+        let Some(year) = text.trim().parse::<u64>().ok().filter(|number| YEARS.contains(number)) else { return Ok(()) };
+        let error = Error::new(Kind::Usage, format!("{year} is ambiguous: it could be a year or a block"));
+        Err(error.hint(format!("write {year}-12 for the end of that year, or {BLOCK_PREFIX}{year} for the block")))
     }
 
     /// Read a time that may be in the future. A month, day, hour or minute means its beginning.
@@ -66,6 +83,9 @@ impl When {
     fn read(reader: Reader<'_>) -> Result<When> {
         let Reader { typed, now, .. } = reader;
         let text = typed.to_lowercase();
+        if let Some(height) = text.strip_prefix(BLOCK_PREFIX) {
+            return height.parse().map(When::Block).map_err(|_| reader.refusal("is not a block, such as block:812"));
+        }
         if let Some(iso) = spelling::to_iso(&text, now) {
             return reader.period(&iso);
         }
@@ -92,6 +112,10 @@ impl fmt::Display for When {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             When::Now => f.write_str("now"),
+            // So many digits alone would be a transaction.
+            When::Block(height) if height.to_string().len() >= TRANSACTION_DIGITS => {
+                write!(f, "{BLOCK_PREFIX}{height}")
+            }
             When::Block(height) => height.fmt(f),
             When::Transaction(digits) => digits.fmt(f),
             When::Before(digits) => write!(f, "{digits}^"),
@@ -237,9 +261,11 @@ mod tests {
     fn each_form_has_a_text_that_means_the_same_everywhere() {
         for (typed, expected) in [
             ("812", "812"),
+            ("Block:2026", "2026"),
             (" 0812\r\n", "812"),
             ("7BE1C09A44D2", "7be1c09a44d2"),
             ("123456789012", "123456789012"),
+            ("block:123456789012", "block:123456789012"),
             ("Now", "now"),
             ("today", "now"),
             ("yesterday", "2026-12-25T22:59:59.999999Z"),
@@ -299,6 +325,15 @@ mod tests {
     }
 
     #[test]
+    fn a_number_that_could_be_a_year_is_told_from_other_moments() {
+        for (typed, is_year) in
+            [("2026", true), (" 1999\n", true), ("block:2026", false), ("2026-12", false), ("812", false)]
+        {
+            assert_eq!(When::refuse_year(typed).is_err(), is_year, "{typed}");
+        }
+    }
+
+    #[test]
     fn a_refusal_names_its_reason() {
         for (typed, reason) in [
             ("2026-10-25 02:30", "ambiguous"),
@@ -327,6 +362,7 @@ mod tests {
             ("0000-01-01 00:00+02:00", "before every bucket"),
             ("", "not a block"),
             ("soon", "not a block"),
+            ("block:2026-03", "not a block"),
         ] {
             let error = read(typed).unwrap_err();
             assert!(error.kind == Kind::Usage && error.message.contains(reason), "{typed}: {error}");

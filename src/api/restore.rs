@@ -9,7 +9,7 @@ use wizefs_fs::BucketPath;
 
 /// What to bring back.
 #[derive(Debug, Clone, Default, Deserialize, utoipa::IntoParams)]
-#[serde(default, deny_unknown_fields)]
+#[serde(default)]
 pub(crate) struct RestoreQuery {
     /// WHEN. For a file, the default is its last content that is not the present one, and for a deleted folder its last state.
     pub(crate) at: Option<String>,

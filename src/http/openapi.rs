@@ -1,11 +1,13 @@
 //! Routes that describe themselves in the OpenAPI document.
 //!
-//! One declaration is both the route and its entry in the document, so that every route is documented.
+//! One declaration is both the route and its entry in the document, so that every route is documented. It also says
+//! which requests the route understands; `strict.rs` refuses the others.
 
 use super::access::Need;
 use super::forward::{Sender, route_at_home};
 use super::gate::{Gate, bucket_segment, refuse};
-use super::handler::NodeHandler;
+use super::handler::{BoxedHandler, NodeHandler};
+use super::strict::{Accepted, AcceptedBody, JsonSchema};
 use super::v0_failure::{self, Failed};
 use crate::api::ErrorBody;
 use crate::node::Node;
@@ -13,9 +15,10 @@ use crate::warning::Warning;
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, Request};
 use axum::middleware::from_fn;
-use axum::routing::{self, MethodRouter};
+use axum::routing::{self, MethodFilter, MethodRouter};
 use futures_util::FutureExt;
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, LazyLock};
 use utoipa::openapi::path::{HttpMethod, Operation, OperationBuilder, ParameterBuilder, ParameterIn, Paths};
 use utoipa::openapi::request_body::RequestBodyBuilder;
 use utoipa::openapi::schema::{ComponentsBuilder, ObjectBuilder, Schema, SchemaFormat, SchemaType, Type};
@@ -38,6 +41,12 @@ type AddPath = Box<dyn FnOnce(&mut Paths) + Send>;
 fn add_schemas<T: ToSchema>(schemas: &mut Schemas) {
     T::schemas(schemas);
     schemas.push((T::name().into(), T::schema()));
+}
+
+pub(super) fn json_schema<T: ToSchema>() -> JsonSchema {
+    let mut named = Schemas::new();
+    T::schemas(&mut named);
+    JsonSchema { root: serde_json::json!(T::schema()), named: serde_json::json!(BTreeMap::from_iter(named)) }
 }
 
 /// Which bucket a route changes. Every route declares that, unless its method is GET.
@@ -67,14 +76,7 @@ impl Routes {
     }
 
     pub(crate) fn get<H: NodeHandler<T>, T: 'static>(self, path: &str, need: Need, handler: H, about: About) -> Routes {
-        self.add(
-            HttpMethod::Get,
-            path,
-            need,
-            Changes::NoBucket,
-            routing::get(Gate::new(need, path).before(handler)),
-            about,
-        )
+        self.add(HttpMethod::Get, path, need, Changes::NoBucket, BoxedHandler::new(handler), about)
     }
 
     pub(crate) fn put<H: NodeHandler<T>, T: 'static>(
@@ -85,7 +87,7 @@ impl Routes {
         handler: H,
         about: About,
     ) -> Routes {
-        self.add(HttpMethod::Put, path, need, changes, routing::put(Gate::new(need, path).before(handler)), about)
+        self.add(HttpMethod::Put, path, need, changes, BoxedHandler::new(handler), about)
     }
 
     pub(crate) fn post<H: NodeHandler<T>, T: 'static>(
@@ -96,7 +98,7 @@ impl Routes {
         handler: H,
         about: About,
     ) -> Routes {
-        self.add(HttpMethod::Post, path, need, changes, routing::post(Gate::new(need, path).before(handler)), about)
+        self.add(HttpMethod::Post, path, need, changes, BoxedHandler::new(handler), about)
     }
 
     pub(crate) fn patch<H: NodeHandler<T>, T: 'static>(
@@ -107,7 +109,7 @@ impl Routes {
         handler: H,
         about: About,
     ) -> Routes {
-        self.add(HttpMethod::Patch, path, need, changes, routing::patch(Gate::new(need, path).before(handler)), about)
+        self.add(HttpMethod::Patch, path, need, changes, BoxedHandler::new(handler), about)
     }
 
     pub(crate) fn delete<H: NodeHandler<T>, T: 'static>(
@@ -118,7 +120,7 @@ impl Routes {
         handler: H,
         about: About,
     ) -> Routes {
-        self.add(HttpMethod::Delete, path, need, changes, routing::delete(Gate::new(need, path).before(handler)), about)
+        self.add(HttpMethod::Delete, path, need, changes, BoxedHandler::new(handler), about)
     }
 
     fn add(
@@ -127,10 +129,12 @@ impl Routes {
         path: &str,
         need: Need,
         changes: Changes,
-        served: MethodRouter<Arc<Node>>,
-        about: About,
+        handler: BoxedHandler,
+        mut about: About,
     ) -> Routes {
-        let served = served.layer(about.limit);
+        let handler = std::mem::take(&mut about.accepted).before(handler);
+        let (_, filter) = verb(&method);
+        let served = routing::on(filter, Gate::new(need, path).before(handler)).layer(about.limit);
         if changes == Changes::Bucket {
             self.at_home.push((path.to_owned(), need, served));
         } else {
@@ -204,6 +208,7 @@ pub(crate) struct About {
     others: Vec<(u16, ResponseBuilder)>,
     schemas: Vec<AddSchemas>,
     limit: DefaultBodyLimit,
+    accepted: Accepted,
 }
 
 /// Start the description of a route, with one sentence.
@@ -215,6 +220,7 @@ pub(crate) fn about(summary: &str) -> About {
         others: Vec::new(),
         schemas: Vec::new(),
         limit: DefaultBodyLimit::max(super::JSON_LIMIT),
+        accepted: Accepted::default(),
     }
 }
 
@@ -284,7 +290,15 @@ impl About {
         self.json_body::<T>(Required::False)
     }
 
+    /// JSON that the handler reads in the predecessor's way. Its type must have `deny_unknown_fields`.
+    pub(crate) fn predecessor_body<T: ToSchema + 'static>(self) -> About {
+        let mut about = self.body::<T>();
+        about.accepted.body = AcceptedBody::Raw;
+        about
+    }
+
     fn json_body<T: ToSchema + 'static>(mut self, required: Required) -> About {
+        self.accepted.body = AcceptedBody::Json(LazyLock::new(json_schema::<T>));
         let content = Content::new(Some(self.schema::<T>()));
         let body = RequestBodyBuilder::new().content(JSON, content).required(Some(required));
         self.operation = self.operation.request_body(Some(body.build()));
@@ -293,6 +307,7 @@ impl About {
 
     /// The body of the request is text.
     pub(crate) fn text(mut self) -> About {
+        self.accepted.body = AcceptedBody::Raw;
         let text = ObjectBuilder::new().schema_type(SchemaType::new(Type::String));
         let body = RequestBodyBuilder::new().content("text/plain", Content::new(Some(text)));
         self.operation = self.operation.request_body(Some(body.required(Some(Required::True)).build()));
@@ -311,12 +326,21 @@ impl About {
         let body = RequestBodyBuilder::new().content(media, content).required(Some(Required::True));
         self.operation = self.operation.request_body(Some(body.build()));
         self.limit = DefaultBodyLimit::disable();
+        self.accepted.body = AcceptedBody::Raw;
         self
     }
 
     /// The query may have these fields.
     pub(crate) fn query<T: IntoParams>(mut self) -> About {
-        self.operation = self.operation.parameters(Some(T::into_params(|| Some(ParameterIn::Query))));
+        let parameters = T::into_params(|| Some(ParameterIn::Query));
+        self.accepted.parameters.extend(parameters.iter().map(|parameter| parameter.name.clone()));
+        self.operation = self.operation.parameters(Some(parameters));
+        self
+    }
+
+    /// The route is a file of the interface, and ignores the query.
+    pub(crate) fn page(mut self) -> About {
+        self.accepted.is_page = true;
         self
     }
 
@@ -343,13 +367,7 @@ impl About {
     }
 
     fn operation(self, method: &HttpMethod, path: &str) -> Operation {
-        let verb = match method {
-            HttpMethod::Put => "put",
-            HttpMethod::Post => "post",
-            HttpMethod::Patch => "patch",
-            HttpMethod::Delete => "delete",
-            _ => "get",
-        };
+        let (verb, _) = verb(method);
         let words = path.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
         let mut id = words.fold(verb.to_owned(), |id, word| format!("{id}_{word}"));
         if path.len() > 1 && path.ends_with('/') {
@@ -364,6 +382,17 @@ impl About {
             operation = operation.response(status.to_string(), reply);
         }
         operation.response("default", failure(path)).build()
+    }
+}
+
+/// The name of a method in the id of an operation, and its requests.
+fn verb(method: &HttpMethod) -> (&'static str, MethodFilter) {
+    match method {
+        HttpMethod::Put => ("put", MethodFilter::PUT),
+        HttpMethod::Post => ("post", MethodFilter::POST),
+        HttpMethod::Patch => ("patch", MethodFilter::PATCH),
+        HttpMethod::Delete => ("delete", MethodFilter::DELETE),
+        _ => ("get", MethodFilter::GET),
     }
 }
 

@@ -5,12 +5,14 @@
 use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind, Result};
+use crate::features::tokens::Tokens;
 use crate::http::access::Need;
 use crate::http::behind::wait_for_queued;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, json, segment};
 use crate::node::{Node, errors};
+use crate::when::BLOCK_PREFIX;
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
@@ -40,21 +42,21 @@ pub(super) fn routes() -> Routes {
             Need::Owner,
             Changes::NoBucket,
             send,
-            about("Send coins of the node's wallet").body::<SendRequest>().reply::<Value>(),
+            about("Send coins of the node's wallet").predecessor_body::<SendRequest>().reply::<Value>(),
         )
         .post(
             "/prepare",
             Need::Owner,
             Changes::NoBucket,
             prepare,
-            about("Draft a transfer to be signed elsewhere").body::<Prepare>().reply::<Value>(),
+            about("Draft a transfer to be signed elsewhere").predecessor_body::<Prepare>().reply::<Value>(),
         )
         .post(
             "/sign",
             Need::Owner,
             Changes::NoBucket,
             sign,
-            about("Submit the signature of a draft").body::<Sign>().reply::<Value>(),
+            about("Submit the signature of a draft").predecessor_body::<Sign>().reply::<Value>(),
         )
         .get("/blockchain/print", Need::Owner, print, about("Every block, newest first").reply::<Value>())
         .get("/block/{*hash}", Need::Owner, block, about("One block").reply::<Value>())
@@ -165,6 +167,7 @@ fn parties(from: &str, to: &str) -> std::result::Result<(AddressHash, AddressHas
 }
 
 #[derive(Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
 struct SendRequest {
     #[serde(alias = "from_address")]
     from: String,
@@ -179,6 +182,7 @@ async fn send(State(node): State<Arc<Node>>, sent: Sent) -> Response {
     reply(move || {
         let SendRequest { from, to, amount, minenow } = body(&sent, "Please check your send request")?;
         let (_, to) = parties(&from, &to)?;
+        Tokens::of(&node).check_payee(&to)?;
         node.send(&from, to, amount, minenow)?;
         Ok(value!({"success": true}))
     })
@@ -186,6 +190,7 @@ async fn send(State(node): State<Arc<Node>>, sent: Sent) -> Response {
 }
 
 #[derive(Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
 struct Prepare {
     from: String,
     to: String,
@@ -201,6 +206,7 @@ async fn prepare(State(node): State<Arc<Node>>, sent: Sent) -> Response {
         if node.address_of(&key.address())? != node.address_of(&sender)? {
             return Err(bad("Sender address is not the public key's"));
         }
+        Tokens::of(&node).check_payee(&to)?;
         let handle = node.prepare_transfer(&key, to, amount)?;
         // One signature covers all inputs, because they all belong to the sender.
         Ok(value!({"success": true, "txid": handle.to_string(), "hashes": [handle.to_string()]}))
@@ -209,7 +215,11 @@ async fn prepare(State(node): State<Arc<Node>>, sent: Sent) -> Response {
 }
 
 #[derive(Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
 struct Sign {
+    /// The sender. The draft names it already.
+    #[serde(rename = "from")]
+    _from: Option<String>,
     txid: String,
     signatures: Vec<String>,
     #[serde(default)]
@@ -218,7 +228,7 @@ struct Sign {
 
 async fn sign(State(node): State<Arc<Node>>, sent: Sent) -> Response {
     reply(move || {
-        let Sign { txid, signatures, minenow } = body(&sent, "Please check your sign request")?;
+        let Sign { txid, signatures, minenow, .. } = body(&sent, "Please check your sign request")?;
         let [signature] = signatures.as_slice() else { return Err(bad("Please check your sign request")) };
         let signature: Signature = signature.parse().map_err(|_| bad("Please check your sign request"))?;
         let handle: Hash = txid.parse().map_err(|_| bad("Could not get transaction by txid"))?;
@@ -347,6 +357,7 @@ async fn draft(State(node): State<Arc<Node>>, sent: Sent) -> Response {
         let usage = |what: &str| Error::new(Kind::Usage, format!("{what} is not valid"));
         let from: PublicKey = from.parse().map_err(|_| usage("the public key"))?;
         let to: AddressHash = to.parse().map_err(|_| usage("the address"))?;
+        Tokens::of(&node).check_payee(&to)?;
         let transaction = node.draft_transfer(&from, to, amount)?;
         Ok(api::TransferBytes { bytes: STANDARD.encode(transaction.to_bytes()), minenow: false })
     })
@@ -368,7 +379,7 @@ async fn tip(State(node): State<Arc<Node>>) -> Response {
 
 async fn one_block(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     let which = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
-    answer(move || node.block(Some(&which))).await
+    answer(move || node.block(Some(which.trim_start_matches(BLOCK_PREFIX)))).await
 }
 
 async fn mine(State(node): State<Arc<Node>>) -> Response {

@@ -3,7 +3,7 @@
 use super::notes::{noted, with_note};
 use super::past::tree_at;
 use crate::api;
-use crate::error::{Error, Kind, Result};
+use crate::error::{Error, Kind};
 use crate::features::dav;
 use crate::http::access::Need;
 use crate::http::body::{QueryParams, Sent, Upload};
@@ -157,14 +157,6 @@ async fn list(
     reply
 }
 
-/// The target of a change. A request that names a moment means something else than the present file.
-fn present_target(uri: &Uri) -> Result<(BucketName, BucketPath)> {
-    if uri.query().is_some_and(|query| query.split('&').any(|pair| pair.starts_with("at="))) {
-        return Err(Error::new(Kind::Usage, "the past cannot be changed, so this request takes no at"));
-    }
-    target(uri)
-}
-
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(default)]
 struct StoreQuery {
@@ -196,7 +188,7 @@ async fn store(
     if let Some(why) = body::unfit(&headers) {
         return upload.refuse_as(why).await;
     }
-    let (name, path) = match present_target(&uri) {
+    let (name, path) = match target(&uri) {
         Ok(target) => target,
         Err(error) => return answer(move || upload.settle(Err::<(), _>(error))).await,
     };
@@ -287,7 +279,7 @@ async fn remove(
     headers: HeaderMap,
 ) -> Response {
     answer(move || {
-        let (name, path) = present_target(&uri)?;
+        let (name, path) = target(&uri)?;
         let remove = || {
             if !query.pending {
                 return node.remove_file(&conditions(&headers), &name, &path);

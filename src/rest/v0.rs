@@ -64,14 +64,14 @@ pub(super) fn routes() -> Routes {
             Need::Write,
             Changes::Bucket,
             put_file,
-            about("Store the file in a form").upload("multipart/form-data").reply::<Success>(),
+            about("Store the only file of a form").upload("multipart/form-data").reply::<Success>(),
         )
         .post(
             "/buckets/{bucket}/put",
             Need::Write,
             Changes::Bucket,
             put,
-            about("Store a text; the body has at most 8 MiB").body::<Text>().reply::<Success>(),
+            about("Store a text; the body has at most 8 MiB").predecessor_body::<Text>().reply::<Success>(),
         )
         .get(
             "/buckets/{bucket}/files/{*path}",
@@ -194,16 +194,14 @@ async fn put_file(Extract(node): Extract<Arc<Node>>, uri: Uri, headers: HeaderMa
         Err(error) => return failure(&error),
     };
     let file = form.name.clone();
-    let (mut upload, rest) = form.content();
+    let mut upload = form.only_content();
     let put = blocking(move || {
         let stored = bucket_path(file.as_bytes())
             .and_then(|path| node.put(&Conditions::default(), &name, &path, PutOptions::default(), &mut upload));
         upload.settle(stored)?;
         Ok((name, file))
     });
-    let put = put.await;
-    rest.drain().await;
-    reply(put.map(|(name, file)| (StatusCode::OK, uploaded(&name, &file))))
+    reply(put.await.map(|(name, file)| (StatusCode::OK, uploaded(&name, &file))))
 }
 
 fn uploaded(name: &BucketName, file: &str) -> Success {

@@ -12,11 +12,13 @@ const MAX_BYTES: u64 = 8 << 20;
 
 /// The whole body.
 #[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
 pub(super) struct Text {
     data: TextFile,
 }
 
 #[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
 pub(super) struct TextFile {
     /// The path of the file.
     pub(super) name: String,
@@ -61,14 +63,21 @@ mod tests {
     }
 
     #[test]
-    fn the_fields_may_have_any_order_and_others_are_ignored() {
-        let json = r#"{"more": [1], "data": {"content": "\u00e4\n", "x": {}, "name": "a/b"}}"#;
+    fn the_fields_may_have_any_order() {
+        let json = r#"{"data": {"content": "\u00e4\n", "name": "a/b"}}"#;
         assert_eq!(read(json.as_bytes()), Ok(("a/b".to_owned(), "\u{e4}\n".to_owned())));
     }
 
     #[test]
     fn other_json_is_refused() {
-        for json in ["", "{}", r#"{"data":{"name":"a"}}"#, r#"{"data":{"name":"a","content":"b"}} x"#] {
+        for json in [
+            "",
+            "{}",
+            r#"{"data":{"name":"a"}}"#,
+            r#"{"data":{"name":"a","content":"b"}} x"#,
+            r#"{"data":{"name":"a","content":"b"},"dry_run":true}"#,
+            r#"{"data":{"name":"a","content":"b","dry_run":true}}"#,
+        ] {
             assert_eq!(read(json.as_bytes()).unwrap_err().kind, Kind::Usage, "{json}");
         }
     }

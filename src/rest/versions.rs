@@ -147,7 +147,7 @@ async fn reindex(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]
-#[serde(default, deny_unknown_fields)]
+#[serde(default)]
 struct ForgetContentsQuery {
     /// WHEN. Only contents that were replaced until then are erased.
     before: Option<String>,

@@ -4,6 +4,7 @@ use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind};
 use crate::features::shards::Shards;
+use crate::features::tokens::Tokens;
 use crate::http::access::Need;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
@@ -104,6 +105,7 @@ async fn send(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     answer(move || {
         let api::SendRequest { to, amount, passphrase } = sent.json()?;
         let to: AddressHash = to.parse().map_err(|_| Error::new(Kind::Usage, "the address is not valid"))?;
+        Tokens::of(&node).check_payee(&to)?;
         node.send_from(&name_in(&uri), to, amount, passphrase.as_deref())
     })
     .await

@@ -12,7 +12,7 @@ use std::net::Shutdown;
 use std::os::unix::net::UnixListener;
 
 /// The home of `docs`, and a second machine with a copy and all listeners. The bucket has the file `a`.
-fn home_and_lab() -> (Service, Service) {
+pub(crate) fn home_and_lab() -> (Service, Service) {
     let home = Service::start(TestRoot::new());
     let root = TestRoot::new();
     let listeners = "--listen 127.0.0.1:0 --grpc-listen 127.0.0.1:0 --site-listen 127.0.0.1:0";

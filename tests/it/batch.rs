@@ -7,7 +7,7 @@ const TOOLS: &str = r#"
     at=http://$(wizefs status --json | jq -r .node.rest); m=root/mnt/$b
     seen() { wizefs sync -q; curl -sf $at/v1/buckets/$b/entries > seen; }
     batch() {
-        jq "{action: \"$1\", seen_ms: ${at_ms:-null}, entries: [.entries[] | $2]}" seen | curl -sf --json @- $at/v1/buckets/$b/batch |
+        jq "{action: \"$1\", seen_ms: ${at_ms:-null}, entries: [.entries[] | $2 | {path, kind, size, modified, blake3, to}]}" seen | curl -sf --json @- $at/v1/buckets/$b/batch |
             jq -r '[.left[] | .path + ":" + .error.kind] | sort | join(" ") + "."'
     }"#;
 

@@ -249,6 +249,27 @@ fn the_stamp_is_chosen_before_the_chain_is_made() {
     }
 }
 
+#[test]
+fn no_coins_go_to_a_contact_on_another_ledger() {
+    let (ann, bob) = crate::share::pair();
+    let address = |root: &TestRoot| root.run("wallet show --json").expect(0).json()["address"].clone();
+    let (from, to) = (address(&ann), address(&bob));
+    let refused = ann.run(&format!("send default {} 777", to.as_str().unwrap())).expect(1);
+    assert!(refused.stderr.contains("bob, who is on another ledger"), "{refused:?}");
+
+    let key = ann.run("wallet show --json").expect(0).json()["public_key"].clone();
+    let rest = Service::start(ann);
+    for (path, body) in [
+        ("/v1/wallets/default/send", json!({"to": to, "amount": 777})),
+        ("/send", json!({"from": from, "to": to, "amount": 777})),
+        ("/prepare", json!({"from": from, "to": to, "amount": 777, "pubkey": key})),
+    ] {
+        let (status, reply) = post(&rest, path, &body);
+        assert!(status >= 400 && reply.contains("another ledger"), "{path}: {status} {reply}");
+    }
+    assert_eq!(got(&rest, &format!("/wallet/{}", to.as_str().unwrap()))["credit"], 0);
+}
+
 /// Send a POST with a JSON body. Returns status and text of the reply.
 fn post(rest: &Service, path: &str, body: &Value) -> (u16, String) {
     rest.ask("POST", path, "", &body.to_string())
@@ -354,8 +375,11 @@ fn one_address_in_two_spellings_is_one_address() {
         assert_eq!(got(&rest, &format!("/wallet/{from}"))["credit"], 9);
         posted(&rest, "/prepare", &json!({"from": from, "to": own, "amount": 1, "pubkey": pubkey}));
     }
-    for path in ["/prepare", "/send"] {
-        let (status, reply) = post(&rest, path, &json!({"from": short, "to": long, "amount": 1, "pubkey": pubkey}));
+    for (path, body) in [
+        ("/prepare", json!({"from": short, "to": long, "amount": 1, "pubkey": pubkey})),
+        ("/send", json!({"from": short, "to": long, "amount": 1})),
+    ] {
+        let (status, reply) = post(&rest, path, &body);
         assert_eq!((status, reply.contains("Sender address is equal")), (400, true), "{path}: {reply}");
     }
 }

@@ -253,9 +253,16 @@ fn a_form_whose_parts_do_not_begin_is_not_held_in_memory() {
     // Parts that the node understands may be long.
     let content = b"\r\n-".repeat(1 << 20);
     let other = [b"--b\r\nContent-Disposition: form-data; name=\"x\"\r\n\r\n", &content[..], b"\r\n"].concat();
-    let form = [&other[..], part.as_bytes(), b"\r\n", &content, b"\r\n", &other, b"--b--\r\n"].concat();
+    let file = [part.as_bytes(), b"\r\n", &content, b"\r\n"].concat();
     let kind = "Content-Type: multipart/form-data; boundary=b\r\n";
-    assert_eq!(rest.exchange("POST", "/buckets/docs/putfile", kind, &form).0, 200);
+    let send = |parts: &[&[u8]]| {
+        let form = [&parts.concat()[..], b"--b--\r\n"].concat();
+        rest.exchange("POST", "/buckets/docs/putfile", kind, &form).0
+    };
+    // A part that the node would drop refuses the whole form.
+    assert_eq!([send(&[&other, &file]), send(&[&file, &other]), send(&[&file, &file])], [400; 3]);
+    assert_eq!(rest.bytes("/v1/buckets/docs/files/f").0, 404);
+    assert_eq!(send(&[&file]), 200);
     assert!(rest.bytes("/v1/buckets/docs/files/f").2 == content);
     // They may also arrive one byte at a time.
     let form = format!("{part}\r\n\r\n--b--\r\n");
@@ -373,7 +380,7 @@ fn a_bucket_that_is_mounted_read_only_refuses_uploads_and_is_no_failure_of_the_s
     rest.store("f", b"before");
     rest.root.run("mount docs --read-only").expect(0);
     for (method, path) in [("PUT", "/v1/buckets/docs/files/f"), ("DELETE", "/buckets/docs/files/f")] {
-        let (status, reply) = rest.ask(method, path, "", "after");
+        let (status, reply) = rest.ask(method, path, "", if method == "PUT" { "after" } else { "" });
         assert_eq!((status, reply.contains("mounted read-only")), (409, true), "{method} {path}: {reply}");
     }
     assert_eq!(rest.bytes("/v1/buckets/docs/files/f").2, b"before");

@@ -260,6 +260,18 @@ impl Mail<'_> {
         self.contact_keys().into_iter().filter(|(name, _)| is_elsewhere(name)).collect()
     }
 
+    /// The same contacts with their addresses: that of the current key, and the lasting one on the card.
+    pub(in crate::features) fn addresses_elsewhere(&self) -> Vec<(String, AddressHash)> {
+        let on_card =
+            |name: &str| self.store_of(BucketRole::Messages)?.person(name).ok()??.card()?.address.parse().ok();
+        let mut addresses = Vec::new();
+        for (name, key) in self.contacts_elsewhere() {
+            addresses.extend(on_card(&name).map(|address| (name.clone(), address)));
+            addresses.push((name, key.address()));
+        }
+        addresses
+    }
+
     /// Add a contact, or take a newer card of one. `given` is a card, an age recipient, or the address of a stranger.
     ///
     /// # Errors

@@ -62,7 +62,7 @@ struct CheckQuery {
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]
-#[serde(default, deny_unknown_fields)]
+#[serde(default)]
 struct PruneQuery {
     /// The bucket, which may be deleted. Without it, the objects that no step names.
     bucket: Option<String>,

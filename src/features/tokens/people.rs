@@ -45,6 +45,26 @@ impl Tokens<'_> {
         Ok(found.map(|(name, _)| warning::receiver_on_other_chain(&name)))
     }
 
+    /// Refuse coins for a contact on another ledger, where they would never arrive. A shard can spend the coins that it has here.
+    pub(crate) fn check_payee(&self, to: &AddressHash) -> Result<()> {
+        let ledger = self.node.ledger();
+        let payee = self.node.address_of(to)?;
+        let is_payee = |address: &AddressHash| self.node.address_of(address).is_ok_and(|address| address == payee);
+        let mut contacts = Mail::of(self.node).addresses_elsewhere().into_iter();
+        let Some((name, _)) = contacts.find(|(_, address)| is_payee(address)) else { return Ok(()) };
+
+        let own = self.node.wallet_addresses()?;
+        let machines = ledger.nodes().unwrap_or_default().list.into_iter().map(|machine| machine.wallet.address());
+        let shards = ledger.shards().map_err(errors::ledger)?.into_iter().map(|shard| shard.admission.wallet);
+        if own.into_iter().chain(machines).chain(shards).any(|address| is_payee(&address)) {
+            return Ok(());
+        }
+        let text = format!(
+            "nothing was sent: that is the address of {name}, who is on another ledger and would not get the coins"
+        );
+        Err(Error::new(Kind::Refused, text).without_hint())
+    }
+
     /// The address that a name, a public key or an address means, and its key if that is known.
     pub(super) fn whom(&self, text: &str) -> Result<(AddressHash, Option<PublicKey>)> {
         if let Ok(key) = text.parse::<PublicKey>() {

@@ -41,12 +41,12 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; c
     require-trusted-types-for 'script'";
 
 pub(super) fn routes() -> Routes {
-    let page = || about("The web interface").media("text/html");
+    let page = || about("The web interface").media("text/html").page();
     Routes::new().get("/ui", Need::Any, begin, page()).get("/ui/", Need::Any, serve, page()).get(
         "/ui/{file}",
         Need::Any,
         serve,
-        about("A file of the web interface").media("*/*"),
+        about("A file of the web interface").media("*/*").page(),
     )
 }
 

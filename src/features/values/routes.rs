@@ -64,7 +64,7 @@ pub(crate) fn listener_routes() -> Routes {
         Need::Monitor,
         Changes::NoBucket,
         ping,
-        about("Free storage in MiB and uptime in seconds").reply::<Pong>(),
+        about("Free storage in MiB and uptime in seconds").text().reply::<Pong>(),
     )
 }
 

@@ -15,6 +15,7 @@ use crate::node::copies::Copies;
 use crate::node::past::{PastTree, Pending, Scope};
 use crate::node::{PastMounts, errors};
 use crate::warning::{self, Warning};
+use crate::when::When;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use wizefs_fs::BucketPath;
 use wizefs_ledger::{BucketId, FileBody, FileOp, Past, Replaced, Transaction, TreePath, TxId};
@@ -276,6 +277,7 @@ impl Versions<'_> {
         if !dry_run {
             self.node.ledger.prepare_erasure().map_err(errors::ledger)?;
         }
+        selection.before.into_iter().chain(selection.since).try_for_each(When::refuse_year)?;
         let Behind(warning) = self.node.wait_before_erasure(name, path);
         let position = |when: &str| {
             PastTree::final_at(self.node, (name, Scope::of(path)), (when, Pending::LeftOut), &mut |progress| {

@@ -43,7 +43,8 @@ fn a_token_cannot_read_or_set_the_hooks() {
         let token = service.root.run(&format!("user add {method}")).expect(0).stdout;
         let head = format!("Authorization: Bearer {}\r\n", token.trim());
         assert_eq!(service.ask("GET", "/v1/problems", &head, "").0, 200);
-        assert_eq!(service.ask(method, path, &head, r#"{"notify":"true"}"#).0, 403, "{method}");
+        let body = if method == "PATCH" { r#"{"notify":"true"}"# } else { "" };
+        assert_eq!(service.ask(method, path, &head, body).0, 403, "{method}");
     }
 }
 
