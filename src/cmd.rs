@@ -11,6 +11,7 @@ pub(crate) mod check;
 pub(crate) mod compact;
 mod complete;
 pub mod completions;
+mod confirm;
 pub(crate) mod contact;
 pub(crate) mod create;
 pub(crate) mod delete;
@@ -394,17 +395,6 @@ fn parse_size(text: &str) -> std::result::Result<u64, String> {
     let power = ["", "K", "M", "G", "T"].iter().position(|known| *known == unit);
     let bytes = power.and_then(|power| number.parse::<u64>().ok()?.checked_mul(1 << (10 * power)));
     bytes.ok_or_else(|| "expected a whole number with a unit, such as 500M or 2G".into())
-}
-
-/// Ask a person before `what` is erased. Without one, fail and name the command that does not ask.
-fn confirm_erasure(context: &Context, what: &str, command: &str) -> Result<()> {
-    if !context.out.is_interactive() {
-        return Err(Error::new(Kind::Usage, "this cannot be undone").hint(command));
-    }
-    match context.out.confirm(&format!("erase {what}? This cannot be undone."))? {
-        true => Ok(()),
-        false => Err(Error::new(Kind::Failed, "nothing was erased")),
-    }
 }
 
 /// `block 7`, or `pending`.

@@ -129,7 +129,7 @@ const TABLE: &[ErrorRow] = &[
     row(Kind::TooSlow, "too-slow", 1, 408, 4, "try again"),
     row(Kind::Overloaded, "overloaded", 13, 503, 8, "try again in a moment"),
     row(Kind::BucketUnknown, "bucket-unknown", 6, 404, 5, "wizefs list shows all buckets"),
-    row(Kind::BucketExists, "bucket-exists", 6, 409, 6, "choose another name, or delete it first: wizefs delete ORIGIN"),
+    row(Kind::BucketExists, "bucket-exists", 6, 409, 6, "choose another name"),
     row(Kind::BucketName, "bucket-name", 6, 400, 3, "a name has 1 to 255 of the characters A-Z a-z 0-9 . _ - and does not start with . or -"),
     row(Kind::BucketImporting, "bucket-importing", 6, 409, 9, "finish it with the same command: wizefs create ORIGIN --from PATH"),
     row(Kind::NotMounted, "not-mounted", 7, 409, 9, "wizefs mount ORIGIN"),

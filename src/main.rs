@@ -2,7 +2,7 @@
 
 mod allocator;
 
-use clap::error::ErrorKind;
+use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, Parser};
 use clap_complete::CompleteEnv;
 use std::ffi::OsString;
@@ -31,7 +31,7 @@ fn main() -> ExitCode {
         Ok(cli) => ExitCode::from(run(cli)),
         Err(error) if error.kind() == ErrorKind::DisplayVersion => show_version(),
         Err(error) if error.kind() == ErrorKind::InvalidSubcommand && asks_for_exit_codes() => show_exit_codes(),
-        Err(error) => usage(&error),
+        Err(error) => usage(&with_safe_tips(error)),
     }
 }
 
@@ -118,6 +118,20 @@ fn show_help() -> ExitCode {
     }
 }
 
+/// The commands that a mistyped word must not lead to, at any level.
+const DESTRUCTIVE: [&str; 8] = ["burn", "delete", "erase", "forget", "leave", "prune", "recover", "remove"];
+
+/// Leave those out of clap's similar commands. Aliases of one letter go too, because they hide what they do.
+fn with_safe_tips(mut error: clap::Error) -> clap::Error {
+    if let Some(ContextValue::Strings(mut similar)) = error.remove(ContextKind::SuggestedSubcommand) {
+        similar.retain(|name| name.len() > 1 && !DESTRUCTIVE.contains(&name.as_str()));
+        if !similar.is_empty() {
+            error.insert(ContextKind::SuggestedSubcommand, ContextValue::Strings(similar));
+        }
+    }
+    error
+}
+
 /// Print help or a usage error as clap does. If JSON was requested, an error is one JSON line.
 fn usage(error: &clap::Error) -> ExitCode {
     if matches!(error.kind(), ErrorKind::MissingSubcommand | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand)
@@ -161,6 +175,25 @@ fn trace(cli: &CommandLine) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn no_tip_names_a_command_that_destroys() {
+        let tips = |line: &str| {
+            let error = with_safe_tips(CommandLine::try_parse_from(line.split(' ')).err().unwrap());
+            error.get(ContextKind::SuggestedSubcommand).map(ToString::to_string).unwrap_or_default()
+        };
+        assert!(tips("wizefs stauts").contains("status"));
+        for (line, destructive) in [
+            ("wizefs du", "d"),
+            ("wizefs grep", "r"),
+            ("wizefs delet", "delete"),
+            ("wizefs forge", "forget"),
+            ("wizefs offsite prun", "prune"),
+            ("wizefs box remov", "remove"),
+        ] {
+            assert!(tips(line).split(", ").all(|tip| tip != destructive), "{line}: {}", tips(line));
+        }
+    }
 
     #[test]
     fn a_mistake_is_reported_in_one_line() {

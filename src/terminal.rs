@@ -115,7 +115,7 @@ impl Terminal {
         }
     }
 
-    /// Ask a person before something that cannot be undone. Only yes means yes.
+    /// Ask a person for yes or no. Only yes means yes. Whether to ask before a command acts is decided in `cmd/confirm.rs`.
     ///
     /// # Errors
     /// The terminal cannot be read; [`Kind::Signal`].

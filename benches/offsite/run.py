@@ -84,7 +84,7 @@ def with_wizefs(program: str, weed: str, data: Path, mode: str) -> dict[str, flo
     with new_bucket(weed, data.parent) as (bucket, _, folder):
         root, recovery = folder / "root", folder / "rescue"
         wizefs: Line = [program, "--quiet", "--root", root]
-        measured([*wizefs, "create", "work", "--from", data, "--versions", mode], [*wizefs, "bucket", "versions", "work", "--space", "1T"])
+        measured([*wizefs, "create", "work", "--from", data, "--versions", mode], [*wizefs, "bucket", "versions", "work", "--space", "1T", "--yes"])
         measured([*wizefs, "sync", "--strict"], [*wizefs, "node"])
         idle = resident(root, "VmRSS")
         sent, _ = measured([*wizefs, "offsite", "add", f"{bucket}/office", "--recovery", recovery], [*wizefs, "sync", "--offsite"])
@@ -107,7 +107,7 @@ def copy_into_mount(program: str, weed: str, data: Path, has_store: bool) -> flo
     """The seconds for the small files. A store gets a round each second, and answers none."""
     with new_bucket(weed, data.parent) as (_, bucket, folder):
         wizefs: Line = [program, "--quiet", "--root", folder / "root"]
-        measured([*wizefs, "create", "work", "--mount"], [*wizefs, "bucket", "versions", "work", "--space", "1T"])
+        measured([*wizefs, "create", "work", "--mount"], [*wizefs, "bucket", "versions", "work", "--space", "1T", "--yes"])
         if has_store:
             measured([*wizefs, "offsite", "add", f"{bucket}/office", "--every", "1s", "--recovery", folder / "rescue"])
             (folder / "s3/behaviour").write_text("stall", encoding="ascii")

@@ -33,7 +33,7 @@ def back_up_and_delete(program: str, store: str, data: Path, folder: Path) -> Li
     """Returns the command of that root."""
     wizefs: Line = [program, "--quiet", "--root", folder / "root"]
     mount = folder / "root/mnt/work"
-    measured([*wizefs, "create", "work", "--mount"], [*wizefs, "bucket", "versions", "work", "--space", "16M"])
+    measured([*wizefs, "create", "work", "--mount"], [*wizefs, "bucket", "versions", "work", "--space", "16M", "--yes"])
     measured([*wizefs, "offsite", "add", store, "--recovery", folder / "rescue"])
     measured(["cp", "-r", data, mount], [*wizefs, "sync", "--offsite"], ["rm", "-r", mount / data.name], [*wizefs, "sync", "--offsite"])
     return wizefs
@@ -69,7 +69,7 @@ def share_swapped(program: str, data: Path, folder: Path) -> float:
     wizefs: Line = [program, "--quiet", "--root", folder / "root"]
     place, drawer, mount = folder / "place", folder / "drawer", folder / "root/mnt/work"
     upload: Line = [*wizefs, "sync", "--offsite"]
-    measured([*wizefs, "create", "work", "--mount"], [*wizefs, "bucket", "versions", "work", "--space", "16M"], ["cp", "-r", data, mount])
+    measured([*wizefs, "create", "work", "--mount"], [*wizefs, "bucket", "versions", "work", "--space", "16M", "--yes"], ["cp", "-r", data, mount])
     measured([*wizefs, "offsite", "add", place, "--as", "one", "--away", "14d", "--recovery", folder / "rescue"], upload)
     place.rename(drawer)
     measured([*wizefs, "offsite", "add", place, "--as", "two", "--away", "14d"], upload)

@@ -86,6 +86,8 @@ pub(crate) struct VersionsReply {
     pub(crate) state: VersionsState,
     /// About the part of `bytes` that no present content needs.
     pub(crate) replaced_bytes: u64,
+    /// The share of the disk that versions get without a limit, in bytes.
+    pub(crate) automatic_space: u64,
     /// The time of the block `complete_since`.
     pub(crate) complete_since_time: Option<String>,
     /// The bytes that this machine keeps of other buckets of this name, which were deleted.

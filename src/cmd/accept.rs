@@ -1,5 +1,6 @@
 //! `wizefs accept`.
 
+use super::confirm::{Effect, confirm};
 use super::{Context, complete, standing};
 use crate::api::{self, AcceptRequest, Accepted, ChangeKind, Changed, ForeignChange, Review, ReviewedPath, Unread};
 use crate::client::{route, segment, segments};
@@ -74,18 +75,22 @@ fn accept_all(context: &Context, args: &Args, bucket: &BucketName, path: &Bucket
     let uri = format!("/v1/buckets/{}", segment(bucket.as_str().as_bytes()));
     let Review { changes, .. } =
         context.with_node(|client| client.get(&format!("{}?check=true", route(bucket, "changes", path))))?;
-    let asks = !args.yes && !args.dry_run && out.is_interactive();
-    if !out.json && (!out.quiet || args.dry_run || asks) {
-        changes.iter().try_for_each(|one| out.line(&line(bucket, one)))?;
+    let print_changes = || changes.iter().try_for_each(|one| out.line(&line(bucket, one)));
+    if !out.json && (!out.quiet || args.dry_run) {
+        print_changes()?;
     }
     let (damaged, mut edits): (Vec<_>, Vec<_>) = changes.iter().partition(|one| one.change == ChangeKind::Damaged);
     edits.sort_by_key(|one| (one.change != ChangeKind::Removed, one.change == ChangeKind::New));
     // The removal of a folder takes its contents along, so they must not come in a later request.
     let removed = edits.partition_point(|one| one.change == ChangeKind::Removed);
     edits[..removed].reverse();
-    let question = format!("sign {} as yours?", count(edits.len() as u64, "change"));
-    if asks && !edits.is_empty() && !out.confirm(&question)? {
-        return Err(Error::new(Kind::Failed, "nothing was accepted"));
+    if !args.dry_run && !edits.is_empty() {
+        confirm(out, Effect::Change, args.yes, || {
+            if out.quiet {
+                print_changes()?;
+            }
+            Ok(Some(format!("sign {} as yours?", count(edits.len() as u64, "change"))))
+        })?;
     }
     let (accepted, mut left) = if args.dry_run { (0, Vec::new()) } else { send(context, args, &uri, &edits)? };
     let problem = "it looks damaged and not edited";

@@ -1,5 +1,6 @@
 //! `wizefs agree`.
 
+use super::confirm::{Effect, confirm};
 use super::{Context, parse_size, stake};
 use crate::api::{Agreed, NewAllowance, RequestLine, RequestList, StakeReply};
 use crate::client::segment;
@@ -36,8 +37,7 @@ pub struct Args {
 pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     let agreed: Agreed = match (&args.id, args.allowance) {
         (Some(id), _) => {
-            let asks = !args.undo && !args.yes && context.out.is_interactive();
-            let id = if asks { confirmed(context, id)? } else { id.clone() };
+            let id = if args.undo { id.clone() } else { confirmed(context, id, args.yes)? };
             let method = if args.undo { Method::DELETE } else { Method::PUT };
             let uri = format!("/v1/requests/{}", segment(id.as_bytes()));
             context.with_node(|client| client.call(method, &uri, None::<&()>))?
@@ -54,19 +54,21 @@ fn open_requests(context: &Context) -> Result<RequestList> {
     context.with_node(|client| client.get("/v1/requests?newest=true"))
 }
 
-/// Show a request to a person, and ask. Returns its whole id, so that no other request can take its place.
-fn confirmed(context: &Context, id: &str) -> Result<String> {
-    let (list, wanted) = (open_requests(context)?, id.trim().to_ascii_lowercase());
-    let found: Vec<&RequestLine> = list.requests.iter().filter(|one| one.id.starts_with(&wanted)).collect();
-    let [request] = found[..] else {
-        let error = Error::new(Kind::NotFound, format!("{id} does not name one open request"));
-        return Err(error.hint("wizefs agree lists the open requests"));
-    };
-    let warning = if request.kind == "switch" { " This cannot be undone." } else { "" };
-    match context.out.confirm(&format!("{}.{warning} Agree?", request.text))? {
-        true => Ok(request.id.clone()),
-        false => Err(Error::new(Kind::Failed, "nothing was changed")),
-    }
+/// Show a request to a person, and ask. Returns its whole id then, so that no other request can take its place.
+fn confirmed(context: &Context, typed: &str, yes: bool) -> Result<String> {
+    let mut id = typed.to_owned();
+    confirm(&context.out, Effect::Change, yes, || {
+        let (list, wanted) = (open_requests(context)?, typed.trim().to_ascii_lowercase());
+        let found: Vec<&RequestLine> = list.requests.iter().filter(|one| one.id.starts_with(&wanted)).collect();
+        let [request] = found[..] else {
+            let error = Error::new(Kind::NotFound, format!("{typed} does not name one open request"));
+            return Err(error.hint("wizefs agree lists the open requests"));
+        };
+        id.clone_from(&request.id);
+        let warning = if request.kind == "switch" { " This cannot be undone." } else { "" };
+        Ok(Some(format!("{}.{warning} Agree?", request.text)))
+    })?;
+    Ok(id)
 }
 
 fn list(context: &Context) -> Result<()> {

@@ -1,10 +1,11 @@
 //! `wizefs box`.
 
+use super::confirm::{Effect, confirm};
 use super::{Context, sending};
 use crate::api::{self, BoxLine, Boxes, NewBox};
 use crate::client::segment;
 use crate::error::Result;
-use crate::terminal::{Table, Terminal, short, size};
+use crate::terminal::{Table, Terminal, count, short, size};
 use axum::http::Method;
 
 /// Manage the mailboxes for encrypted messages.
@@ -48,6 +49,9 @@ enum What {
         /// The name of a mailbox that you keep, or the id of one that you use
         #[arg(value_name = "NAME")]
         name: String,
+        /// Do not ask before a mailbox that you keep is erased; a script needs this
+        #[arg(long, short)]
+        yes: bool,
     },
 }
 
@@ -64,6 +68,13 @@ impl Args {
 /// As `Node::add_box`, `Node::use_box` and `Node::remove_box`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let (out, uri) = (&context.out, |name: &str| format!("/v1/boxes/{}", segment(name.as_bytes())));
+    if let What::Remove { name, yes } = &args.what {
+        confirm(out, Effect::Loss, *yes, || {
+            let Boxes { hosted, .. } = context.with_node(|client| client.get("/v1/boxes"))?;
+            let found = hosted.into_iter().find(|hosted| hosted.name == *name);
+            Ok(found.map(|found| format!("erase the mailbox {name} with {}", count(found.letters, "waiting message"))))
+        })?;
+    }
     context.with_node(|client| {
         let boxes: Boxes = match &args.what {
             What::Add { name, quota, at } => {
@@ -84,7 +95,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
                 out.hint("give others your new card: wizefs contact card -o FILE");
                 boxes
             }
-            What::Remove { name } => {
+            What::Remove { name, .. } => {
                 let boxes = client.call(Method::DELETE, &uri(name), None::<&()>)?;
                 out.done(&format!("the box {name} is removed"));
                 boxes

@@ -1,5 +1,6 @@
 //! `wizefs contact`.
 
+use super::confirm::{Effect, confirm};
 use super::{Context, complete, sending};
 use crate::api::{CardRequest, ContactChanged, Contacts, NewContact, OwnCard};
 use crate::client::segment;
@@ -59,6 +60,9 @@ enum What {
         /// The contact, or the address of the stranger
         #[arg(value_name = "NAME", add = ArgValueCompleter::new(complete::contacts))]
         name: String,
+        /// Do not ask before the messages of a stranger are erased; a script needs this
+        #[arg(long, short)]
+        yes: bool,
     },
 }
 
@@ -94,7 +98,13 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
             }
             added
         }
-        What::Remove { name } => {
+        What::Remove { name, yes } => {
+            confirm(out, Effect::Loss, *yes, || {
+                let Contacts { contacts, .. } = context.with_node(|client| client.get("/v1/contacts"))?;
+                let is_stranger = contacts.iter().any(|contact| contact.request && contact.name == *name);
+                Ok(is_stranger
+                    .then(|| format!("erase all messages of {name} {}", super::offsite::erased_where(context))))
+            })?;
             let removed: ContactChanged = context.with_node(|client| {
                 let removed = client.call(Method::DELETE, &uri(name), None::<&()>)?;
                 sending::exchange(client).map(|()| removed)

@@ -1,13 +1,15 @@
 //! `wizefs forget`.
 
+use super::confirm::{Effect, confirm};
 use super::offsite::erased_where;
-use super::{Context, complete, confirm_erasure, moment};
+use super::{Context, complete, moment};
 use crate::api::{ContentsErased, ErasedFile, Forgotten, WhyKept};
 use crate::client::Client;
 use crate::client::{route, segment};
 use crate::error::{Error, Kind, Result};
 use crate::name::{Target, pasted};
 use crate::terminal::{Measure, Progress, Terminal, count, size};
+use crate::when::{self, When};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::{OsStr, OsString};
@@ -21,7 +23,8 @@ the current version of a path cannot be erased: remove or replace the file first
 
 The notes about a change are erased with it. TXID may also be a note, or a line `who` of wizefs log.
 
-With --content, the transactions stay, and only replaced versions are erased. That works on one machine of several, too.
+With --content, the transactions stay, and only replaced versions are erased. That works on one machine of several, too. A WHEN such \
+as 2025 could be a year or a block, and is refused: write 2025-12 or block:2025.
 
 Examples:
   wizefs log docs --json                  shows transaction ids
@@ -46,7 +49,7 @@ pub struct Args {
     /// With --since: only those that this account has written; commas separate several
     #[arg(long, value_name = "ACCOUNT", requires = "since")]
     by: Option<String>,
-    /// Do not ask
+    /// Do not ask; a script needs this
     #[arg(long, short)]
     yes: bool,
     /// With --content: go on without a majority of the machines, although a new hold may be unknown here
@@ -79,11 +82,13 @@ fn forget_transaction(context: &Context, args: &Args, txid: &str) -> Result<()> 
         let uri = format!("/v1/transactions/{}/forget?dry_run={dry_run}", segment(txid.as_bytes()));
         client.call::<Forgotten>(Method::POST, &uri, None::<&()>)
     };
-    if !args.yes && !args.dry_run {
-        if out.is_interactive() {
-            show_transaction(out, &context.with_node(|client| ask(client, true))?)?;
-        }
-        confirm_erasure(context, &format!("the content of {txid}"), &format!("wizefs forget --yes {txid}"))?;
+    if !args.dry_run {
+        confirm(out, Effect::Loss, args.yes, || {
+            if out.is_interactive() {
+                show_transaction(out, &context.with_node(|client| ask(client, true))?)?;
+            }
+            Ok(Some(format!("erase the transaction {txid} with its version and its notes {}", erased_where(context))))
+        })?;
     }
 
     let reply = context.with_node(|client| ask(client, args.dry_run))?;
@@ -142,7 +147,6 @@ fn show_files(out: &Terminal, reply: &ContentsErased) -> Result<()> {
 #[derive(Default)]
 struct Limits {
     query: String,
-    options: String,
     words: String,
 }
 
@@ -152,15 +156,15 @@ impl Limits {
         let moments = [("before", &args.before, " that were gone"), ("since", &args.since, " that did not exist yet")];
         for (option, when, words) in moments {
             let Some(when) = when else { continue };
+            When::refuse_year(when)?;
             let question = moment::Question::about(bucket, path);
             let moment = context.with_node(|client| moment::choose(&context.out, client, question, when))?;
-            limits.query += &format!("&{option}={}", moment::query(&moment));
-            limits.options += &format!(" --{option} {}", pasted(&moment.at));
+            let prefix = if moment.at.parse::<u64>().is_ok() { when::BLOCK_PREFIX } else { "" };
+            limits.query += &format!("&{option}={prefix}{}", moment::query(&moment));
             limits.words += &format!("{words} {}", moment::describe(&moment));
         }
         if let Some(by) = &args.by {
             limits.query += &format!("&by={}", segment(by.as_bytes()));
-            limits.options += &format!(" --by {}", pasted(by));
             limits.words += &format!(", and that {by} has written");
         }
         Ok(limits)
@@ -171,7 +175,7 @@ fn forget_contents(context: &Context, args: &Args, typed: &OsStr) -> Result<()> 
     let out = &context.out;
     let target = super::real_path::target(context, typed)?;
     let shown = typed.to_string_lossy();
-    let Limits { query, options, words } = Limits::of(context, args, &target)?;
+    let Limits { query, words } = Limits::of(context, args, &target)?;
     let force = if args.force { "&force=true" } else { "" };
     let ask = |client: &Client, dry_run: bool| {
         let uri = format!("{}?dry_run={dry_run}{query}{force}", route(&target.bucket, "packs/forget", &target.path));
@@ -181,17 +185,15 @@ fn forget_contents(context: &Context, args: &Args, typed: &OsStr) -> Result<()> 
         reply
     };
 
-    let is_listed = !args.yes && !args.dry_run && out.is_interactive() && !out.json;
-    if is_listed {
-        show_files(out, &context.with_node(|client| ask(client, true))?)?;
-    }
-    if !args.yes && !args.dry_run {
-        let again = format!("wizefs forget --yes --content {}{options}", pasted(typed));
-        confirm_erasure(
-            context,
-            &format!("the replaced contents of {shown} {}{words}", erased_where(context)),
-            &again,
-        )?;
+    let mut is_listed = false;
+    if !args.dry_run {
+        confirm(out, Effect::Loss, args.yes, || {
+            if out.is_interactive() {
+                show_files(out, &context.with_node(|client| ask(client, true))?)?;
+                is_listed = true;
+            }
+            Ok(Some(format!("erase the old versions of {shown}{words}, {}", erased_where(context))))
+        })?;
     }
 
     let reply = context.with_node(|client| ask(client, args.dry_run))?;

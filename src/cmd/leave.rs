@@ -1,6 +1,7 @@
 //! `wizefs leave`.
 
 use super::Context;
+use super::confirm::{Effect, confirm};
 use crate::api::{Buckets, LeftNode, LeftShard, NodeList, Status};
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
@@ -48,15 +49,11 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
         .or_else(|| own.clone())
         .ok_or_else(|| Error::new(Kind::Refused, "only this machine keeps its history, so it cannot leave"))?;
     let names: Vec<String> = buckets.buckets.iter().map(|bucket| bucket.origin.to_string()).collect();
-    if !args.yes && context.out.is_interactive() {
-        let question = match own.as_ref() == Some(&name) && !names.is_empty() {
-            true => format!("leave? {} can then be read here, but no longer changed", names.join(", ")),
-            false => format!("remove {name} from the chain?"),
-        };
-        if !context.out.confirm(&question)? {
-            return Err(Error::new(Kind::Failed, "nothing was changed"));
-        }
-    }
+    let question = match own.as_ref() == Some(&name) && !names.is_empty() {
+        true => format!("leave? {} can then be read here, but no longer changed", names.join(", ")),
+        false => format!("remove {name} from the chain?"),
+    };
+    confirm(&context.out, Effect::Change, args.yes, || Ok(Some(question)))?;
     let uri = format!("/v1/nodes/{}?force={}", segment(name.as_bytes()), args.force);
     let left: LeftNode = context.with_node(|client| client.call(Method::DELETE, &uri, None::<&()>))?;
     if context.out.json {
@@ -79,9 +76,7 @@ fn end_shard(context: &Context, args: &Args) -> Result<()> {
     let own = context.with_node(|client| client.get::<Status>("/v1/status"))?.shard.map(|shard| shard.name);
     let other = args.node.as_ref().filter(|name| own.as_ref() != Some(name));
     let question = format!("end the anchoring of {}?", other.map_or("this history", String::as_str));
-    if !args.yes && context.out.is_interactive() && !context.out.confirm(&question)? {
-        return Err(Error::new(Kind::Failed, "nothing was changed"));
-    }
+    confirm(&context.out, Effect::Change, args.yes, || Ok(Some(question)))?;
     let uri = other.map_or_else(|| "/v1/main".to_owned(), |name| format!("/v1/shards/{}", segment(name.as_bytes())));
     let left: LeftShard = context.with_node(|client| client.call(Method::DELETE, &uri, None::<&()>))?;
     if context.out.json {

@@ -12,7 +12,7 @@ use wizefs_fs::BucketPath;
 
 /// The help for WHEN.
 pub(super) const HELP: &str = "\
-WHEN is a block (812), a transaction from wizefs versions, a time (2026-03-31 14:05, yesterday 2pm, monday), a span back \
+WHEN is a block (812 or block:812), a transaction from wizefs versions, a time (2026-03-31 14:05, yesterday 2pm, monday), a span back \
 from now (90s, 15m, 2h, 3d, 1w), or now. A month, date, minute or second means its end.";
 
 /// What a command asks the node for.

@@ -311,7 +311,7 @@ pub(super) fn is_used(context: &Context) -> bool {
 
 /// For the question before an erasure.
 pub(super) fn erased_where(context: &Context) -> &'static str {
-    if is_used(context) { "on this machine and in the offsite store" } else { "on this machine" }
+    if is_used(context) { "on this machine and in each backup" } else { "on this machine" }
 }
 
 /// After the end of a node: say if its last upload has failed.

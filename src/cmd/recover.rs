@@ -1,8 +1,9 @@
 //! `wizefs recover`.
 
 use super::Context;
+use super::confirm::{Effect, confirm};
 use crate::api::{NodeList, Recovered, StakeReply, Status};
-use crate::error::{Error, Kind, Result};
+use crate::error::Result;
 use axum::http::Method;
 
 /// Continue alone after most machines are permanently lost.
@@ -37,13 +38,11 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
         return vote_again(context, args);
     }
     say_age(context)?;
-    if !args.yes && context.out.is_interactive() {
+    confirm(&context.out, Effect::Change, args.yes, || {
         let list: NodeList = context.with_node(|client| client.get("/v1/nodes"))?;
         let others: Vec<_> = list.nodes.iter().filter(|node| !node.own).map(|node| node.name.as_str()).collect();
-        if !context.out.confirm(&format!("give up {} for good?", others.join(", ")))? {
-            return Err(Error::new(Kind::Failed, "nothing was changed"));
-        }
-    }
+        Ok(Some(format!("give up {} for good?", others.join(", "))))
+    })?;
     let uri = format!("/v1/nodes/recover?force={}", args.force);
     let done: Recovered = context.with_node(|client| client.call(Method::POST, &uri, None::<&()>))?;
     if context.out.json {
@@ -71,9 +70,7 @@ fn say_age(context: &Context) -> Result<()> {
 
 fn vote_again(context: &Context, args: &Args) -> Result<()> {
     let question = "vote again? If the original of this root folder still runs, the stake of this machine burns";
-    if !args.yes && context.out.is_interactive() && !context.out.confirm(question)? {
-        return Err(Error::new(Kind::Failed, "nothing was changed"));
-    }
+    confirm(&context.out, Effect::Change, args.yes, || Ok(Some(question.to_owned())))?;
     let reply: StakeReply = context.with_node(|client| client.call(Method::POST, "/v1/stake/vote", None::<&()>))?;
     context.out.done("this machine votes again");
     if context.out.json { context.out.document(&reply) } else { Ok(()) }

@@ -6,6 +6,7 @@ mod unpack;
 
 pub(super) use download::{CheckedFolder, Needs};
 
+use super::confirm::{Effect, confirm};
 use super::{Context, complete, moment};
 use crate::api::{RestoreLine, Restored, Skipped, Warns, undo_command};
 use crate::client::{Client, ended_early, route};
@@ -186,18 +187,20 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let (out, target) = (&context.out, super::real_path::target(context, &args.target)?);
     let when = args.at.as_deref().map(When::parse).transpose()?;
     let mut request = Request { args, target, at: None, is_pinned: false, plan_id: None };
-    if args.to.is_none() && !args.yes && !args.dry_run && out.is_interactive() {
-        let planned = context.with_node(|client| {
-            request.find_moment(out, client, when.as_ref())?;
-            request.send(out, client, true)
+    if args.to.is_none() && !args.dry_run {
+        confirm(out, Effect::Change, args.yes, || {
+            let planned = context.with_node(|client| {
+                request.find_moment(out, client, when.as_ref())?;
+                request.send(out, client, true)
+            })?;
+            // The files may change while the user is reading.
+            if !args.deleted && args.undo.is_none() && (args.at.is_some() || !planned.is_folder) {
+                request.at = Some(moment::query(&planned.moment));
+                request.is_pinned = true;
+            }
+            request.plan_id.clone_from(&planned.plan_id);
+            Ok((planned.changes() > 0).then(|| intention(args, &planned).replacen("restore", "Restore", 1) + "?"))
         })?;
-        confirm(out, args, &planned)?;
-        // The files may have changed while the user was reading.
-        if !args.deleted && args.undo.is_none() && (args.at.is_some() || !planned.is_folder) {
-            request.at = Some(moment::query(&planned.moment));
-            request.is_pinned = true;
-        }
-        request.plan_id = planned.plan_id;
     }
     let result = context.with_node(|client| {
         request.find_moment(out, client, when.as_ref())?;
@@ -252,14 +255,6 @@ fn intention(args: &Args, planned: &Restored) -> String {
         return format!("{}, as before the restore {}", parts.join(" and "), crate::api::Beginning::of(mark));
     }
     format!("{}, as {}", parts.join(" and "), moment::describe(&planned.moment))
-}
-
-fn confirm(out: &Terminal, args: &Args, planned: &Restored) -> Result<()> {
-    if planned.changes() == 0 {
-        return Ok(());
-    }
-    let question = intention(args, planned).replacen("restore", "Restore", 1) + "?";
-    if out.confirm(&question)? { Ok(()) } else { Err(Error::new(Kind::Failed, "nothing was restored")) }
 }
 
 fn lacks_metadata(result: &Restored) -> bool {

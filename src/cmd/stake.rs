@@ -1,8 +1,9 @@
 //! `wizefs stake`.
 
 use super::Context;
+use super::confirm::{Effect, confirm};
 use crate::api::{NewStake, RequestList, StakeReply};
-use crate::error::{Error, Kind, Result};
+use crate::error::Result;
 use crate::terminal::{Table, Terminal, count, size};
 use axum::http::Method;
 use wizefs_ledger::stake::MIN_VOTERS;
@@ -36,9 +37,7 @@ pub struct Args {
 pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     let out = &context.out;
     let question = "give up the vote of this machine? Only the others can give it back";
-    if args.back && !args.yes && out.is_interactive() && !out.confirm(question)? {
-        return Err(Error::new(Kind::Failed, "nothing was changed"));
-    }
+    confirm(out, Effect::Change, args.yes, || Ok(args.back.then(|| question.to_owned())))?;
     let reply: StakeReply = context.with_node(|client| match args.amount {
         Some(amount) => client.call(Method::POST, "/v1/stake", Some(&NewStake { amount })),
         None if args.back => {

@@ -2,6 +2,7 @@
 
 mod find;
 
+use super::confirm::{Effect, confirm};
 use super::{Context, complete, standing};
 use crate::api::{self, MintRequest, Token, TokenChanged, TokenRequest, TokenUser, Tokens};
 use crate::client::{Client, segment};
@@ -174,9 +175,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
             What::Burn { which, yes, pass } => {
                 let token = token(which)?;
                 let question = format!("burn {}? Others can mint its content then.", escape(&label(&token)));
-                if !yes && out.is_interactive() && !out.confirm(&question)? {
-                    return Err(Error::new(Kind::Failed, "nothing was burnt"));
-                }
+                confirm(out, Effect::Change, *yes, || Ok(Some(question)))?;
                 change(&token, "burn", TokenRequest::default(), pass, "is burnt")
             }
             What::Proof { which, output } => prove(out, client, &token(which)?, output.as_deref()),
@@ -193,13 +192,8 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
 fn check_receiver(out: &Terminal, client: &Client, to: &str, yes: bool) -> Result<()> {
     // `give` itself says what is wrong with a name.
     let known = client.get::<api::TokenReceiver>(&format!("/v1/token-receivers/{}", segment(to.as_bytes())));
-    if known.ok().is_none_or(|known| known.can_use) {
-        return Ok(());
-    }
-    if !yes && out.is_interactive() && !out.confirm("give it all the same?")? {
-        return Err(Error::new(Kind::Failed, "nothing was given"));
-    }
-    Ok(())
+    let is_useless = known.is_ok_and(|known| !known.can_use);
+    confirm(out, Effect::Change, yes, || Ok(is_useless.then(|| "give it all the same?".to_owned())))
 }
 
 fn mint(out: &Terminal, client: &Client, args: &MintArgs) -> Result<()> {

@@ -115,7 +115,7 @@ fn unmount_for_unit(context: &Context, args: &Args, name: &BucketName) -> Result
 
 /// Unmount `ORIGIN@BLOCK` or `ORIGIN@history`.
 fn unmount_past(context: &Context, args: &Args, bucket: &BucketName, block: &str) -> Result<()> {
-    let uri = match block.parse::<u64>() {
+    let uri = match block.trim_start_matches(crate::when::BLOCK_PREFIX).parse::<u64>() {
         Ok(block) => format!("/v1/buckets/{bucket}/mounts/{block}?lazy={}", args.lazy),
         Err(_) if block == "history" => {
             format!("/v1/buckets/{bucket}/history?lazy={}&not_at_start={}", args.lazy, args.not_at_start)

@@ -174,7 +174,7 @@ fn campaign_letters_wait_in_order_while_the_box_is_away_or_full() {
     ann.run("chat").expect(0);
     ann.run("chat bob 4 --with docs/large").expect(0);
     assert_eq!(each(bob, "ann", "text"), ["1", "2", "3", "4"]);
-    host.root.run("box remove bob").expect(0);
+    host.root.run("box remove bob --yes").expect(0);
     assert!(bob.run("chat").expect(0).stderr.contains("does not exist"));
     let used = &bob.run("box list --json").expect(0).json()["used"];
     bob.run(&format!("box remove {}", used[0]["id"].as_str().unwrap())).expect(0);
@@ -208,7 +208,7 @@ fn a_removed_stranger_leaves_nothing_in_the_box() {
     introduce(&eve, "bob", &bob);
     shell(&eve, "seq 300000 | wizefs put - docs/large; wizefs share docs/large bob").expect(0);
     let people = || bob.run("chat --json").expect(0).json()["contacts"].clone();
-    bob.run(&format!("contact remove {}", people()[0]["name"].as_str().unwrap())).expect(0);
+    bob.run(&format!("contact remove {} --yes", people()[0]["name"].as_str().unwrap())).expect(0);
     assert_eq!(people(), serde_json::json!([]));
     assert_eq!(host.root.run("box list --json").expect(0).json()["hosted"][0]["letters"], 0);
 }

@@ -163,10 +163,7 @@ fn results_and_errors_are_one_line_and_a_hint() {
     assert_eq!(created.stdout, "");
     assert_eq!(created.stderr, "✓ bucket docs created (loopback), block 1\nhint: wizefs mount docs\n");
     let again = root.run("create docs").expect(6);
-    assert_eq!(
-        again.stderr,
-        "error: the bucket docs exists already\nhint:  choose another name, or delete it first: wizefs delete docs\n"
-    );
+    assert_eq!(again.stderr, "error: the bucket docs exists already\nhint:  choose another name\n");
     let plain = root.command(&["create", "plain"]).env("LC_ALL", "C").output().unwrap();
     assert!(String::from_utf8(plain.stderr).unwrap().starts_with("+ bucket plain"));
 }

@@ -102,7 +102,7 @@ fn a_file_that_is_too_large_for_a_copy_stops_nothing_else_as_root() {
 fn damage_that_the_home_records_as_foreign_does_not_destroy_the_good_copy() {
     let roots = or_skip!(mounted_on(&["office", "lab"]));
     roots[0].run("sync docs --copies 2").expect(0);
-    roots[1].run("bucket versions docs off").expect(0);
+    roots[1].run("bucket versions docs off --yes").expect(0);
     roots[0].shell(
         "cd root/mnt/docs; echo pay 100 > f; wizefs sync docs --copies 2; echo Xay 100 > ../../buckets/docs/data/f
         ln f backup; wizefs sync docs --copies 2; echo more >> f; wizefs sync docs --copies 2",

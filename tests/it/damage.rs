@@ -357,7 +357,7 @@ fn a_touch_does_not_make_later_damage_look_like_an_edit_as_root() {
 fn moved_damage_without_room_for_a_version_keeps_its_good_content_as_root() {
     run_with_rot(
         ADOPTED,
-        r#"wizefs bucket versions s --space 4M; noise 2500K | tee good > m/a; take; rot $back/a 100; mv $back/a $back/b
+        r#"wizefs bucket versions s --space 4M --yes; noise 2500K | tee good > m/a; take; rot $back/a 100; mv $back/a $back/b
         never 26 wizefs accept s --all; wizefs forget --content s -y; wizefs repair s/b; cmp good m/b"#,
     );
 }

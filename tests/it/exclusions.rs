@@ -40,7 +40,7 @@ fn excluding_recorded_files_erases_nothing_is_reported_and_is_refused_under_a_ho
     run_plain_and_encrypted(
         r#"echo one > m/a.doc; first=$(take); echo two > m/a.doc; wizefs sync
         wizefs bucket hold s lawsuit; never 1 wizefs bucket exclude s '*.doc'; wizefs bucket exclude s '*.tmp'
-        wizefs bucket hold s --end; wizefs bucket exclude s '*.doc' 2>&1 | says '1 recorded file'
+        wizefs bucket hold s --end --yes; wizefs bucket exclude s '*.doc' 2>&1 | says '1 recorded file'
 
         wizefs get a.doc s - --at $first | says one; wizefs status 2>&1 | says 'excluded recorded files'
         wizefs problems --ack files-excluded s; wizefs problems"#,

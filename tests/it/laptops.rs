@@ -241,7 +241,7 @@ fn a_laptop_that_is_away_drops_versions_for_room_and_says_that_its_backup_is_beh
     let laptop = or_skip!(TestRoot::with_fuse().map(TestRoot::with_clock));
     let office = TestRoot::new();
     join(&office, &laptop, "--roaming --as office", "--as laptop");
-    laptop.shell("wizefs create notes --mount; wizefs bucket versions notes --space 20M; wizefs offsite add store --recovery rescue; wizefs sync --offsite");
+    laptop.shell("wizefs create notes --mount; wizefs bucket versions notes --space 20M --yes; wizefs offsite add store --recovery rescue; wizefs sync --offsite");
     office.run("stop").expect(0);
 
     laptop.shell(

@@ -175,9 +175,9 @@ fn a_file_for_which_the_packs_have_no_room_is_not_replaced() {
     let root = or_skip!(mounted(""));
     script(
         &root,
-        r#"echo one > m/a; B=$(block); wizefs bucket versions docs --space 2M; noise 3M > m/a
+        r#"echo one > m/a; B=$(block); wizefs bucket versions docs --space 2M --yes; noise 3M > m/a
         refuses 11 restore docs --at $B; says 'no room'
-        wizefs bucket versions docs --space 1G; was=$(state m); ends 0 restore docs --at $B; has m/a one
+        wizefs bucket versions docs --space 1G --yes; was=$(state m); ends 0 restore docs --at $B; has m/a one
         undo; [ "$(state m)" = "$was" ]"#,
     );
 }
@@ -453,7 +453,7 @@ fn a_copy_passes_a_restore_to_the_home_and_writes_a_folder_itself() {
 fn a_version_that_cannot_be_fetched_is_not_called_lost() {
     let roots = machines(&["office", "lab"]);
     script(&roots[0], "wizefs create docs; wizefs sync docs --copies 2");
-    script(&roots[1], "wizefs bucket versions docs --space 1M");
+    script(&roots[1], "wizefs bucket versions docs --space 1M --yes");
     let puts = "noise 3M > a; wizefs put a docs >&2; block; echo new > a; wizefs put a docs >&2; wizefs sync docs --copies 2 >&2";
     let block = script(&roots[0], puts).stdout;
 

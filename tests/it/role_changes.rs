@@ -76,7 +76,7 @@ fn a_lost_machine_is_replaced_and_nobody_ends_the_majority_meanwhile() {
     let [office, lab, vault] = &named(["office", "lab", "vault"]);
     office.shell(
         "wizefs create docs --versions off; echo a | wizefs put - docs/a; wizefs sync --copies 3
-        wizefs bucket versions docs on --days 99; wizefs sync --copies 3",
+        wizefs bucket versions docs on --days 99 --yes; wizefs sync --copies 3",
     );
     office.kill_node();
     vault.shell("eventually wizefs mine");
@@ -175,7 +175,7 @@ fn a_new_copy_fetches_the_old_versions_after_a_restart() {
     let [office, lab] = &named(["office", "lab"]);
     // The large file gets no versions. So the history has a gap, and the copy stays incomplete while that file is away.
     office.shell(
-        "wizefs create docs --copies 1; wizefs bucket versions docs --space 1M
+        "wizefs create docs --copies 1; wizefs bucket versions docs --space 1M --yes
         for v in first second; do printf $v | wizefs put - docs/a; wizefs sync; done
         for n in 1 2; do noise 2M $n | wizefs put - docs/large; wizefs sync; done
         wizefs stop; mv root/buckets/docs/data/large .; wizefs node; wizefs bucket copies docs 2",
@@ -196,7 +196,7 @@ fn a_new_copy_fetches_the_old_versions_from_another_copy_while_the_home_is_away(
     let (old, new) = if lab.path("buckets/docs").exists() { (lab, vault) } else { (vault, lab) };
 
     // The large file gets no versions there, so the history has a gap.
-    old.shell("wizefs bucket versions docs --space 1M");
+    old.shell("wizefs bucket versions docs --space 1M --yes");
     new.shell("wizefs stop");
     office.shell("for n in 1 2; do noise 2M $n | wizefs put - docs/large; wizefs sync docs --copies 2; done");
     office.shell("wizefs bucket copies docs 3; wizefs stop");

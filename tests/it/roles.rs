@@ -131,7 +131,7 @@ fn limits_that_make_no_sense_are_refused_and_a_change_keeps_the_others() {
 fn the_role_write_cannot_destroy_a_content_without_a_version() {
     let rest = office();
     let writer = user(&rest.root, "writer --role write");
-    rest.root.shell("wizefs bucket versions docs --space 1M; noise 4M > large; wizefs put large docs");
+    rest.root.shell("wizefs bucket versions docs --space 1M --yes; noise 4M > large; wizefs put large docs");
     let block = rest.root.run("log docs/a.txt --json").json()["block"].clone();
 
     assert_eq!(rest.ask("PUT", "/v1/buckets/docs/files/large", &writer, "x").0, 403);

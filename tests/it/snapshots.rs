@@ -143,7 +143,7 @@ fn an_uncaptured_file_does_not_cost_a_rescue_the_other_synced_files() {
 fn a_rescue_skips_a_snapshot_whose_contents_had_no_space() {
     run(
         PLAIN,
-        r#"wizefs bucket versions s --space 1M; echo old | tee m/db m/log; take; noise 3000000 > m/db; echo new > m/log; take
+        r#"wizefs bucket versions s --space 1M --yes; echo old | tee m/db m/log; take; noise 3000000 > m/db; echo new > m/log; take
         wizefs unmount s; rm root/buckets/s/data/db
         wizefs offsite add store --recovery key || true; wizefs sync --offsite || true; wizefs stop; rm -r root
         wizefs offsite rescue key 2>&1 | says 'back at its snapshot'; up n; grep old n/db; grep old n/log"#,

@@ -59,7 +59,7 @@ fn only_the_home_changes_a_bucket_and_only_its_readers_get_the_files() {
     }
 
     // Neither a deletion nor another bucket of the same name touches a copy.
-    office.run("bucket hold docs --end").expect(0);
+    office.run("bucket hold docs --end --yes").expect(0);
     office.run_long("delete docs -y").expect(0);
     office.run("create docs").expect(0);
     office.run("bucket readers docs vault").expect(0);

@@ -33,7 +33,7 @@ fn a_copy_begins_with_the_mode_of_its_home_and_then_has_its_own_settings() {
         assert_eq!((&state(lab, mode)["mode"], version.is_kept(lab)), (&json!(mode), mode != "off"));
         version
     });
-    lab.run("bucket versions off on --days 7").expect(0);
+    lab.run("bucket versions off on --days 7 --yes").expect(0);
     office.run("bucket versions on off -y").expect(0);
     for bucket in ["on", "present", "off"] {
         Version::put(office, &format!("{bucket}/a"), 2, 3000);
@@ -55,7 +55,7 @@ fn sync_names_a_copy_without_room_for_the_last_snapshot() {
 
     office.run("bucket hold docs case").expect(0);
     office.run_long("sync docs --copies 2").expect(0);
-    lab.run("bucket versions docs --space 1M");
+    lab.run("bucket versions docs --space 1M --yes");
     Version::put(office, "docs/b", 2, 3000);
     let synced = office.run_long("sync docs --copies 2").expect(0);
     assert!(synced.stderr.contains("lab has all files, but not the last snapshot"), "{synced:?}");
@@ -66,10 +66,10 @@ fn sync_names_a_copy_without_room_for_the_last_snapshot() {
     );
     office.run_long("sync docs --copies 1 --strict").expect(0);
 
-    lab.run("bucket versions docs --space 100M").expect(0);
+    lab.run("bucket versions docs --space 100M --yes").expect(0);
     office.run_long("sync docs --copies 2 --strict").expect(0);
 
-    office.run("bucket hold docs --end").expect(0);
+    office.run("bucket hold docs --end --yes").expect(0);
     office.run_long("sync docs --copies 2").expect(0);
     for mode in ["off", "present"] {
         lab.run(&format!("bucket versions docs {mode} --yes")).expect(0);
@@ -144,7 +144,7 @@ fn a_hold_from_another_machine_binds_the_home() {
         }
         assert_eq!(old.get(root), 0);
     }
-    office.run("bucket hold docs --end").expect(0);
+    office.run("bucket hold docs --end --yes").expect(0);
     lab.run("forget --content docs -y").expect(0);
     assert_eq!((old.get(lab), old.get(office)), (14, 0));
 }
@@ -164,7 +164,7 @@ fn a_copy_keeps_its_versions_for_its_days_after_the_home_has_deleted_the_bucket(
     assert!(packs(office).is_empty() && versions.iter().flatten().all(|version| version.get(lab) == 0));
     lab.run("bucket versions early off -y").expect(0);
     assert_eq!(files_with(lab, "", &versions[1][0].content), "");
-    lab.run("bucket versions docs --days 2 --deleted").expect(0);
+    lab.run("bucket versions docs --days 2 --deleted --yes").expect(0);
     expect_one_history(&[office, lab]);
     lab.run_long("stop").expect(0);
     later(lab, 1, "bucket versions docs").expect(0);

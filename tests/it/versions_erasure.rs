@@ -159,7 +159,7 @@ fn under_a_hold_nothing_is_erased_or_dropped() {
     let root = &keys.root;
     let old = Version::put(root, "docs/a", 1, 400_000);
     Version::put(root, "docs/a", 2, 400_000);
-    root.run("bucket hold docs --end").expect(1);
+    root.run("bucket hold docs --end --yes").expect(1);
     root.run_args(&["bucket", "hold", "docs", " "]).expect(2);
     root.run_args(&["bucket", "hold", "docs", "Case 17"]).expect(0);
     root.run("bucket hold docs another").expect(1);
@@ -169,10 +169,10 @@ fn under_a_hold_nothing_is_erased_or_dropped() {
     for line in ERASURES.map(|(line, _)| line).into_iter().chain(dry_runs) {
         assert!(root.run(&filled(line, "docs", &old)).expect(1).stderr.contains("Case 17"), "{line}");
     }
-    root.run("bucket versions docs --days 0 --space 300K").expect(0);
+    root.run("bucket versions docs --days 0 --space 300K --yes").expect(0);
     assert_eq!((old.get(root), &state(root, "docs")["hold"]["reason"]), (0, &json!("Case 17")));
     assert!(root.run("status").expect(0).stderr.contains("docs is under a hold: Case 17"));
-    root.run("bucket hold docs --end").expect(0);
+    root.run("bucket hold docs --end --yes").expect(0);
     root.run("sync").expect(0);
     assert_eq!(old.get(root), 14);
     let log = root.run("log -n 10").expect(0).stdout;

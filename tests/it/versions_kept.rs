@@ -236,7 +236,7 @@ fn the_buckets_of_an_earlier_version_keep_nothing_until_their_owner_says_so() {
     let present = Version::put(&root, "docs/a", 2, 3000);
     assert!(root.run("status").expect(0).stderr.contains("wizefs bucket versions docs on"));
     assert_eq!((state(&root, "docs")["mode"].as_str(), packs(&root).len()), (Some("off"), 0));
-    root.run("bucket versions docs --days 3").expect(2);
+    root.run("bucket versions docs --days 3 --yes").expect(2);
     for bucket in ["docs", "work", "photos", "notes.zip"] {
         let state = root.run(&format!("bucket versions {bucket} on --json")).expect(0).json();
         assert!(state["bytes"] != 0 && state["complete_since"].is_u64() && state["problem"].is_null(), "{state}");
@@ -263,7 +263,7 @@ fn damaged_settings_drop_nothing_and_are_named() {
         assert!(root.run("status").expect(0).stderr.contains("settings"));
         root.run("sync --strict").expect(14);
         assert!(old.get(&root) == 0 && new.is_kept(&root));
-        root.run("bucket versions docs --days 0").expect(2);
+        root.run("bucket versions docs --days 0 --yes").expect(2);
         root.run("bucket versions docs on").expect(0);
         root.run("sync --strict").expect(0);
     }

@@ -204,11 +204,11 @@ fn in_an_encrypted_bucket() {
 fn campaign_a_sweep_that_is_killed_at_any_step_loses_nothing_that_stays() {
     let root = with_docs("");
     for step in 1.. {
-        root.run("bucket versions docs --days 30 --space 64M").expect(0);
+        root.run("bucket versions docs --days 30 --space 64M --yes").expect(0);
         let dropped = Version::put(&root, "docs/a", 3 * step, 600_000);
         let newest = Version::put(&root, "docs/a", 3 * step + 1, 100_000);
         let present = Version::put(&root, "docs/a", 3 * step + 2, 100_000);
-        let ran = killed_at(&root, step, "bucket versions docs --days 0 --space 500K");
+        let ran = killed_at(&root, step, "bucket versions docs --days 0 --space 500K --yes");
         assert!(newest.get(&root) == 0 && present.is_kept(&root), "step {step}");
         assert!(matches!((ran.code, dropped.get(&root)), (137, 0 | 14) | (0, 14)), "step {step}: {ran:?}");
         root.run("verify docs --versions").expect(0);

@@ -23,7 +23,7 @@ fn gauge(root: &TestRoot) -> String {
 #[test]
 fn each_command_says_what_does_not_fit_into_a_limit() {
     let root = or_skip!(mounted_docs(""));
-    root.run("bucket versions docs --space 2M").expect(0);
+    root.run("bucket versions docs --space 2M --yes").expect(0);
     let good = [1, 2, 3].map(|seed| Version::put(&root, "docs/a", seed, 300_000));
     assert_eq!(gauge(&root), "0");
 
@@ -57,7 +57,7 @@ fn each_command_says_what_does_not_fit_into_a_limit() {
 #[test]
 fn without_protection_the_contents_that_were_replaced_longest_ago_go_first() {
     let root = with_docs("");
-    root.run("bucket versions docs --days 0 --space 2M").expect(0);
+    root.run("bucket versions docs --days 0 --space 2M --yes").expect(0);
     let untouched = Version::put(&root, "docs/untouched", 100, 200_000);
     let replaced_last = Version::put(&root, "docs/b", 101, 200_000);
     let versions: Vec<_> = (0..14).map(|seed| Version::put(&root, "docs/a", seed, 200_000)).collect();
@@ -80,7 +80,7 @@ fn without_protection_the_contents_that_were_replaced_longest_ago_go_first() {
 #[test]
 fn age_drops_nothing_until_a_version_needs_the_room() {
     let root = with_docs("");
-    root.run("bucket versions docs --days 1 --space 2M").expect(0);
+    root.run("bucket versions docs --days 1 --space 2M --yes").expect(0);
     let old = Version::put(&root, "docs/a", 1, 1_200_000);
     root.run("remove a docs").expect(0);
     for days in [1, 2, 3, 400] {
@@ -98,13 +98,13 @@ fn age_drops_nothing_until_a_version_needs_the_room() {
 fn repair_copies_fill_a_limit_and_give_way_to_a_version() {
     let root = with_docs("--versions off");
     let first: Vec<_> = (0..12).map(|seed| Version::put(&root, &format!("docs/{seed}"), seed, 200_000)).collect();
-    let said = root.run("bucket versions docs on --space 2M").expect(14).stderr;
+    let said = root.run("bucket versions docs on --space 2M --yes").expect(14).stderr;
     assert!(said.contains("3 present files are not kept"), "{said}");
 
     let replaced = Version::put(&root, "docs/change", 20, 700_000);
     Version::put(&root, "docs/change", 21, 10);
     assert!(replaced.is_kept(&root) && bytes_of_packs(&root) <= 2 * MIB);
-    root.run("bucket versions docs --space 8M").expect(0);
+    root.run("bucket versions docs --space 8M --yes").expect(0);
     assert!(first.iter().all(|version| version.is_kept(&root)));
 }
 

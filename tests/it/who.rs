@@ -209,7 +209,7 @@ fn notes_and_names_are_erased_from_the_disk_unless_a_hold_protects_them() {
     assert_eq!(rest.ask("POST", &shortened, &head("none"), "").0, 403);
     root.run("bucket hold docs case").expect(0);
     assert_eq!(erased.each_ref().map(forget), [1; 3]);
-    root.run("bucket hold docs --end").expect(0);
+    root.run("bucket hold docs --end --yes").expect(0);
     assert_eq!(erased.each_ref().map(forget), [0; 3]);
     root.shell(&format!("never 1 grep -rlaF -e {name} -e {first} -e {second} root/ledger root/buckets"));
     put("again");

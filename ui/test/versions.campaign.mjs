@@ -504,7 +504,7 @@ test('one click restores what one program has deleted, and its undo leaves later
 
 test('the settings say what was dropped for room', async (t) => {
   const node = withCase(t);
-  node.run('bucket', 'versions', 'case', '--space', '2M', '--days', '0');
+  node.run('bucket', 'versions', 'case', '--space', '2M', '--days', '0', '--yes');
   for (let save = 0; save < 12; save++) write(node, { 'a.bin': noise(200_000 + save) });
   await says(await visit(node, 'versions/case'), /Old versions dropped: [1-9]/);
 });

@@ -2,8 +2,8 @@
 
 use crate::api::{HoldReply, HoldRequest, KeptSnapshot, VersionsMode, VersionsReply, VersionsRequest, VersionsState};
 use crate::client::segment;
-use crate::cmd::offsite::erased_where;
-use crate::cmd::{Context, complete, confirm_erasure, parse_size, real_path};
+use crate::cmd::confirm::{Effect, confirm};
+use crate::cmd::{Context, complete, parse_size, real_path};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::terminal::{Measure, Progress, Terminal, count, size};
@@ -14,12 +14,13 @@ use clap_complete::engine::ArgValueCompleter;
 #[command(after_help = "\
 What you delete or overwrite stays for the number of days, and then for as long as there is room. Files that were adopted or had not \
 changed for 30 days get that time even if the disk fills up. Other versions share a quarter of the disk; large, old and short-lived ones \
-go first. Each machine has its own settings.
+go first. Each machine has its own settings. A lower mode, fewer days or less space need --yes in a script.
 
 Examples:
   wizefs bucket versions docs                       what is stored
   wizefs bucket versions docs on                    keep versions, and store the current files now
-  wizefs bucket versions docs --days 365 --space 200G
+  wizefs bucket versions docs --days 365
+  wizefs bucket versions docs --space 200G --yes    set a limit, without a question
   wizefs bucket versions docs off --yes             erase all stored versions")]
 #[command(group = clap::ArgGroup::new("change").args(["mode", "days", "space"]).multiple(true))]
 pub(super) struct VersionsArgs {
@@ -38,7 +39,7 @@ pub(super) struct VersionsArgs {
     /// Change the deleted buckets of this name, whose versions a copy still keeps
     #[arg(long, requires = "change")]
     deleted: bool,
-    /// Do not ask before versions are erased
+    /// Do not ask before this machine keeps less; a script needs this
     #[arg(long, short)]
     yes: bool,
 }
@@ -51,7 +52,7 @@ can still be changed. The hold and its reason are signed and recorded, and canno
 Examples:
   wizefs bucket hold docs \"Case 17\"
   wizefs bucket hold docs                 show it
-  wizefs bucket hold docs --end")]
+  wizefs bucket hold docs --end           without a terminal, add --yes")]
 pub(super) struct HoldArgs {
     /// The bucket
     #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
@@ -62,6 +63,9 @@ pub(super) struct HoldArgs {
     /// End the hold
     #[arg(long, conflicts_with = "reason")]
     end: bool,
+    /// Do not ask before the hold ends; a script needs this
+    #[arg(long, short)]
+    yes: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -90,19 +94,14 @@ pub(super) fn versions(context: &Context, args: &VersionsArgs) -> Result<()> {
     let automatic_space = args.space == Some(Space::Automatic);
     let request = VersionsRequest { mode: args.mode, days: args.days, space, automatic_space, deleted: args.deleted };
     let is_change = args.mode.is_some() || args.days.is_some() || args.space.is_some();
-    if erases && !args.yes {
-        let now: VersionsReply = context.with_node(|client| client.get(&uri))?;
-        let (word, what) = match args.mode {
-            Some(VersionsMode::Off) => ("off", "all kept contents"),
-            _ => ("present", "the replaced contents"),
-        };
-        if args.deleted {
-            let again = format!("wizefs bucket versions {name} {word} --deleted --yes");
-            confirm_erasure(context, &format!("{what} of each deleted {name} {}", erased_where(context)), &again)?;
-        } else if now.state.bytes > 0 {
-            let again = format!("wizefs bucket versions {name} {word} --yes");
-            confirm_erasure(context, &format!("{what} of {name} {}", erased_where(context)), &again)?;
-        }
+    if is_change {
+        confirm(out, Effect::Loss, args.yes, || {
+            let now: VersionsReply = context.with_node(|client| client.get(&uri))?;
+            let losses = losses(&request, (!args.deleted).then(|| Retention::of(&now)));
+            let bucket = if args.deleted { format!("each deleted {name}") } else { name.to_string() };
+            let text = format!("{}, for {bucket} on this machine; backups keep what they have", losses.join(", and "));
+            Ok((!losses.is_empty()).then_some(text))
+        })?;
     }
     let progress = Progress::start(out, format!("keeping the contents of {name}"), Measure::Bytes, None);
     let reply: VersionsReply = context.with_node(|client| match is_change {
@@ -124,6 +123,47 @@ pub(super) fn versions(context: &Context, args: &VersionsArgs) -> Result<()> {
         None => {}
     }
     Ok(())
+}
+
+/// How much a machine keeps of a bucket.
+#[derive(Clone, Copy)]
+struct Retention {
+    mode: VersionsMode,
+    days: u32,
+    /// The limit in bytes, if there is one.
+    space: Option<u64>,
+    /// The bytes for versions that `auto` would give.
+    automatic_space: u64,
+}
+
+impl Retention {
+    fn of(VersionsReply { state, automatic_space, .. }: &VersionsReply) -> Retention {
+        let space = state.is_capped.then_some(state.space);
+        Retention { mode: state.mode, days: state.days, space, automatic_space: *automatic_space }
+    }
+}
+
+/// What a request takes away. If the current retention is unknown, each limit may be lower.
+fn losses(request: &VersionsRequest, now: Option<Retention>) -> Vec<String> {
+    let mut losses = Vec::new();
+    let is_off = now.is_some_and(|now| now.mode == VersionsMode::Off);
+    match request.mode {
+        Some(VersionsMode::Off) => losses.push("erase all old versions and repair copies".to_owned()),
+        Some(VersionsMode::Present) if !is_off => losses.push("erase all old versions".to_owned()),
+        _ => {}
+    }
+    if let Some(days) = request.days.filter(|days| now.is_none_or(|now| *days < now.days)) {
+        losses.push(format!("let old versions and deleted files go after {}", count(days.into(), "day")));
+    }
+    let limit = now.and_then(|now| now.space);
+    if let Some(space) = request.space.filter(|space| limit.is_none_or(|limit| *space < limit)) {
+        losses.push(format!("drop the versions that do not fit into {}", size(space)));
+    }
+    let is_above_automatic = |now: Retention| now.space.is_some_and(|limit| limit > now.automatic_space);
+    if request.automatic_space && now.is_none_or(is_above_automatic) {
+        losses.push("drop versions of new files that do not fit into a quarter of the disk".to_owned());
+    }
+    losses
 }
 
 /// What a bucket keeps, as the end of a sentence.
@@ -213,6 +253,13 @@ fn show_thinning(out: &Terminal, reply: &VersionsReply) -> Result<()> {
 pub(super) fn hold(context: &Context, args: &HoldArgs) -> Result<()> {
     let name = real_path::bucket(context, &args.origin)?;
     let out = &context.out;
+    if args.end {
+        confirm(out, Effect::Loss, args.yes, || {
+            let now: HoldReply = context.with_node(|client| client.get(&uri(&name, "hold")))?;
+            let consequence = "so that all machines and backups may drop the old versions that it has kept";
+            Ok(now.hold.map(|hold| format!("end the hold of {name} ({}), {consequence}", hold.reason)))
+        })?;
+    }
     let reply: HoldReply = context.with_node(|client| match &args.reason {
         Some(reason) => client.call(Method::PUT, &uri(&name, "hold"), Some(&HoldRequest { reason: reason.clone() })),
         None if args.end => client.call(Method::DELETE, &uri(&name, "hold"), None::<&()>),
@@ -230,4 +277,40 @@ pub(super) fn hold(context: &Context, args: &HoldArgs) -> Result<()> {
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use VersionsMode::{Off, On, Present};
+
+    #[test]
+    fn only_a_lower_setting_is_a_loss() {
+        let default = Retention { mode: On, days: 30, space: None, automatic_space: 100 };
+        let in_mode = |mode| Some(Retention { mode, ..default });
+        let limited = |space| Some(Retention { space: Some(space), ..default });
+        let mode = |mode| VersionsRequest { mode: Some(mode), ..VersionsRequest::default() };
+        let days = |days| VersionsRequest { days: Some(days), ..VersionsRequest::default() };
+        let space = |space| VersionsRequest { space: Some(space), ..VersionsRequest::default() };
+        let auto = || VersionsRequest { automatic_space: true, ..VersionsRequest::default() };
+        for (request, now, expected) in [
+            (mode(Off), in_mode(On), 1),
+            (mode(Off), in_mode(Present), 1),
+            (mode(Present), in_mode(On), 1),
+            (mode(Present), in_mode(Off), 0),
+            (mode(On), None, 0),
+            (days(29), Some(default), 1),
+            (days(30), Some(default), 0),
+            (days(3650), None, 1),
+            (space(u64::MAX), Some(default), 1),
+            (space(49), limited(50), 1),
+            (space(50), limited(50), 0),
+            (auto(), Some(default), 0),
+            (auto(), limited(100), 0),
+            (auto(), limited(101), 1),
+            (VersionsRequest { days: Some(1), space: Some(1), ..mode(Present) }, Some(default), 3),
+        ] {
+            assert_eq!(losses(&request, now).len(), expected, "{request:?}");
+        }
+    }
 }

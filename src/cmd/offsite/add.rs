@@ -3,6 +3,7 @@
 use super::Access;
 use crate::api::{AddOffsite, OffsiteAdded};
 use crate::atomic_file::Replacement;
+use crate::cmd::confirm::{Effect, confirm};
 use crate::cmd::{Context, absolute};
 use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result};
@@ -50,6 +51,9 @@ pub(super) struct Args {
     /// With --take-over: discard the newer history that the backup has of this data directory
     #[arg(long, requires = "take_over")]
     force: bool,
+    /// Do not ask before a lower --keep, or before --force; a script needs this
+    #[arg(long, short)]
+    yes: bool,
     #[command(flatten)]
     access: Access,
 }
@@ -101,16 +105,22 @@ fn expect_free(root: &Root, path: &Path) -> Result<()> {
     write(path, "").map(drop)
 }
 
-/// Ask a person before one of these stores gets fewer days than it has.
-fn confirm_keep(context: &Context, keep: Option<Keep>, meant: &[&Settings]) -> Result<()> {
-    let Some(Keep::Days(days)) = keep else { return Ok(()) };
-    let is_shorter = meant.iter().any(|store| store.keep.is_none_or(|before| days < before));
-    if !is_shorter || !context.out.is_interactive() {
-        return Ok(());
+/// What these backups lose by the command.
+fn loss(args: &Args, meant: &[&Settings]) -> Option<String> {
+    let mut losses = Vec::new();
+    if let Some(Keep::Days(days)) = args.keep {
+        for backup in meant.iter().filter(|backup| backup.keep.is_none_or(|before| days < before)) {
+            losses.push(format!(
+                "let the backup {} keep only {}, and erase older ones",
+                backup.name,
+                super::kept(days)
+            ));
+        }
     }
-
-    let question = format!("the backup will keep only {}, and delete older ones. Continue?", super::kept(days));
-    if context.out.confirm(&question)? { Ok(()) } else { Err(Error::new(Kind::Failed, "nothing was changed")) }
+    if args.force {
+        losses.push(format!("erase from {} all history that is newer than this data directory", args.store));
+    }
+    (!losses.is_empty()).then(|| losses.join("; and "))
 }
 
 pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
@@ -123,7 +133,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
         None => stores.len() == 1 || old.store == address.to_string(),
     };
     let meant: Vec<&Settings> = stores.iter().filter(is_meant).collect();
-    confirm_keep(context, args.keep, &meant)?;
+    confirm(&context.out, Effect::Loss, args.yes, || Ok(loss(args, &meant)))?;
     let saved_region = meant.first().map(|settings| settings.region.clone());
     let recovery = args.recovery.as_deref().map(absolute).transpose()?;
     // Any other existing file is refused below.

@@ -2,7 +2,8 @@
 
 use super::described;
 use crate::api::OffsitePruned;
-use crate::cmd::{Context, confirm_erasure};
+use crate::cmd::Context;
+use crate::cmd::confirm::{Effect, confirm};
 use crate::error::Result;
 use crate::name::BucketName;
 use crate::terminal::{Measure, Progress};
@@ -25,7 +26,7 @@ pub(super) struct Args {
     /// Say what would be deleted, and delete nothing
     #[arg(long)]
     dry_run: bool,
-    /// Do not ask
+    /// Do not ask; a script needs this
     #[arg(long, short, conflicts_with = "dry_run")]
     yes: bool,
 }
@@ -47,8 +48,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     let mut pruned = request(context, bucket.as_ref(), !args.yes)?;
 
     if let Some(deleted) = all_described(&pruned).filter(|_| !args.yes && !args.dry_run) {
-        let again = format!("wizefs offsite prune --yes {}", args.origin.as_deref().unwrap_or_default());
-        confirm_erasure(context, &format!("{deleted} in the offsite store"), again.trim_end())?;
+        confirm(out, Effect::Loss, args.yes, || Ok(Some(format!("erase {deleted} from the backup"))))?;
         pruned = request(context, bucket.as_ref(), false)?;
     }
 

@@ -112,7 +112,7 @@ impl Node {
         let error = Error::new(Kind::BucketExists, format!("the bucket {} exists already", request.origin));
         Err(error.hint(match in_place::is_possible(&conf) && !conf.originpath.exists() {
             true => format!("choose another name{}", super::identity::if_moved(&conf)),
-            false => format!("choose another name, or delete it first: wizefs delete {}", request.origin),
+            false => "choose another name".to_owned(),
         }))
     }
 

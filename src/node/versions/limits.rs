@@ -34,6 +34,13 @@ pub(super) struct Stuck {
     pub(super) needed_from: u64,
 }
 
+impl Disk {
+    /// The bytes for the versions of a bucket without a limit.
+    pub(super) fn share(self) -> u64 {
+        self.size / 4
+    }
+}
+
 impl Repository {
     pub(super) fn disk(&self) -> Disk {
         let disk = self.folder.ancestors().find_map(|folder| rustix::fs::statvfs(folder).ok());
@@ -47,7 +54,7 @@ impl Repository {
     pub(super) fn budget(&self) -> Budget {
         let (settings, disk) = (self.settings(), self.disk());
         Budget {
-            space: settings.space.unwrap_or(disk.size / 4),
+            space: settings.space.unwrap_or(disk.share()),
             is_capped: settings.is_capped(),
             disk,
             bytes: self.packs.bytes(),

@@ -122,6 +122,7 @@ impl Job<'_> {
             v: api::V,
             bucket: self.name.clone(),
             replaced_bytes,
+            automatic_space: self.repository.disk().share(),
             complete_since_time: since_us.map(api::time_of),
             deleted_bytes,
             snapshots: self.repository.kept_snapshots()?,

@@ -111,7 +111,7 @@ fn without_versions_a_command_saves_unrecorded_bytes_or_warns() {
 fn found_bytes_push_out_no_version_and_are_named_if_they_do_not_fit() {
     run(
         ADOPTED,
-        r#"wizefs bucket versions s --space 4M --days 0; noise 1M old > m/a; first=$(take); echo new > m/a; take
+        r#"wizefs bucket versions s --space 4M --days 0 --yes; noise 1M old > m/a; first=$(take); echo new > m/a; take
         for n in $(seq 9); do noise 500K $n > $back/found$n; done; never 26 wizefs verify s
         noise 500K save > m/b; never 14 wizefs sync --strict 2>&1 | says 'itself: found'; wizefs versions s/b | says yes
         wizefs get a s old --at $first
@@ -190,7 +190,7 @@ fn force_keeps_an_outside_edit_that_it_overwrites_in_an_adopted_folder() {
 fn a_loss_through_webdav_is_a_problem() {
     run(
         PLAIN,
-        r#"wizefs bucket versions s --space 1M; noise 3M > m/large; wizefs sync
+        r#"wizefs bucket versions s --space 1M --yes; noise 3M > m/large; wizefs sync
         curl -sf --unix-socket root/node.sock -X DELETE http://localhost/dav/s/large; eventually has_problem bytes-lost"#,
     );
 }
@@ -262,7 +262,7 @@ fn a_file_that_is_moved_over_one_with_the_same_time_is_not_damage() {
 fn a_found_file_that_is_renamed_pushes_out_no_version() {
     run(
         ADOPTED,
-        r#"wizefs bucket versions s --space 8M --days 0; noise 1500K old > m/a; first=$(take); noise 1500K new > m/a; take
+        r#"wizefs bucket versions s --space 8M --days 0 --yes; noise 1500K old > m/a; first=$(take); noise 1500K new > m/a; take
         noise 4500K > $back/video; mv m/video m/film; take; wizefs stop; wizefs sync; wizefs get a s old --at $first"#,
     );
 }
@@ -301,7 +301,7 @@ fn a_damaged_file_that_is_rewritten_outside_is_kept() {
 fn overwriting_outside_bytes_that_have_no_version_is_a_problem() {
     run(
         ADOPTED,
-        "wizefs bucket versions s --space 1M; noise 3M > $back/large; forge m/large new; eventually has_problem bytes-lost",
+        "wizefs bucket versions s --space 1M --yes; noise 3M > $back/large; forge m/large new; eventually has_problem bytes-lost",
     );
 }
 

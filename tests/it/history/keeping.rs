@@ -152,7 +152,7 @@ fn a_full_disk_refuses_to_overwrite_an_established_file_and_says_what_frees_room
 #[test]
 fn an_established_content_that_cannot_be_kept_is_named_and_fails_a_strict_sync() {
     let root = or_skip!(TestRoot::with_fuse());
-    let script = r#"wizefs bucket versions s --space 1M; noise 3M > m/thesis; noise 3M video > m/video; wizefs sync; advance 1 days
+    let script = r#"wizefs bucket versions s --space 1M --yes; noise 3M > m/thesis; noise 3M video > m/video; wizefs sync; advance 1 days
         echo bad > m/thesis; never 14 wizefs sync --strict 2> said; says s/thesis < said
         { wizefs problems --json || true; } | says '"bytes-lost".*s/thesis'
 

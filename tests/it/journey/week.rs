@@ -339,7 +339,7 @@ impl Week<'_> {
         }
         office.desk().run_args(&["bucket", "hold", office.name(), "Case 17"]).expect(0);
         expect_refused(Typed.delete(office, office.home()), &["Case 17"]);
-        office.desk().run_long(&format!("bucket hold {} --end", office.name())).expect(0);
+        office.desk().run_long(&format!("bucket hold {} --end --yes", office.name())).expect(0);
         let last = status(office.desk())["ledger"]["height"].to_string();
         self.way.delete(office, office.home()).unwrap();
         for machine in &office.machines {

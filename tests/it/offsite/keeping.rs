@@ -5,7 +5,7 @@ use super::{DECRYPTED, drill, with_store};
 #[test]
 fn a_dead_store_takes_no_version_that_is_within_its_days() {
     with_store().shell(
-        "wizefs bucket versions docs --space 3M; noise 20K > letter; wizefs put letter docs; wizefs sync --offsite; then=$(date +%FT%T.%N)
+        "wizefs bucket versions docs --space 3M --yes; noise 20K > letter; wizefs put letter docs; wizefs sync --offsite; then=$(date +%FT%T.%N)
         for n in 1 2 3 4 5; do noise 1M $n > $n; wizefs put $n docs; wizefs sync --offsite; done
         wizefs put a docs/letter; wizefs sync --offsite; rm -r store
 
@@ -54,12 +54,12 @@ fn campaign_a_store_drops_versions_after_its_keep_but_not_within_their_days_or_u
         "{DECRYPTED}; has() {{ decrypted > all; grep -qa $1 all; }}
         days() {{ for day in $(seq $1); do advance 1 days; done; wizefs sync --offsite; }}
         replace() {{ (echo $1; noise 2M $1) | wizefs put - docs/file; wizefs sync --offsite; }}
-        wizefs offsite add store --keep 2; wizefs bucket versions docs --days 4; replace first; replace second
+        wizefs offsite add store --keep 2 --yes; wizefs bucket versions docs --days 4 --yes; replace first; replace second
         advance 400 days; days 2; has first
         days 3; never 1 has first; has second
 
         replace third; wizefs bucket hold docs case; days 7; has second
-        wizefs bucket hold docs --end; days 2; never 1 has second
+        wizefs bucket hold docs --end --yes; days 2; never 1 has second
         wizefs offsite add store --keep all; replace fourth; days 7; has third; wizefs offsite check --read; wizefs problems"
     ));
     drill(&root, 0).0.run("verify").expect(0);
@@ -91,7 +91,7 @@ fn a_copy_of_a_store_that_lacks_its_last_packs_gives_the_snapshot_before_them() 
 #[test]
 fn a_damaged_pack_whose_files_are_present_is_no_loss() {
     with_store().shell(
-        "wizefs bucket versions docs --space 1M; noise 3M > big; wizefs put big docs; wizefs sync --offsite
+        "wizefs bucket versions docs --space 1M --yes; noise 3M > big; wizefs put big docs; wizefs sync --offsite
         printf damage | dd of=$(ls -S store/packs/* | sed -n 1p) bs=1 seek=900000 conv=notrunc
         never 26 wizefs offsite check --read 2> said; grep 'all are sent again' said
 

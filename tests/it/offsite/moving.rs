@@ -22,9 +22,9 @@ fn a_store_is_continued_after_a_move_from_an_old_copy_and_after_another_writer()
 #[test]
 fn versions_that_only_the_store_has_are_not_lost_by_a_change_of_the_store() {
     with_store().shell(
-        "cp -a store old; wizefs bucket versions docs --space 3M
+        "cp -a store old; wizefs bucket versions docs --space 3M --yes
         for n in 1 2 3 4; do noise 1M $n > $n; wizefs put $n docs/big; wizefs sync --offsite; date +%FT%T.%N > time$n; done
-        never 14 wizefs offsite add old; wizefs bucket versions docs --space 1G; wizefs offsite remove --force
+        never 14 wizefs offsite add old; wizefs bucket versions docs --space 1G --yes; wizefs offsite remove --force
         never 14 wizefs get big docs - --at $(cat time1)
         wizefs offsite add store --recovery rescue --take-over; wizefs offsite check
         wizefs get big docs - --at $(cat time1) | cmp - 1",
@@ -105,7 +105,7 @@ fn a_folder_stays_closed_if_its_parent_was_made_again_without_its_acl() {
 fn the_status_does_not_vouch_for_the_versions_of_a_removed_store() {
     let root = with_store();
     root.shell(
-        "wizefs node; wizefs bucket versions docs --space 3M
+        "wizefs node; wizefs bucket versions docs --space 3M --yes
         for n in 1 2 3 4; do noise 1M $n | wizefs put - docs/big; wizefs sync --offsite; done",
     );
     let complete_since =
@@ -151,7 +151,7 @@ fn an_old_copy_of_the_root_discards_the_newer_backup_only_by_force() {
         "cp -a root old; wizefs bucket hold docs 'Case 17'; rm -r root; mv old root
         never 13 wizefs offsite add store --take-over 2> said; grep 'offsite rescue' said
         wizefs --root trial offsite rescue rescue --trial; wizefs --root trial bucket hold docs --json | grep 'Case 17'
-        wizefs offsite add store --take-over --force; wizefs sync --offsite",
+        wizefs offsite add store --take-over --force --yes; wizefs sync --offsite",
     );
 }
 
@@ -163,7 +163,7 @@ fn the_old_machine_discards_the_saves_of_the_rescued_one_only_by_force_and_packa
         wizefs offsite remove --force; never 13 wizefs offsite add store --recovery rescue --take-over
         wizefs offsite rescue rescue docs/newer --to back; cmp a back/newer
 
-        wizefs offsite add store --recovery rescue --take-over --force; wizefs export docs case.zip
+        wizefs offsite add store --recovery rescue --take-over --force --yes; wizefs export docs case.zip
         wizefs witness list --policy > keys; wizefs verify case.zip --export --policy keys &> said || true; grep 'another history' said",
     );
 }

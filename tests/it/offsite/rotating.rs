@@ -29,7 +29,7 @@ fn each_disk_is_a_complete_backup_and_a_swap_sends_only_the_changes() {
     let root = with_two_disks();
     run(
         &root,
-        "wizefs node; wizefs bucket versions docs --space 1M; save big 6M; wizefs sync --offsite; swap; wizefs sync --offsite
+        "wizefs node; wizefs bucket versions docs --space 1M --yes; save big 6M; wizefs sync --offsite; swap; wizefs sync --offsite
         for name in b c d; do
             save $name 100K; wizefs sync --offsite; swap; before=$(bytes store); wizefs sync --offsite 2>&1 | grep 'is away'
             test $(($(bytes store) - before)) -lt 130000; wizefs problems
@@ -62,7 +62,7 @@ fn a_store_needs_its_own_place_and_a_name_to_be_changed_or_removed() {
         &with_two_disks(),
         "never 23 wizefs offsite add store --as three 2> said; grep 'has the store two' said
         never 23 wizefs offsite add third; never 2 wizefs offsite add third --as 'a b'; test ! -e third
-        wizefs offsite add store --keep 365; wizefs offsite | grep -c 'versions for 365 days' | grep -x 1
+        wizefs offsite add store --keep 365 --yes; wizefs offsite | grep -c 'versions for 365 days' | grep -x 1
         never 2 wizefs offsite remove 2> said; grep 'one.*two' said
 
         wizefs offsite remove one; wizefs sync --offsite; wizefs offsite check --read; wizefs problems
@@ -107,8 +107,8 @@ fn an_earlier_notice_does_not_count_for_a_later_erasure() {
 fn a_disk_in_the_drawer_gets_no_shorter_retention() {
     run(
         &with_two_disks(),
-        "never 60 wizefs offsite add store --as one --keep 1; wizefs offsite add store --as one --away 30d
-        wizefs offsite add store --as two --keep 1; wizefs stop; swap; wizefs offsite add store --as two --keep 365",
+        "never 60 wizefs offsite add store --as one --keep 1 --yes; wizefs offsite add store --as one --away 30d
+        wizefs offsite add store --as two --keep 1 --yes; wizefs stop; swap; wizefs offsite add store --as two --keep 365 --yes",
     );
 }
 
@@ -131,7 +131,7 @@ fn a_hold_saves_what_an_intruder_has_erased_from_the_disk_that_returns() {
         wizefs node; wizefs sync --offsite; wizefs bucket hold docs attack; advance 10 days; wizefs sync --offsite
         wizefs get a docs - --at $then | cmp - original
 
-        wizefs bucket hold docs --end; advance 6 days; wizefs sync --offsite; wizefs get a docs - --at $then | cmp - original
+        wizefs bucket hold docs --end --yes; advance 6 days; wizefs sync --offsite; wizefs get a docs - --at $then | cmp - original
         never 1 wizefs problems | grep 'were erased while'",
     );
 }
@@ -149,7 +149,7 @@ fn a_disk_that_returns_keeps_its_ledger_from_before_the_erasure_of_transactions(
         wizefs offsite rescue rescue docs --from store --step $step --to back; cmp original back/a
         wizefs stop; wizefs --root new offsite rescue rescue --from store --step $step; wizefs --root new get a docs - | cmp - original
         never 13 wizefs --root new sync --offsite 2> said; grep 'is from the step' said
-        wizefs --root new offsite add store --take-over --force; wizefs --root new sync --offsite; wizefs --root new stop
+        wizefs --root new offsite add store --take-over --force --yes; wizefs --root new sync --offsite; wizefs --root new stop
         never 14 wizefs offsite rescue rescue docs --from store --step 999 --to none"#,
     );
 }
@@ -230,7 +230,7 @@ fn a_new_disk_gets_the_old_versions_of_one_that_is_never_there_with_it() {
     run(
         &with_two_disks(),
         "wizefs sync --offsite; then=$(date +%FT%T.%N); cp a original; save a; wizefs sync --offsite
-        wizefs bucket versions docs --days 1; wizefs node; for day in 1 2 3; do advance 1 days; done
+        wizefs bucket versions docs --days 1 --yes; wizefs node; for day in 1 2 3; do advance 1 days; done
         wizefs stop; rm -r root; wizefs offsite rescue rescue
 
         wizefs offsite remove one --force; mv drawer lost; mv store drawer; wizefs offsite add store --as three --away 14d

@@ -250,7 +250,7 @@ fn campaign_each_kind_of_restore_reads_a_pack_once_through_a_small_space() {
     let server = or_skip!(Server::start(&root));
     // Each round of saves has its own pack, and touches each folder.
     root.shell(&format!(
-        "{}; wizefs bucket versions docs --space 4M; wizefs mount docs
+        "{}; wizefs bucket versions docs --space 4M --yes; wizefs mount docs
         for round in $(seq 8); do
             for folder in $(seq 20); do mkdir -p new/work/$folder; noise 100K $round $folder > new/work/$folder/$round; done
             cp -a new/work root/mnt/docs; cp -a new/work .; rm -r new; wizefs sync --offsite

@@ -30,7 +30,7 @@ fn outgrown(count: u64) -> TestRoot {
     long_shell(
         &root,
         &format!(
-            "wizefs bucket versions docs --space 40M --days 0
+            "wizefs bucket versions docs --space 40M --days 0 --yes
         for n in $(seq {count}); do
             noise 8M $n > big; sha256sum < big >> sums; wizefs put big docs; wizefs sync --offsite
         done"
@@ -57,14 +57,16 @@ fn campaign_all_versions_come_back_through_a_small_space_also_after_a_rescue() {
     root.shell("mv store away");
     assert!(root.run(&format!("get big docs - --at {first}")).expect(60).stderr.contains("offsite store"));
     root.run_long("offsite remove").expect(60);
-    root.shell("wizefs bucket hold docs Case; never 1 wizefs offsite remove --force; wizefs bucket hold docs --end");
+    root.shell(
+        "wizefs bucket hold docs Case; never 1 wizefs offsite remove --force; wizefs bucket hold docs --end --yes",
+    );
     long_shell(
         &root,
         &format!(
             "{ALL_COME_BACK}; wizefs put a docs/other; wizefs verify --versions; mv away store
         for pack in root/versions/*/0*; do printf XY | dd of=$pack bs=1 seek=100000 conv=notrunc; done
         space=40; all_come_back
-        wizefs bucket versions docs --space 10G; wizefs offsite remove; rm -r store; space=10000; all_come_back"
+        wizefs bucket versions docs --space 10G --yes; wizefs offsite remove; rm -r store; space=10000; all_come_back"
         ),
     );
 }
@@ -97,7 +99,7 @@ fn campaign_packs_that_only_the_store_has_are_erased_or_reported_as_lost() {
 fn campaign_a_file_that_is_larger_than_the_space_is_sent_in_turns() {
     let root = with_store();
     root.shell(
-        "wizefs bucket versions docs --space 20M; noise 50M > big; wizefs put big docs; wizefs sync --offsite --strict",
+        "wizefs bucket versions docs --space 20M --yes; noise 50M > big; wizefs put big docs; wizefs sync --offsite --strict",
     );
     root.shell("wizefs offsite add store --every 1s; noise 50M new > big; wizefs put big docs");
     eventually("the node to send it", || {
@@ -119,7 +121,7 @@ fn campaign_a_block_that_is_too_large_for_another_machine_is_rescued() {
 #[test]
 fn a_busy_file_leaves_room_for_other_saves_while_the_store_is_away() {
     with_store().shell(
-        "wizefs bucket versions docs --space 8M; wizefs node; mv store away
+        "wizefs bucket versions docs --space 8M --yes; wizefs node; mv store away
         for n in $(seq 24); do noise 500K $n > db; wizefs put db docs; noise 20K $n > letter; wizefs put letter docs; wizefs sync; done
         wizefs versions docs/letter --json | never 1 grep '\"kept\":false'
 
@@ -139,7 +141,7 @@ fn a_rescued_root_keeps_each_version_of_a_busy_file() {
 fn a_snapshot_keeps_its_permissions_when_the_space_is_full() {
     let root = or_skip!(TestRoot::with_fuse());
     root.shell(
-        "wizefs create docs --mount; wizefs bucket versions docs --space 1M
+        "wizefs create docs --mount; wizefs bucket versions docs --space 1M --yes
         wizefs offsite add store --recovery rescue; wizefs sync --offsite; mv store away
         noise 3M | split --bytes 4000 --suffix-length 3 - root/mnt/docs/
         never 60 wizefs sync --offsite; wizefs status --json > status

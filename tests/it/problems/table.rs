@@ -337,20 +337,20 @@ rows! {
     no_space_for_versions {
         code: "versions-missing",
         subject: "docs",
-        cause: "wizefs bucket versions docs --space 1M; noise 3M > big; wizefs put big docs",
+        cause: "wizefs bucket versions docs --space 1M --yes; noise 3M > big; wizefs put big docs",
         repair: "follow 'wizefs bucket versions docs --space auto'",
     }
     old_versions_dropped {
         code: "versions-dropped",
         subject: "docs",
-        cause: "wizefs bucket versions docs --space 2M --days 0; for n in $(seq 12); do noise 200K $n > f; wizefs put f docs; done",
+        cause: "wizefs bucket versions docs --space 2M --days 0 --yes; for n in $(seq 12); do noise 200K $n > f; wizefs put f docs; done",
         repair: "acknowledge",
     }
     outside_file_without_room_for_a_version {
         code: "bytes-lost",
         subject: "docs",
         prepare: needs_fuse,
-        cause: "wizefs bucket versions docs --space 1M; noise 3M > root/buckets/docs/data/big; wizefs mount docs; rm root/mnt/docs/big",
+        cause: "wizefs bucket versions docs --space 1M --yes; noise 3M > root/buckets/docs/data/big; wizefs mount docs; rm root/mnt/docs/big",
         repair: "advises 'check these files'; acknowledge",
     }
     rotten_old_version {

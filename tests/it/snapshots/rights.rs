@@ -42,7 +42,7 @@ fn a_file_that_no_snapshot_has_is_private_where_acls_are_used() {
 #[test]
 fn full_packs_keep_the_known_rights_and_reopen_nothing() {
     with_acls(
-        r#"mkdir -m 750 m/a m/b; setfacl -m u:1234:rx m/a m/b; noise 3000000 > m/big; take; rm m/big; take; wizefs bucket hold s case; wizefs bucket versions s --space 1M
+        r#"mkdir -m 750 m/a m/b; setfacl -m u:1234:rx m/a m/b; noise 3000000 > m/big; take; rm m/big; take; wizefs bucket hold s case; wizefs bucket versions s --space 1M --yes
         setfacl -x u:1234 m/a; at=$(take); rmdir m/b
         wizefs restore s --at $at 2>&1 | grep 'is as it was'; never 1 has_acl m/a; has_acl m/b"#,
     );

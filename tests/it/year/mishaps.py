@@ -143,7 +143,7 @@ def hold(office: Office) -> None:
         for command in ["forget --content docs --yes", "bucket versions docs off --yes"]:
             result = machine.wizefs(*command.split(), check=False)
             require(result.returncode and "Case 17" in result.stderr, "saves", f"the hold allows {result}")
-    office.site.server.wizefs("bucket", "hold", "docs", "--end")
+    office.site.server.wizefs("bucket", "hold", "docs", "--end", "--yes")
 
 
 def erasure(office: Office) -> None:
