@@ -3,6 +3,7 @@
 //! Nothing here knows a node. `features/offsite` sends, checks and rescues, and `node/versions/remote.rs` fetches packs.
 
 pub(crate) mod accounts;
+pub(crate) mod apart;
 mod cipher;
 pub(crate) mod credentials;
 mod disk_thread;

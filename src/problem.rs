@@ -89,6 +89,7 @@ impl Code {
     pub(crate) const BACKUP_INCOMPLETE: Code = acceptable(warning("backup-incomplete", "offsite"));
     pub(crate) const BACKUP_LOCKED: Code = acceptable(warning("backup-locked", "offsite"));
     pub(crate) const BACKUP_ERASING: Code = acceptable(warning("backup-erasing", "offsite"));
+    pub(crate) const BACKUP_WITHOUT_RECOVERY: Code = warning("backup-without-recovery", "offsite");
     pub(crate) const BACKUP_UNCHECKED: Code = warning("backup-unchecked", "offsite");
 
     pub(crate) const WITNESS_FAILED: Code = warning("witness-failed", "witness");

@@ -187,6 +187,15 @@ pub(crate) struct OffsiteAdded {
     pub(crate) recovery: String,
 }
 
+/// The recovery file of all stores.
+#[derive(Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct OffsiteRecovery {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// Its text. It opens all files and keys.
+    pub(crate) recovery: String,
+}
+
 /// `wizefs offsite check`.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct OffsiteChecked {

@@ -23,6 +23,8 @@ pub(crate) const PENDING_FILE: &str = "step";
 pub(crate) const OUTBOX: &str = "outbox";
 /// Says why the last node has stopped before all was uploaded.
 pub(crate) const UNSENT_FILE: &str = "unsent";
+/// Exists from the making of a key until its recovery file is handed out.
+pub(crate) const UNSAVED_FILE: &str = "recovery-unsaved";
 /// The version of the file.
 const FORMAT: u32 = 2;
 /// The name of a store that was added without one.

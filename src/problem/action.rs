@@ -58,6 +58,8 @@ pub(crate) enum Action {
         user: String,
     },
     AddBackup,
+    /// Save the recovery file of the backups.
+    SaveRecovery,
     BackUp,
     /// Check the offsite stores; with `read`, every byte of them.
     CheckBackup {
@@ -99,7 +101,7 @@ impl fmt::Display for Action {
             Action::SetVersions { bucket } => write!(f, "bucket versions {bucket}"),
             Action::Fix => f.write_str("doctor --fix"),
             Action::SetRole { user } => write!(f, "user set {user} --role write"),
-            Action::AddBackup => f.write_str("offsite add --help"),
+            Action::AddBackup | Action::SaveRecovery => f.write_str("offsite add --help"),
             Action::BackUp => f.write_str("sync --offsite"),
             Action::CheckBackup { read } => write!(f, "offsite check{}", if *read { " --read" } else { "" }),
             Action::AddWitness => f.write_str("witness --help"),
@@ -130,6 +132,7 @@ impl Action {
             Action::Fix,
             Action::SetRole { user: "ann".to_owned() },
             Action::AddBackup,
+            Action::SaveRecovery,
             Action::BackUp,
             Action::CheckBackup { read: true },
             Action::AddWitness,

@@ -1,11 +1,13 @@
 //! `wizefs offsite add`.
 
 use super::Access;
-use crate::api::{AddOffsite, OffsiteAdded};
+use crate::api::{AddOffsite, OffsiteAdded, OffsiteRecovery};
 use crate::atomic_file::Replacement;
+use crate::client::Client;
 use crate::cmd::{Context, absolute};
 use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result};
+use crate::offsite::apart;
 use crate::offsite::recovery::Recovery;
 use crate::offsite::settings::{self, Settings};
 use crate::root::{Root, container};
@@ -29,7 +31,7 @@ pub(super) struct Args {
     /// An S3 bucket with a new prefix, as https://HOST/BUCKET/PREFIX or https://BUCKET.HOST/PREFIX; or a folder
     #[arg(value_name = "URL|DIR")]
     store: String,
-    /// Write the recovery file here. Nothing comes back without it
+    /// Write the recovery file here, outside all backups. Nothing comes back without it
     #[arg(long, value_name = "FILE")]
     recovery: Option<PathBuf>,
     /// The name of the backup. A new name adds a further one [default: main]
@@ -113,6 +115,20 @@ fn confirm_keep(context: &Context, keep: Option<Keep>, meant: &[&Settings]) -> R
     if context.out.confirm(&question)? { Ok(()) } else { Err(Error::new(Kind::Failed, "nothing was changed")) }
 }
 
+/// Add the backup, and write its recovery file.
+fn add(client: &Client, request: &AddOffsite, recovery: Option<&Path>) -> Result<OffsiteAdded> {
+    let mut added: OffsiteAdded = client.call(Method::PUT, "/v1/offsite", Some(request))?;
+    let text = zeroize::Zeroizing::new(std::mem::take(&mut added.recovery));
+    let Some(path) = recovery else { return Ok(added) };
+
+    let failed = |e| Error::io(Kind::Failed, format!("cannot write {}", path.display()), &e);
+    let saved = write(path, &text).and_then(|file| file.commit(path).map_err(failed));
+    saved.map_err(|error| error.hint("the store is added; run this again with another --recovery FILE"))?;
+    // The node learns only now that the file is saved.
+    let _: OffsiteRecovery = client.call(Method::POST, "/v1/offsite/recovery", None::<&()>)?;
+    Ok(added)
+}
+
 pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     let root = Root::new(&context.config()?.root);
     let address = super::address(&args.store)?;
@@ -126,6 +142,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     confirm_keep(context, args.keep, &meant)?;
     let saved_region = meant.first().map(|settings| settings.region.clone());
     let recovery = args.recovery.as_deref().map(absolute).transpose()?;
+    recovery.iter().try_for_each(|path| apart::check_recovery_place(&root, path, Some(&address)))?;
     // Any other existing file is refused below.
     let earlier =
         recovery.as_deref().filter(|path| is_new && path.is_file()).and_then(|path| Recovery::read(path).ok());
@@ -159,14 +176,8 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
         keep_all: args.keep == Some(Keep::All),
         recovery: earlier.map(|earlier| earlier.to_text().to_string()),
     };
-    let mut added: OffsiteAdded = context
-        .with_lasting_node(&ListenArgs::default(), |client| client.call(Method::PUT, "/v1/offsite", Some(&request)))?;
-    let text = zeroize::Zeroizing::new(std::mem::take(&mut added.recovery));
-    if let Some(path) = &recovery {
-        let failed = |e| Error::io(Kind::Failed, format!("cannot write {}", path.display()), &e);
-        let saved = write(path, &text).and_then(|file| file.commit(path).map_err(failed));
-        saved.map_err(|error| error.hint("the store is added; run this again with another --recovery FILE"))?;
-    }
+    let added =
+        context.with_lasting_node(&ListenArgs::default(), |client| add(client, &request, recovery.as_deref()))?;
     let has_new_place = !is_new && stores.iter().all(|old| old.store != added.store);
     if added.new && has_new_place && recovery.is_none() {
         context

@@ -27,10 +27,12 @@ pub(crate) fn routes() -> Routes {
     let pruning = about("Delete objects before their 30 days are over")
         .query::<PruneQuery>()
         .lines::<Working<api::OffsitePruned>>();
+    let handing = about("Hand out the recovery file, which then counts as saved").reply::<api::OffsiteRecovery>();
     Routes::new()
         .get("/v1/offsite", Need::Owner, status, about("What the offsite store has").reply::<api::OffsiteStatus>())
         .put("/v1/offsite", Need::Owner, Changes::NoBucket, add, adding)
         .delete("/v1/offsite", Need::Owner, Changes::NoBucket, remove, removing.lines::<Working<api::OffsiteRemoved>>())
+        .post("/v1/offsite/recovery", Need::Owner, Changes::NoBucket, recovery, handing)
         .post("/v1/offsite/sync", Need::Owner, Changes::NoBucket, sync, sending)
         .post("/v1/offsite/prune", Need::Owner, Changes::NoBucket, prune, pruning)
         .post("/v1/offsite/flush", Need::Owner, Changes::NoBucket, flush, flushing)
@@ -83,6 +85,10 @@ async fn status(State(node): Shared) -> Response {
 
 async fn add(State(node): Shared, _: InPerson, sent: Sent) -> Response {
     answer(move || Offsite::of(&node).add(&sent.json()?).map(Warned::of)).await
+}
+
+async fn recovery(State(node): Shared, _: InPerson) -> Response {
+    answer(move || Offsite::of(&node).hand_out_recovery()).await
 }
 
 async fn remove(State(node): Shared, _: InPerson, QueryParams(query): QueryParams<RemoveQuery>) -> Response {

@@ -7,13 +7,13 @@ use crate::api::{self, AddOffsite, OffsiteAdded};
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
 use crate::node::versions::Versions;
+use crate::offsite::apart::{self, resolved};
 use crate::offsite::credentials::Credentials;
 use crate::offsite::recovery::Recovery;
 use crate::offsite::settings::{self, Address, Settings};
 use crate::offsite::{Deleted, Slot, Stop, Store, Table, identity, notes};
 use crate::warning::{self, Warning};
 use crate::web::Certificates;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// What `add` does with a place.
@@ -25,12 +25,6 @@ enum Addition {
     Reattached,
     /// It changes only the settings.
     Changed,
-}
-
-/// A path without links, even if its end does not exist yet.
-fn resolved(path: &Path) -> PathBuf {
-    let resolve = |above: &Path| Some(above.canonicalize().ok()?.join(path.strip_prefix(above).ok()?));
-    path.ancestors().find_map(resolve).unwrap_or_else(|| path.to_owned())
 }
 
 fn in_use(address: &Address) -> Error {
@@ -188,6 +182,10 @@ impl Offsite<'_> {
         let (mut settings, key) = self.requested(request, old.as_ref())?;
         let (backup, address, recovery) = (self.at(settings.slot), settings.address()?, self.recovery_for(request)?);
 
+        if old.as_ref().is_none_or(|old| old.store != settings.store) {
+            apart::check_backup_place(&address, &recovery)?;
+        }
+
         let stop = backup.until_stopping();
         let mut store = Store::new(&settings, key.as_ref(), &recovery, Arc::clone(&stop))?;
         let addition = self.judge_place(request, old.as_ref(), (&settings, &store))?;
@@ -199,7 +197,12 @@ impl Offsite<'_> {
         let mut warnings = Vec::from_iter(probe(&mut store, &mut settings, addition)?);
 
         let is_first = !settings::is_set(root);
-        let save = || backup.save(&settings, key.as_ref(), &recovery, old.is_none());
+        let save = || {
+            if is_first && request.recovery.is_none() {
+                settings::save_secret(root, Slot::FIRST, settings::UNSAVED_FILE, &[])?;
+            }
+            backup.save(&settings, key.as_ref(), &recovery, old.is_none())
+        };
         match addition {
             Addition::New => backup.begin(&store, &address, &stop, save)?,
             Addition::Reattached => warnings.extend(backup.reattach(&store, &stop, takeover_of(request), save)?),
@@ -226,6 +229,15 @@ impl Offsite<'_> {
             keep: settings.keep,
             store: settings.store,
         })
+    }
+
+    /// Hand out the recovery file to a client that saves it, or has just done so.
+    pub(super) fn hand_out_recovery(&self) -> Result<api::OffsiteRecovery> {
+        let (root, _changing) = (self.node.root(), self.state.changing.lock());
+        self.expect_any()?;
+        let recovery = Recovery::load(root)?.to_text().to_string();
+        settings::remove_file(root, Slot::FIRST, settings::UNSAVED_FILE)?;
+        Ok(api::OffsiteRecovery { v: api::V, recovery })
     }
 }
 

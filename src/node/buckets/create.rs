@@ -47,6 +47,9 @@ impl Node {
     ) -> Result<api::Created> {
         let kind = request.kind.unwrap_or_else(|| BucketKind::of_name(&request.origin));
         Excluder::of(self, &request.origin).expect_possible(kind, &request.exclude)?;
+        if let Some(file) = request.recovery.as_deref().filter(|_| Rescue::of_request(request).is_none()) {
+            crate::offsite::apart::check_recovery_place(&self.root, file, None)?;
+        }
         let _running = self.imports.begin(&request.origin);
         let is_new_copy = request.passphrase.is_some() && !self.registry.lock().contains(&request.origin);
         // This reads every folder, so it comes before the lock.

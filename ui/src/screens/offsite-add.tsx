@@ -1,8 +1,8 @@
 // The form that sets up the offsite store. It ends by saving the recovery file.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { OffsiteAdded, OffsiteStore } from '../api-types.ts';
-import { Failure, Silence, ask } from '../api.ts';
+import type { OffsiteAdded, OffsiteRecovery, OffsiteStore } from '../api-types.ts';
+import { Failure, Silence, ask, post } from '../api.ts';
 import { Tick } from '../form.tsx';
 import { Dialog, Trouble, useWork } from '../parts.tsx';
 import { saveAs } from '../save.ts';
@@ -27,6 +27,10 @@ export const problemOf = (failure: { kind: string }, store: string): string => {
   if (kind === 'unauthorised' && !isS3(store)) return words.add.notWritable;
   return words.problems[kind as keyof typeof words.problems] ?? words.problems.failed;
 };
+
+/** Until this is done, the node reports a problem. */
+export const saveRecovery = async (): Promise<void> =>
+  saveAs(FILE, (await post<OffsiteRecovery>('/v1/offsite/recovery')).recovery);
 
 const MOST_BYTES = 64 << 10;
 
@@ -150,7 +154,7 @@ export const StoreForm = ({ of, names, done, close }: Props): JSX.Element => {
   const [continues, setContinues] = useState(false);
   const [takesOver, setTakesOver] = useState(false);
   const [added, setAdded] = useState<(OffsiteAdded & Warned) | null>(null);
-  if (added) return <Recovery added={added} close={close} />;
+  if (added) return <Recovery added={added} done={done} close={close} />;
 
   const send = (event: Event): void => {
     event.preventDefault();
@@ -196,13 +200,18 @@ export const StoreForm = ({ of, names, done, close }: Props): JSX.Element => {
   );
 };
 
+type RecoveryProps = { added: OffsiteAdded & Warned; done: () => void; close: () => void };
+
 /** For a new store, the dialog does not close without saving the file. */
-const Recovery = ({ added, close }: { added: OffsiteAdded & Warned; close: () => void }): JSX.Element => {
+const Recovery = ({ added, done, close }: RecoveryProps): JSX.Element => {
   const [isSaved, setSaved] = useState(!added.new);
-  const save = (): void => {
-    saveAs(FILE, added.recovery ?? '');
-    setSaved(true);
-  };
+  const { failure, run } = useWork();
+  const save = (): void =>
+    run(async () => {
+      await saveRecovery();
+      setSaved(true);
+      done();
+    });
   const leave = (): void => {
     if (!isSaved) save();
     close();
@@ -215,6 +224,7 @@ const Recovery = ({ added, close }: { added: OffsiteAdded & Warned; close: () =>
       {added.present.length > 0 && <p>{words.add.present(added.present.join(', '))}</p>}
       <Warnings of={added.warning_list} />
       <p>{words.add.rescue}</p>
+      <Trouble failure={failure} />
       <div class="row">
         <button type="button" class="main" onClick={save}>
           {words.add.keep}

@@ -12,6 +12,7 @@ import { wanted, work } from '../past.ts';
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
 import { care } from '../texts/care.ts';
+import { saveRecovery } from './offsite-add.tsx';
 import { connect } from './recording.tsx';
 import { WITNESSES } from './witnesses.tsx';
 
@@ -70,6 +71,8 @@ const carryOut = (action: RemedyAction): Promise<unknown> => {
         method: 'PUT',
         json: { role: 'write' },
       });
+    case 'save-recovery':
+      return saveRecovery();
     case 'back-up':
       return all('/v1/offsite/sync?list=true', { method: 'POST' });
     case 'check-backup':

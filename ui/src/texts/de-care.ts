@@ -46,6 +46,7 @@ export const advice: typeof en.advice = {
   'backup-locked': 'Prüfen Sie die Löschrechte und die Aufbewahrungssperre des Sicherungsziels.',
   'backup-erasing':
     'Wenn niemand diese Löschung angeordnet hat, sperren Sie den Ordner unter Versionen gegen Löschen, und holen Sie die Dateien zurück.',
+  'backup-without-recovery': 'Speichern Sie sie jetzt. Ohne sie lässt sich nichts aus der Sicherung wiederherstellen.',
   'backup-unchecked': 'Schließen Sie die Sicherung an, und testen Sie sie.',
   'witness-failed': 'Prüfen Sie die Verbindung, und fragen Sie den Zeugen erneut.',
   'witness-conflict': 'Bewahren Sie den Beleg auf, und fragen Sie den Besitzer des anderen Computers.',
@@ -92,6 +93,10 @@ export const actions: typeof en.actions = {
     'Das Token von {} kann dann Dateien lesen und ändern, aber keine Versionen mehr löschen und keine Einstellungen ändern.',
   ],
   'add-backup': ['Sicherung einrichten'],
+  'save-recovery': [
+    'Wiederherstellungsdatei speichern',
+    'Sie öffnet alle Ihre Sicherungen. Bewahren Sie sie getrennt von diesem Computer und von den Sicherungen auf.',
+  ],
   'back-up': ['Jetzt sichern', 'wizefs sendet alles, was den angeschlossenen Sicherungen fehlt.'],
   'check-backup': [
     'Sicherung testen',

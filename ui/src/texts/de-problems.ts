@@ -47,6 +47,7 @@ export const health: typeof en.health = {
     'backup-incomplete': 'Die Sicherung ist unvollständig',
     'backup-locked': 'Alte Daten lassen sich nicht aus der Sicherung löschen',
     'backup-erasing': 'Gelöschte Daten verschwinden bald aus einer Sicherung, die nicht angeschlossen war',
+    'backup-without-recovery': 'Die Wiederherstellungsdatei der Sicherung wurde nie gespeichert',
     'backup-unchecked': 'Die Sicherung konnte nicht geprüft werden',
     'witness-failed': 'Ein Zeuge bestätigt die Zeit nicht',
     'witness-conflict': 'Ein bezeugter Computer hat zwei Protokolle vorgelegt',

@@ -43,6 +43,7 @@ export const advice = {
   'backup-locked': 'Check the permission to delete, and the retention lock of the destination.',
   'backup-erasing':
     'If nobody has ordered this erasure, put the folder under a hold, and get the files back from that backup.',
+  'backup-without-recovery': 'Save it now. Nobody can restore from the backup without it.',
   'backup-unchecked': 'Connect the backup, and test it.',
   'witness-failed': 'Check the network, and ask the witness again.',
   'witness-conflict': 'Keep the evidence, and ask the owner of the other computer whether it was restored.',
@@ -87,6 +88,7 @@ export const actions: Record<RemedyAction['do'], [string, string?]> = {
     'The token of {} can then read and change files, and can no longer erase history or change settings.',
   ],
   'add-backup': ['Set up backup'],
+  'save-recovery': ['Save recovery file', 'It opens all your backups. Keep it away from this computer and from them.'],
   'back-up': ['Back up now', 'wizefs sends everything that the connected backups lack.'],
   'check-backup': [
     'Test backup',

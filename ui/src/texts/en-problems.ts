@@ -46,6 +46,7 @@ export const health = {
     'backup-incomplete': 'The backup is incomplete',
     'backup-locked': 'Old data cannot be deleted from the backup',
     'backup-erasing': 'Erased data will soon be deleted from a backup that was away',
+    'backup-without-recovery': 'The recovery file of the backup was never saved',
     'backup-unchecked': 'The backup could not be checked',
     'witness-failed': 'A witness does not confirm the time',
     'witness-conflict': 'A witnessed node has shown two histories',
