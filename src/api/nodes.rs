@@ -238,7 +238,7 @@ pub struct Repaired {
     pub bucket: crate::name::BucketName,
     /// The files that were damaged or missing, and have the recorded content again.
     pub repaired: Vec<super::WirePath>,
-    /// The folder with the bytes that were replaced, on the machine that has answered.
+    /// The folder with the replaced bytes that could not become versions, on the machine that has answered.
     #[serde(default)]
     pub(crate) saved: Option<String>,
     /// Files that did not come through wizefs. They stay as they are.

@@ -16,8 +16,8 @@ use std::path::PathBuf;
 #[command(after_help = "\
 Compares the files with the ledger, and takes the content of damaged and missing ones from the stored versions, or else from the \
 other machines of the cluster. For a whole bucket, it then heals the stored versions from the files. Other files that were changed \
-outside wizefs stay as they are, and the command then exits with code 26. The bytes that are replaced are saved below \
-ROOT/replaced first.
+outside wizefs stay as they are, and the command then exits with code 26. The bytes that are replaced become a version, \
+or else are saved in replaced/ in the data directory.
 
 Examples:
   wizefs repair docs/a.txt                one file

@@ -42,6 +42,7 @@ mod retention;
 mod retrieval;
 mod room;
 mod rows;
+mod saved_files;
 mod sender;
 mod settings;
 mod shortfall;

@@ -14,8 +14,8 @@ use crate::node::{Node, Replaced, errors};
 use std::collections::BTreeSet;
 use wizefs_fs::{AnyBucket, BucketPath};
 
-/// Compare a path with the ledger, and replace damaged and missing files. New files stay, and so do foreign ones that programs have written. What is replaced is saved
-/// below `ROOT/replaced` first. A file that fails keeps no other from its repair.
+/// Compare a path with the ledger, and replace damaged and missing files. New files stay, and so do foreign ones that programs have written. What is replaced becomes a version,
+/// or else stays below `ROOT/replaced`. A file that fails keeps no other from its repair.
 ///
 /// # Errors
 /// As [`super::run`]; [`Kind::Unsupported`] if a node that is alone does not keep a content; [`Kind::Unreachable`].
@@ -76,6 +76,7 @@ pub(crate) fn repair(node: &Node, name: &BucketName, path: &BucketPath) -> Resul
     }
     failures.extend(repairs.finish().err());
     failures.extend(node.seal_or_keep().err());
+    Versions::of(node).drop_saved_versions(&bucket.id, &replaced);
     // The files are right now, so they can heal the packs.
     let checked = path.is_root().then(|| Versions::of(node).check(name, &unwatched)).transpose();
     let versions = checked

@@ -1,4 +1,4 @@
-//! `repair` stores only the recorded content, and first saves the bytes that it replaces.
+//! `repair` stores only the recorded content, and keeps the bytes that it replaces until they are erased.
 
 use crate::cluster::machines;
 use crate::encrypted::{WORD, grep};
@@ -10,6 +10,13 @@ use std::path::Path;
 
 fn saved(reply: &Value, path: &str) -> String {
     fs::read_to_string(Path::new(reply["saved"].as_str().unwrap()).join(path)).unwrap()
+}
+
+/// The newest version of a file that was changed outside wizefs.
+fn replaced_version(root: &TestRoot, path: &str) -> String {
+    let log = root.run(&format!("log docs/{path} --json")).expect(0).json_lines();
+    let foreign = log.iter().find(|line| line["cause"] == "foreign").unwrap();
+    root.run(&format!("get {path} docs - --at {}", foreign["txid"].as_str().unwrap())).stdout
 }
 
 #[test]
@@ -26,7 +33,7 @@ fn an_edit_that_is_repaired_is_saved_and_what_is_left_is_named() {
     let repaired = roots[0].run_long("repair docs --json").expect(26).json();
     assert_eq!(repaired["repaired"].as_array().unwrap().len(), 4, "{repaired}");
     assert_eq!(repaired["foreign"][0]["path"], "new");
-    assert_eq!(saved(&repaired, "report"), "draft\na day of work\n");
+    assert_eq!(replaced_version(&roots[0], "report"), "draft\na day of work\n");
     assert_eq!(saved(&repaired, "link"), "own\n");
     assert_eq!(fs::read_to_string(tree.join("link")).unwrap(), "draft\n");
     roots[0].run_long("accept docs/new").expect(0);
@@ -38,7 +45,7 @@ fn an_edit_that_is_repaired_is_saved_and_what_is_left_is_named() {
     assert_eq!(saved(&repaired, "report"), "edited in the copy");
 
     // Nothing is replaced that cannot be saved.
-    shell(&roots[0].path(""), "mv replaced earlier; touch replaced");
+    shell(&roots[0].path(""), "rm -rf replaced; touch replaced");
     fs::write(tree.join("report"), "more work").unwrap();
     assert!(roots[0].run_long("repair docs --quiet").expect(1).stderr.contains("cannot save docs/report"));
     assert_eq!(fs::read_to_string(tree.join("report")).unwrap(), "more work");
@@ -56,7 +63,7 @@ fn only_the_right_copy_is_restored_in_each_kind_of_bucket() {
     for (name, flags, damage) in
         [("safe", "--encrypt --passfile pass --mount", flip), ("plain", "", flip), ("packed.zip", "", repack)]
     {
-        root.run(&format!("create {name} {flags}")).expect(0);
+        root.run(&format!("create {name} --versions off {flags}")).expect(0);
         root.run(&format!("put right {name}/a")).expect(0);
         let time = || fs::metadata(root.path("buckets/plain/data/a")).and_then(|file| file.modified()).ok();
         let recorded = time();
@@ -108,7 +115,62 @@ fn the_right_copy_of_a_foreign_file_is_the_one_from_before() {
     root.run("sync").expect(0);
     root.run("repair docs/a --from foreign").expect(1);
     let restored = root.run("repair docs/a --from right --json").expect(0).json();
-    assert_eq!(saved(&restored, "a"), "forged\nmore\n");
+    assert_eq!((replaced_version(&root, "a").as_str(), &restored["saved"]), ("forged\nmore\n", &Value::Null));
     root.run("verify docs").expect(0);
     root.run("unmount docs").expect(0);
+}
+
+/// `undo BUCKET/PATH TEXT` writes a text into a file behind the mount, and repairs the file.
+const UNDO: &str = r#"
+    echo good > good
+    undo() {
+        wizefs put good $1
+        echo $2 > root/buckets/${1%%/*}/data/${1#*/}
+        wizefs repair $1 --from good
+    }
+    has() { grep -rqs -D skip $1 root; }
+    lacks() { test -z "$(grep -rls -D skip $1 root)"; }
+"#;
+
+#[test]
+fn what_a_repair_replaces_is_a_version_and_is_erased_as_one() {
+    TestRoot::new().shell(&format!(
+        r#"{UNDO}
+        wizefs create docs
+        wizefs put good docs/a
+        echo secret-text > root/buckets/docs/data/a
+        wizefs repair docs
+        test -z "$(ls root/replaced)"
+        has secret-text
+        wizefs forget --yes --content docs/a
+        lacks secret-text"#
+    ));
+}
+
+#[test]
+fn an_erasure_takes_the_saved_files_that_it_names_and_no_others() {
+    TestRoot::new().shell(&format!(
+        "{UNDO}
+        wizefs create docs --versions off
+        wizefs create more --versions off
+        undo docs/d/a secret-early
+        wizefs sync
+        then=$(date +%FT%T.%N)
+        undo docs/d/a secret-late
+        undo docs/d/ab secret-beside
+        undo more/d/a secret-elsewhere
+
+        wizefs forget --content docs/d/a --dry-run | grep 'would erase 2 '
+        has secret-early
+        wizefs forget --yes --content docs/d/a --before $then
+        lacks secret-early
+        has secret-late
+        wizefs forget --yes --content docs/d/a
+        lacks secret-late
+        has secret-beside
+
+        wizefs delete docs --yes
+        lacks secret-beside
+        has secret-elsewhere"
+    ));
 }

@@ -46,7 +46,11 @@ fn a_machine_that_is_alone_repairs_its_files() {
         root.run(if flags.contains("pass") { "mount docs --passfile pass" } else { "node" }).expect(0);
         root.run("verify docs").expect(26);
         let repaired = root.run("repair docs --json").expect(0).json();
-        assert!(repaired["repaired"].as_array().unwrap().len() == 1 && repaired["saved"].is_string(), "{repaired}");
+        assert!(
+            repaired["repaired"].as_array().unwrap().len() == 1
+                && repaired["saved"].is_string() == flags.contains("lz"),
+            "{repaired}"
+        );
         assert_eq!(verify(&root), (0, 0));
         root.run("get a docs now").expect(0);
         assert!(fs::read(root.outside().join("now")).unwrap() == version.content, "{flags}");

@@ -100,7 +100,7 @@ test('an encrypted folder waits for its passphrase, and takes only the right cop
   await page.getByText('This copy is not what was recorded either').waitFor();
   assert.equal(node.code('verify', 'safe'), 26);
   await choose('Upload a good copy', right);
-  await page.getByText('The bytes that were there before are saved in').waitFor();
+  await page.getByText('The recorded content is restored').waitFor();
   assert.deepEqual(await look(page, 'restored'), []);
   assert.equal(node.run('get', 'a.txt', 'safe', '-'), readFileSync(right, 'utf8'));
 });

@@ -311,7 +311,7 @@ test('a machine that is alone repairs a damaged and a missing file', async (t) =
   await page.locator('li', { hasText: 'b.txt' }).waitFor({ state: 'detached' });
   await page.getByRole('link', { name: 'a.txt' }).click();
   await button(page.locator('aside'), 'Repair').click();
-  await says(page, 'The bytes that were there before are saved');
+  await says(page, 'The recorded content is restored');
   await page.locator('pre', { hasText: 'right' }).waitFor();
   assert.equal(node.code('verify', 'case'), 0);
 });

@@ -164,7 +164,11 @@ impl Repairs<'_> {
             Some(Content::File { size, hashes: Some(Hashes { blake3, .. }), .. }) => {
                 match self.other_name(&fs, &rights, (&stored, blake3)) {
                     Some(other) => save().and_then(|()| write(Source::Link(&other, *blake3)).map_err(failed))?,
-                    None => self.write_content(path, Wanted { size: *size, blake3: *blake3 }, save, write)?,
+                    None => {
+                        let versions = Versions::of(self.copies.node);
+                        let keep = || save().map(|()| versions.keep_before_repair(&self.bucket.id, &fs, &stored));
+                        self.write_content(path, Wanted { size: *size, blake3: *blake3 }, keep, write)?
+                    }
                 }
             }
         };

@@ -7,6 +7,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
 use crate::node::chain::marks::Marks;
 use crate::node::copies::Copies;
+use crate::node::versions::Versions;
 use crate::node::{Node, OpenBucket, errors};
 use sha2::{Digest, Sha256};
 use std::cell::RefCell;
@@ -108,7 +109,11 @@ impl<'n> FromCopy<'n> {
                 true => *blake3.finalize().as_bytes() == hashes.blake3,
                 false => self.is_content(&hashes, sha256.finalize().into()),
             };
-            if is_recorded { replaced.save(&fs.stored(), &stored_path) } else { Err(self.refusal(path, &stored_path)) }
+            if !is_recorded {
+                return Err(self.refusal(path, &stored_path));
+            }
+            let saved = replaced.save(&fs.stored(), &stored_path);
+            saved.map(|()| Versions::of(self.node).keep_before_repair(&self.bucket.id, &fs.stored(), &stored_path))
         };
         let mut hashing = Hashing { content: &mut copy, hashers: &hashers };
         let mut content = Conditional { content: &mut hashing, wanted: &mut wanted, refused: None };
@@ -127,6 +132,7 @@ impl<'n> FromCopy<'n> {
             let done = format!("{name}/{path} was restored, but that is not recorded yet");
             Error { message: format!("{done}: {error}{}", saved.unwrap_or_default()), ..error }
         })?;
+        Versions::of(self.node).drop_saved_versions(&self.bucket.id, &replaced);
         let repaired = vec![path.into()];
         self.node.forget_findings(name, &repaired);
         Ok(api::Repaired {

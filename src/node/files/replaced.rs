@@ -1,6 +1,7 @@
-//! Saves the bytes that a repair replaces, because they may be the only copy of somebody's work.
+//! Saves bytes that are about to be replaced and may get no version, because they may be the only copy of somebody's work.
 //!
-//! They go to `ROOT/replaced/ORIGIN/TIME/`, which outlasts the bucket. Those of an encrypted bucket are saved as they are stored.
+//! They go to `ROOT/replaced/BUCKET/TIME-ID/`, with the beginning of the bucket's id. Those of an encrypted bucket are saved as they are
+//! stored. `versions/saved_files.rs` removes them when they have become versions, or are erased.
 
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -12,11 +13,19 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt, symlink};
 use std::path::{Path, PathBuf};
 use wizefs_fs::{AnyBucket, BucketPath, FoundKind};
+use wizefs_ledger::{BucketId, TreePath};
 
 /// How many bytes are copied at once.
 const CHUNK_BYTES: usize = 1 << 20;
 /// A failing disk loses at least this many bytes.
 const PAGE_BYTES: usize = 4096;
+
+/// The folder in the root.
+const TOP: &str = "replaced";
+/// The time in the name of a folder, in UTC.
+const TIME: &str = "%Y%m%dT%H%M%S%.6fZ";
+/// The number of digits of a bucket's id in that name.
+const ID_DIGITS: usize = 12;
 
 /// The folder of one repair. It is created with its first file.
 pub(crate) struct Replaced {
@@ -30,15 +39,44 @@ impl Replaced {
     /// # Errors
     /// [`Kind::BucketUnknown`].
     pub(crate) fn new(node: &Node, name: &BucketName) -> Result<Replaced> {
-        let time = jiff::Timestamp::now().strftime("%Y%m%dT%H%M%S%.6fZ").to_string();
-        let root = node.root.path().to_owned();
-        let folder = root.join("replaced").join(name.as_str()).join(time);
-        Ok(Replaced { bucket: name.clone(), backing: node.conf(name)?.originpath, root, folder })
+        let (conf, root) = (node.conf(name)?, node.root.path().to_owned());
+        let own_name = format!("{}-{:.ID_DIGITS$}", jiff::Timestamp::now().strftime(TIME), conf.id);
+        let folder = root.join(TOP).join(name.as_str()).join(own_name);
+        Ok(Replaced { bucket: name.clone(), backing: conf.originpath, root, folder })
+    }
+
+    /// The folders of a bucket, each with its time in microseconds. Several buckets may have had its name, so a folder without an id
+    /// belongs to the one that was created last before it.
+    pub(in crate::node) fn folders_of(node: &Node, name: &BucketName, id: &BucketId) -> Result<Vec<(PathBuf, u64)>> {
+        let mut creations: Vec<(BucketId, u64)> = Vec::new();
+        for namesake in node.ledger.buckets_ever_named(name.as_str()).map_err(errors::ledger)? {
+            creations.extend(node.logged(&namesake.id)?.map(|created| (namesake.id, created.time_us)));
+        }
+
+        let mut folders: Vec<(PathBuf, u64)> = Vec::new();
+        for parent in entries(&node.root.path().join(TOP))? {
+            for folder in entries(&parent)?.into_iter().filter(|folder| folder.is_dir()) {
+                let Some((time_us, digits)) = time_and_id(&folder) else { continue };
+                let is_own = if let Some(digits) = digits {
+                    id.to_string().get(..ID_DIGITS) == Some(digits)
+                } else {
+                    let owner = creations.iter().rfind(|(_, created_us)| *created_us <= time_us);
+                    parent.ends_with(name.as_str()) && owner.is_some_and(|(owner, _)| owner == id)
+                };
+                folders.extend(is_own.then_some((folder, time_us)));
+            }
+        }
+        Ok(folders)
     }
 
     /// The folder, if anything was saved.
     pub(crate) fn folder(&self) -> Option<String> {
         self.folder.exists().then(|| self.folder.display().to_string())
+    }
+
+    /// The files that were saved.
+    pub(in crate::node) fn files(&self) -> Result<Vec<SavedFile>> {
+        SavedFile::all_in(&self.folder)
     }
 
     /// Remove what was saved, because the bucket has it.
@@ -146,6 +184,67 @@ impl Replaced {
             .ancestors()
             .take_while(|above| above.starts_with(&self.root))
             .try_for_each(|above| File::open(above)?.sync_all())
+    }
+}
+
+/// The time in the name of a folder, and the digits of an id that follow it.
+fn time_and_id(folder: &Path) -> Option<(u64, Option<&str>)> {
+    let mut parts = folder.file_name()?.to_str()?.splitn(2, '-');
+    let time = jiff::civil::DateTime::strptime(TIME, parts.next()?).ok()?;
+    let time_us = jiff::tz::Offset::UTC.to_timestamp(time).ok()?.as_microsecond();
+    Some((time_us.try_into().ok()?, parts.next()))
+}
+
+/// What is in a folder. That is nothing if there is no folder.
+fn entries(folder: &Path) -> Result<Vec<PathBuf>> {
+    let listed: io::Result<Vec<PathBuf>> =
+        std::fs::read_dir(folder).and_then(|entries| entries.map(|entry| entry.map(|it| it.path())).collect());
+    match listed {
+        Err(e) if matches!(e.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => Ok(Vec::new()),
+        listed => listed.map_err(|e| Error::io(Kind::Failed, format!("cannot read {}", folder.display()), &e)),
+    }
+}
+
+/// A file or a link in one of these folders.
+pub(in crate::node) struct SavedFile {
+    /// Its stored path in the bucket.
+    pub(in crate::node) path: TreePath,
+    pub(in crate::node) size: u64,
+    place: PathBuf,
+}
+
+impl SavedFile {
+    /// All in a folder. Links are not followed.
+    pub(in crate::node) fn all_in(folder: &Path) -> Result<Vec<SavedFile>> {
+        let (mut files, mut unvisited) = (Vec::new(), entries(folder)?);
+        while let Some(place) = unvisited.pop() {
+            // Its owner may be tidying up.
+            let Ok(metadata) = place.symlink_metadata() else { continue };
+            if metadata.is_dir() {
+                unvisited.extend(entries(&place)?);
+            } else if let Some(path) =
+                place.strip_prefix(folder).ok().and_then(|it| TreePath::new(it.as_os_str().as_bytes()).ok())
+            {
+                files.push(SavedFile { path, size: metadata.len(), place });
+            }
+        }
+        Ok(files)
+    }
+
+    /// `None` for a link, and for a file that cannot be read.
+    pub(in crate::node) fn blake3(&self) -> Option<[u8; 32]> {
+        let file =
+            File::options().read(true).custom_flags(libc::O_NOFOLLOW | libc::O_NONBLOCK).open(&self.place).ok()?;
+        Some(blake3::Hasher::new().update_reader(file).ok()?.finalize().into())
+    }
+
+    /// Remove it, and the folders above it that are empty then, up to that of the bucket's name.
+    pub(in crate::node) fn remove(&self) -> Result<()> {
+        let failed = |e| Error::io(Kind::Failed, format!("cannot remove {}", self.place.display()), &e);
+        std::fs::remove_file(&self.place).map_err(failed)?;
+        let levels = Path::new(OsStr::from_bytes(self.path.as_bytes())).components().count() + 1;
+        let _has_other_files = self.place.ancestors().skip(1).take(levels).try_for_each(std::fs::remove_dir);
+        Ok(())
     }
 }
 

@@ -12,10 +12,11 @@ use crate::name::{BucketName, bucket_path};
 use crate::node::chain::waiting::Behind;
 use crate::node::cluster::roles::{Roles, Step};
 use crate::node::copies::Copies;
+use crate::node::files::replaced::SavedFile;
 use crate::node::past::{PastTree, Pending, Scope};
 use crate::node::{PastMounts, errors};
 use crate::warning::{self, Warning};
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use wizefs_fs::BucketPath;
 use wizefs_ledger::{BucketId, FileBody, FileOp, Past, Replaced, Transaction, TreePath, TxId};
 
@@ -98,8 +99,8 @@ impl Job<'_> {
         Ok(entry.and_then(|entry| entry.hashed()) == Some(content))
     }
 
-    /// What erasing a choice does to each kept content.
-    fn plan(&self, past: &Past, choice: &Choice) -> Result<Plan> {
+    /// What erasing a choice does to each kept content, and to the saved files that go with it.
+    fn plan(&self, past: &Past, choice: &Choice, saved: &[SavedFile]) -> Result<Plan> {
         let going: HashSet<TxId> = choice.chosen.iter().map(|row| row.put).collect();
         let mut reasons: HashMap<[u8; 32], Option<(WhyKept, TreePath)>> = HashMap::new();
         let mut plan = Plan::new();
@@ -133,6 +134,11 @@ impl Job<'_> {
                 *versions += 1;
                 *bytes += row.size;
             }
+        }
+        for file in saved {
+            let (versions, bytes) = plan.entry((None, file.path.clone())).or_default();
+            *versions += 1;
+            *bytes += file.size;
         }
         for (path, size) in &choice.leftovers {
             plan.insert((Some((WhyKept::Present, path.clone())), path.clone()), (1, *size));
@@ -219,6 +225,8 @@ impl Versions<'_> {
         let other = other.map(|(_, path)| job.shown(&path)).transpose()?;
         let Some(forget) = forget else { return Ok(other) };
 
+        let forget = || forget().and_then(|()| content.map_or(Ok(()), |content| job.erase_saved_with(content)));
+
         let _paused = PastMounts::of(self.node).before_erasure(id)?;
         if repository.settings().mode == VersionsMode::Off && repository.packs.bytes() == 0 {
             return forget().map(|()| None);
@@ -292,14 +300,21 @@ impl Versions<'_> {
         job.finish_erasure()?;
 
         let past = job.past()?;
-        let end = before.map_or(u64::MAX, |tree| tree.end).min(past.end());
+        let before = before.map_or(u64::MAX, |tree| tree.end);
+        let end = before.min(past.end());
         let mut choice = job.choose(&past, &top, end)?;
         job.add_companions(&past, &top, end, &mut choice)?;
-        if let Some(since) = since {
+        if let Some(since) = &since {
             job.narrow(&past, &mut choice, since.end, selection.by)?;
         }
-        let mut reply = job.describe(job.plan(&past, &choice)?, dry_run)?;
+        let contents: BTreeSet<_> = choice.chosen.iter().map(|row| (row.size, row.blake3)).collect();
+        let saved = job.choose_saved(&past, &contents, since.is_none().then_some((&top, before)))?;
+        let mut reply = job.describe(job.plan(&past, &choice, &saved)?, dry_run)?;
         reply.present = job.count_present(&past, &top)?;
+        if !dry_run {
+            saved.iter().try_for_each(SavedFile::remove)?;
+            reply.freed = saved.iter().map(|file| file.size).sum();
+        }
         let bytes = repository.packs.bytes();
         // A content may be on its way from another machine.
         if dry_run || bytes == 0 && !repository.has_store() && self.node.ledger.nodes().is_none() {
@@ -319,7 +334,7 @@ impl Versions<'_> {
         })?;
 
         job.state_tombstones();
-        reply.freed = bytes.saturating_sub(repository.packs.bytes());
+        reply.freed += bytes.saturating_sub(repository.packs.bytes());
         Ok(api::Warned::new(reply, warning))
     }
 }

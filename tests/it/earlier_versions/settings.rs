@@ -61,6 +61,8 @@ fn the_log_the_versions_and_the_repaired_file_are_whole() {
     root.shell("grep -x edited root/replaced/docs/*/letter");
     root.run("verify docs --versions").expect(0);
     root.run("integrity").expect(0);
+    root.run("forget --yes --content docs/letter").expect(0);
+    assert!(!root.path("replaced/docs").exists());
 }
 
 #[test]

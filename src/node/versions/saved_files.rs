@@ -1,0 +1,108 @@
+//! The files of a bucket in `ROOT/replaced`. None stays beside a version that has the same bytes, and each erasure reaches them.
+
+use super::job::Job;
+use super::replica::Content;
+use super::{Versions, unwatched};
+use crate::api::VersionsMode;
+use crate::error::Result;
+use crate::node::errors;
+use crate::node::files::replaced::{Replaced, SavedFile};
+use crate::node::health::incidents;
+use crate::problem::Code;
+use std::collections::{BTreeSet, HashSet};
+use wizefs_fs::{AnyBucket, BucketPath, FoundKind, Purpose};
+use wizefs_ledger::{BucketId, Past, TreePath};
+
+fn has_one_of(file: &SavedFile, contents: &BTreeSet<Content>) -> bool {
+    let has_size = contents.range((file.size, [0; 32])..=(file.size, [u8::MAX; 32])).next().is_some();
+    has_size && file.blake3().is_some_and(|blake3| contents.contains(&(file.size, blake3)))
+}
+
+impl Job<'_> {
+    /// The saved files that may be erased, each with its time. There is none while work that was set aside waits for its owner.
+    fn saved_files(&self) -> Result<Vec<(SavedFile, u64)>> {
+        let mut files: Vec<(SavedFile, u64)> = Vec::new();
+        if incidents::has_about(self.node, Code::FILES_SET_ASIDE, self.name.as_str()) {
+            return Ok(files);
+        }
+        for (folder, time_us) in Replaced::folders_of(self.node, &self.name, &self.bucket.id)? {
+            files.extend(SavedFile::all_in(&folder)?.into_iter().map(|file| (file, time_us)));
+        }
+        Ok(files)
+    }
+
+    /// The saved files that go with these contents. With `all_of`, also all at or below a path that were saved before a position.
+    pub(super) fn choose_saved(
+        &self,
+        past: &Past,
+        contents: &BTreeSet<Content>,
+        all_of: Option<(&TreePath, u64)>,
+    ) -> Result<Vec<SavedFile>> {
+        let mut chosen: Vec<SavedFile> = Vec::new();
+        for (file, time_us) in self.saved_files()? {
+            self.advance(0, 0)?;
+            let position = past.end_at_time(self.ledger, time_us).map_err(errors::ledger)?.unwrap_or(0);
+            let is_named = all_of.is_some_and(|(top, end)| file.path.below(top).is_some() && position < end);
+            if is_named || has_one_of(&file, contents) {
+                chosen.push(file);
+            }
+        }
+        Ok(chosen)
+    }
+
+    pub(super) fn erase_saved_with(&self, content: Content) -> Result<()> {
+        let (files, contents) = (self.saved_files()?, BTreeSet::from([content]));
+        files.iter().filter(|(file, _)| has_one_of(file, &contents)).try_for_each(|(file, _)| file.remove())
+    }
+
+    pub(super) fn erase_all_saved(&self) -> Result<()> {
+        self.saved_files()?.iter().try_for_each(|(file, _)| file.remove())
+    }
+
+    /// Whether a final transaction has put a content, and the local packs give all its bytes.
+    fn is_intact_version(&self, past: &Past, (size, blake3): Content) -> Result<bool> {
+        let read = || self.repository.packs.open_content(size, &blake3)?.check();
+        Ok(self.needed_by(past, &blake3, &HashSet::new())?.is_some() && read().is_ok())
+    }
+}
+
+impl Versions<'_> {
+    /// Record the bytes of a file as a version, when the repair that replaces them has all its content. A file with several names is
+    /// left alone, because the others would get these bytes as their recorded content.
+    pub(in crate::node) fn keep_before_repair(&self, id: &BucketId, stored: &AnyBucket, path: &BucketPath) {
+        let AnyBucket::Loopback(files) = stored else { return };
+        let has_one_name = files.inode_at(path).is_ok_and(|(_, names)| names == 1);
+        let is_file = stored.inspect(path).is_ok_and(|found| found.is_some_and(|found| found.kind == FoundKind::File));
+        if self.mode(id) == VersionsMode::On
+            && has_one_name
+            && is_file
+            && let Err(error) = stored.examine(path, Purpose::Keep)
+        {
+            tracing::debug!(%error, "a file cannot become a version, and stays among the saved ones");
+        }
+    }
+
+    /// After a repair: remove the saved files that have become versions. A failure only leaves some.
+    pub(crate) fn drop_saved_versions(&self, id: &BucketId, saved: &Replaced) {
+        let remove = || -> Result<()> {
+            let (files, repository) = (saved.files()?, self.repository(id)?);
+            if files.is_empty() || repository.settings().mode != VersionsMode::On {
+                return Ok(());
+            }
+            self.try_persist(id)?;
+            let job = Job::begin(*self, &repository, &unwatched)?;
+            let past = job.past()?;
+            for file in files {
+                if let Some(blake3) = file.blake3()
+                    && job.is_intact_version(&past, (file.size, blake3))?
+                {
+                    file.remove()?;
+                }
+            }
+            Ok(())
+        };
+        if let Err(error) = remove() {
+            tracing::debug!(%error, "replaced files stay beside their versions");
+        }
+    }
+}
