@@ -15,6 +15,7 @@
 mod access_tokens;
 mod backup_index;
 mod backup_position;
+pub(crate) mod backup_progress;
 mod backup_settings;
 mod ledger_mode;
 mod mount_guards;
@@ -47,11 +48,13 @@ const LEDGER_STEPS: Steps<LedgerStep> = &[
     (1, ledger_mode::make_private),
     (1, second_history::note_forks),
     (1, backup_position::move_lost_packs),
+    (1, backup_progress::drop_replaced),
     (1, past_index::discard),
 ];
 
 const BUCKET_STEPS: Steps<BucketStep> = &[
     (1, backup_index::split),
+    (1, versions::turn_on_for_sites),
     (1, versions::move_automatic_space),
     (1, versions::convert_rows),
     (1, versions::recount_under_stake),

@@ -103,7 +103,7 @@ pub(crate) struct VersionsReply {
 #[derive(Debug, Clone, Default, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct VersionsRequest {
-    /// `present` erases the replaced contents, and `off` all.
+    /// `present` erases the replaced contents on this machine, and `off` all. With a backup, `off` gives `present`.
     pub(crate) mode: Option<VersionsMode>,
     /// A replaced content stays this many days.
     pub(crate) days: Option<u32>,

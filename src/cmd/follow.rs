@@ -38,7 +38,7 @@ comes from another bucket.
 Examples:
   wizefs follow https://blog.example.org/          a copy in the bucket blog
   wizefs follow https://example.org/blog/ news     another name for it
-  wizefs follow https://blog.example.org/ --keep   later: wizefs get index.html blog --at 7d
+  wizefs follow https://blog.example.org/          later: wizefs get index.html blog --at 7d
   wizefs follow vault:maps                         a bucket that the shard vault shows
   wizefs follow                                    bring all copies up to date")]
 pub struct Args {
@@ -51,7 +51,7 @@ pub struct Args {
     /// The verifier key or stake key of the site's ledger, if its owner gave it to you
     #[arg(long, value_name = "VKEY", requires = "url")]
     key: Option<String>,
-    /// From now on, keep what the site said before, as versions of the copy
+    /// Turn the versions of the copy on, if they are off
     #[arg(long, requires = "url")]
     keep: bool,
 }

@@ -107,6 +107,22 @@ fn row(ledger: &Ledger, id: &BucketId, tag: u8) -> Result<Option<Vec<u8>>> {
     ledger.local(&key(id, tag)).map_err(errors::ledger)
 }
 
+/// Up to 0.3.0, whose settings have version 1, a site kept no versions by default.
+pub(super) fn turn_on_for_sites(node: &Node, id: &BucketId) -> Result<()> {
+    let is_site = node.with_confs(|confs| confs.values().any(|conf| conf.site.is_some() && conf.id == id.to_string()));
+    let path = Versions::of(node).folder().join(id.to_string()).join("settings");
+    let settings = small_file::read(&path)?.and_then(|bytes| serde_json::from_slice::<serde_json::Value>(&bytes).ok());
+    let Some(settings) = settings.filter(|settings| is_site && settings["version"] == 1) else { return Ok(()) };
+
+    if settings["mode"] == "off" {
+        // Without a tally, the counting begins now, so the earlier versions are not missed.
+        let ledger = node.ledger();
+        let cleared = ledger.write_local(&[FORMER_TALLY, TALLY].map(|tag| (key(id, tag), None)));
+        cleared.and_then(|()| ledger.sync()).map_err(errors::ledger)?;
+    }
+    small_file::edit_json(&path, |settings| settings["mode"] = "on".into())
+}
+
 /// 0.3.0 had an empty file beside the settings in place of their field `automatic-space`. They get version 2.
 pub(super) fn move_automatic_space(node: &Node, id: &BucketId) -> Result<()> {
     let folder = Versions::of(node).folder().join(id.to_string());

@@ -97,12 +97,9 @@ async fn configure(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Respo
         node.seal_unless_stalled()?;
 
         let nearly_full = reply.state.hold_warning(&name).filter(|_| request.space.is_some());
-        let erased_in = ErasedIn { name: &name, is_deleted: request.deleted };
-        let warned = match request.mode {
-            None | Some(api::VersionsMode::On) => api::Warned::plain(reply),
-            Some(_) => Offsite::of(&node).after_erasure(reply, false, Some(erased_in)),
-        };
-        Ok(warned.listing(nearly_full))
+        let is_raised = request.mode.is_some_and(|mode| mode != reply.state.mode);
+        let raised = is_raised.then(|| crate::warning::backup_needs_current(&name));
+        Ok(api::Warned::plain(reply).listing(raised).listing(nearly_full))
     })
     .await
 }

@@ -154,6 +154,8 @@ catalogue! {
         ("this store does not refuse a second write of a name, so two machines that write at once may not notice it");
     store_on_same_disk() =>
         ("the store is on the same disk as your files, in memory, or inside a container, so it is no independent backup");
+    backup_needs_current(bucket: Text<'_>) =>
+        ("{bucket} still keeps its current files, because the backup needs them");
     store_moved() => ("earlier recovery files name the old address, so a rescue with them needs --from");
     store_copy_lacks(bytes: u64) =>
         ("this copy lacks {} of versions and deleted files that are not on this machine", size(bytes));

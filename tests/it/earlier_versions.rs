@@ -270,6 +270,10 @@ fn the_site_is_served_and_followed(commit: &str) {
     let reader = TestRoot::new();
     reader.run(&format!("follow http://blog.{}/ copy", sites.open.replace("127.0.0.1", "localhost"))).expect(0);
     assert_eq!(reader.run("get index.html copy -").expect(0).stdout, page);
+
+    let state = sites.root().run("bucket versions blog --json").expect(0).json();
+    let is_older_than_versions = ["c4bf21e", "078c19e"].contains(&commit);
+    assert!(state["mode"] == "on" && state["problem"].is_null() || is_older_than_versions, "{state}");
 }
 
 fn the_token_is_still_lent(commit: &str) {

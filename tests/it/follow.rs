@@ -262,7 +262,7 @@ fn a_copy_keeps_what_the_site_said_before_and_its_proof() {
         "say() {{ echo $1 > site/index.html; wizefs publish ./site blog; }}; mkdir site; reader='wizefs --root reader'
         say one; $reader follow {url} 2> said; grep \"$(wizefs key 2>&1 > key | grep -o '\\( [0-9a-f]\\{{4\\}}\\)\\{{6\\}}')\" said
         first=$($reader log blog --json -n 1 | grep -o '\"txid\":\"[0-9a-f]*' | cut -d'\"' -f4)
-        say two; $reader follow {url} --keep; say three; $reader follow
+        $reader bucket versions blog off --yes; say two; $reader follow {url} --keep; say three; $reader follow
         $reader restore blog --at $first --to then; grep one then/index.html; (cd then; sha256sum -c SHA256SUMS)
         wizefs verify then/SHA256SUMS --proof then/SHA256SUMS.proof --policy key
         test $($reader versions blog/index.html --json | grep -c '\"kept\":true') = 3"

@@ -6,10 +6,12 @@ mod evidence;
 mod keeping;
 mod machines;
 mod moving;
+mod recovery_files;
 mod rescuing;
 mod returning;
 mod rotating;
 mod s3;
+mod settings;
 mod space;
 mod trial;
 
@@ -178,9 +180,18 @@ fn a_node_sends_by_itself_and_says_when_it_cannot() {
 
 #[test]
 fn what_the_store_lacks_is_named_and_does_not_pass_for_rescued() {
-    let root = with_store();
-    root.shell("wizefs create scratch --versions off; echo b > b; wizefs put b scratch; wizefs sync docs --offsite");
-    assert!(root.run("sync --offsite").expect(14).stderr.contains("scratch: its versions are off"));
+    let root = TestRoot::new();
+    root.shell(
+        "wizefs create docs
+        wizefs create scratch --versions off
+        echo b > b
+        wizefs put b docs
+        wizefs put b scratch
+        rm root/buckets/scratch/data/b
+        wizefs offsite add store --recovery rescue
+        wizefs sync docs --offsite",
+    );
+    assert!(root.run("sync --offsite").expect(14).stderr.contains("scratch: the contents of 1 present file"));
     assert!(root.run("offsite").expect(0).stdout.contains("everything else up to"));
     let (new, ran) = drill(&root, 14);
     assert!(
@@ -290,7 +301,7 @@ fn campaign_a_kill_at_each_step_of_a_round_leaves_a_store_that_can_be_rescued() 
 #[test]
 #[ignore = "long"]
 fn campaign_a_kill_at_each_step_of_a_base_that_drops_packs_leaves_a_store_that_can_be_rescued() {
-    kill_each_round("wizefs wallet new w$n; wizefs bucket versions docs present --yes");
+    kill_each_round("wizefs wallet new w$n; wizefs forget --yes --content docs");
 }
 
 #[test]

@@ -191,7 +191,7 @@ fn each_kind_of_bucket_has_its_default() {
     }
     assert_eq!(fs::read_dir(root.outside().join("folder")).unwrap().count(), 1);
     root.run("publish ./folder blog").expect(0);
-    assert_eq!(state(&root, "blog")["mode"], "off");
+    assert_eq!(state(&root, "blog")["mode"], "on");
     assert!(!root.run("status").expect(0).stderr.contains("to choose"));
 }
 

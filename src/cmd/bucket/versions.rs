@@ -2,7 +2,6 @@
 
 use crate::api::{HoldReply, HoldRequest, KeptSnapshot, VersionsMode, VersionsReply, VersionsRequest, VersionsState};
 use crate::client::segment;
-use crate::cmd::offsite::erased_where;
 use crate::cmd::{Context, complete, confirm_erasure, parse_size, real_path};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -14,19 +13,19 @@ use clap_complete::engine::ArgValueCompleter;
 #[command(after_help = "\
 What you delete or overwrite stays for the number of days, and then for as long as there is room. Files that were adopted or had not \
 changed for 30 days get that time even if the disk fills up. Other versions share a quarter of the disk; large, old and short-lived ones \
-go first. Each machine has its own settings.
+go first. Each machine has its own settings, and they take nothing out of a backup. With a backup, off acts as present.
 
 Examples:
   wizefs bucket versions docs                       what is stored
   wizefs bucket versions docs on                    keep versions, and store the current files now
   wizefs bucket versions docs --days 365 --space 200G
-  wizefs bucket versions docs off --yes             erase all stored versions")]
+  wizefs bucket versions docs off --yes             erase all versions on this machine")]
 #[command(group = clap::ArgGroup::new("change").args(["mode", "days", "space"]).multiple(true))]
 pub(super) struct VersionsArgs {
     /// The bucket
     #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
     origin: String,
-    /// Which versions to store; the others are erased
+    /// Which versions to store; the others are erased on this machine
     #[arg(value_name = "MODE", value_enum, ignore_case = true)]
     mode: Option<VersionsMode>,
     /// Keep a replaced version for N days [default: 30]
@@ -98,10 +97,10 @@ pub(super) fn versions(context: &Context, args: &VersionsArgs) -> Result<()> {
         };
         if args.deleted {
             let again = format!("wizefs bucket versions {name} {word} --deleted --yes");
-            confirm_erasure(context, &format!("{what} of each deleted {name} {}", erased_where(context)), &again)?;
+            confirm_erasure(context, &format!("{what} of each deleted {name} on this machine"), &again)?;
         } else if now.state.bytes > 0 {
             let again = format!("wizefs bucket versions {name} {word} --yes");
-            confirm_erasure(context, &format!("{what} of {name} {}", erased_where(context)), &again)?;
+            confirm_erasure(context, &format!("{what} of {name} on this machine"), &again)?;
         }
     }
     let progress = Progress::start(out, format!("keeping the contents of {name}"), Measure::Bytes, None);
@@ -131,7 +130,7 @@ pub(in crate::cmd) fn promise(state: &VersionsState) -> String {
     match (state.mode, state.days) {
         (VersionsMode::On, 0) => "on: while there is room".to_owned(),
         (VersionsMode::On, days) => format!("on: at least {}, then while there is room", count(days.into(), "day")),
-        (VersionsMode::Present, _) => "present: replaced contents are erased".to_owned(),
+        (VersionsMode::Present, _) => "present: this machine keeps no old versions".to_owned(),
         (VersionsMode::Off, _) => "off: no contents are kept".to_owned(),
     }
 }

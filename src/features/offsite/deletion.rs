@@ -61,7 +61,7 @@ impl Journal<'_> {
 
     /// After a round: delete all that is due. Under a notice, the earlier ledger stays too, because it has the erased names.
     pub(super) fn delete_due(&mut self) -> Result<()> {
-        if !self.backup.remote().leaving(true)?.is_empty() {
+        if !self.backup.remote().leaving()?.is_empty() {
             return Ok(());
         }
         self.backup.state.judged.lock().clear();

@@ -108,7 +108,7 @@ impl Backup<'_> {
     /// Under a notice: the number of its last step without the erasures. Nothing is deleted meanwhile, so a rescue can read the
     /// store as it was then.
     pub(super) fn step_before_erasure(&self) -> Result<Option<u64>> {
-        if self.remote().leaving(true)?.is_empty() { Ok(None) } else { Ok(self.health()?.returned_at) }
+        if self.remote().leaving()?.is_empty() { Ok(None) } else { Ok(self.health()?.returned_at) }
     }
 
     /// The warning after an erasure. `round` is its upload, if that was tried.
@@ -142,7 +142,7 @@ impl Backup<'_> {
         }
 
         let unfollowed = Erased::buckets(self.node.ledger(), self.slot).map_err(errors::ledger)?;
-        if !self.remote().leaving(true)?.is_empty() {
+        if !self.remote().leaving()?.is_empty() {
             places.push("until the notice about its earlier erasures is over (wizefs offsite prune)".to_owned());
         } else if unfollowed.iter().any(|id| bucket.is_none() || ids.contains(id)) {
             places.push("until a hold has ended, or its damage is checked (wizefs offsite check)".to_owned());

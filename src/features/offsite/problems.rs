@@ -1,7 +1,7 @@
 //! The problems of the offsite stores.
 
 use super::{Backup, Offsite, check};
-use crate::api::{ErrorBody, OffsiteStatus, Status, is_about};
+use crate::api::{ErrorBody, OffsiteStatus, OffsiteStore, Status, is_about};
 use crate::clock::{DAY, HOUR, MINUTE, age, timestamp};
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::{BucketName, pasted};
@@ -10,7 +10,7 @@ use crate::node::copies::Copies;
 use crate::node::errors;
 use crate::node::versions::COPY_IS_BEHIND;
 use crate::offsite::recovery::Recovery;
-use crate::offsite::settings::DEFAULT_AWAY;
+use crate::offsite::settings::{self, DEFAULT_AWAY};
 use crate::problem::Action;
 use crate::problem::{Code, Problem};
 use crate::terminal::{count, size};
@@ -40,6 +40,17 @@ impl Offsite<'_> {
         is_lost.then(|| Problem::new(Code::BACKUP_FAILED, "", message, remedy).after(MINUTE))
     }
 
+    /// Without the recovery file, no store can be restored. The remedy writes it again for one of them.
+    fn unsaved_recovery(&self, stores: &[OffsiteStore]) -> Option<Problem> {
+        let is_unsaved = settings::folder(self.node.root()).join(settings::UNSAVED_FILE).exists();
+        let store = stores.first().filter(|_| is_unsaved)?;
+        let message = "the recovery file of the backup was never saved, so nobody can restore from it";
+        let remedy = format!("wizefs offsite add {} --as {} --recovery FILE", pasted(&store.store), store.name);
+        let problem = Problem::new(Code::BACKUP_WITHOUT_RECOVERY, "", message, remedy).offering([Action::SaveRecovery]);
+        // Whoever adds a backup needs a moment to save the file.
+        Some(Problem { patience: 10 * MINUTE, ..problem })
+    }
+
     /// Add the stores to a status, and return their problems.
     pub(in crate::features) fn inspect(&self, status: &mut Status) -> Result<Vec<Problem>> {
         let mut found = Vec::from_iter(self.lost_settings());
@@ -61,6 +72,7 @@ impl Offsite<'_> {
             let remedy = "stop its node and remove its folder when the rehearsal is over";
             return Ok(vec![behind(crate::root::trial::NOTICE, remedy)]);
         }
+        found.extend(self.unsaved_recovery(&best.stores));
         if best.problem.is_some() {
             return Ok(found);
         }
@@ -154,7 +166,7 @@ impl Backup<'_> {
 
     /// Announce the erasures that the store has missed.
     fn notice(&self) -> Result<Option<Problem>> {
-        let announced = self.remote().leaving(true)?;
+        let announced = self.remote().leaving()?;
         let Some(until_us) = announced.iter().map(|(_, leaving)| leaving.until_us).min() else { return Ok(None) };
         let mut names: Vec<String> = Vec::new();
         for (id, _) in &announced {

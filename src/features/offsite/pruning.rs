@@ -1,6 +1,6 @@
 //! Says what is going to leave a store, and `offsite prune`, which deletes it now.
 
-use super::{Backup, Offsite, deletion, journal};
+use super::{Backup, Offsite, deletion};
 use crate::api::lines::Watch;
 use crate::api::{self, OffsitePruned, OffsiteWaiting};
 use crate::error::{Error, Kind, Result};
@@ -8,7 +8,6 @@ use crate::name::BucketName;
 use crate::node::versions::{Consent, Holds, Leaving};
 use crate::offsite::Stop;
 use crate::offsite::format::{PackName, StoredPack};
-use crate::offsite::notes::Erased;
 use crate::offsite::waiting::{Reason, Waiting};
 use std::collections::BTreeMap;
 use wizefs_ledger::BucketId;
@@ -73,11 +72,6 @@ impl Offsite<'_> {
 }
 
 impl Backup<'_> {
-    /// The contents that are still in its index, and will leave it.
-    pub(super) fn leaving(&self) -> Result<Vec<(BucketId, Leaving)>> {
-        Ok([self.remote().leaving(true)?, self.remote().leaving(false)?].concat())
-    }
-
     /// One line for each bucket of which these objects and contents are former ones.
     pub(super) fn summarise<'w>(
         &self,
@@ -124,26 +118,19 @@ impl Backup<'_> {
         journal.sweep(&|_| Consent::NotAsked)?;
         self.update_waits()?;
 
-        let mut replaced = remote.leaving(false)?;
-        replaced.retain(|(id, _)| scope.has(Some(*id)));
-        let mut contents = remote.leaving(true)?;
+        let mut contents = remote.leaving()?;
         contents.retain(|(id, _)| scope.consent(id) == Consent::Given);
         let doubted = self.doubted_packs(scope)?;
         contents.extend(
             doubted.iter().map(|(pack, it)| (pack.bucket, Leaving { bytes: it.size, until_us: api::now_us() })),
         );
-        let deleted = self.summarise(self.pruned_objects(scope)?.values(), [contents, replaced.clone()].concat())?;
+        let deleted = self.summarise(self.pruned_objects(scope)?.values(), contents)?;
         let unknown = self.waiting()?.into_values().filter(|it| it.pack.is_none() && !scope.has(None));
         let unknown = unknown.map(|waiting| waiting.size).sum();
         if dry_run {
             return Ok((deleted, unknown));
         }
 
-        let note = Erased { before: self.node.ledger().size(), ..Erased::default() };
-        journal::write(
-            self.node.ledger(),
-            &Vec::from_iter(replaced.iter().map(|(id, _)| note.row_for(self.slot, id))),
-        )?;
         self.retire(&doubted, Reason::Pruned)?;
         doubted.iter().try_for_each(|(pack, _)| remote.give_up_pack(pack))?;
         journal.sweep(&|id| scope.consent(id))?;
@@ -157,7 +144,7 @@ impl Backup<'_> {
             }
             return Err(error);
         }
-        if !deleted.is_empty() && !remote.leaving(true)?.is_empty() {
+        if !deleted.is_empty() && !remote.leaving()?.is_empty() {
             let error =
                 Error::new(Kind::Refused, "the store deletes nothing while it keeps erased contents under a notice");
             return Err(error.hint("wizefs offsite prune ends that notice, unless its bucket is under a hold"));

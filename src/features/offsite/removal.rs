@@ -2,7 +2,7 @@
 
 use super::{Backup, Offsite, journal};
 use crate::api::lines::Watch;
-use crate::api::{self, OffsiteChecked, OffsiteRemoved};
+use crate::api::{self, OffsiteChecked, OffsiteRemoved, VersionsMode};
 use crate::error::{Error, Kind, Result, listed};
 use crate::node::copies::Copies;
 use crate::node::errors;
@@ -12,6 +12,7 @@ use crate::offsite::settings::{self, Settings};
 use crate::offsite::{Stop, identity, notes};
 use crate::terminal::size;
 use std::sync::atomic::Ordering;
+use wizefs_ledger::BucketId;
 
 impl<'a> Offsite<'a> {
     /// The store with this name, or else the only one.
@@ -47,7 +48,8 @@ impl Backup<'_> {
             tracing::warn!(%error, "cannot look for lost packs");
         }
         let only_here = remote.only_here(None, stop)?;
-        let wanted: u64 = only_here.values().sum();
+        let is_kept_here = |id: &BucketId| Versions::of(self.node).mode(id) == VersionsMode::On;
+        let wanted: u64 = only_here.iter().filter(|(id, _)| is_kept_here(id)).map(|(_, bytes)| bytes).sum();
 
         let _protections = if force {
             only_here.keys().try_for_each(|id| Holds::of(self.node).refuse(id))?;
@@ -59,8 +61,9 @@ impl Backup<'_> {
                 error.hint(format!("to give up these versions: wizefs offsite remove {}", self.arguments_to_force()))
             })?
         };
-        let left = if force { wanted } else { 0 };
-        let waiting = self.summarise(self.waiting()?.values(), self.leaving()?)?;
+        let fetched = if force { 0 } else { wanted };
+        let left = only_here.values().sum::<u64>() - fetched;
+        let waiting = self.summarise(self.waiting()?.values(), remote.leaving()?)?;
 
         let ledger = self.node.ledger();
         for writer in identity::writers(ledger, self.slot)? {
@@ -72,7 +75,7 @@ impl Backup<'_> {
         }
         Ok(OffsiteRemoved {
             v: api::V,
-            fetched: wanted - left,
+            fetched,
             left: left + waiting.iter().map(|line| line.bytes).sum::<u64>(),
             overfull: Versions::of(self.node).overfull(),
         })

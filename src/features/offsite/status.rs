@@ -54,7 +54,7 @@ impl Backup<'_> {
             bytes: bytes + position.base_bytes(),
             lacks: position.lacks,
             tested: health.tested_us.map(api::time_of),
-            waiting: self.summarise(self.waiting()?.values(), self.leaving()?)?,
+            waiting: self.summarise(self.waiting()?.values(), self.remote().leaving()?)?,
             problem: problem.or_else(|| self.failed_check()),
             same_disk: health.same_disk,
             elsewhere: self.remote().bytes_elsewhere()?,

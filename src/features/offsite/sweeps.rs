@@ -54,7 +54,7 @@ impl Journal<'_> {
     fn end_absence(&self, since_us: u64) -> Result<()> {
         if self.backup.leave().is_some() {
             let remote = self.backup.remote();
-            if remote.leaving(true)?.is_empty() {
+            if remote.leaving()?.is_empty() {
                 self.backup.change_health(|health| health.returned_at = self.position.next.checked_sub(1))?;
             }
             for id in Erased::buckets(self.ledger(), self.backup.slot).map_err(errors::ledger)? {
@@ -108,7 +108,7 @@ impl Journal<'_> {
     /// The erasure of one file must not take the backup of a whole deleted bucket.
     fn forget_erasures_of_deleted(&self) -> Result<()> {
         let notes = Erased::buckets(self.ledger(), self.backup.slot).map_err(errors::ledger)?;
-        let announced = self.backup.remote().leaving(true)?;
+        let announced = self.backup.remote().leaving()?;
         let is_done = |id: &&BucketId| {
             !Versions::of(self.backup.node).has_versions(id) && announced.iter().all(|(waiting, _)| waiting != *id)
         };

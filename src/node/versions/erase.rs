@@ -33,11 +33,6 @@ impl Job<'_> {
         self.note_for_stores(&Erased::default())
     }
 
-    /// The same, for all replaced contents.
-    pub(super) fn note_erasure_of_replaced(&self) -> Result<()> {
-        self.note_for_stores(&Erased { before: self.ledger.size(), ..Erased::default() })
-    }
-
     fn note_for_stores(&self, erased: &Erased) -> Result<()> {
         let mut notes = vec![rows::set(rows::erasure(&self.bucket.id), &self.erasure()?.unwrap_or(Erasure::Contents))?];
         notes.extend(erased.row(&self.node.root, &self.bucket.id));
@@ -64,11 +59,16 @@ impl Job<'_> {
         self.erase_unneeded().and_then(|()| self.end_erasure())
     }
 
+    /// Whether this is a bucket of messages or mailboxes.
+    pub(super) fn has_letters(&self) -> bool {
+        self.node.with_confs(|confs| confs.get(&self.name).is_some_and(|conf| conf.role.is_some()))
+    }
+
     /// Erase the replaced contents of a bucket that keeps only the present ones.
     pub(super) fn erase_replaced(&self) -> Result<()> {
-        // The sender of a letter is told that its files are removed.
-        if self.node.with_confs(|confs| confs.get(&self.name).is_some_and(|conf| conf.role.is_some())) {
-            self.note_erasure_of_replaced()?;
+        // The sender of a letter is told that its files are removed, so they leave the stores too.
+        if self.has_letters() {
+            self.note_for_stores(&Erased { before: self.ledger.size(), ..Erased::default() })?;
         } else {
             self.note_erasure()?;
         }
@@ -149,6 +149,7 @@ impl Job<'_> {
     fn remove_repository(&self) -> Result<()> {
         self.repository.use_settings(Settings::new(VersionsMode::Off, Source::Nobody));
         self.erase_all()?;
+        self.erase_all_saved()?;
         self.ledger.drop_past(&self.bucket.id).map_err(errors::ledger)?;
         match std::fs::remove_dir_all(&self.repository.folder) {
             Err(e) if e.kind() != ErrorKind::NotFound => {

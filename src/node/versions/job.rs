@@ -141,6 +141,7 @@ impl<'a> Job<'a> {
     }
 
     fn tend_in_order(&self, effort: Effort) -> Result<()> {
+        self.keep_for_backup()?;
         if self.repository.settings().mode != VersionsMode::Off {
             // The next job notes it again, and an erasure must also work on a full disk.
             drop(self.repository.note_date());

@@ -6,9 +6,8 @@ use super::outflow::Outflow;
 use super::replica::{self, Content, Leaving, Replica, Sent};
 use super::rows::{self, Index};
 use super::sender::{Intake, Sender};
-use super::settings::{Settings, Source};
+use super::settings::Source;
 use super::store_sweep::{Consent, Course, course, notice_of};
-use super::tally::Tally;
 use super::{Archives, Protection, Versions};
 use crate::api::{self, VersionsMode, now_us};
 use crate::clock::{DAY, age};
@@ -65,8 +64,7 @@ impl<'n> Versions<'n> {
             let (_turn, old) = (repository.turn(), repository.settings());
             let is_off = old.mode == VersionsMode::Off && !matches!(old.source, Source::Damaged(_));
             if is_off && Archives::of(self.node).protected(&name).is_none() {
-                repository.reset_tally(&Tally::beginning_at(self.node.ledger.size()))?;
-                repository.save_settings(Settings { mode: VersionsMode::Present, ..old })?;
+                repository.keep_present()?;
                 self.changed(&repository.id);
                 changed.push(name);
             }
@@ -243,7 +241,7 @@ impl Remote<'_> {
                         counting.count()?;
                     }
                 }
-                replica.packs.set_short_packs(job.repository.settings().mode == VersionsMode::Present);
+                replica.packs.set_short_packs(job.has_letters());
                 replica.mark_as_begun()?;
                 Sender::run(Intake::new(job, replica, outflow), keep)
             });
@@ -349,8 +347,8 @@ impl Remote<'_> {
         }
     }
 
-    /// For each bucket: the erased contents under a notice, or else the replaced ones of the mode `present`.
-    pub(crate) fn leaving(&self, are_erased: bool) -> Result<Vec<(BucketId, Leaving)>> {
+    /// For each bucket: the erased contents under a notice.
+    pub(crate) fn leaving(&self) -> Result<Vec<(BucketId, Leaving)>> {
         let mut found = Vec::new();
         for id in self.all()?.into_keys() {
             let sent = self.replica(&id)?.sent();
@@ -358,9 +356,7 @@ impl Remote<'_> {
             let days = if self.versions.has_versions(&id) { 0 } else { DAYS };
             let erased = sent.notice.filter(|notice| notice.bytes > 0);
             let erased = erased.map(|notice| Leaving { until_us: days_after(notice.until_us, days), ..notice });
-
-            let leaving = if are_erased { erased } else { sent.replaced };
-            found.extend(leaving.map(|leaving| (id, leaving)));
+            found.extend(erased.map(|leaving| (id, leaving)));
         }
         Ok(found)
     }
@@ -425,16 +421,15 @@ impl Remote<'_> {
         self.with_job(id, &stop, |job, replica| job.retrieve_last_manifest(replica)).map(drop)
     }
 
-    /// Bring all versions to this machine that only the store has. None of them is dropped while the result lives.
+    /// Bring the versions to this machine that only the store has, in all buckets that keep versions here. None of them is dropped while
+    /// the result lives.
     pub(crate) fn retrieve_all(&self, stop: &Stop) -> Result<Vec<Protection>> {
         let mut protections = Vec::new();
-        for id in self.versions.all() {
+        for id in self.versions.all().into_iter().filter(|id| self.versions.mode(id) == VersionsMode::On) {
             self.with_job(&id, stop, |job, replica| {
                 protections.push(self.versions.protect(&id));
                 job.retrieve(replica, &job.versions_only_in(replica)?)?;
-                if job.repository.settings().mode == VersionsMode::On {
-                    job.retrieve_only_manifests(replica)?;
-                }
+                job.retrieve_only_manifests(replica)?;
                 match job.versions_only_in(replica)?.is_empty() {
                     true => Ok(()),
                     false => Err(Error::new(Kind::Busy, "some were dropped again meanwhile")),

@@ -46,8 +46,6 @@ pub(super) struct Sent {
     pub(super) swept_before: u64,
     /// When the daily work was last done.
     pub(super) tended_us: u64,
-    /// The replaced contents of a bucket that keeps only present ones.
-    pub(super) replaced: Option<Leaving>,
     /// The erased contents whose removal has been announced.
     pub(super) notice: Option<Leaving>,
 }
@@ -255,5 +253,21 @@ impl Versions<'_> {
     /// Remove the packs that readers have fetched.
     pub(super) fn clear_caches(&self, id: &BucketId) -> Result<()> {
         self.replicas(id)?.iter().try_for_each(|replica| replica.packs.evict_all()).map_err(errors::fs)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::migrations::backup_progress::without_replaced;
+
+    #[test]
+    fn a_migrated_row_keeps_its_erasures_and_is_not_migrated_again() {
+        let start = (9u64, true, None::<u64>, 1u64, vec![[7u8; 32]], [2u64, 3, 4, 5]);
+        let new = without_replaced(&borsh::to_vec(&(start, Some([6u64, 7]), Some([8u64, 9]))).unwrap()).unwrap();
+
+        let sent: Sent = borsh::from_slice(&new).unwrap();
+        assert_eq!((sent.erased_before, sent.notice), (3, Some(Leaving { bytes: 8, until_us: 9 })));
+        assert_eq!(without_replaced(&new), None);
     }
 }

@@ -4,7 +4,6 @@
 use super::job::Job;
 use super::replica::{Content, Replica};
 use super::spooling::fetching_ahead;
-use crate::api::VersionsMode;
 use crate::error::Result;
 use crate::node::errors;
 use std::cell::RefCell;
@@ -40,9 +39,6 @@ impl Job<'_> {
     fn versions_from(&self, first: u64, is_wanted: impl Fn(&Replaced) -> Result<bool>) -> Result<Vec<Content>> {
         let mut found: Vec<Content> = Vec::new();
         let mut hashes: HashSet<[u8; 32]> = HashSet::new();
-        if self.repository.settings().mode != VersionsMode::On {
-            return Ok(found);
-        }
 
         let past = self.past()?;
         self.each_replaced(&past, first..past.end(), &mut |row| {

@@ -4,20 +4,17 @@
 //! The sender does not take the turn of the bucket, so a store that hangs delays no job. What is erased while it copies has left a
 //! note for the next sweep of the store.
 
-use super::days::days_after;
 use super::file_reader::FileReader;
 use super::job::{Job, visiting};
 use super::outflow::Outflow;
-use super::replica::{Content, Leaving, Replica, Sent};
+use super::replica::{Content, Replica, Sent};
 use super::tally::content_put;
-use crate::api::VersionsMode;
 use crate::error::{Error, Kind, Result};
 use crate::node::copies::Copies;
 use crate::node::errors;
 use crate::node::files::stored::StoredFiles;
 use crate::node::health::is_hanging;
 use crate::offsite::Slot;
-use crate::offsite::waiting::DAYS;
 use crate::peer::Wanted;
 use rustix::io::Errno;
 use std::collections::HashSet;
@@ -26,7 +23,7 @@ use std::sync::Arc;
 use wizefs_fs::error::FsResult;
 use wizefs_fs::manifest::Part;
 use wizefs_fs::packs::{Pace, Packs, STORE_AWAY, STORE_REFUSES};
-use wizefs_ledger::{Cause, Entry, History, Logged, Order, Past, Replaced, TreePath, TxId};
+use wizefs_ledger::{Cause, Entry, History, Logged, Order, Past, TreePath, TxId};
 
 /// This many unreadable contents are tried again in each round. The others follow when one of them can be read.
 const MOST_RETRIED: usize = 256;
@@ -185,7 +182,6 @@ impl<'a, 'o> Sender<'a, 'o> {
             lacking: 0,
             elsewhere: 0,
             lacking_puts: Vec::new(),
-            replaced: None,
             ..intake.replica.sent()
         };
         job.each_present(past, self.end, &mut |present| {
@@ -269,7 +265,6 @@ impl<'a, 'o> Sender<'a, 'o> {
     fn send_replaced(&mut self, indexes: Range<u64>) -> Result<HashSet<TxId>> {
         let Sender { intake, job, past, sent, .. } = self;
         let is_receiving = job.repository.packs.is_receiving();
-        let is_present_mode = job.repository.settings().mode == VersionsMode::Present;
         let mut puts: HashSet<TxId> = HashSet::new();
 
         job.each_replaced_or_left_out(past, indexes.clone(), &mut |row| {
@@ -280,8 +275,6 @@ impl<'a, 'o> Sender<'a, 'o> {
             if !intake.take_version((row.size, row.blake3))? {
                 self.has_come_early |= is_receiving;
                 sent.elsewhere = sent.elsewhere.saturating_add(intake.bytes_elsewhere((row.size, row.blake3))?);
-            } else if is_present_mode && row.size > 0 && job.repeated_by(&row)?.is_none() {
-                sent.note_replaced(&row);
             }
             Ok(())
         })?;
@@ -310,10 +303,5 @@ impl Sent {
         if self.lacking_puts.len() < MOST_RETRIED {
             self.lacking_puts.push(put);
         }
-    }
-
-    fn note_replaced(&mut self, row: &Replaced) {
-        let replaced = self.replaced.get_or_insert(Leaving { bytes: 0, until_us: days_after(row.time_us, DAYS) });
-        replaced.bytes = replaced.bytes.saturating_add(row.size);
     }
 }

@@ -1,10 +1,13 @@
 //! The settings of one bucket on this machine: `ROOT/versions/BUCKET-ID/settings`. No other machine can lower them.
+//!
+//! They take nothing out of a backup, and do not end it. [`Settings::changed`] and [`Settings::days_in_backup`] say how.
 
 use super::Versions;
 use super::budget::Usage;
 use super::days::days_before;
 use super::job::{Effort, Job};
 use super::replaced_bytes::ReplacedBytes;
+use super::repository::Repository;
 use super::tally::Tally;
 use crate::api::lines::Watch;
 use crate::api::{self, VersionsMode, VersionsRequest, now_us};
@@ -37,12 +40,23 @@ pub(super) enum Source {
     Damaged(String),
 }
 
+/// The days that a bucket had until they were lowered, when the ledger had the size `until`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct FormerDays {
+    pub(super) days: u32,
+    pub(super) until: u64,
+}
+
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Settings {
     pub(super) version: u32,
     pub(super) mode: VersionsMode,
     pub(super) days: u32,
+    /// The backups still give these to the versions from before.
+    #[serde(rename = "former-days", default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) former_days: Vec<FormerDays>,
     /// `None` for a quarter of the disk.
     #[serde(default)]
     pub(super) space: Option<u64>,
@@ -62,6 +76,7 @@ impl Settings {
             version: FORMAT,
             mode,
             days: DEFAULT_DAYS,
+            former_days: Vec::new(),
             space: None,
             deleted_us: None,
             is_automatic: true,
@@ -94,6 +109,42 @@ impl Settings {
         config::save(&folder.join(FILE), format!("{text}\n").as_bytes(), 0o600)
     }
 
+    /// The settings after a request, which comes when the ledger has this size. `off` gives the mode `least`.
+    fn changed(&self, request: &VersionsRequest, least: VersionsMode, ledger_size: u64) -> Settings {
+        let days = request.days.unwrap_or(self.days);
+        let mut former_days = self.former_days.clone();
+        let has_backup = least != VersionsMode::Off;
+        if has_backup && days < self.days {
+            former_days.retain(|former| former.days > self.days);
+            former_days.push(FormerDays { days: self.days, until: ledger_size });
+        }
+        Settings {
+            mode: at_least(request.mode.unwrap_or(self.mode), least),
+            days,
+            former_days,
+            space: request.space.or(self.space.filter(|_| !request.automatic_space)),
+            is_automatic: self.is_automatic || request.automatic_space,
+            ..self.clone()
+        }
+    }
+
+    /// The days for which a backup with this `--keep` keeps a version. `None` is for ever. The bucket can only add days, and a version
+    /// keeps those that it has got. `is_running` says whether some version from before a change is still within the former days.
+    pub(super) fn days_in_backup(
+        &self,
+        keep: Option<u32>,
+        is_running: impl Fn(FormerDays) -> Result<bool>,
+    ) -> Result<Option<u32>> {
+        let Some(keep) = keep else { return Ok(None) };
+        let mut days = keep.max(self.days);
+        for former in &self.former_days {
+            if former.days > days && is_running(*former)? {
+                days = former.days;
+            }
+        }
+        Ok(Some(days))
+    }
+
     /// Whether the space limits established contents too.
     pub(super) fn is_capped(&self) -> bool {
         self.space.is_some() || !self.is_automatic
@@ -110,6 +161,10 @@ impl Settings {
     }
 }
 
+fn at_least(mode: VersionsMode, least: VersionsMode) -> VersionsMode {
+    if mode == VersionsMode::Off { least } else { mode }
+}
+
 /// Refuse to keep what wizefs promises to remove.
 fn refuse_for_letters(conf: &BucketConf, mode: VersionsMode, least: VersionsMode) -> Result<()> {
     if conf.role.is_none() || mode == VersionsMode::Off || mode == least {
@@ -120,25 +175,48 @@ fn refuse_for_letters(conf: &BucketConf, mode: VersionsMode, least: VersionsMode
     Err(Error::new(Kind::Unsupported, text))
 }
 
+impl Job<'_> {
+    /// The mode that `off` gives this bucket. It may be deleted, and another one may have its name.
+    fn least_mode(&self) -> VersionsMode {
+        let conf = self.node.conf(&self.name).ok().filter(|conf| bucket_id(conf).is_ok_and(|id| id == self.bucket.id));
+        conf.map_or(VersionsMode::Off, |conf| self.versions.least_mode_of(&conf))
+    }
+
+    /// End the mode `off` if the bucket has a backup.
+    pub(super) fn keep_for_backup(&self) -> Result<()> {
+        let settings = self.repository.settings();
+        let is_chosen_off = settings.mode == VersionsMode::Off && settings.source == Source::File;
+        if is_chosen_off && self.least_mode() != VersionsMode::Off { self.repository.keep_present() } else { Ok(()) }
+    }
+}
+
+impl Repository {
+    /// Change from the mode `off` to `present`. The caller has the turn.
+    pub(super) fn keep_present(&self) -> Result<()> {
+        self.reset_tally(&Tally::beginning_at(self.ledger.size()))?;
+        self.save_settings(Settings { mode: VersionsMode::Present, ..self.settings() })
+    }
+}
+
 impl Versions<'_> {
-    /// The mode of a bucket that keeps no versions. An offsite store gets only what is kept.
+    /// The mode of a bucket that keeps no versions. A backup needs its snapshots, which the mode `off` does not have.
     pub(crate) fn least_mode(&self) -> VersionsMode {
         if crate::offsite::settings::is_set(&self.node.root) { VersionsMode::Present } else { VersionsMode::Off }
     }
 
-    /// Give a new bucket its settings. Without a `mode`, it keeps versions unless it is read-only, a site, or for letters.
-    /// Those keep their present contents if the root has an offsite store.
+    /// As [`Versions::least_mode`], but an archive with a passphrase is backed up as it is.
+    fn least_mode_of(&self, conf: &BucketConf) -> VersionsMode {
+        if conf.passfile.is_some() { VersionsMode::Off } else { self.least_mode() }
+    }
+
+    /// Give a new bucket its settings. Without a `mode`, it keeps versions unless it is read-only, has a passphrase file, or is for letters.
     ///
     /// # Errors
     /// [`Kind::ConfigSave`].
     pub(in crate::node) fn create(&self, conf: &BucketConf, mode: Option<VersionsMode>) -> Result<()> {
-        let is_off = conf.kind()? == BucketKind::Zip || conf.site.is_some() || conf.role.is_some();
-        let default = match conf.passfile {
-            Some(_) => VersionsMode::Off,
-            None if is_off => self.least_mode(),
-            None => VersionsMode::On,
-        };
-        let mode = mode.filter(|_| conf.role.is_none()).unwrap_or(default);
+        let is_off = conf.kind()? == BucketKind::Zip || conf.passfile.is_some() || conf.role.is_some();
+        let default = if is_off { VersionsMode::Off } else { VersionsMode::On };
+        let mode = at_least(mode.filter(|_| conf.role.is_none()).unwrap_or(default), self.least_mode_of(conf));
         let repository = self.repository(&bucket_id(conf)?)?;
         let _turn = repository.turn();
         repository.reset_tally(&Tally { is_initial: conf.importing, ..Tally::default() })?;
@@ -146,7 +224,7 @@ impl Versions<'_> {
         repository.save_settings(Settings::new(mode, Source::File))
     }
 
-    /// Change the settings of a bucket, and store or erase its contents accordingly.
+    /// Change the settings of a bucket, and store or erase its contents on this machine accordingly.
     ///
     /// # Errors
     /// [`Kind::Refused`] under a hold; [`Kind::Unsupported`] for a bucket with letters; [`Kind::ConfigSave`].
@@ -179,32 +257,67 @@ impl Versions<'_> {
         let job = Job::begin(*self, &repository, watch)?;
         let name = &job.name;
         let old = repository.settings();
-        let mode = match (request.mode, &old.source) {
-            (Some(mode), _) => mode,
-            (None, Source::File) => old.mode,
-            (None, _) => {
-                let error = Error::new(Kind::Usage, format!("choose a mode for {name} too: on, present or off"));
-                return Err(error.hint(format!("wizefs bucket versions {name} on")));
-            }
-        };
+        if request.mode.is_none() && old.source != Source::File {
+            let error = Error::new(Kind::Usage, format!("choose a mode for {name} too: on, present or off"));
+            return Err(error.hint(format!("wizefs bucket versions {name} on")));
+        }
         let _paused;
         if request.mode.is_some_and(|mode| mode != VersionsMode::On) {
             Roles::of(self.node).check(Step::Erase(&job.bucket.id), false)?;
             _paused = PastMounts::of(self.node).before_erasure(&job.bucket.id)?;
-            if mode == old.mode { job.note_erasure() } else { job.note_erasure_of_replaced() }?;
-            if old.mode == VersionsMode::On {
-                job.forget_replaced(mode)?;
-            }
+            job.note_erasure()?;
         }
         if old.mode == VersionsMode::Off {
             repository.reset_tally(&Tally::beginning_at(self.node.ledger.size()))?;
         }
-        let days = request.days.unwrap_or(old.days);
-        let space = request.space.or(old.space.filter(|_| !request.automatic_space));
-        let is_automatic = old.is_automatic || request.automatic_space;
-        repository.save_settings(Settings { mode, days, space, is_automatic, ..old })?;
+        repository.save_settings(old.changed(request, job.least_mode(), self.node.ledger.size()))?;
         repository.change_retention(|retention| retention.usage = Usage::default())?;
         job.tend(Effort::All)?;
         job.reply()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// One version is replaced on each day, which is also its place in the ledger. Returns the oldest that a backup keeps.
+    fn oldest_in_backup(settings: &Settings, keep: Option<u32>, today: u64) -> u64 {
+        let first_of = |days: u32| today.saturating_sub(days.into());
+        let days = settings.days_in_backup(keep, |former| Ok(first_of(former.days) < former.until)).unwrap();
+        days.map_or(0, first_of)
+    }
+
+    fn requests() -> Vec<VersionsRequest> {
+        let mut all = Vec::new();
+        for mode in [None, Some(VersionsMode::On), Some(VersionsMode::Present), Some(VersionsMode::Off)] {
+            for (days, space) in [(None, Some(0)), (Some(0), None), (Some(10), None), (Some(90), None)] {
+                all.push(VersionsRequest { mode, days, space, ..VersionsRequest::default() });
+            }
+        }
+        all
+    }
+
+    #[test]
+    fn no_change_ends_a_backup_or_takes_a_version_out_of_it_earlier() {
+        let first = Settings { days: 60, ..Settings::new(VersionsMode::On, Source::File) };
+        for old in requests().iter().map(|request| first.changed(request, VersionsMode::Present, 100)) {
+            for new in requests().iter().map(|request| old.changed(request, VersionsMode::Present, 110)) {
+                assert_ne!(new.mode, VersionsMode::Off);
+                for keep in [None, Some(1), Some(30), Some(365)] {
+                    for today in 110..220 {
+                        let kept_until_now = |settings| oldest_in_backup(settings, keep, today).min(110);
+                        assert!(kept_until_now(&new) <= kept_until_now(&old), "{old:?} {new:?} {keep:?} {today}");
+                    }
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn fewer_days_count_in_a_backup_when_the_former_ones_are_over() {
+        let request = VersionsRequest { days: Some(2), ..VersionsRequest::default() };
+        let lowered = Settings::new(VersionsMode::On, Source::File).changed(&request, VersionsMode::Present, 100);
+        assert_eq!([129, 130].map(|today| oldest_in_backup(&lowered, Some(7), today)), [99, 123]);
     }
 }

@@ -3,18 +3,19 @@
 //! A store that was away during an erasure follows it only after a notice, so whoever has taken this machine cannot wipe the disk
 //! from the drawer. A hold suspends all of this.
 
+use super::Archives;
 use super::days::days_after;
 use super::job::Job;
 use super::limits::Dropping;
 use super::manifests::Marker;
 use super::outflow::Outflow;
 use super::replica::{Leaving, Replica, Sent};
+use super::settings::FormerDays;
 use crate::api::{VersionsMode, now_us};
 use crate::error::Result;
 use crate::node::errors;
 use crate::offsite::Table;
 use crate::offsite::notes::Erased;
-use crate::offsite::waiting::DAYS;
 use std::collections::HashSet;
 use wizefs_fs::packs::{Purpose, Sweep};
 use wizefs_ledger::Past;
@@ -56,20 +57,14 @@ pub(super) fn notice_of(bytes: u64, now_us: u64) -> Leaving {
     Leaving { bytes, until_us: midnight.map_or(end_us, |midnight| midnight.timestamp().as_microsecond() as u64) }
 }
 
-/// The days for which a store keeps the replaced contents of a bucket. `None` is for ever.
-fn kept_days(mode: VersionsMode, bucket_days: u32, keep: Option<u32>) -> Option<u32> {
-    match mode {
-        VersionsMode::On => keep.map(|keep| keep.max(bucket_days)),
-        VersionsMode::Present => Some(DAYS),
-        VersionsMode::Off => None,
-    }
-}
-
 impl Job<'_> {
     /// The position before which a store with this `--keep` needs no replaced content.
     pub(super) fn first_in_store(&self, past: &Past, sent: &Sent, keep: Option<u32>) -> Result<u64> {
-        let settings = self.repository.settings();
-        let expired = match kept_days(settings.mode, settings.days, keep) {
+        let is_running = |former: FormerDays| -> Result<bool> {
+            let oldest = self.first_replaced(past, self.first_of_days(past, former.days)?)?;
+            Ok(oldest.is_some_and(|index| index < former.until))
+        };
+        let expired = match self.repository.settings().days_in_backup(keep, is_running)? {
             Some(days) if !self.is_frozen()? => self.first_of_days(past, days)?,
             Some(_) => sent.swept_before,
             None => 0,
@@ -84,7 +79,9 @@ impl Job<'_> {
         first: u64,
         mut inodes: HashSet<u64>,
     ) -> Result<()> {
-        if self.repository.settings().mode == VersionsMode::Off {
+        let is_archive_only = self.repository.settings().mode == VersionsMode::Off
+            && Archives::of(self.node).protected(&self.name).is_some();
+        if is_archive_only {
             return Ok(());
         }
         let past = self.past()?;
@@ -151,7 +148,7 @@ impl Job<'_> {
 
         self.finish_in_store(replica, sweep, outflow)?;
         self.repository.close_contents();
-        replica.save(&Sent { notice: None, swept_before: first, is_surveyed: false, replaced: None, ..sent })?;
+        replica.save(&Sent { notice: None, swept_before: first, is_surveyed: false, ..sent })?;
         if let Err(error) = self.ledger.purge_local(&replica.slot.key(Table::Index, &replica.id.0)) {
             // An erasure must be able to free a full disk.
             tracing::warn!(%error, "the hashes of erased contents stay in the ledger's files until these are merged");
@@ -174,11 +171,9 @@ impl Job<'_> {
         }
         outflow.connect()?;
 
-        // Its owner relies on the end of what a bucket does not keep. Elsewhere, only half empty packs are worth their rewriting.
-        let is_present_mode = self.repository.settings().mode == VersionsMode::Present;
-        let purpose = if is_present_mode { Purpose::Erasure } else { Purpose::Room };
         self.repository.close_contents();
-        let sweep = replica.packs.sweep(purpose).map_err(errors::fs)?;
+        // Only half empty packs are worth their rewriting.
+        let sweep = replica.packs.sweep(Purpose::Room).map_err(errors::fs)?;
         self.mark_in_store((replica, &sweep), first, HashSet::new())?;
 
         // Another machine may have begun a hold meanwhile.
@@ -201,14 +196,5 @@ mod tests {
         assert_eq!(course(true, None, Consent::NotAsked, 0), Course::Announce);
         assert_eq!([99, 100].map(|now| course(true, notice, Consent::NotAsked, now)), [Course::Wait, Course::Follow]);
         assert_eq!([None, notice].map(|notice| course(true, notice, Consent::Given, 0)), [Course::Follow; 2]);
-    }
-
-    #[test]
-    fn a_store_keeps_a_version_at_least_for_the_days_of_its_bucket() {
-        assert_eq!(
-            [None, Some(7), Some(365)].map(|keep| kept_days(VersionsMode::On, 30, keep)),
-            [None, Some(30), Some(365)]
-        );
-        assert_eq!([None, Some(365)].map(|keep| kept_days(VersionsMode::Present, 90, keep)), [Some(30); 2]);
     }
 }

@@ -5,7 +5,7 @@
 
 use super::job::Job;
 use super::{Remote, Versions, rows};
-use crate::api::{VersionsMode, now_us};
+use crate::api::now_us;
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
 use crate::node::snapshots::Record;
@@ -46,19 +46,6 @@ fn puts_in(value: &[u8]) -> impl Iterator<Item = TxId> {
 impl Job<'_> {
     pub(super) fn is_home(&self) -> bool {
         self.bucket.record.owner == *self.node.wallet.public()
-    }
-
-    /// Give all replaced contents tombstones, before a change of the mode erases them.
-    pub(super) fn forget_replaced(&self, mode: VersionsMode) -> Result<()> {
-        if !self.is_home() || self.ledger.nodes().is_none() {
-            return Ok(());
-        }
-
-        let past = self.past()?;
-        let needed_from = if mode == VersionsMode::Present { self.needed_from()? } else { u64::MAX };
-        self.each_replaced(&past, 0..needed_from.min(past.end()), &mut |row| self.note_forgotten(vec![row]).map(drop))?;
-        self.state_tombstones();
-        Ok(())
     }
 
     /// Call this after noting an erasure, so that it gets its tombstone even if the job then fails.

@@ -15,19 +15,17 @@ fn sync_on_days(root: &TestRoot, days: &[i64]) {
 fn campaign_an_only_copy_waits_30_days_through_a_rescue_and_a_wrong_clock() {
     let root = with_store();
     root.shell(
-        "wizefs create gone; wizefs create now --versions present; echo secret-one > one; echo secret-two > two
-        wizefs put one now/file; wizefs sync --offsite; date +%FT%T.%N > then; wizefs put a now/file; wizefs sync --offsite
+        "wizefs create gone; echo secret-two > two
         wizefs put two gone; wizefs delete gone --dry-run 2>&1 | grep '30 days'; wizefs delete gone 2>&1 | grep '30 days'
         echo secret-three | age -e -i rescue > store/packs/00000009-00000000000000aa
         rm -r root; wizefs offsite rescue rescue; wizefs sync --offsite; wizefs stop
-        wizefs offsite prune gone --dry-run | grep 'would delete .* of gone'; wizefs offsite rescue rescue gone --to back; cmp two back/two
-        wizefs offsite rescue rescue now --at $(cat then) --to old; cmp one old/file",
+        wizefs offsite prune gone --dry-run | grep 'would delete .* of gone'; wizefs offsite rescue rescue gone --to back; cmp two back/two",
     );
     let secrets = || root.shell(&format!("{DECRYPTED}; decrypted | strings")).stdout.matches("secret-").count();
 
     sync_on_days(&root, &[400]);
     sync_on_days(&root, &Vec::from_iter(0..=28));
-    assert_eq!((secrets(), offsite(&root)["waiting"].as_array().unwrap().len()), (3, 3));
+    assert_eq!((secrets(), offsite(&root)["waiting"].as_array().unwrap().len()), (2, 2));
     sync_on_days(&root, &[29, 30, 31, 32]);
     assert_eq!((secrets(), offsite(&root)["waiting"].as_array().unwrap().len()), (0, 0));
     drill(&root, 0);
@@ -82,7 +80,8 @@ fn a_wrong_clock_that_is_corrected_before_the_store_is_back_deletes_nothing() {
 fn an_erased_manifest_is_written_again() {
     with_store().shell(
         "mkdir papers; cp a papers; ln papers/a papers/b; wizefs create more --from papers; wizefs sync --offsite
-        wizefs bucket versions more off --yes; wizefs bucket versions more on; wizefs sync --offsite
+        wizefs offsite remove; wizefs bucket versions more off --yes; wizefs bucket versions more on
+        rm -r store rescue; wizefs offsite add store --recovery rescue; wizefs sync --offsite; wizefs stop
         rm -r root papers; wizefs offsite rescue rescue; test papers/a -ef papers/b",
     );
 }

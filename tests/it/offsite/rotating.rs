@@ -127,7 +127,7 @@ fn a_hold_saves_what_an_intruder_has_erased_from_the_disk_that_returns() {
     run(
         &with_two_disks(),
         "wizefs sync --offsite; then=$(date +%FT%T.%N); cp a original; save a
-        wizefs bucket versions docs off --yes; swap; wizefs bucket versions docs on
+        wizefs forget --yes --content docs; swap
         wizefs node; wizefs sync --offsite; wizefs bucket hold docs attack; advance 10 days; wizefs sync --offsite
         wizefs get a docs - --at $then | cmp - original
 

@@ -412,10 +412,17 @@ rows! {
             echo write 0 > failing; wizefs put a docs/b; pass_days 1",
         repair: "rm failing; follow 'wizefs sync --offsite'",
     }
-    bucket_without_versions {
+    file_that_is_gone_before_its_upload {
         code: "backup-incomplete",
-        cause: "add_store; wizefs create scratch --versions off; wizefs put a scratch",
-        repair: "wizefs bucket versions scratch on; follow 'wizefs sync --offsite'",
+        cause: "wizefs create scratch --versions off; echo lost > b; wizefs put b scratch; rm root/buckets/scratch/data/b
+            wizefs offsite add store --recovery rescue; never 14 wizefs sync --offsite",
+        repair: "wizefs repair scratch/b --from b; follow 'wizefs sync --offsite'",
+    }
+    recovery_file_that_was_never_saved {
+        code: "backup-without-recovery",
+        cause: r#"curl -fsS --unix-socket root/node.sock -X PUT --json "{\"store\":\"$PWD/store\"}" http://localhost/v1/offsite > /dev/null
+            wizefs sync --offsite; wizefs stop; wizefs node; pass_seconds 601"#,
+        repair: "follow 'wizefs offsite add .*'; grep AGE-SECRET-KEY FILE",
     }
     erasure_that_a_disk_has_missed {
         code: "backup-erasing",

@@ -152,7 +152,8 @@ export const keeping: typeof en.keeping = {
     present: 'Das löscht alle früheren Inhalte des Ordners auf diesem Computer, auch die von gelöschten Dateien.',
     off: 'Das löscht alle Versionen des Ordners auf diesem Computer. Beschädigte Dateien lassen sich dann nicht mehr daraus reparieren.',
   },
-  eraseText: 'Das lässt sich nicht rückgängig machen. Ihre aktuellen Dateien und der Verlauf bleiben.',
+  eraseText:
+    'Das lässt sich nicht rückgängig machen. Ihre aktuellen Dateien, der Verlauf und Ihre Sicherungen bleiben, wie sie sind.',
   lower: 'Die Grenzen senken',
   hold: 'Löschsperre',
   holdText:

@@ -95,6 +95,7 @@ export const warnings: typeof en.warnings = {
     'Dieser Dienst lässt Überschreiben zu. Zwei Computer, die gleichzeitig schreiben, bemerken das vielleicht nicht.',
   'store-on-same-disk':
     'Die Sicherung liegt auf derselben Festplatte wie Ihre Dateien, im Arbeitsspeicher oder in einem Container. Sie ginge mit ihnen verloren.',
+  'backup-needs-current': '{bucket} bewahrt die aktuellen Versionen weiter auf, weil die Sicherung sie braucht.',
   'store-moved': 'Frühere Wiederherstellungsdateien nennen die alte Adresse der Sicherung.',
   'store-copy-lacks':
     'Dieser Kopie der Sicherung fehlen {bytes} an Versionen und gelöschten Dateien, die nicht auf diesem Computer sind.',

@@ -145,7 +145,7 @@ export const keeping = {
     present: 'This erases all older versions of the folder on this computer, also those of deleted files.',
     off: 'This erases all versions of the folder on this computer. Damaged files can then not be repaired from them.',
   },
-  eraseText: 'That cannot be undone. Your current files and the history stay.',
+  eraseText: 'That cannot be undone. Your current files, the history and your backups stay as they are.',
   lower: 'Lower the limits',
   hold: 'Legal hold',
   holdText:

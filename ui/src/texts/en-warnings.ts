@@ -83,6 +83,7 @@ export const warnings = {
     'This service lets objects be overwritten, so two computers that write at once may not notice it.',
   'store-on-same-disk':
     'The backup is on the same disk as your files, in memory, or inside a container. It would be lost with them.',
+  'backup-needs-current': '{bucket} still keeps its current versions, because the backup needs them.',
   'store-moved': 'Earlier recovery files name the old address of the backup.',
   'store-copy-lacks':
     'This copy of the backup lacks {bytes} of versions and deleted files that are not on this computer.',
