@@ -35,6 +35,13 @@ pub enum Statement {
         /// The bucket.
         bucket: BucketId,
     },
+    /// A deleted bucket is open again, with its entries. In a chain with nodes, it needs rules 5.
+    UndeleteBucket {
+        /// The bucket.
+        bucket: BucketId,
+        /// Its name from now on, unique among the open buckets.
+        name: Label,
+    },
     /// A change in a bucket.
     File {
         /// The bucket.

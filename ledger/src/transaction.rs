@@ -100,6 +100,13 @@ pub enum Body {
         /// The bucket.
         bucket: BucketId,
     },
+    /// A deleted bucket is open again, with its entries. In a chain with nodes, it needs rules 5.
+    UndeleteBucket {
+        /// The bucket.
+        bucket: BucketId,
+        /// Its name from now on, unique among the open buckets.
+        name: Label,
+    },
     /// A change in a bucket.
     File(FileBody),
     /// Another node becomes the home of a bucket, and states its changes from now on.

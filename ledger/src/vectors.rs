@@ -141,6 +141,7 @@ fn transactions() -> Vec<(&'static str, Transaction)> {
         ("mint-opened", authored(15, Body::Token(TokenOp::MintOpened { mint, token, salt: [5; 32] }))),
         ("rotate", authored(16, Body::Rotate(crate::Handover::sign(&wallet(), &next)))),
         ("skip", authored(17, Body::Skip)),
+        ("undelete", authored(18, Body::UndeleteBucket { bucket: Hash([5; 32]), name: Label::new("old").unwrap() })),
     ]
 }
 

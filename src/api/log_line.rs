@@ -30,6 +30,7 @@ pub(crate) fn bucket_id(logged: &Logged) -> Option<BucketId> {
         Envelope::Authored(Authored { body, .. }) => Some(match body {
             Body::CreateBucket { .. } => logged.txid,
             Body::DeleteBucket { bucket } | Body::Hand { bucket, .. } | Body::Copies { bucket, .. } => *bucket,
+            Body::UndeleteBucket { bucket, .. } => *bucket,
             Body::File(file) => file.bucket,
             Body::Token(op) => op.mint()?.bucket,
             Body::KeyValue(pair) => records::bucket_in(&pair.key)?,
@@ -105,6 +106,7 @@ pub(crate) fn line(logged: &Logged, bucket: Option<String>) -> LogLine {
         Some(Envelope::Authored(Authored { body, .. })) => match body {
             Body::CreateBucket { .. } => "create".clone_into(&mut line.op),
             Body::DeleteBucket { .. } => "delete".clone_into(&mut line.op),
+            Body::UndeleteBucket { .. } => "undelete".clone_into(&mut line.op),
             Body::File(file) => fill_file(&mut line, file),
             Body::Hand { .. } => "hand".clone_into(&mut line.op),
             Body::Copies { .. } => "copies".clone_into(&mut line.op),

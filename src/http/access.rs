@@ -121,7 +121,7 @@ impl Access {
         let is_of_present = match (&self.0, index) {
             (Some((node, user)), Some(index)) if !user.permissions.buckets.is_empty() => {
                 let ever = node.ledger().buckets_ever_named(bucket.as_str());
-                ever.is_ok_and(|ever| ever.last().is_some_and(|present| present.created <= index))
+                ever.is_ok_and(|ever| ever.last().is_some_and(|present| present.opened <= index))
             }
             _ => true,
         };

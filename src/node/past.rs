@@ -164,7 +164,8 @@ impl PastTree {
     ) -> Result<PastTree> {
         match PastTree::stored_at(node, (name, scope), when, progress) {
             Err(error) if error.kind == Kind::Usage && matches!(When::parse(when), Ok(When::Time(_))) => {
-                let first = moment::lifetimes(&node.ledger, name)?.first().map(|bucket| bucket.id.to_string());
+                let first = moment::lifetimes(&node.ledger, name)?.into_iter().min_by_key(|bucket| bucket.created);
+                let first = first.map(|bucket| bucket.id.to_string());
                 PastTree::stored_at(node, (name, scope), &first.ok_or(error)?, progress)
             }
             located => located,

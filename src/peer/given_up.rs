@@ -96,6 +96,7 @@ impl<'a> Fork<'a> {
         let mut serial: u64 = 0;
         self.arrived.resume(own, &mut |body| match body {
             Body::File(_) | Body::CreateBucket { .. } | Body::DeleteBucket { .. } | Body::Copies { .. } => {}
+            Body::UndeleteBucket { .. } => {}
             Body::KeyValue(pair)
                 if [records::WHO, records::NOTE, records::ERASED, records::EXCLUDE]
                     .iter()

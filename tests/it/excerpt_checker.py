@@ -10,7 +10,7 @@ from c2sp_log import Checkpoint, Refused, b64, digest, leaf_hash, need, node_has
 from format_checker import Reader, change, check_signature, sha256
 
 CREATE, FILE, NODES, VALUE, ROTATE = 1, 3, 16, 21, 23
-BODIES = (1, 2, 3, 4, 5, 6, 16, 18, 21, 23)
+BODIES = (1, 2, 3, 4, 5, 6, 8, 16, 18, 21, 23)
 ENCRYPTED = 4
 ACTOR = {"via": str, "uid": int, "user": str, "login": int, "login_user": str, "program": str, "node": str}
 

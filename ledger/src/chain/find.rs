@@ -1,10 +1,12 @@
 //! Finds what users name: transactions by the beginning of their ids, and the buckets that had a name.
 
-use super::index::txid_key;
+use super::index::{UNDELETIONS, index_in, txid_key, undeletion_prefix};
 use super::*;
+use crate::codec::Label;
 use crate::hash::decode_hex;
 use crate::state::{BucketRecord, row, stored};
 use crate::transaction::Body;
+use std::ops::Range;
 
 /// When a bucket existed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -13,12 +15,15 @@ pub struct Lifetime {
     pub id: BucketId,
     /// Log index of its creation.
     pub created: u64,
-    /// Log index of its deletion; none until that is final.
+    /// Log index of its last undeletion, or else of its creation.
+    pub opened: u64,
+    /// Log index of its deletion; none until that is final, and after an undeletion.
     pub deleted: Option<u64>,
 }
 
 impl Ledger {
-    /// Every bucket whose creation with this name is final, open or deleted, oldest first.
+    /// Every final bucket that has this name, or was deleted with it. They are in the order of their deletions, and the open one is
+    /// last. A bucket that was undeleted under another name has taken its whole history there.
     ///
     /// # Errors
     /// See [`LedgerError`].
@@ -34,11 +39,67 @@ impl Ledger {
         let mut lifetimes = Vec::new();
         for bucket in named {
             let (id, is_closed) = self.read(bucket)?;
-            let deleted = if is_closed { self.deleted(&id)? } else { None };
-            lifetimes.push(Lifetime { id, created: self.created(&id)?, deleted });
+            let deleted = if is_closed { self.deleted(&id, None)? } else { None };
+            let created = self.created(&id)?;
+            let opened = self.undeletions(&undeletion_prefix(&id))?.pop().unwrap_or(created);
+            lifetimes.push(Lifetime { id, created, opened, deleted });
         }
-        lifetimes.sort_unstable_by_key(|lifetime| lifetime.created);
+        lifetimes.sort_unstable_by_key(|lifetime| lifetime.deleted.unwrap_or(u64::MAX));
         Ok(lifetimes)
+    }
+
+    /// For each final undeletion of a bucket: the log indexes from its deletion to that undeletion.
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    pub fn absences(&self, bucket: &BucketId) -> Result<Vec<Range<u64>>> {
+        let absence = |end: u64| self.deleted(bucket, Some(end)).map(|deletion| deletion.unwrap_or(end)..end);
+        self.undeletions(&undeletion_prefix(bucket))?.into_iter().map(absence).collect()
+    }
+
+    /// Whether any bucket was undeleted. Only a program that knows rules 5 can read the log then.
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    pub fn has_undeletions(&self) -> Result<bool> {
+        Ok(!self.undeletions(&[UNDELETIONS])?.is_empty())
+    }
+
+    /// The number of other buckets that have ever had one of the names of this one.
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    pub fn count_namesakes(&self, bucket: &BucketId) -> Result<u64> {
+        let own = self.names_of_bucket(bucket)?;
+        let mut count = 0;
+        for other in self.all_buckets()?.iter().filter(|other| *other != bucket) {
+            count += u64::from(self.names_of_bucket(other)?.iter().any(|name| own.contains(name)));
+        }
+        Ok(count)
+    }
+
+    /// The names that a final bucket has had.
+    fn names_of_bucket(&self, bucket: &BucketId) -> Result<Vec<Label>> {
+        let mut names = Vec::new();
+        for index in std::iter::once(self.created(bucket)?).chain(self.undeletions(&undeletion_prefix(bucket))?) {
+            let transaction = self.transaction_at(index)?.and_then(|logged| logged.transaction);
+            if let Some(Body::CreateBucket { name, .. } | Body::UndeleteBucket { name, .. }) =
+                transaction.as_ref().and_then(Transaction::body)
+            {
+                names.push(name.clone());
+            }
+        }
+        Ok(names)
+    }
+
+    /// The log indexes of the undeletions whose rows have this prefix.
+    fn undeletions(&self, prefix: &[u8]) -> Result<Vec<u64>> {
+        let mut indexes = Vec::new();
+        self.read(scan_prefix(&*self.store, Column::Index, prefix, &mut |key, _| {
+            indexes.extend(index_in(key));
+            ControlFlow::Continue(())
+        }))?;
+        Ok(indexes)
     }
 
     /// Every bucket whose creation is final, open or deleted.
@@ -60,17 +121,17 @@ impl Ledger {
         self.read(self.indexed(&txid_key(bucket))?.ok_or_else(missing))
     }
 
-    /// Log index of the deletion of a bucket. Void statements may follow it.
-    fn deleted(&self, bucket: &BucketId) -> Result<Option<u64>> {
+    /// Log index of the last final deletion of a bucket, in the whole log or up to an index. Void statements may follow it.
+    fn deleted(&self, bucket: &BucketId, until: Option<u64>) -> Result<Option<u64>> {
         let is_deletion = |logged: &Logged| {
             matches!(logged.transaction.as_ref().and_then(Transaction::body), Some(Body::DeleteBucket { .. }))
         };
         let mut deleted = None;
-        self.visit_history(&History::Bucket(*bucket), Order::NewestFirst, None, &mut |logged| {
-            deleted = logged.filter(is_deletion).map(|logged| logged.index);
+        self.visit_history(&History::Bucket(*bucket), Order::NewestFirst, until, &mut |logged| {
+            deleted = logged.filter(is_deletion).and_then(|logged| logged.index);
             if deleted.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         })?;
-        Ok(deleted.flatten())
+        Ok(deleted)
     }
 
     /// At most two transactions whose ids begin with these hexadecimal digits. They may be pending, final or erased.

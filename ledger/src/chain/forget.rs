@@ -37,8 +37,8 @@ pub struct Forgotten {
 
 impl Ledger {
     /// Erase a transaction about a file permanently, but only on this node: copies and backups elsewhere keep it. It must not
-    /// state what a path contains now, unless the bucket is deleted. This takes as long as a check of the chain up to the
-    /// transaction. If the bytes of an erased transaction could not be removed from the disk, this tries it again.
+    /// state what a path contains now, unless the bucket is deleted, and is never undeleted afterwards. This takes as long as a check
+    /// of the chain up to the transaction. If the bytes of an erased transaction could not be removed from the disk, this tries it again.
     ///
     /// # Errors
     /// [`LedgerError::Refused`] if the transaction is unknown, pending, current, or not about a file. [`LedgerError::Full`] if
@@ -240,7 +240,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// Whether a block deletes the bucket. No later block can change anything in it.
+    /// Whether the bucket is deleted after the last block.
     fn is_closed(&self, bucket: &BucketId) -> Result<bool> {
         let record = self.read(Look(&Sealed(&*self.store)).bucket(bucket))?;
         Ok(record.is_some_and(|record| record.closed))

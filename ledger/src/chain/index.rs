@@ -41,6 +41,14 @@ pub(crate) fn path_prefix(bucket: &BucketId, path: &TreePath) -> Vec<u8> {
     key(b'p', &Hash::of(&[&bucket.0, path.as_bytes()]))
 }
 
+/// Begins the rows of all undeletions.
+pub(crate) const UNDELETIONS: u8 = b'u';
+
+/// Prefix of the rows of a bucket's undeletions; their log indexes follow.
+pub(crate) fn undeletion_prefix(bucket: &BucketId) -> Vec<u8> {
+    key(UNDELETIONS, bucket)
+}
+
 /// Key of the row with the log index of the anchor of a shard, by its restarts and the size of its log.
 pub(crate) fn anchor_key(name: &Label, restarts: u32, size: u64) -> Vec<u8> {
     key_at([&key(b's', &Hash::of(&[name.as_str().as_bytes()]))[..], &restarts.to_be_bytes()].concat(), size)
@@ -72,6 +80,7 @@ pub(crate) fn bucket_of(txid: &TxId, transaction: &Transaction) -> Option<Bucket
     Some(match body {
         Body::CreateBucket { .. } => *txid,
         Body::DeleteBucket { bucket } | Body::Hand { bucket, .. } | Body::Copies { bucket, .. } => *bucket,
+        Body::UndeleteBucket { bucket, .. } => *bucket,
         Body::File(file) => file.bucket,
         Body::Token(op) => op.mint()?.bucket,
         Body::Action(Action::Readers { bucket, .. }) => *bucket,
@@ -84,6 +93,9 @@ pub(crate) fn index_rows(index: u64, txid: &TxId, transaction: &Transaction, put
     put(txid_key(txid), encode(&index));
     if let Some(bucket) = bucket_of(txid, transaction) {
         put(key_at(bucket_prefix(&bucket), index), Vec::new());
+    }
+    if let Some(Body::UndeleteBucket { bucket, .. }) = transaction.body() {
+        put(key_at(undeletion_prefix(bucket), index), Vec::new());
     }
     if let Some(ShardStatement { name, op: ShardOp::Anchor(anchor) }) = transaction.body().and_then(Body::shard)
         && let Ok(checkpoint) = Checkpoint::unchecked(&anchor.checkpoint)

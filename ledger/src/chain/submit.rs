@@ -209,6 +209,7 @@ impl Ledger {
         let body = match draft.statement {
             Statement::CreateBucket { name, kind } => Body::CreateBucket { name, kind },
             Statement::DeleteBucket { bucket } => Body::DeleteBucket { bucket },
+            Statement::UndeleteBucket { bucket, name } => Body::UndeleteBucket { bucket, name },
             Statement::Hand { bucket, owner } => Body::Hand { bucket, owner },
             Statement::Copies { bucket, copies } => Body::Copies { bucket, copies },
             Statement::KeyValue(pair) => {

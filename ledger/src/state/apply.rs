@@ -204,6 +204,9 @@ impl Step<'_> {
             let what = if authored.body == Body::Skip { "a skip" } else { "this statement" };
             return Err(ApplyError::Rules(format!("{what} needs rules 2")));
         }
+        if matches!(authored.body, Body::UndeleteBucket { .. }) && !nodes.list.is_empty() && !nodes.has_rules_5() {
+            return Err(ApplyError::Rules("an undeletion needs rules 5".into()));
+        }
         let author = &self.wallet_of(&authored.author)?;
         let next = self.look().sequence(&authored.author)?;
         if authored.sequence != next {
@@ -228,6 +231,7 @@ impl Step<'_> {
                 self.set(row::bucket(bucket), encode(&record));
                 Ok(())
             }
+            Body::UndeleteBucket { bucket, name } => self.undelete_bucket(bucket, name, author),
             Body::File(file) => self.file(file, author),
             Body::Hand { bucket, owner } => self.hand(bucket, owner, author),
             Body::Copies { bucket, copies } => {
@@ -297,6 +301,21 @@ impl Step<'_> {
         self.set(row::name(name), encode(&id));
         self.set(row::counts(&id), encode(&Counts::default()));
         self.set(row::bucket(&id), encode(&record));
+        Ok(())
+    }
+
+    fn undelete_bucket(&mut self, id: &BucketId, name: &Label, author: &PublicKey) -> Result<(), ApplyError> {
+        let Some(record) = self.look().bucket(id)?.filter(|record| record.closed) else {
+            return refuse(format!("there is no deleted bucket {id}"));
+        };
+        if record.owner != *author {
+            return refuse(format!("bucket {} belongs to another wallet", record.name));
+        }
+        if self.look().named(name)?.is_some() {
+            return refuse(format!("bucket {name} already exists"));
+        }
+        self.set(row::name(name), encode(id));
+        self.set(row::bucket(id), encode(&BucketRecord { name: name.clone(), closed: false, ..record }));
         Ok(())
     }
 

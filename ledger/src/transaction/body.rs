@@ -14,6 +14,7 @@ const FILE: u8 = 3;
 const HAND: u8 = 4;
 const COPIES: u8 = 5;
 const SKIP: u8 = 6;
+const UNDELETE_BUCKET: u8 = 8;
 const NODES: u8 = 16;
 const TOKEN: u8 = 18;
 const KEY_VALUE: u8 = 21;
@@ -25,6 +26,7 @@ impl Body {
         match self {
             Body::CreateBucket { .. } => [CREATE_BUCKET, 0],
             Body::DeleteBucket { .. } => [DELETE_BUCKET, 0],
+            Body::UndeleteBucket { .. } => [UNDELETE_BUCKET, 0],
             Body::File(file) => [FILE, file.op.tag()],
             Body::Hand { .. } => [HAND, 0],
             Body::Copies { .. } => [COPIES, 0],
@@ -43,6 +45,7 @@ impl BorshSerialize for Body {
         match self {
             Body::CreateBucket { name, kind } => (CREATE_BUCKET, name, kind).serialize(writer),
             Body::DeleteBucket { bucket } => (DELETE_BUCKET, bucket).serialize(writer),
+            Body::UndeleteBucket { bucket, name } => (UNDELETE_BUCKET, bucket, name).serialize(writer),
             Body::File(file) => (FILE, file).serialize(writer),
             Body::Hand { bucket, owner } => (HAND, bucket, owner).serialize(writer),
             Body::Copies { bucket, copies } => (COPIES, bucket, copies).serialize(writer),
@@ -61,6 +64,7 @@ impl BorshDeserialize for Body {
         Ok(match field(reader)? {
             CREATE_BUCKET => Body::CreateBucket { name: field(reader)?, kind: field(reader)? },
             DELETE_BUCKET => Body::DeleteBucket { bucket: field(reader)? },
+            UNDELETE_BUCKET => Body::UndeleteBucket { bucket: field(reader)?, name: field(reader)? },
             FILE => Body::File(field(reader)?),
             HAND => Body::Hand { bucket: field(reader)?, owner: field(reader)? },
             COPIES => Body::Copies { bucket: field(reader)?, copies: field(reader)? },

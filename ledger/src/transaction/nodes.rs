@@ -8,7 +8,7 @@ use crate::wallet::PublicKey;
 /// Maximum number of nodes of a chain.
 pub const MAX_NODES: usize = 16;
 /// The newest rules by which this program judges transactions and blocks. A chain requires a number that all its nodes know.
-pub const RULES: u32 = 4;
+pub const RULES: u32 = 5;
 /// The rules of a chain until they are raised.
 pub const FIRST_RULES: u32 = 1;
 
@@ -84,6 +84,11 @@ impl Nodes {
     /// Whether rules 4 apply: all nodes know exclusions, and under stake a home owns their keys.
     pub fn has_rules_4(&self) -> bool {
         self.rules >= 4
+    }
+
+    /// Whether rules 5 apply: a deleted bucket can be opened again.
+    pub fn has_rules_5(&self) -> bool {
+        self.rules >= 5
     }
 
     /// Check that this program knows the rules. The error says what to do.

@@ -198,8 +198,8 @@ impl Export {
         let ledger = self.node.ledger();
         for lifetime in ledger.buckets_ever_named(self.then.name.as_str()).map_err(errors::ledger)? {
             stated.flag(Code::Deleted, lifetime.id == self.then.id && lifetime.deleted.is_some());
-            stated.count(Code::Namesakes, u64::from(lifetime.id != self.then.id));
         }
+        stated.count(Code::Namesakes, ledger.count_namesakes(&self.then.id).map_err(errors::ledger)?);
         for (pattern, since_us, until_us) in self.exclusions.periods() {
             let until = until_us.map_or_else(String::new, |time_us| format!(" {}", table::time(time_us)));
             let pattern = table::shown(pattern.as_bytes());

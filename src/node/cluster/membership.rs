@@ -133,6 +133,7 @@ impl Cluster<'_> {
             }
         }
         rules::with_newcomer(&nodes, asking)?;
+        self.expect_readable_for(asking)?;
         // Under stake, it gets the chain only after the others have agreed.
         if nodes.is_staked() {
             self.enlist(asking, key)?;

@@ -3,8 +3,8 @@
 use super::Cluster;
 use crate::clock::SECOND;
 use crate::error::{Error, Kind, Result, listed};
-use crate::node::Node;
 use crate::node::stake::Requests;
+use crate::node::{Node, errors};
 use crate::peer::{Asking, expect_supported};
 use crate::problem::Problem;
 use crate::runner::{Pace, Worker, only_if};
@@ -13,6 +13,8 @@ use wizefs_ledger::{Nodes, RULES};
 
 /// The rules that stake and shards need.
 const ACTION_RULES: u32 = 2;
+/// The rules that the undeletion of a bucket needs.
+const UNDELETE_RULES: u32 = 5;
 
 /// Raises the rules as soon as this node is the master, and all nodes know them.
 pub(super) static RAISER: Worker<Node> = Worker {
@@ -56,6 +58,25 @@ impl Cluster<'_> {
             false => Error::new(Kind::Unsupported, format!("{what} needs a newer wizefs on {}", listed(&old)))
                 .hint("update wizefs there, and start it"),
         })
+    }
+
+    /// Make sure that the chain accepts the undeletion of a bucket.
+    ///
+    /// # Errors
+    /// As [`Cluster::expect_rules_from`].
+    pub(crate) fn prepare_undeletion(&self) -> Result<()> {
+        self.expect_rules_from(UNDELETE_RULES, "undeleting a bucket")?;
+        let needs_raise = self.node.ledger.nodes().is_some_and(|nodes| nodes.rules < UNDELETE_RULES);
+        if needs_raise { self.raise_own_rules() } else { Ok(()) }
+    }
+
+    /// Refuse a joining machine that cannot read the log. A chain without nodes has undeletions without stating their rules.
+    pub(super) fn expect_readable_for(&self, asking: &Asking) -> Result<()> {
+        if asking.rules < UNDELETE_RULES && self.node.ledger.has_undeletions().map_err(errors::ledger)? {
+            let text = "the ledger has an undeleted bucket, which the joining machine cannot read";
+            return Err(Error::new(Kind::Refused, text).hint("update wizefs on the joining machine"));
+        }
+        Ok(())
     }
 
     /// Give a chain of one machine the rules of this program. An earlier program cannot open it afterwards.

@@ -155,7 +155,7 @@ pub(crate) fn has_pending_snapshot(node: &Node, id: &BucketId) -> bool {
     node.ledger.pending_from(0).iter().any(|(_, _, transaction)| Record::stated_in(transaction, id).is_some())
 }
 
-/// Every bucket that had this name, oldest first. There is at least one.
+/// Every bucket that had this name, and the one that had it last at the end. There is at least one.
 pub(super) fn lifetimes(ledger: &Ledger, name: &BucketName) -> Result<Vec<Lifetime>> {
     let mut all = ledger.buckets_ever_named(name.as_str()).map_err(errors::ledger)?;
     let may_be_mail = crate::who::is_kept_from_mail() && crate::node::buckets::conf::has_mail_name(name);
@@ -315,16 +315,33 @@ impl Search<'_, '_> {
     /// The past of the bucket that had the name. `is_done` says whether the transaction with an index is before the moment.
     fn bucket(&mut self, is_done: impl Fn(u64) -> Result<bool>) -> Result<Past> {
         let all = lifetimes(self.ledger, self.name)?;
+        let mut last_deleted: Option<(u64, BucketId)> = None;
         for lifetime in all.iter().rev() {
             if is_done(lifetime.created)? {
-                let past = self.index(&lifetime.id)?;
-                return match lifetime.deleted {
-                    Some(deleted) if is_done(deleted)? => Err(self.deleted(&past, deleted)?),
-                    _ => Ok(past),
+                let Some(deletion) = self.deletion_in_force(lifetime, &is_done)? else {
+                    return self.index(&lifetime.id);
                 };
+                last_deleted = last_deleted.max(Some((deletion, lifetime.id)));
             }
         }
-        Err(self.before(&self.logged(all.first().map_or(0, |first| first.created))?))
+        let Some((deletion, id)) = last_deleted else {
+            return Err(self.before(&self.logged(all.iter().map(|lifetime| lifetime.created).min().unwrap_or(0))?));
+        };
+        let past = self.index(&id)?;
+        Err(self.deleted(&past, deletion)?)
+    }
+
+    /// The index of the deletion because of which a bucket is gone at the moment.
+    fn deletion_in_force(&self, lifetime: &Lifetime, is_done: &impl Fn(u64) -> Result<bool>) -> Result<Option<u64>> {
+        for absence in self.ledger.absences(&lifetime.id).map_err(errors::ledger)? {
+            if is_done(absence.start)? && !is_done(absence.end)? {
+                return Ok(Some(absence.start));
+            }
+        }
+        match lifetime.deleted {
+            Some(deletion) if is_done(deletion)? => Ok(Some(deletion)),
+            _ => Ok(None),
+        }
     }
 
     /// Bring the index of a bucket's past up to date.

@@ -177,6 +177,7 @@ const oddPut = (state, change, verdicts) => logged(authored(put(stateOf(RIGHT, s
 const OTHERS = [
   'create',
   'delete',
+  'undelete',
   'transfer',
   'coinbase',
   'mint',

@@ -295,6 +295,9 @@ impl<'a> Replay<'a> {
         if record.closed {
             self.find_stubs(index)?;
             self.status.searched = u64::MAX;
+        } else if self.status.searched == u64::MAX {
+            // It is open again.
+            self.status.searched = index;
         }
         self.status.record = Some(record);
         Ok(())

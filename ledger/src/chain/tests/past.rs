@@ -391,7 +391,8 @@ fn names_and_beginnings_of_ids_are_found() {
     let second = create(ledger, "docs").unwrap();
     create(ledger, "docs2").unwrap();
     fixture.seal();
-    let lifetime = |id, deleted| Lifetime { id, created: index_of(ledger, &id), deleted };
+    let lifetime =
+        |id, deleted| Lifetime { id, created: index_of(ledger, &id), opened: index_of(ledger, &id), deleted };
     let both = [lifetime(*bucket, Some(index_of(ledger, &deletion))), lifetime(second, None)];
     assert_eq!(ledger.buckets_ever_named("docs").unwrap(), both);
 }

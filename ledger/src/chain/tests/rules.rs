@@ -3,6 +3,7 @@
 use super::merged::{Cluster, create_as, nodes, open, state, wallet};
 use super::*;
 use crate::block::Header;
+use crate::codec::Label;
 use crate::mine::stamp;
 use crate::transaction::{Body, FIRST_RULES, RULES, TokenOp};
 
@@ -253,4 +254,35 @@ fn a_proof_of_the_state_takes_any_next_block() {
     let proof = ledger.prove_state(&bucket, &path("a"), &others_write).unwrap();
     assert_eq!((proof.block, proof.check().unwrap().entry.unwrap().txid), (height, first));
     assert_eq!(ledger.prove_beside(&first, &proof).unwrap().unwrap().checkpoint, proof.coinbase.checkpoint);
+}
+
+#[test]
+fn an_undeletion_needs_rules_5_the_owner_and_a_free_name() {
+    let cluster = Cluster::with_rules(2, 4);
+    let ledger = cluster.ledger(1);
+    let bucket = create_as(ledger, &wallet(1), "docs");
+    state(ledger, &wallet(1), Statement::DeleteBucket { bucket }).unwrap();
+    let other = create_as(ledger, &wallet(1), "docs");
+    let undelete = |author: u64, name: &str| {
+        let statement = Statement::UndeleteBucket { bucket, name: Label::new(name).unwrap() };
+        state(ledger, &wallet(author), statement).map_err(|error| error.to_string())
+    };
+    assert!(undelete(1, "old").unwrap_err().contains("rules 5"));
+
+    raise(&cluster);
+    cluster.settle();
+    assert!(undelete(2, "old").unwrap_err().contains("another wallet"));
+    assert!(undelete(1, "docs").unwrap_err().contains("already exists"));
+    assert!(!ledger.has_undeletions().unwrap());
+    undelete(1, "old").unwrap();
+    assert!(undelete(1, "again").unwrap_err().contains("no deleted bucket"));
+    cluster.settle();
+
+    let follower = cluster.ledger(2);
+    let [lifetime] = follower.buckets_ever_named("old").unwrap()[..] else { panic!("one bucket is called old") };
+    let [absence] = &follower.absences(&bucket).unwrap()[..] else { panic!("it was deleted once") };
+    assert_eq!((lifetime.id, lifetime.deleted, lifetime.opened), (bucket, None, absence.end));
+    assert!(lifetime.created < absence.start && absence.start < absence.end);
+    assert!(follower.has_undeletions().unwrap());
+    assert_eq!([bucket, other].map(|id| follower.count_namesakes(&id).unwrap()), [1, 1]);
 }

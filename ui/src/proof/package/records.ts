@@ -17,7 +17,7 @@ export type Signed = {
 };
 
 const VALUE = 21;
-const BODIES = new Set([1, 2, 3, 4, 5, 6, 16, 18, VALUE, 23]);
+const BODIES = new Set([1, 2, 3, 4, 5, 6, 8, 16, 18, VALUE, 23]);
 
 export const signedOf = (bytes: Uint8Array, origin: string, tags = BODIES): Signed => {
   const body = new Reader(bytes.subarray(0, -64));
