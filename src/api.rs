@@ -7,6 +7,7 @@ mod batch;
 mod calls;
 mod coins;
 mod create;
+mod deleted;
 mod encryption;
 mod erasures;
 mod events;
@@ -49,6 +50,7 @@ pub(crate) use batch::*;
 pub(crate) use calls::*;
 pub use coins::*;
 pub use create::*;
+pub(crate) use deleted::*;
 pub use encryption::*;
 pub(crate) use erasures::*;
 pub use events::*;
@@ -456,6 +458,10 @@ pub struct Deleted {
     pub bucket: BucketName,
     /// The transaction.
     pub txid: String,
+    /// The id of the bucket, which names it among the deleted ones.
+    pub id: String,
+    /// For how many days this machine keeps it. A dropped copy has 0.
+    pub days: u32,
     /// The adopted folder or archive, which was left alone.
     #[schema(value_type = Option<String>)]
     pub released: Option<PathBuf>,

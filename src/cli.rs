@@ -129,7 +129,7 @@ pub enum Command {
     /// Create a bucket, or adopt a folder as one
     #[command(visible_alias = "c")]
     Create(cmd::create::Args),
-    /// Delete a bucket; an adopted folder is released, not erased
+    /// Delete a bucket, which can be undone for its days
     #[command(visible_alias = "d")]
     Delete(cmd::delete::Args),
     /// Mount a bucket as an ordinary folder
@@ -154,7 +154,7 @@ pub enum Command {
     Search(cmd::search::Args),
     /// Export a folder with its history and proofs, for an auditor
     Export(cmd::export::Args),
-    /// Set a bucket's versions, copies, readers, hold or passphrase
+    /// Set a bucket's versions, copies, readers, hold or passphrase; undelete or erase it
     Bucket(cmd::bucket::Args),
     /// Check the structure and mount state of a bucket
     Check(cmd::check::Args),
@@ -236,7 +236,7 @@ pub enum Command {
     Diff(cmd::diff::Args),
     /// Restore a file or folder to an earlier state
     Restore(cmd::restore::Args),
-    /// Restore deleted files; the same as restore --deleted
+    /// Restore deleted files, or a deleted bucket
     Undelete(cmd::restore::undelete::Args),
     /// Add a signed note to a change
     Note(cmd::note::Args),

@@ -307,6 +307,7 @@ impl Node {
         PastMounts::of(&node).clear_dead();
         node.finish_rotations();
         node.sealer.start()?;
+        node.settle_folders();
         if role != Role::Command {
             wizefs_fs::threads::fix_priority().map_err(|e| Error::io(Kind::Failed, "cannot start a thread", &e))?;
             WantedMounts::of(&node).plan_all();

@@ -283,9 +283,28 @@ impl Registry {
     /// # Errors
     /// [`Kind::ConfigSave`]; [`Kind::ConfigChange`] for a path that JSON cannot contain. Then nothing has changed.
     pub(crate) fn put_bucket(&mut self, conf: &BucketConf) -> Result<()> {
-        let backing = text_of(&conf.originpath)?;
+        text_of(&conf.originpath)?;
         self.confs.remove(&conf.origin);
-        write_json(&self.conf_path(&conf.origin), conf)?;
+        write_conf(&self.state_dir(&conf.origin), conf)?;
+        self.list_bucket(conf)
+    }
+
+    /// Add a bucket whose folder is elsewhere, and move that to its name. After a kill, the folder is listed or has not moved.
+    ///
+    /// # Errors
+    /// [`Kind::ConfigSave`]; [`Kind::Root`].
+    pub(crate) fn put_back(&mut self, conf: &BucketConf, folder: &Path) -> Result<()> {
+        write_conf(folder, conf)?;
+        self.list_bucket(conf)?;
+        let Err(e) = move_folder(folder, &self.state_dir(&conf.origin)) else { return Ok(()) };
+        if folder.exists() {
+            self.remove_bucket(&conf.origin)?;
+        }
+        Err(Error::io(Kind::Root, format!("cannot move {}", folder.display()), &e))
+    }
+
+    fn list_bucket(&mut self, conf: &BucketConf) -> Result<()> {
+        let backing = text_of(&conf.originpath)?;
         let mut db = self.db.clone();
         let mountpoint = db.created.get(&conf.origin).map_or(String::new(), |c| c.mountpoint.clone());
         let created = Created { originpath: backing.into(), kind: conf.kind, mountpoint };
@@ -383,6 +402,17 @@ pub(crate) fn text_of(path: &Path) -> Result<&str> {
         let text = format!("{} is not UTF-8, which wizedb.conf cannot contain", path.display());
         Error::new(Kind::ConfigChange, text).hint("choose a folder whose path is UTF-8")
     })
+}
+
+/// Replace the description in the folder of a bucket.
+pub(crate) fn write_conf(folder: &Path, conf: &BucketConf) -> Result<()> {
+    write_json(&folder.join("wizefs.conf"), conf)
+}
+
+/// Give the folder of a bucket another name, durably.
+pub(crate) fn move_folder(from: &Path, to: &Path) -> std::io::Result<()> {
+    std::fs::rename(from, to)?;
+    std::fs::File::open(to.parent().unwrap_or(to))?.sync_all()
 }
 
 /// Replace `path` by `value` as JSON.

@@ -4,6 +4,7 @@
 
 mod buckets;
 mod chain;
+mod deleted;
 mod events;
 mod files;
 mod history;
@@ -54,6 +55,7 @@ fn routes() -> Routes {
         .merge(monitoring::routes())
         .merge(openapi::failures())
         .merge(buckets::routes())
+        .merge(deleted::routes())
         .merge(mounts::routes())
         .merge(events::routes())
         .merge(files::routes())

@@ -1,5 +1,6 @@
 //! `wizefs bucket`: settings of one bucket.
 
+pub(super) mod deleted;
 mod exclude;
 pub(super) mod versions;
 
@@ -19,7 +20,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use wizefs_ledger::BucketKey;
 
-/// Choose the copies, versions and exclusions of a bucket, hold it, change its passphrase, or print its recovery key.
+/// Choose the copies, versions and exclusions of a bucket, hold it, change its passphrase, undelete it, or erase it.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:
@@ -29,6 +30,7 @@ Examples:
   wizefs bucket versions docs             the versions that this machine stores
   wizefs bucket exclude docs '*.iso'      these files get no versions and no backup
   wizefs bucket hold docs \"Case 17\"       nothing may be dropped or erased
+  wizefs bucket undelete docs --as old    bring the deleted docs back under another name
   wizefs bucket passwd safe               change the passphrase of the bucket safe
   wizefs bucket recovery safe             print the key that opens it if the passphrase is lost
   wizefs bucket passwd safe --recovery -  type that key, and choose a new passphrase
@@ -67,6 +69,10 @@ enum What {
     Exclude(exclude::ExcludeArgs),
     /// Show, begin or end a legal hold
     Hold(versions::HoldArgs),
+    /// Bring a deleted bucket back, with its history
+    Undelete(deleted::UndeleteArgs),
+    /// Erase a deleted bucket before its days are over
+    Erase(deleted::EraseArgs),
     /// Change the passphrase
     Passwd {
         /// The bucket
@@ -104,6 +110,8 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
         What::Versions(args) => versions::versions(context, args),
         What::Exclude(args) => exclude::run(context, args),
         What::Hold(args) => versions::hold(context, args),
+        What::Undelete(args) => deleted::undelete(context, args),
+        What::Erase(args) => deleted::erase(context, args),
         What::Passwd { origin, old, new_passfile, recovery } => {
             let new = PassArgs { passfile: new_passfile.clone(), extpass: None };
             change_passphrase(context, &BucketName::new(origin)?, old, &new, recovery.as_deref())

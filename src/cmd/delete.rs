@@ -2,25 +2,23 @@
 
 use super::meant::{self, ForPart};
 use super::{Context, complete, offsite};
-use crate::api::{BucketStatus, Buckets, Checked, Deleted, HoldReply, MountState, OffsiteStatus, V};
+use crate::api::{self, Buckets, Checked, Deleted, HoldReply, MountState, Status, V};
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::offsite::waiting::DAYS;
 use crate::root::Root;
 use crate::terminal::{count, size};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 
-/// Delete a bucket; an adopted folder or archive is released, not erased.
+/// Delete a bucket, which can be undone for its days; an adopted folder or archive is released.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:
   wizefs delete docs --dry-run            what would be deleted, and what would stay
   wizefs delete docs --yes                do not ask
   wizefs delete docs --unmount            unmount it first
-The ledger keeps its history. Its old versions are erased on this machine, also those of an adopted folder. A backup \
-keeps them for 30 days.")]
+The bucket is kept with its versions for its days, 30 by default, so this frees no space yet. wizefs undelete docs brings it back, and \
+wizefs bucket erase docs erases it now.")]
 pub struct Args {
     /// The bucket
     #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
@@ -58,23 +56,17 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
         if let Some(hold) = hold {
             return Err(hold.refusal(name.as_str()));
         }
-        warn_of_damage(context, &checked.bucket);
-        foretell_backup(context, &name)?;
         return foretell(context, args, &checked);
     }
-    let asks = !args.yes && context.out.is_interactive();
-    if asks {
+    if !args.yes && context.out.is_interactive() {
         // The root folder is not locked while a person thinks.
         let checked: Checked = context.with_node(|client| client.get(&check))?;
-        warn_of_damage(context, &checked.bucket);
-        foretell_backup(context, &name)?;
         confirm(context, &checked)?;
     }
     let mut home = None;
     let deleted: Deleted = context.with_node(|client| {
         let buckets = client.get::<Buckets>("/v1/buckets").map(|all| all.buckets).unwrap_or_default();
         let bucket = buckets.into_iter().find(|bucket| bucket.origin == name);
-        bucket.iter().filter(|_| !asks).for_each(|bucket| warn_of_damage(context, bucket));
         home = bucket.and_then(|bucket| bucket.home);
         let part = if args.copy { "/copy" } else { "" };
         let uri = format!(
@@ -93,56 +85,40 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     if context.out.json {
         return context.out.document(&deleted);
     }
+    let what = match (&home, deleted.days) {
+        (_, 0) => format!("the copy of {name} on this machine is deleted, with its old versions"),
+        (Some(_), days) => format!("the copy of {name} is deleted, and its versions are kept for {}", in_days(days)),
+        (None, days) => format!("bucket {name} deleted, and kept for {}", in_days(days)),
+    };
     context.out.done(&match &deleted.released {
-        None if home.is_some() => format!("the copy of {name} on this machine is deleted, with its old versions"),
-        None => format!("bucket {name} deleted with its files; the ledger keeps its history"),
-        Some(backing) if home.is_some() => format!(
-            "the copy of {name} has ended, and its old versions are erased; {} is left as it is",
-            backing.display()
-        ),
-        Some(backing) if backing.symlink_metadata().is_err() => {
-            format!("bucket {name} deleted; {} is not there", backing.display())
-        }
-        Some(backing) => format!("bucket {name} deleted with its versions; {} is left as it is", backing.display()),
+        None => what,
+        Some(backing) if backing.symlink_metadata().is_err() => format!("{what}; {} is not there", backing.display()),
+        Some(backing) => format!("{what}; {} is left as it is", backing.display()),
     });
+    if home.is_none() && deleted.days > 0 {
+        context.out.hint(&format!("to bring it back: wizefs undelete {name}"));
+    }
     Ok(())
 }
 
-/// An adopted folder stays, but its versions may have the only good content of some files.
-fn warn_of_damage(context: &Context, bucket: &BucketStatus) {
-    let files = bucket.checked.as_ref().map_or(0, |checked| checked.damaged + checked.missing);
-    if files > 0 {
-        let name = &bucket.origin;
-        context.out.alert(&format!(
-            "{name} has damaged or missing files ({files}), and a delete erases the versions that could repair them"
-        ));
-    }
+fn in_days(days: u32) -> String {
+    count(days.into(), "day")
 }
 
-fn foretell_backup(context: &Context, name: &BucketName) -> Result<()> {
-    if !offsite::is_used(context) || context.out.json {
-        return Ok(());
-    }
-    let status: OffsiteStatus = context.with_node(|client| client.get("/v1/offsite"))?;
-    for line in status.lacks.iter().filter(|line| crate::api::is_about(line, name)) {
-        context.out.alert(&format!("the offsite store lacks {line}"));
-    }
-    context
-        .out
-        .warn(&format!("the offsite store would keep what it has of {name} for {DAYS} days, and then delete it"));
-    Ok(())
+/// For how long a bucket would be kept.
+fn days_kept(context: &Context, checked: &Checked) -> Result<u32> {
+    let status: Status = context.with_node(|client| client.get("/v1/status"))?;
+    let bucket = status.buckets.into_iter().find(|bucket| bucket.origin == checked.bucket.origin);
+    Ok(api::days_after_deletion(bucket.and_then(|bucket| bucket.versions).map_or(0, |versions| versions.days)))
 }
 
 fn confirm(context: &Context, checked: &Checked) -> Result<()> {
     let (origin, what) = (&checked.bucket.origin, contents(checked));
-    if context
-        .out
-        .confirm(&format!("delete {origin} ({what}) at {}, and its old versions?", checked.backing.display()))?
-    {
-        Ok(())
-    } else {
-        Err(Error::new(Kind::Failed, "nothing was deleted"))
-    }
+    let question = match checked.bucket.home {
+        Some(_) => format!("erase the copy of {origin} ({what}) on this machine, and its old versions?"),
+        None => format!("delete {origin} ({what})? That can be undone for {}.", in_days(days_kept(context, checked)?)),
+    };
+    if context.out.confirm(&question)? { Ok(()) } else { Err(Error::new(Kind::Failed, "nothing was deleted")) }
 }
 
 fn contents(checked: &Checked) -> String {
@@ -159,15 +135,13 @@ fn foretell(context: &Context, args: &Args, checked: &Checked) -> Result<()> {
         return Err(error.hint(format!("wizefs unmount {origin}, or wizefs delete {origin} --unmount")));
     }
     let own = checked.backing.starts_with(Root::new(&context.config()?.root).buckets());
+    let days = days_kept(context, checked)?;
     if context.out.json {
         return context.out.document(&serde_json::json!({
-            "v": V, "dry_run": true, "bucket": origin, "files": bucket.files, "bytes": bucket.bytes,
+            "v": V, "dry_run": true, "bucket": origin, "files": bucket.files, "bytes": bucket.bytes, "days": days,
             "backing": backing.to_string(), "released": (!own).then(|| backing.to_string()),
         }));
     }
-    let what = contents(checked);
-    context.out.line(&crate::name::escape(&match own {
-        true => format!("would delete the bucket {origin} with its files ({what}) at {backing}"),
-        false => format!("would delete the bucket {origin} ({what}) with its versions, and leave {backing} as it is"),
-    }))
+    let what = format!("would delete the bucket {origin} ({}), and keep it for {}", contents(checked), in_days(days));
+    context.out.line(&crate::name::escape(&if own { what } else { format!("{what}, and leave {backing} as it is") }))
 }

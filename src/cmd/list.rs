@@ -22,6 +22,7 @@ const MOST_OF_A_GROUP: usize = 10;
 
 Examples:
   wizefs list                             the buckets
+  wizefs list --deleted                   the deleted buckets
   wizefs list docs/2026                   a folder in one
   wizefs list docs --at yesterday         as it was then
   wizefs list docs --deleted              what was deleted from it
@@ -33,18 +34,18 @@ pub struct Args {
     /// List the folder as it was at WHEN
     #[arg(long, value_name = "WHEN", requires = "target")]
     at: Option<String>,
-    /// List the files that were deleted from the folder and its subfolders, or are in the trash
-    #[arg(long, requires = "target", conflicts_with = "at")]
+    /// List the files that were deleted from the folder and its subfolders, or are in the trash; without a bucket, the deleted buckets
+    #[arg(long, conflicts_with = "at")]
     deleted: bool,
     /// With --deleted and --json: print that list, and not only the names in the folder itself
-    #[arg(long, requires = "deleted")]
+    #[arg(long, requires_all = ["deleted", "target"])]
     recursive: bool,
 }
 
 impl Args {
-    /// Whether the command lists all buckets.
+    /// Whether the command lists all current buckets.
     pub(crate) fn is_of_all(&self) -> bool {
-        self.target.is_none()
+        self.target.is_none() && !self.deleted
     }
 }
 
@@ -54,6 +55,9 @@ impl Args {
 /// As `Node::list`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let Some(target) = args.target.as_deref().map(|typed| super::real_path::target(context, typed)).transpose()? else {
+        if args.deleted {
+            return super::bucket::deleted::list(context);
+        }
         let found: Buckets = match missing_root(context)? {
             None => context.with_node(|client| client.get("/v1/buckets"))?,
             // Listing buckets must not create a root folder.

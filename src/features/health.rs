@@ -152,7 +152,7 @@ impl<'a> Health<'a> {
                 found.extend(health::inspect(node, status));
                 found.extend(scheduled::inspect(node, status));
                 found.extend(super::inspect(node, status));
-                health::name_deleted_bytes(&mut found, status);
+                health::name_deleted_bytes(node, &mut found, status);
             }
             Err(error) => found.push(Problem::unreadable("node", "", "the state of the node is unknown", error)),
         }

@@ -3,11 +3,13 @@
 pub(super) mod backing;
 pub(crate) mod conf;
 pub(crate) mod create;
+mod deleted;
 pub(super) mod encryption;
 pub(super) mod findings;
 pub(super) mod identity;
 mod idle;
 pub(super) mod imports;
+pub(super) mod kept;
 mod notices;
 pub(crate) mod removal;
 pub(super) mod rescue;

@@ -373,6 +373,9 @@ impl<'a> Copies<'a> {
         if self.is_dropped(&bucket.id)? && bucket.record.owner != *self.node.wallet.public() {
             return Err(Error::new(Kind::BucketUnknown, format!("the copy of {name} has just been dropped")));
         }
+        if self.node.uses_folder_of(bucket) && !self.has_files_of(bucket) {
+            return Err(Error::new(Kind::Busy, format!("{name} is being undeleted")).hint("try again"));
+        }
         self.make_folder(name, bucket)
     }
 

@@ -154,9 +154,14 @@ pub(crate) fn inspect(node: &Node, status: &Status) -> Vec<Problem> {
 }
 
 /// Removing files frees no room while they are kept, so the remedy for a full disk must say what does.
-pub(crate) fn name_deleted_bytes(found: &mut [Problem], status: &Status) {
+pub(crate) fn name_deleted_bytes(node: &Node, found: &mut [Problem], status: &Status) {
+    if !found.iter().any(|problem| problem.is(Code::DISK_SPACE)) {
+        return;
+    }
     let hints = status.buckets.iter().filter_map(|bucket| bucket.versions.as_ref()?.how_to_free(&bucket.origin));
-    for hint in hints {
+    let has_deleted_buckets = node.deleted_buckets().is_ok_and(|deleted| !deleted.buckets.is_empty());
+    let of_buckets = "deleted buckets take room until wizefs bucket erase; wizefs list --deleted shows them";
+    for hint in hints.chain(has_deleted_buckets.then(|| of_buckets.to_owned())) {
         for problem in found.iter_mut().filter(|problem| problem.is(Code::DISK_SPACE)) {
             problem.remedy = format!("{}; {hint}", problem.remedy);
         }

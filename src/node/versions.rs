@@ -12,6 +12,7 @@ mod check;
 mod choice;
 mod copy;
 mod days;
+mod deleted;
 mod doubts;
 mod erase;
 mod erasing_sweep;
@@ -70,6 +71,7 @@ pub(crate) use store_sweep::{Consent, NOTICE_DAYS};
 pub(in crate::node) use thinning::Period;
 
 use super::buckets::conf::bucket_id;
+use super::buckets::kept::KeptFolder;
 use super::{Node, errors};
 use crate::api::{self, VersionsMode};
 use crate::error::{Error, Kind, Result};
@@ -138,12 +140,13 @@ impl<'n> Versions<'n> {
         slots.iter().filter_map(|slot| slot.try_lock()?.clone()).collect()
     }
 
-    /// The buckets that have settings or packs here, and those whose folder somebody may have removed.
+    /// The buckets that have settings or packs here, and those with files whose folder somebody may have removed.
     pub(super) fn all(&self) -> BTreeSet<BucketId> {
         let entries = std::fs::read_dir(self.folder()).into_iter().flatten().flatten();
         let with_folder = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
         let id_of = |name: BucketName| bucket_id(&self.node.conf(&name).ok()?).ok();
-        with_folder.chain(self.node.bucket_names().into_iter().filter_map(id_of)).collect()
+        let with_files = self.node.bucket_names().into_iter().filter_map(id_of).chain(KeptFolder::all(&self.node.root));
+        with_folder.chain(with_files).collect()
     }
 
     /// The bucket with this name, or else the last deleted one whose versions are still here.

@@ -67,7 +67,8 @@ fn collect(root: &Path, pattern: &str, found: &mut SmallFiles) -> io::Result<()>
     for entry in entries {
         let name = entry?.file_name();
         // The others are deleted buckets, and files that are being replaced.
-        let is_wanted = |name: &&str| !name.ends_with(".tmp") && !name.starts_with(".deleted-");
+        let is_wanted =
+            |name: &&str| !name.ends_with(".tmp") && !name.starts_with(".deleted-") && !name.starts_with(".kept-");
         name.to_str().filter(is_wanted).map_or(Ok(()), |name| add(root, format!("{folder}{name}{rest}"), found))?;
     }
     Ok(())

@@ -13,7 +13,7 @@ pub(crate) const DAYS: u32 = 30;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) enum Reason {
-    /// Its bucket was deleted.
+    /// This machine has dropped the copy of its bucket, or has lost the versions.
     Removed,
     /// Some of its records could not be read, and may be readable later.
     Damaged,
@@ -25,7 +25,7 @@ pub(crate) enum Reason {
     Replaced,
     /// A person has erased some of its records, and a newer pack has the others.
     Erased,
-    /// The same by `offsite prune`, which also deletes it before its other records are uploaded again.
+    /// The same by `offsite prune` or with a deleted bucket, which also deletes it before its other records are uploaded again.
     Pruned,
     /// The store does not give it. It waits without an end, because it may come back.
     Missing,

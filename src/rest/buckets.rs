@@ -52,7 +52,7 @@ pub(super) fn routes() -> Routes {
             Need::Owner,
             Changes::LocalBucket,
             remove,
-            about("Delete a bucket").query::<DeleteQuery>().reply::<api::Deleted>(),
+            about("Delete a bucket, which is kept for its days").query::<DeleteQuery>().reply::<api::Deleted>(),
         )
         .get(
             "/v1/buckets/{bucket}/check",

@@ -126,6 +126,8 @@ catalogue! {
     stays_in_trash() => ("contents stay in the trash or in backup files; delete those, and repeat this command");
     stays_in_deleted_folder() =>
         ("versions of a deleted folder of the same name stay; to erase them, rename the present folder for a moment, and repeat this command");
+    stays_in_deleted_bucket(bucket: Text<'_>) =>
+        ("a deleted bucket {bucket} is still kept with its last files; to erase it: wizefs bucket erase {bucket}");
     stays_in_moved_file(path: Text<'_>) =>
         ("versions of files that were moved away stay; to erase those of one: wizefs forget --content {}", pasted(path.to_string()));
     stays_in_other_file(path: Text<'_>) => ("the content stays: {path} has it too");

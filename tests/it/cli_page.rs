@@ -235,6 +235,9 @@ fn json_has_the_fields_that_the_page_promises() {
     check("man", "man pages");
     check("completions", "completions bash");
     check("delete", "delete tree");
+    check("bucket undelete", "bucket undelete tree");
+    check("delete", "delete tree");
+    check("bucket erase", "bucket erase tree --yes");
     let removed = root.run("log docs --json").expect(0).json_lines();
     let put = removed.iter().find(|line| line["path"] == "b.txt" && line["op"] == "put").unwrap();
     check("forget", &format!("forget {} --yes", put["txid"].as_str().unwrap()));

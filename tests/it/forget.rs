@@ -34,6 +34,7 @@ fn campaign_what_a_deleted_bucket_held_can_be_erased() {
     let (txid, sha256) = (put["txid"].as_str().unwrap(), put["sha256"].as_str().unwrap());
     root.run(&format!("forget --yes {txid}")).expect(1);
     root.run("delete docs").expect(0);
+    root.run("bucket erase docs --yes").expect(0);
     root.run(&format!("forget --yes {txid}")).expect(0);
     // Names at the borders of table files are removed when the ledger is opened again.
     let integrity = root.run("integrity --json").expect(0).json();

@@ -31,6 +31,7 @@ mod copy_costs;
 mod copy_model;
 mod curl;
 mod damage;
+mod deleted_buckets;
 mod disk_full;
 mod doctor;
 mod downloads;

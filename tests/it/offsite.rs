@@ -199,7 +199,7 @@ fn erased_contents_leave_the_store_or_the_command_says_that_they_stay() {
         wizefs create gone; wizefs create now --versions present
         store secret-one a docs; store later a docs; store secret-two b gone; store secret-three c now; store later c now
         mv store away; wizefs forget --yes --content docs/a 2>&1 | grep 'still has'; mv away store
-        wizefs delete gone; wizefs offsite prune gone --yes; wizefs forget --yes --content now/c; decrypted > all; grep -qa later all; never 1 grep -a secret- all
+        wizefs delete gone; wizefs bucket erase gone --yes; wizefs forget --yes --content now/c; decrypted > all; grep -qa later all; never 1 grep -a secret- all
         wizefs offsite check --read"
     ));
     assert_eq!(drill(&root, 0).0.run("get c now -").expect(0).stdout, "later\n");

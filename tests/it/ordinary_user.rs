@@ -22,6 +22,7 @@ fn in_each_kind(script: &str) {
         let log = root.run("log s --json").expect(0).json_lines();
         assert!(log.iter().all(|line| line["cause"] != "foreign"), "{create}: {log:#?}");
         root.run("delete s --unmount").expect(0);
+        root.run("bucket erase s --yes").expect(0);
         assert_eq!(fs::read_dir(root.path("buckets")).unwrap().count(), 0, "{create}: no file stays");
     }
 }

@@ -253,7 +253,7 @@ fn a_deleted_bucket_is_gone_and_its_name_is_free() {
     root.run("create docs").expect(0);
     root.run("put - docs/a").expect(0);
     root.run("delete docs").expect(0);
-    assert_eq!(fs::read_dir(root.path("buckets")).unwrap().count(), 0);
+    assert!(!root.path("buckets/docs").exists());
     for line in ["delete docs", "list docs", "log docs", "verify docs", "check docs", "get a docs", "sync docs"] {
         root.run(line).expect(6);
     }

@@ -111,12 +111,15 @@ fn a_restored_home_does_not_recover_and_gets_the_newer_files_when_it_joins_again
 fn campaign_a_restored_home_repeats_its_deletions_erasures_and_settings() {
     let [office, _lab, _vault] = &named(["office", "lab", "vault"]);
     office.shell(
-        r#"for b in docs gone; do wizefs create $b; echo Qz7-secret | wizefs put - $b/a; done; wizefs remove a docs
+        r#"for b in docs gone; do wizefs create $b; echo Qz7-$b | wizefs put - $b/a; done; wizefs remove a docs
         wizefs sync --copies 3; wizefs stop; cp -a root backup; wizefs node; eventually wizefs delete gone -y
         wizefs forget -y --content docs; wizefs bucket versions docs --days 999; wizefs sync --copies 3; wizefs stop
 
-        rm -r root; mv backup root; grep -r Qz7-secret root/versions; wizefs node
-        is_erased() { test -z "$(grep -rls Qz7-secret root)"; }; eventually is_erased"#,
+        rm -r root; mv backup root; grep -r Qz7-docs root/versions; wizefs node
+        is_erased() { test -z "$(grep -rls Qz7-docs root)"; }; eventually is_erased
+        eventually test ! -e root/buckets/gone
+        eventually wizefs undelete gone
+        eventually grep Qz7-gone root/buckets/gone/data/a"#,
     );
     eventually("the days", || office.run("bucket versions docs --json").expect(0).json()["days"] == 999);
 }

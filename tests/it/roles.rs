@@ -174,6 +174,12 @@ fn a_token_does_not_cover_a_new_bucket_of_the_same_name() {
 
     assert_eq!(rest.ask("GET", "/dav/docs/a.txt", &both, "").0, 403);
     assert_eq!(rest.ask("GET", "/dav/payroll/salary.txt", &both, "").0, 200);
+
+    let first = rest.root.run("list --deleted --json").expect(0).json()["buckets"][0]["id"].clone();
+    rest.root.run("delete docs").expect(0);
+    rest.root.run(&format!("bucket undelete {}", first.as_str().unwrap())).expect(0);
+    assert_eq!(rest.ask("GET", "/dav/docs/a.txt", &only, "").0, 200);
+    assert_eq!(rest.ask("GET", "/dav/docs/a.txt", &later, "").0, 403);
 }
 
 #[test]

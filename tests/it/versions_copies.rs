@@ -158,6 +158,7 @@ fn a_copy_keeps_its_versions_for_its_days_after_the_home_has_deleted_the_bucket(
         let versions = [seed, seed + 1].map(|seed| Version::put(office, &format!("{bucket}/a"), seed, 3000));
         complete_since(office, lab, bucket);
         office.run(&format!("delete {bucket} -y")).expect(0);
+        office.run(&format!("bucket erase {bucket} -y")).expect(0);
         eventually("the copy to go", || !lab.path("buckets").join(bucket).exists());
         versions
     });

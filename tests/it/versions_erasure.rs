@@ -7,17 +7,27 @@ use crate::versions_kills::killed_at;
 use serde_json::{Value, json};
 use std::fs;
 
+/// The bucket must be deleted first.
+const ERASE_BUCKET: &str = "bucket erase BUCKET -y";
+
 /// The commands that erase the first of two versions of `BUCKET/a`, and whether each leaves the replaced contents of other files.
 const ERASURES: [(&str, bool); 5] = [
     ("forget TXID -y", true),
     ("forget --content BUCKET/a -y", true),
     ("bucket versions BUCKET present -y", false),
     ("bucket versions BUCKET off -y", false),
-    ("delete BUCKET -y --unmount", false),
+    (ERASE_BUCKET, false),
 ];
 
 fn filled(line: &str, bucket: &str, version: &Version) -> String {
     line.replace("BUCKET", bucket).replace("TXID", &version.txid)
+}
+
+/// Do what must come before an erasure.
+fn prepare(root: &TestRoot, line: &str, bucket: &str) {
+    if line == ERASE_BUCKET {
+        root.run_long(&format!("delete {bucket} --unmount")).expect(0);
+    }
 }
 
 /// The bytes that an encrypted bucket stores for its only large file, without the head that all its files may share.
@@ -41,6 +51,7 @@ fn campaign_no_file_of_the_root_has_an_erased_content() {
             Version::put(&root, "b/a", seed + 3, 3000);
             root.run("sync --strict").expect(0);
             assert_ne!(files_with(&root, "versions", stored), "", "{flags}: {line}");
+            prepare(&root, line, "b");
             root.run_long(&filled(line, "b", &secret)).expect(0);
             assert_eq!(files_with(&root, "", stored), "", "{flags}: {line}");
             assert_eq!(other.get(&root) == 0, leaves_others, "{flags}: {line}");
@@ -62,6 +73,7 @@ fn campaign_an_erasure_that_is_killed_at_any_step_has_not_begun_or_is_finished_b
             let secret = Version::put(&root, &format!("{bucket}/a"), step, 150_000);
             let present = Version::put(&root, &format!("{bucket}/a"), 0, 3000);
             let is_erased = || files_with(&root, "versions", &secret.content).is_empty();
+            prepare(&root, line, &bucket);
             let ran = killed_at(&root, step, &filled(line, &bucket, &secret));
             let was_erased = is_erased();
             root.run("list").expect(0);
@@ -166,7 +178,8 @@ fn under_a_hold_nothing_is_erased_or_dropped() {
     let id = packs(root)[0].parent().unwrap().file_name().unwrap().display().to_string();
     assert_eq!(keys.ask("DELETE", &format!("/key/%FFhold%2F{id}"), "", "").0, 409);
     let dry_runs = ["forget TXID --dry-run", "forget --content BUCKET --dry-run", "delete BUCKET --dry-run"];
-    for line in ERASURES.map(|(line, _)| line).into_iter().chain(dry_runs) {
+    let erasures = ERASURES.map(|(line, _)| if line == ERASE_BUCKET { "delete BUCKET -y --unmount" } else { line });
+    for line in erasures.into_iter().chain(dry_runs) {
         assert!(root.run(&filled(line, "docs", &old)).expect(1).stderr.contains("Case 17"), "{line}");
     }
     root.run("bucket versions docs --days 0 --space 300K").expect(0);

@@ -124,6 +124,7 @@ fn a_name_means_the_bucket_that_had_it_then() {
     root.run("create docs").expect(0);
     let then = put(&root, "old", "one")["block"].clone();
     root.run("delete docs").expect(0);
+    root.run("bucket erase docs --yes").expect(0);
     let refused = root.run("list docs --at now").expect(6);
     assert!(refused.stderr.contains(&format!("--at {then}")), "{refused:?}");
     root.run("create docs").expect(0);

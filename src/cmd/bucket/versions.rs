@@ -35,7 +35,7 @@ pub(super) struct VersionsArgs {
     /// A limit for all stored versions, such as 50G, or auto for none [default: auto]
     #[arg(long, value_name = "SIZE", value_parser = parse_space)]
     space: Option<Space>,
-    /// Change the deleted buckets of this name, whose versions a copy still keeps
+    /// Change the deleted buckets of this name that this machine still keeps
     #[arg(long, requires = "change")]
     deleted: bool,
     /// Do not ask before versions are erased
@@ -156,7 +156,7 @@ fn show(out: &Terminal, reply: &VersionsReply) -> Result<()> {
     show_thinning(out, reply)?;
     if reply.deleted_bytes > 0 {
         out.line(&format!("deleted   {} are still kept of an earlier {}", size(reply.deleted_bytes), reply.bucket))?;
-        out.hint(&format!("wizefs bucket versions {} off --deleted erases them", reply.bucket));
+        out.hint("wizefs list --deleted");
     }
     if let Some(hold) = &state.hold {
         out.line(&format!("hold      {} ({})", hold.reason, out.time(&hold.time)))?;

@@ -10,7 +10,7 @@ use axum::http::Method;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-A backup keeps a deleted bucket, and the replaced versions of the mode present, for 30 days. One that was away keeps erased \
+A backup keeps a dropped copy, and the replaced versions of the mode present, for 30 days. One that was away keeps erased \
 versions for a week. This deletes them now, from each backup that is there, also a full one. Files and versions that this machine \
 keeps stay.
 

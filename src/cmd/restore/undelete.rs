@@ -1,18 +1,21 @@
-//! `wizefs undelete`, which means `wizefs restore --deleted`.
+//! `wizefs undelete`, which means `wizefs restore --deleted`, or `wizefs bucket undelete` for the name of a deleted bucket.
 
+use crate::api::{DeletedBucket, V};
+use crate::cmd::bucket::deleted;
 use crate::cmd::{Context, complete, restore};
-use crate::error::Result;
+use crate::error::{Kind, Result};
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
 
-/// Restore deleted files; the same as restore --deleted.
+/// Restore deleted files, as restore --deleted does, or a deleted bucket.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:
   wizefs list docs --deleted        what was deleted
   wizefs undelete docs/report.txt
   wizefs undelete docs --last       what was deleted last
-  wizefs undelete docs/2026         all files that were deleted from it")]
+  wizefs undelete docs/2026         all files that were deleted from it
+  wizefs undelete docs              the bucket itself, while no bucket has that name")]
 pub struct Args {
     /// A bucket, a file or folder in it, or a real path in a mount
     #[arg(value_name = "BUCKET[/PATH]", add = ArgValueCompleter::new(complete::targets))]
@@ -51,5 +54,28 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
         yes: args.yes,
         ..restore::Args::default()
     };
-    restore::run(context, &restoring)
+    match restore::run(context, &restoring) {
+        Err(error) if error.kind == Kind::BucketUnknown => match deleted_bucket(context, args) {
+            Some(bucket) if args.dry_run => foretell(context, &bucket),
+            Some(bucket) => deleted::bring_back(context, &bucket.id, None),
+            None => Err(error),
+        },
+        restored => restored,
+    }
+}
+
+/// The deleted bucket that the command means, if it chooses no files.
+fn deleted_bucket(context: &Context, args: &Args) -> Option<DeletedBucket> {
+    let chooses_files = args.at.is_some() || args.last || args.group.is_some();
+    let name = args.target.to_str().filter(|_| !chooses_files)?;
+    deleted::all(context).ok()?.last(name.trim_end_matches('/')).ok().cloned()
+}
+
+fn foretell(context: &Context, bucket: &DeletedBucket) -> Result<()> {
+    if context.out.json {
+        return context
+            .out
+            .document(&serde_json::json!({ "v": V, "dry_run": true, "bucket": bucket.origin, "id": bucket.id }));
+    }
+    context.out.line(&format!("would bring back the bucket {}", bucket.origin))
 }

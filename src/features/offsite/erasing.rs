@@ -24,7 +24,7 @@ pub(crate) struct ErasedIn<'a> {
 pub(super) fn explain_full(error: Error) -> Error {
     let Some(hint) = error.hint.clone().filter(|_| error.kind == Kind::NoSpace) else { return error };
     error.hint(format!(
-        "{hint}; or erase what you do not need with wizefs forget or wizefs delete, and then wizefs offsite prune ORIGIN. \
+        "{hint}; or erase what you do not need with wizefs forget or wizefs bucket erase, and then wizefs offsite prune ORIGIN. \
         After ransomware, restore first, and erase only its output: wizefs forget --content ORIGIN --since TIME --by ACCOUNT"
     ))
 }
@@ -40,7 +40,7 @@ impl Offsite<'_> {
         Ok(None)
     }
 
-    /// Delete a bucket, whose last files are uploaded first. The warning says what happens to its backup.
+    /// Delete a bucket, whose last files are uploaded first. For a dropped copy, the warning says what happens to its backup.
     pub(crate) fn delete_bucket(&self, name: &BucketName, how: Deletion) -> Result<Warned<api::Deleted>> {
         if !self.is_used() || !self.node.bucket_state(name).0 {
             return self.node.delete(name, how);
@@ -57,6 +57,9 @@ impl Offsite<'_> {
         drop(journal::write(self.node.ledger(), &Vec::from_iter(key_row.into_iter().flat_map(notes::backed_up))));
         // The status has this failure, and the next round begins the wait.
         drop(self.flush());
+        if deleted.reply.days > 0 {
+            return Ok(deleted);
+        }
         let lacks = match (uploaded, lacks) {
             (Err(error), _) => format!(
                 ", which may lack its last changes, and still have what was erased since the last upload ({error})"
@@ -65,6 +68,13 @@ impl Offsite<'_> {
             _ => String::new(),
         };
         Ok(deleted.listing([warning::backup_keeps_bucket(name, DAYS.into(), &lacks)]))
+    }
+
+    /// Erase a deleted bucket, also in the stores. The warnings say what stays.
+    pub(crate) fn erase_bucket(&self, wanted: &str, force: bool) -> Result<Warned<api::BucketErased>> {
+        let Warned { reply, warning_list } = self.node.erase_deleted(wanted, force)?;
+        let name = reply.bucket.clone();
+        Ok(self.after_erasure(reply, false, Some(ErasedIn { name: &name, is_deleted: true })).listing(warning_list))
     }
 
     /// The row with the key file of an encrypted bucket, so that no single pack can cost its backup.

@@ -5,7 +5,7 @@ use crate::api::lines::Watch;
 use crate::api::{self, OffsitePruned, OffsiteWaiting};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
-use crate::node::versions::{Consent, Holds, Leaving};
+use crate::node::versions::{Consent, Holds, Leaving, Versions};
 use crate::offsite::Stop;
 use crate::offsite::format::{PackName, StoredPack};
 use crate::offsite::notes::Erased;
@@ -59,6 +59,9 @@ impl Offsite<'_> {
             let absent = self.all().into_iter().filter(|backup| connected.iter().all(|it| it.slot != backup.slot));
             all.absent = absent.map(|backup| backup.name()).collect();
             all.warnings.extend(self.hidden_deletions().filter(|_| !all.deleted.is_empty()));
+            if let Some(name) = name {
+                all.warnings.extend(Versions::of(self.node).stays_in_deleted(name)?);
+            }
             Ok(all)
         })
     }

@@ -134,7 +134,11 @@ impl Backup<'_> {
             }
             reason => reason.is_none(),
         });
-        self.retire(&removed, reason)
+        // A deleted bucket has had its days on this machine.
+        let (erased, others): (Vec<_>, Vec<_>) =
+            removed.into_iter().partition(|(pack, _)| Versions::of(self.node).is_erased(&pack.bucket));
+        self.retire(&erased, Reason::Pruned)?;
+        self.retire(&others, reason)
     }
 
     fn is_held(&self, waiting: &Waiting) -> Result<bool> {
@@ -153,10 +157,16 @@ impl Backup<'_> {
         Ok(false)
     }
 
-    /// The rows that remove the key files of deleted buckets whose packs are gone from all stores.
+    /// The rows that remove the key files of deleted buckets whose packs are gone from all stores, or which are back. Their
+    /// passphrases can change again.
     fn unused_key_files(&self) -> Result<Vec<Row>> {
         let ledger = self.node.ledger();
-        let mut unused = notes::scan(ledger, KEY_FILES).map_err(errors::ledger)?;
+        let is_back = |key: &[u8]| {
+            let id = api::hex(&key[KEY_FILES.len()..]);
+            self.node.with_confs(|confs| confs.values().any(|conf| conf.id == id))
+        };
+        let (back, mut unused): (Vec<_>, Vec<_>) =
+            notes::scan(ledger, KEY_FILES).map_err(errors::ledger)?.into_iter().partition(|(key, _)| is_back(key));
         for slot in Slot::used(self.node.root()) {
             if unused.is_empty() {
                 break;
@@ -168,6 +178,6 @@ impl Backup<'_> {
                 !is_stored && !waiting.values().filter_map(Waiting::bucket).any(|waiting| waiting.0 == id)
             });
         }
-        Ok(unused.into_iter().map(|(key, _)| (key, None)).collect())
+        Ok(unused.into_iter().chain(back).map(|(key, _)| (key, None)).collect())
     }
 }

@@ -187,7 +187,7 @@ pub(super) fn source(from: &Path, root: &Root) -> Result<PathBuf> {
 }
 
 /// Check that a folder or archive is outside the root folder, and does not overlap with another bucket.
-fn apart(real: &Path, root: &Root, others: &Backings) -> Result<()> {
+pub(super) fn apart(real: &Path, root: &Root, others: &Backings) -> Result<()> {
     let refused = |text: String| Err(Error::new(Kind::ConfigChange, text).hint("choose one that no other bucket uses"));
     let root_path = resolve(root.path())?;
     if real.starts_with(&root_path) || root_path.starts_with(real) {

@@ -172,6 +172,10 @@ impl Node {
             if let Some(other) = Cluster::of(self).other_node(&known.record.owner) {
                 return Err(membership::taken(name, &other));
             }
+            if self.uses_folder_of(&known) {
+                let error = Error::new(Kind::BucketExists, format!("the bucket {name} is being undeleted"));
+                return Err(error.hint("see node.log, and restart the node"));
+            }
             if (known.record.kind == wizefs_ledger::BucketKind::Sealed) == is_encrypted {
                 return Ok(known.id);
             }

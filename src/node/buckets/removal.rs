@@ -1,6 +1,7 @@
 //! Deletes buckets, and removes them from this machine.
 
 use super::conf::bucket_id;
+use super::kept::{ERASING, KeptFolder};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
@@ -9,17 +10,22 @@ use crate::node::cluster::roles::{Roles, Step};
 use crate::node::copies::Copies;
 use crate::node::mounts::guard::Guard;
 use crate::node::versions::{Holds, Versions};
-use crate::node::{Node, WantedMounts, errors};
+use crate::node::{Node, PastMounts, WantedMounts, errors};
 use crate::notary::Notary;
-use crate::registry::{BucketConf, Registry};
+use crate::registry::{BucketConf, Registry, move_folder};
 use crate::root::Root;
 use std::io::ErrorKind;
 use wizefs_fs::lz::has_stage;
 use wizefs_fs::remove_tree;
 use wizefs_ledger::{BucketId, Statement};
 
-/// Prefix of the folders of deleted buckets, until these are removed.
-const DELETED: &str = ".deleted-";
+/// What becomes of the folder of a bucket that is removed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::node) enum Fate {
+    /// It stays whole, with the ledger's notes about its files.
+    Kept,
+    Erased,
+}
 
 /// How a bucket is deleted.
 #[derive(Debug, Clone, Copy, Default)]
@@ -31,7 +37,7 @@ pub(crate) struct Deletion {
 }
 
 impl Node {
-    /// Delete an unmounted bucket. Its history stays on the ledger, and an adopted directory is left alone.
+    /// Delete an unmounted bucket, which is kept for its days, or drop a copy. An adopted directory is left alone.
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`]; [`Kind::AlreadyMounted`] unless `how.unmount`, then [`Kind::Busy`].
@@ -61,13 +67,23 @@ impl Node {
         }
         let _paused = copies.pause_new_copies();
         let reply = self.delete_checked(name, Deletion { copy: is_copy, ..how })?;
+        // Under stake, this may be the last copy of a deleted bucket. Only `--copy` erases that at once.
+        let is_deleted = self.ledger.bucket(&id).map_err(errors::ledger)?.is_some_and(|bucket| bucket.record.closed);
+        let days = if !is_copy || is_deleted && !how.copy {
+            Versions::of(self).begin_days(&id)
+        } else {
+            Versions::of(self).remove(&id).map(|()| 0).map_err(|error| {
+                let message = format!("{name} is deleted, but its versions are not erased yet: {error}");
+                Error { message, ..error }.hint("wizefs sync tries it again")
+            })?
+        };
         copies.set_dropped(&id, is_copy)?;
         copies.forget_problems(&id);
         copies.wake_copying();
-        Ok(api::Warned::new(reply, warning))
+        Ok(api::Warned::new(api::Deleted { days, ..reply }, warning))
     }
 
-    /// Record the deletion of a bucket of this node. Its files go only after the chain has accepted that, unless `force`.
+    /// Record the deletion of a bucket of this node. Its folder moves only after the chain has accepted that, unless `force`.
     fn state_deletion(&self, id: BucketId, force: bool) -> Result<wizefs_ledger::TxId> {
         let is_open = || {
             self.ledger
@@ -90,7 +106,7 @@ impl Node {
 
     /// The caller holds the lock `lifecycle`.
     fn delete_checked(&self, name: &BucketName, how: Deletion) -> Result<api::Deleted> {
-        let conf = self.conf_or_known(name)?.0;
+        let (conf, damage) = self.conf_or_known(name)?;
         let id = bucket_id(&conf)?;
         let node_ends = match self.mount_state(name) {
             (api::MountState::Unmounted, _) => false,
@@ -104,15 +120,21 @@ impl Node {
         };
         self.refuse_while_detached(name)?;
         self.complete_archive(&conf)?;
-        let record = || if how.copy { Ok(id) } else { self.state_deletion(id, how.force) };
-        let txid = Versions::of(self).deleting(&id, || self.remove_bucket(name, &id, record))?;
-        Versions::of(self).remove(&id, how.copy).map_err(|error| {
-            let message = format!("{name} is deleted, but its versions are not erased yet: {error}");
-            Error { message, ..error }.hint("wizefs sync tries it again")
-        })?;
+        let fate = if how.copy { Fate::Erased } else { Fate::Kept };
+        let record = || {
+            let txid = if how.copy { id } else { self.state_deletion(id, how.force)? };
+            let mut registry = self.registry.lock();
+            if fate == Fate::Kept && damage.is_some() && registry.state_dir(name).is_dir() {
+                // An undelete needs the description, and `wizedb.conf` is about to forget it.
+                registry.put_bucket(&conf)?;
+            }
+            Ok(txid)
+        };
+        let txid = Versions::of(self).without_jobs(&id, || self.remove_bucket(name, &id, fate, record))?;
+        PastMounts::of(self).end_all(&id)?;
         tracing::info!(bucket = %name, "deleted");
-        let released = conf.adopted.then_some(conf.originpath);
-        Ok(api::Deleted { v: api::V, bucket: name.clone(), txid: txid.to_string(), released, node_ends })
+        let (txid, released) = (txid.to_string(), conf.adopted.then_some(conf.originpath));
+        Ok(api::Deleted { v: api::V, bucket: name.clone(), txid, id: conf.id, days: 0, released, node_ends })
     }
 
     /// Write everything that is still stored beside an adopted archive into it, before it is released.
@@ -121,7 +143,7 @@ impl Node {
         if !conf.adopted || conf.kind()? != BucketKind::Lz || !is_behind() {
             return Ok(());
         }
-        // The versions are about to be erased, so a staged file that is in conflict with the archive must stay in it.
+        // The versions will be erased, so a staged file that is in conflict with the archive must stay in it.
         if let Some(packs) = Versions::of(self).packs(&bucket_id(conf)?) {
             packs.set_keeps_replaced(false);
         }
@@ -137,12 +159,13 @@ impl Node {
         Ok(())
     }
 
-    /// Close an unmounted bucket, run `record`, and remove the bucket's folder and all state about it. A later bucket may get the
+    /// Close an unmounted bucket, run `record`, and take the bucket's folder and all state about it away. A later bucket may get the
     /// same name, so nothing may stay under that name. The caller holds the lock `lifecycle`.
     pub(in crate::node) fn remove_bucket<T>(
         &self,
         name: &BucketName,
         id: &BucketId,
+        fate: Fate,
         record: impl FnOnce() -> Result<T>,
     ) -> Result<T> {
         // Held until the bucket is no longer in the registry. Otherwise another request could reopen it.
@@ -150,8 +173,9 @@ impl Node {
         self.close_unopened(name)?;
         let recorded = record()?;
         let mut registry = self.registry.lock();
-        let grave = self.root.buckets().join(format!("{DELETED}{id}"));
-        match std::fs::rename(registry.state_dir(name), &grave) {
+        let folder = KeptFolder::of(&self.root, id);
+        let place = if fate == Fate::Kept { &folder.path } else { &folder.erasing };
+        match move_folder(&registry.state_dir(name), place) {
             Err(e) if e.kind() != ErrorKind::NotFound => {
                 return Err(Error::io(Kind::Failed, format!("cannot remove the folder of {name}"), &e));
             }
@@ -167,25 +191,37 @@ impl Node {
         self.unlocked.lock().remove(name);
         self.uncovered.lock().remove(name);
         self.sessions.forget_downloads(name);
+        if fate == Fate::Erased {
+            self.erase_folder(id)?;
+        }
+        Ok(recorded)
+    }
+
+    /// After a crash, take a bucket out of the list if its folder is kept under its id.
+    pub(super) fn unlist_if_kept(&self, id: &BucketId) -> Result<()> {
+        let Ok(BucketConf { origin, .. }) = KeptFolder::of(&self.root, id).conf() else { return Ok(()) };
+        let named = self.ledger.bucket_named(origin.as_str()).map_err(errors::ledger)?;
+        let is_name_of_other = named.is_some_and(|bucket| bucket.id != *id);
+        let mut registry = self.registry.lock();
+        if is_name_of_other || registry.state_dir(&origin).exists() { Ok(()) } else { registry.remove_bucket(&origin) }
+    }
+
+    /// Erase the folder of a bucket that is removed, and the ledger's notes about its files.
+    pub(in crate::node) fn erase_folder(&self, id: &BucketId) -> Result<()> {
+        let erased = KeptFolder::of(&self.root, id).erase();
         if let Err(error) = Notary::clear(&self.ledger, id) {
-            tracing::warn!(bucket = %name, %error, "the ledger's folder still has notes about its files");
+            tracing::warn!(bucket = %id, %error, "the ledger's folder still has notes about its files");
         }
-        match remove_tree(&grave) {
-            Err(e) if e.kind() != ErrorKind::NotFound => {
-                let what = format!("{name} is deleted, but some of its files are still in {}", grave.display());
-                Err(Error::io(Kind::Failed, what, &e).hint("remove that folder by hand"))
-            }
-            _ => Ok(recorded),
-        }
+        erased
     }
 }
 
-/// Finish deletes that a crash interrupted.
+/// Finish erasing the folders that a crash has left.
 pub(in crate::node) fn sweep(root: &Root, registry: &mut Registry) -> Result<()> {
     let folder = root.buckets();
     let entries = std::fs::read_dir(&folder)
         .map_err(|e| Error::io(Kind::Root, format!("cannot read {}", folder.display()), &e))?;
-    for entry in entries.flatten().filter(|entry| entry.file_name().to_string_lossy().starts_with(DELETED)) {
+    for entry in entries.flatten().filter(|entry| entry.file_name().to_string_lossy().starts_with(ERASING)) {
         let conf = std::fs::read(entry.path().join("wizefs.conf")).ok();
         let conf = conf.and_then(|text| serde_json::from_slice::<BucketConf>(&text).ok());
         if let Some(BucketConf { origin, .. }) = conf

@@ -59,6 +59,7 @@ impl Node {
         let wizefs_ledger::Forgotten { index, block, bucket } =
             self.ledger.may_forget(&txid).map_err(errors::ledger)?;
         Holds::of(self).refuse(&bucket)?;
+        self.refuse_while_undeletable(&bucket)?;
         // The bytes of a note or of names are still on the disk.
         if bucket == BucketId::ZERO {
             if !dry_run {

@@ -98,7 +98,7 @@ impl<'a> Roles<'a> {
         let what = warning::hold_unknown(&error);
         if !force {
             let error = Error::new(Kind::NotFinal, format!("nothing was changed: {what}"));
-            return Err(error.hint("start the other machines. If this one needs the space now, wizefs delete and wizefs forget --content take --force"));
+            return Err(error.hint("start the other machines. If this one needs the space now, wizefs delete, wizefs bucket erase and wizefs forget --content take --force"));
         }
         found.warnings.push(what);
         Ok(())

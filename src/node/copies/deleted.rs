@@ -1,25 +1,27 @@
-//! Removes the buckets that were deleted on other machines. A former home first sets aside what only it may have.
+//! Follows the deletions and undeletions on other machines. A former home first sets aside what only it may have.
 
 use super::Copies;
 use crate::api;
 use crate::error::Result;
 use crate::name::{BucketKind, BucketName};
 use crate::node::buckets::conf::bucket_id;
+use crate::node::buckets::removal::Fate;
 use crate::node::errors;
 use crate::node::files::replaced::Replaced;
 use crate::node::versions::Holds;
 use crate::node::versions::Versions;
 use crate::root::rows::Base;
-use wizefs_ledger::{Bucket, BucketId};
+use wizefs_ledger::{Bucket, BucketId, Label};
 
 /// The buckets on the chain, and those on this machine.
-pub(super) type Inventory = (Vec<BucketId>, Vec<BucketName>);
+pub(super) type Inventory = (Vec<(BucketId, Label)>, Vec<BucketName>);
 
 impl Copies<'_> {
     /// Remove the buckets that were deleted at their homes. `on_chain` are the others. Returns whether none is left. Nothing is read
     /// unless a bucket has come or gone, because this runs after each block.
     pub(super) fn drop_deleted(&self, on_chain: &[Bucket]) -> Result<bool> {
-        let inventory: Inventory = (on_chain.iter().map(|bucket| bucket.id).collect(), self.node.bucket_names());
+        let named = on_chain.iter().map(|bucket| (bucket.id, bucket.record.name.clone()));
+        let inventory: Inventory = (named.collect(), self.node.bucket_names());
         if *self.state.without_deleted.lock() == inventory {
             return Ok(true);
         }
@@ -34,6 +36,9 @@ impl Copies<'_> {
                 }
                 _ => {}
             }
+        }
+        for bucket in self.node.unsettled_folders()? {
+            is_done &= self.note_outcome(&bucket, self.node.settle_folder(&bucket.id).map(|()| true));
         }
         if is_done {
             *self.state.without_deleted.lock() = inventory;
@@ -91,7 +96,7 @@ impl Copies<'_> {
         if self.node.mount_state(name).0 != api::MountState::Unmounted {
             self.node.unmount_now(name, true)?;
         }
-        self.node.remove_bucket(name, id, save)?;
+        self.node.remove_bucket(name, id, Fate::Erased, save)?;
         self.forget_problems(id);
         Ok(())
     }

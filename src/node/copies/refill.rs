@@ -14,7 +14,7 @@ use crate::registry::BucketConf;
 use crate::warning::{self, Warning};
 use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
-use wizefs_ledger::TreePath;
+use wizefs_ledger::{BucketId, TreePath};
 
 /// Files of this size come last, so that their packs arrive while the others are made.
 pub(super) const LARGE_BYTES: u64 = 64 << 20;
@@ -22,12 +22,11 @@ pub(super) const LARGE_BYTES: u64 = 64 << 20;
 impl Copies<'_> {
     /// Give a bucket an empty folder, which is a copy until [`Copies::end_refill`]. An adopted one gets its path if that is free.
     pub(crate) fn begin_refill(&self, saved: &BucketConf) -> Result<BucketConf> {
-        let (name, ledger) = (&saved.origin, &self.node.ledger);
+        let name = &saved.origin;
         if self.node.registry.lock().contains(name) {
             return self.resume_refill(self.node.conf(name)?);
         }
-        let rows = sink::rows_of_new_copy(&bucket_id(saved)?, ledger.size());
-        ledger.write_local(&rows).and_then(|()| ledger.sync()).map_err(errors::ledger)?;
+        self.mark_for_refill(&bucket_id(saved)?)?;
         self.node.registry.lock().make_state_dir(name)?;
         let make = |path| crate::node::buckets::backing::make(BucketKind::Loopback, path);
         let is_usable = |path| {
@@ -48,6 +47,13 @@ impl Copies<'_> {
         // An empty folder would otherwise count as the mountpoint of a missing disk.
         Backing::of(self.node, &conf).remember()?;
         self.node.registry.lock().put_bucket(&conf).map(|()| conf)
+    }
+
+    /// Note that all files of a bucket must be made again.
+    pub(in crate::node) fn mark_for_refill(&self, id: &BucketId) -> Result<()> {
+        let ledger = &self.node.ledger;
+        let rows = sink::rows_of_new_copy(id, ledger.size());
+        ledger.write_local(&rows).and_then(|()| ledger.sync()).map_err(errors::ledger)
     }
 
     /// During an interruption, people may have worked in an adopted folder or replaced its disk. So all paths are compared again.

@@ -5,14 +5,10 @@
 use super::budget::Usage;
 use super::job::{Effort, Job};
 use super::retention::Retention;
-use super::settings::{Settings, Source};
-use super::{Holds, Remote, Versions, rows, unwatched};
-use crate::api::{self, VersionsMode};
-use crate::error::{Error, Kind, Result};
-use crate::node::copies::Copies;
-use crate::node::{PastMounts, errors};
+use super::{Remote, Versions, rows};
+use crate::error::{Error, Result};
+use crate::node::errors;
 use crate::offsite::notes::Erased;
-use std::io::ErrorKind;
 use wizefs_ledger::BucketId;
 
 /// What an erasure is for.
@@ -120,43 +116,6 @@ impl Job<'_> {
         }
         self.end_erasure()
     }
-
-    /// Remove what is left of a deleted bucket: at its home at once, and on other machines after their number of days.
-    /// Under stake, it goes with the copy of that machine.
-    pub(super) fn expire(&self) -> Result<()> {
-        let is_home = self.bucket.record.owner == *self.node.wallet.public();
-        let decides_itself = !is_home && self.ledger.has_strangers();
-        let is_kept = match decides_itself {
-            true => Copies::of(self.node).has_files_of(&self.bucket),
-            false => !self.bucket.record.closed || Holds::of(self.node).get(&self.bucket.id)?.is_some(),
-        };
-        if is_kept {
-            return Ok(());
-        }
-        let settings = self.repository.settings();
-        let deletion = self.repository.tally().followed.saturating_sub(1);
-        if !is_home && !decides_itself && settings.mode != VersionsMode::Off {
-            match settings.deleted_us {
-                _ if self.is_frozen()? => return Ok(()),
-                None => return self.repository.save_settings(Settings { deleted_us: Some(api::now_us()), ..settings }),
-                Some(deleted_us) if self.is_within_days(deletion, deleted_us) => return Ok(()),
-                Some(_) => {}
-            }
-        }
-        self.remove_repository()
-    }
-
-    fn remove_repository(&self) -> Result<()> {
-        self.repository.use_settings(Settings::new(VersionsMode::Off, Source::Nobody));
-        self.erase_all()?;
-        self.ledger.drop_past(&self.bucket.id).map_err(errors::ledger)?;
-        match std::fs::remove_dir_all(&self.repository.folder) {
-            Err(e) if e.kind() != ErrorKind::NotFound => {
-                Err(Error::io(Kind::Failed, format!("cannot remove {}", self.repository.folder.display()), &e))
-            }
-            _ => Ok(()),
-        }
-    }
 }
 
 impl Versions<'_> {
@@ -179,31 +138,5 @@ impl Versions<'_> {
                 format!("the passphrase is changed, but the old key file is still among the versions: {error}");
             Error { message, ..error }.hint("wizefs sync tries again to erase it")
         })
-    }
-
-    /// Run `delete`, which deletes a bucket, while no job uses its files. If the node is killed afterwards, the next command erases the
-    /// versions.
-    pub(in crate::node) fn deleting<T>(&self, id: &BucketId, delete: impl FnOnce() -> T) -> T {
-        // A bucket can be deleted even if its packs cannot be read, or the disk is full.
-        let repository = self.repository(id).ok();
-        let job = repository.as_ref().and_then(|repository| Job::begin(*self, repository, &unwatched).ok());
-        if let Some(Err(error)) = job.as_ref().map(Job::note_erasure) {
-            tracing::debug!(%error, "the erasure is not noted");
-        }
-        delete()
-    }
-
-    /// Erase the versions of a bucket or a copy that was just deleted on this machine.
-    ///
-    /// # Errors
-    /// The packs cannot be removed.
-    pub(in crate::node) fn remove(&self, id: &BucketId, is_copy: bool) -> Result<()> {
-        PastMounts::of(self.node).end_all(id)?;
-        if self.node.ledger.bucket(id).map_err(errors::ledger)?.is_none() {
-            return Ok(());
-        }
-        let repository = self.repository(id)?;
-        let job = Job::begin(*self, &repository, &unwatched)?;
-        if is_copy { job.remove_repository() } else { job.expire() }
     }
 }

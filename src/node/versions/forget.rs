@@ -250,17 +250,18 @@ impl Versions<'_> {
             if Copies::of(self.node).is_frozen(&self.node.ledger.nodes().unwrap_or_default(), &id)? {
                 warnings.push(warning::stays_in_frozen_copy(name));
             }
-            let machines = Copies::of(self.node).machines_with_any_files(&bucket)?;
-            let others: Vec<String> = machines
-                .iter()
-                .filter(|node| node.wallet != *self.node.wallet.public())
-                .map(|node| node.name.to_string())
-                .collect();
-            if !others.is_empty() {
-                warnings.push(warning::stays_on_machines(&others));
-            }
+            warnings.extend(self.stays_elsewhere(&bucket)?);
         }
+        warnings.extend(self.stays_in_deleted(name)?);
         Ok(warnings)
+    }
+
+    /// The warning that names the other machines with versions of a bucket.
+    pub(in crate::node) fn stays_elsewhere(&self, bucket: &wizefs_ledger::Bucket) -> Result<Option<Warning>> {
+        let machines = Copies::of(self.node).machines_with_any_files(bucket)?;
+        let others = machines.iter().filter(|node| node.wallet != *self.node.wallet.public());
+        let others: Vec<String> = others.map(|node| node.name.to_string()).collect();
+        Ok((!others.is_empty()).then(|| warning::stays_on_machines(&others)))
     }
 
     /// Erase replaced contents of the documents at or below `path`.

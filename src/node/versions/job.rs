@@ -158,8 +158,8 @@ impl<'a> Job<'a> {
         if settings.mode == VersionsMode::Present && effort != Effort::Background && self.has_droppable()? {
             self.erase_replaced()?;
         }
+        self.repository.is_closed.store(self.bucket.record.closed, Ordering::Release);
         if self.bucket.record.closed {
-            self.repository.is_closed.store(true, Ordering::Release);
             return Ok(());
         }
         self.make_room(effort)?;

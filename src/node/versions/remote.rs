@@ -43,9 +43,15 @@ impl<'n> Versions<'n> {
 
     /// Whether this machine has the versions of a bucket. Otherwise a store may have their only copy.
     pub(crate) fn has_versions(&self, id: &BucketId) -> bool {
+        let id = self.bucket_of_packs(id);
+        let has_folder = !matches!(self.folder().join(id.to_string()).try_exists(), Ok(false));
+        !self.is_erased(&id) && (has_folder || self.all().contains(&id))
+    }
+
+    /// The bucket to which the packs with this id belong. Those of its archive have another id.
+    pub(super) fn bucket_of_packs(&self, id: &BucketId) -> BucketId {
         let is_archive = self.node.ledger.bucket(id).is_ok_and(|bucket| bucket.is_none());
-        let id = if is_archive { Archives::packs_id(id) } else { *id };
-        !matches!(self.folder().join(id.to_string()).try_exists(), Ok(false)) || self.all().contains(&id)
+        if is_archive { Archives::packs_id(id) } else { *id }
     }
 
     /// Whether contents should be sent early, because a bucket may soon have to drop them.
@@ -354,8 +360,8 @@ impl Remote<'_> {
         let mut found = Vec::new();
         for id in self.all()?.into_keys() {
             let sent = self.replica(&id)?.sent();
-            // The days of a deleted bucket begin when its notice is over.
-            let days = if self.versions.has_versions(&id) { 0 } else { DAYS };
+            // The wait of versions that this machine has lost begins when their notice is over.
+            let days = if self.versions.has_versions(&id) || self.versions.is_erased(&id) { 0 } else { DAYS };
             let erased = sent.notice.filter(|notice| notice.bytes > 0);
             let erased = erased.map(|notice| Leaving { until_us: days_after(notice.until_us, days), ..notice });
 

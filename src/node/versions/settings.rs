@@ -46,7 +46,7 @@ pub(super) struct Settings {
     /// `None` for a quarter of the disk.
     #[serde(default)]
     pub(super) space: Option<u64>,
-    /// Of a copy: when this machine learnt that the bucket was deleted, in microseconds since 1970.
+    /// When this machine has followed the deletion of the bucket, in microseconds since 1970.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) deleted_us: Option<u64>,
     /// Whether established contents may exceed that quarter. A bucket from before 0.3.0 gets this only when its owner chooses it.

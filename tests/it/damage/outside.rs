@@ -315,50 +315,10 @@ fn a_folder_that_a_passing_file_has_replaced_stays_missing() {
 }
 
 #[test]
-fn a_delete_warns_a_script_of_the_damage_that_its_versions_could_repair() {
+fn a_delete_keeps_the_versions_that_repair_damage() {
     run(
         ADOPTED,
-        r#"echo letter > m/a; take; wizefs unmount s; rm $back/a; finds missing a
-        wizefs delete s --json > deleted 2> said; says 'could repair them' < said; never 1 grep 'could repair' deleted"#,
-    );
-}
-
-#[test]
-fn erasing_an_outside_edit_does_not_cut_a_file_off_from_its_last_good_version() {
-    run(
-        ADOPTED,
-        r#"mkdir m/d; echo good > m/d/a; take
-        edit() { echo $2 > $back/$1; never 26 wizefs verify s >&2; take >&2; newest $1 | field txid; }
-        first=$(edit d/a 'first edit'); second=$(edit d/a 'the second edit'); mv m/d m/e; edit e/a 'and the third edit'
-        wizefs forget $first -y; wizefs forget $second -y
-
-        wizefs forget --content s -y 2>&1 | says 'needs it for a repair'; wizefs repair s; grep -x good m/e/a"#,
-    );
-}
-
-#[test]
-fn a_file_that_was_open_before_the_mount_is_edited_and_not_damaged() {
-    let root = or_skip!(TestRoot::with_fuse());
-    root.shell(
-        r#"mkdir work; noise 64K > work/base; exec 7<> work/base
-        wizefs create work --from work 7>&-; wizefs mount work --in-place 7>&-
-        for page in 1 2 3; do wizefs sync work || true; sleep 0.03; noise 4K $page >&7; done; wizefs sync work || true
-
-        never 26 wizefs verify work --json | tail -1 | grep '"damaged":0,.*"foreign":1'
-        exec 7>&-; eventually wizefs accept work --all; wizefs verify work"#,
-    );
-}
-
-#[test]
-fn the_first_check_tells_an_edit_from_damage() {
-    run(
-        ADOPTED,
-        r#"echo 1111 | tee m/{edited,damaged,program}; take; forge $back/edited work; chmod +x $back/program
-        touch -r $back/damaged time; forge $back/damaged X; touch -r time $back/damaged
-        never 26 script -qec "$0 verify s --color never" /dev/null > said
-
-        says '2 damaged, 1 foreign' < said; says 'accept s/edited' < said; says 'accept s/program' < said
-        never 1 grep 'accept s/damaged' said
-        forge $back/edited more; finds foreign edited; finds foreign edited"#,
+        "echo letter > m/a; take; wizefs unmount s; rm $back/a; finds missing a
+        wizefs delete s; wizefs undelete s; wizefs repair s/a; says letter < $back/a",
     );
 }

@@ -342,6 +342,7 @@ impl Week<'_> {
         office.desk().run_long(&format!("bucket hold {} --end", office.name())).expect(0);
         let last = status(office.desk())["ledger"]["height"].to_string();
         self.way.delete(office, office.home()).unwrap();
+        office.home().run_long(&format!("bucket erase {} --yes", office.name())).expect(0);
         for machine in &office.machines {
             machine.wait_for("the end of the bucket", || fs::read_dir(machine.path("buckets")).unwrap().count() == 0);
             assert_eq!(machine.mounts(), Vec::<PathBuf>::new());

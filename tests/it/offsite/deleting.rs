@@ -17,17 +17,17 @@ fn campaign_an_only_copy_waits_30_days_through_a_rescue_and_a_wrong_clock() {
     root.shell(
         "wizefs create gone; wizefs create now --versions present; echo secret-one > one; echo secret-two > two
         wizefs put one now/file; wizefs sync --offsite; date +%FT%T.%N > then; wizefs put a now/file; wizefs sync --offsite
-        wizefs put two gone; wizefs delete gone --dry-run 2>&1 | grep '30 days'; wizefs delete gone 2>&1 | grep '30 days'
+        wizefs put two gone; wizefs delete gone --dry-run | grep '30 days'; wizefs delete gone 2>&1 | grep '30 days'
         echo secret-three | age -e -i rescue > store/packs/00000009-00000000000000aa
         rm -r root; wizefs offsite rescue rescue; wizefs sync --offsite; wizefs stop
-        wizefs offsite prune gone --dry-run | grep 'would delete .* of gone'; wizefs offsite rescue rescue gone --to back; cmp two back/two
+        wizefs offsite prune gone --dry-run 2>&1 | grep 'bucket erase gone'; wizefs offsite rescue rescue gone --to back; cmp two back/two
         wizefs offsite rescue rescue now --at $(cat then) --to old; cmp one old/file",
     );
     let secrets = || root.shell(&format!("{DECRYPTED}; decrypted | strings")).stdout.matches("secret-").count();
 
     sync_on_days(&root, &[400]);
     sync_on_days(&root, &Vec::from_iter(0..=28));
-    assert_eq!((secrets(), offsite(&root)["waiting"].as_array().unwrap().len()), (3, 3));
+    assert_eq!((secrets(), offsite(&root)["waiting"].as_array().unwrap().len()), (3, 2));
     sync_on_days(&root, &[29, 30, 31, 32]);
     assert_eq!((secrets(), offsite(&root)["waiting"].as_array().unwrap().len()), (0, 0));
     drill(&root, 0);
@@ -52,7 +52,7 @@ fn an_erasure_that_waits_for_the_store_does_not_take_the_backup_of_a_deleted_buc
     with_store().shell(
         "echo first > b; wizefs put b docs; echo later > b; wizefs put b docs; wizefs sync --offsite
         mv store away; never 60 wizefs offsite prune docs --yes; wizefs forget --yes --content docs/b
-        wizefs delete docs 2>&1 | grep 'still have what was erased'; mv away store; wizefs offsite prune --yes
+        wizefs delete docs; mv away store; wizefs offsite prune --yes
         wizefs offsite remove; wizefs offsite add store --recovery rescue --take-over; wizefs sync --offsite
         wizefs offsite rescue rescue docs/b --to back; cmp b back/b",
     );

@@ -179,9 +179,9 @@ fn the_deletion_of_a_bucket_does_not_bypass_the_notice() {
         &with_two_disks(),
         r#"wizefs sync --offsite; cp a original; wizefs remove a docs; wizefs sync --offsite
         for txid in $(wizefs log docs/a --json | grep -o '"txid":"[0-9a-f]*' | cut -d'"' -f4); do wizefs forget --yes $txid; done
-        wizefs delete docs --yes; swap; wizefs node; wizefs sync --offsite; wizefs sync --offsite
+        wizefs delete docs --yes; wizefs bucket erase docs --yes; swap; wizefs node; wizefs sync --offsite; wizefs sync --offsite
         step=$(never 1 wizefs problems 2>&1 | grep -o -- '--step [0-9]*')
-        day=$(never 1 wizefs problems 2>&1 | grep -oP 'deletes them from \K[0-9-]+'); [[ $day > $(date -d '35 days' +%F) ]]
+        day=$(never 1 wizefs problems 2>&1 | grep -oP 'deletes them from \K[0-9-]+'); [[ $day > $(date -d '5 days' +%F) ]]
         wizefs offsite rescue rescue docs --from store $step --to back; cmp original back/a
         advance 8 days; wizefs sync --offsite; wizefs problems; never 14 wizefs offsite rescue rescue docs --from store $step --to none"#,
     );

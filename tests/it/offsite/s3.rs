@@ -191,7 +191,7 @@ fn campaign_stores_that_are_full_locked_cold_or_private_work_or_are_named() {
     root.shell(
         "wizefs create film; wizefs put big film; wizefs put a docs/0; wizefs sync --offsite; fill() { echo -n full > s3/behaviour; }
         fill; wizefs put a docs/b; never 1 wizefs sync --offsite; wizefs forget --yes --content docs/0; wizefs sync --offsite
-        fill; wizefs delete film; never 1 wizefs sync --offsite; wizefs offsite prune film --yes; wizefs offsite check --read",
+        fill; wizefs delete film; never 1 wizefs sync --offsite; wizefs bucket erase film --yes; wizefs offsite check --read",
     );
     assert!(!root.run("problems --json").stdout.contains("backup-locked"));
 
@@ -283,7 +283,7 @@ fn campaign_a_provider_that_only_hides_deleted_objects_is_named() {
     let server = or_skip!(Server::start(&root));
     let erase = "noise 1K $(date +%N) > b; wizefs put b docs; wizefs sync --offsite; wizefs remove b docs; wizefs forget --yes --content docs/b";
     let prune = "wizefs create gone; wizefs put b gone; wizefs sync --offsite; wizefs delete gone 2> said; wizefs sync --offsite
-        wizefs offsite prune gone --yes";
+        wizefs bucket erase gone --yes";
     for (behaviour, is_named) in [("versions", true), ("", false)] {
         server.behave(behaviour);
         for script in [&server.add("office"), erase, prune] {

@@ -1,0 +1,132 @@
+//! Deleted buckets, which a machine keeps for their days.
+
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::quantity::short;
+use serde::{Deserialize, Serialize};
+use std::path::PathBuf;
+
+/// The least number of digits that mean an id.
+const ID_DIGITS: usize = 8;
+
+/// How long a bucket with these days is kept after its deletion. It is never 0, so that each delete can be undone.
+pub(crate) fn days_after_deletion(days: u32) -> u32 {
+    days.max(1)
+}
+
+/// A deleted bucket of which this machine still has files or versions.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct DeletedBucket {
+    /// Its id. The first eight or more digits are enough to name it.
+    pub(crate) id: String,
+    /// The name that it had.
+    pub(crate) origin: BucketName,
+    /// When it was deleted.
+    pub(crate) deleted: String,
+    /// It is not erased before this time. Null if it has no end, as under a hold.
+    pub(crate) until: Option<String>,
+    /// The number of its last files.
+    pub(crate) files: u64,
+    /// The sum of their sizes.
+    pub(crate) bytes: u64,
+    /// What its versions take on this machine.
+    pub(crate) versions_bytes: u64,
+    /// The machine that can undelete it, if that is another one.
+    pub(crate) home: Option<String>,
+    /// The adopted folder or archive, which wizefs never erases.
+    #[schema(value_type = Option<String>)]
+    pub(crate) released: Option<PathBuf>,
+}
+
+/// `wizefs list --deleted`.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct DeletedBuckets {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// In the order of their deletions.
+    pub(crate) buckets: Vec<DeletedBucket>,
+}
+
+/// The reply to an undelete.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct Undeleted {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// Its name from now on.
+    pub(crate) bucket: BucketName,
+    /// Its id, which has not changed.
+    pub(crate) id: String,
+    /// Its folder or archive.
+    #[schema(value_type = String)]
+    pub(crate) backing: PathBuf,
+}
+
+/// The reply to the erasure of a deleted bucket.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct BucketErased {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// The name that it had.
+    pub(crate) bucket: BucketName,
+    /// Its id.
+    pub(crate) id: String,
+}
+
+impl DeletedBuckets {
+    /// The buckets with this name, or else those whose ids begin with it.
+    fn matching(&self, wanted: &str) -> Vec<&DeletedBucket> {
+        let named = Vec::from_iter(self.buckets.iter().filter(|bucket| bucket.origin.as_str() == wanted));
+        if !named.is_empty() || wanted.len() < ID_DIGITS {
+            return named;
+        }
+        self.buckets.iter().filter(|bucket| bucket.id.starts_with(wanted)).collect()
+    }
+
+    /// The bucket with this name or id that was deleted last.
+    pub(crate) fn last(&self, wanted: &str) -> Result<&DeletedBucket> {
+        self.matching(wanted).pop().ok_or_else(|| {
+            let error = Error::new(Kind::BucketUnknown, format!("this machine keeps no deleted bucket {wanted}"));
+            error.hint("wizefs list --deleted")
+        })
+    }
+
+    /// As [`DeletedBuckets::last`], for what cannot be undone: it must be the only one.
+    pub(crate) fn only(&self, wanted: &str) -> Result<&DeletedBucket> {
+        let ids = Vec::from_iter(self.matching(wanted).into_iter().map(|bucket| short(&bucket.id)));
+        if ids.len() > 1 {
+            let error = Error::new(Kind::Usage, format!("{wanted} means several deleted buckets: {}", ids.join(", ")));
+            return Err(error.hint("give one of these ids; wizefs list --deleted describes them"));
+        }
+        self.last(wanted)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn deleted(buckets: &[(&str, &str)]) -> DeletedBuckets {
+        let bucket = |(name, id): &(&str, &str)| DeletedBucket {
+            id: (*id).to_owned(),
+            origin: BucketName::new(name).unwrap(),
+            deleted: String::new(),
+            until: None,
+            files: 0,
+            bytes: 0,
+            versions_bytes: 0,
+            home: None,
+            released: None,
+        };
+        DeletedBuckets { v: 1, buckets: buckets.iter().map(bucket).collect() }
+    }
+
+    #[test]
+    fn a_name_comes_before_an_id_and_an_erasure_never_guesses() {
+        let all = deleted(&[("docs", "aaaaaaaa11"), ("docs", "bbbbbbbb22"), ("aaaaaaaa", "cccccccc33")]);
+        assert_eq!(all.last("docs").unwrap().id, "bbbbbbbb22");
+        assert_eq!(all.only("docs").unwrap_err().kind, Kind::Usage);
+        assert_eq!(all.only("bbbbbbbb").unwrap().id, "bbbbbbbb22");
+        assert_eq!(all.only("aaaaaaaa").unwrap().id, "cccccccc33");
+        assert_eq!(all.only("bbb").unwrap_err().kind, Kind::BucketUnknown);
+    }
+}

@@ -1,0 +1,185 @@
+//! How long a deleted bucket is kept. One rule holds for its folder at its home, for its versions on each machine, and for the
+//! backups of that machine: they go together when the bucket's days there are over, or when a person erases it.
+
+use super::days::days_after;
+use super::erase::Erasure;
+use super::job::Job;
+use super::settings::{Settings, Source};
+use super::tally::Tally;
+use super::{Holds, Versions, rows, unwatched};
+use crate::api::{self, VersionsMode};
+use crate::clock::DAY;
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::buckets::kept::KeptFolder;
+use crate::node::errors;
+use crate::offsite::notes::Erased;
+use crate::warning::{self, Warning};
+use std::io::ErrorKind;
+use wizefs_ledger::{BucketId, Logged};
+
+/// The row of a deleted bucket that is erased, or is being erased. A bucket whose versions are only lost has none, so its backup waits.
+fn erased_key(id: &BucketId) -> Vec<u8> {
+    [b"erased-bucket/", &id.0[..]].concat()
+}
+
+impl Job<'_> {
+    /// Erase a deleted bucket whose days are over. They begin when this machine follows the deletion.
+    pub(super) fn expire(&self) -> Result<()> {
+        let id = &self.bucket.id;
+        if !self.node.is_deleted_here(&self.bucket) {
+            return self.cancel_days();
+        }
+        if self.versions.is_erased(id) {
+            return self.remove_all();
+        }
+        let settings = self.repository.settings();
+        if matches!(settings.source, Source::Damaged(_)) || Holds::of(self.node).get(id)?.is_some() {
+            return Ok(());
+        }
+        if settings.mode == VersionsMode::Off && !KeptFolder::of(&self.node.root, id).exists() {
+            return self.remove_repository();
+        }
+        let Some(deleted_us) = settings.deleted_us else {
+            return self.repository.save_settings(Settings { deleted_us: Some(api::now_us()), ..settings });
+        };
+        if self.is_frozen()? || !self.are_days_over(deleted_us)? { Ok(()) } else { self.erase_deleted() }
+    }
+
+    /// The days count as those of a deleted file do, so a jump of the clock costs one of them.
+    fn are_days_over(&self, deleted_us: u64) -> Result<bool> {
+        let Some(Logged { index: Some(deletion), time_us, .. }) = self.node.last_deletion(&self.bucket.id)? else {
+            return Ok(false);
+        };
+        let settings = self.repository.settings();
+        if settings.mode == VersionsMode::Off {
+            // In this mode, nothing else counts the changes and the dates.
+            self.repository.note_date()?;
+            if self.repository.tally().followed <= deletion {
+                self.repository.reset_tally(&Tally::beginning_at(deletion + 1))?;
+            }
+        }
+        let counted = self.repository.tally().followed.saturating_sub(1);
+        // A copy that was away may have missed an undelete and another delete.
+        let age = self.repository.days().age(counted, deleted_us.max(time_us), api::now_us());
+        Ok(age > DAY * api::days_after_deletion(settings.days))
+    }
+
+    /// Forget an earlier deletion, so that the next one gets all its days.
+    fn cancel_days(&self) -> Result<()> {
+        let key = erased_key(&self.bucket.id);
+        if self.ledger.local(&key).map_err(errors::ledger)?.is_some() {
+            self.ledger.write_local(&[(key, None)]).map_err(errors::ledger)?;
+        }
+        let settings = self.repository.settings();
+        match settings.deleted_us {
+            Some(_) => self.repository.save_settings(Settings { deleted_us: None, ..settings }),
+            None => Ok(()),
+        }
+    }
+
+    /// Erase a deleted bucket here, and let the backups follow. After a kill, the next command continues.
+    fn erase_deleted(&self) -> Result<()> {
+        let id = &self.bucket.id;
+        let mut notes = vec![(erased_key(id), Some(Vec::new())), rows::set(rows::erasure(id), &Erasure::Contents)?];
+        notes.extend(Erased::default().row(&self.node.root, id));
+        let note = || self.ledger.write_local(&notes).and_then(|()| self.ledger.sync()).map_err(errors::ledger);
+        // On a full disk, the files must make room for the notes.
+        note().or_else(|_| self.node.erase_folder(id).and_then(|()| note()))?;
+        self.remove_all()?;
+        tracing::info!(bucket = %self.name, "the deleted bucket is erased");
+        Ok(())
+    }
+
+    fn remove_all(&self) -> Result<()> {
+        let erased = self.node.erase_folder(&self.bucket.id);
+        self.remove_repository().and(erased)
+    }
+
+    fn remove_repository(&self) -> Result<()> {
+        self.repository.use_settings(Settings::new(VersionsMode::Off, Source::Nobody));
+        self.erase_all()?;
+        self.ledger.drop_past(&self.bucket.id).map_err(errors::ledger)?;
+        match std::fs::remove_dir_all(&self.repository.folder) {
+            Err(e) if e.kind() != ErrorKind::NotFound => {
+                Err(Error::io(Kind::Failed, format!("cannot remove {}", self.repository.folder.display()), &e))
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+impl Versions<'_> {
+    /// Whether this is a deleted bucket that was erased here, or whose days have ended. A backup keeps it no longer.
+    pub(crate) fn is_erased(&self, packs_id: &BucketId) -> bool {
+        let (ledger, id) = (&self.node.ledger, self.bucket_of_packs(packs_id));
+        matches!(ledger.local(&erased_key(&id)), Ok(Some(_)))
+            && matches!(ledger.bucket(&id), Ok(Some(bucket)) if bucket.record.closed)
+    }
+
+    /// Run `change`, which deletes or undeletes a bucket, while no job uses its files.
+    pub(in crate::node) fn without_jobs<T>(&self, id: &BucketId, change: impl FnOnce() -> T) -> T {
+        // That is possible even if its packs cannot be read, or the disk is full.
+        let repository = self.repository(id).ok();
+        let job = repository.as_ref().and_then(|repository| Job::begin(*self, repository, &unwatched).ok());
+        if let Some(job) = job.as_ref().filter(|job| !self.node.is_deleted_here(&job.bucket))
+            && let Err(error) = job.cancel_days()
+        {
+            tracing::warn!(%error, "an earlier deletion is still noted");
+        }
+        change()
+    }
+
+    /// Begin the days of a bucket that was just deleted on this machine, and return their number. It is 0 for a copy without versions.
+    pub(in crate::node) fn begin_days(&self, id: &BucketId) -> u32 {
+        self.changed(id);
+        let repository = self.repository(id).ok();
+        if let Some(repository) = &repository
+            && let Err(error) = Job::begin(*self, repository, &unwatched).and_then(|job| job.expire())
+        {
+            tracing::debug!(%error, "the days of the deleted bucket begin with the next job");
+        }
+        let days = repository.map_or(0, |repository| repository.settings().days);
+        let is_kept = self.has_versions(id) || KeptFolder::of(&self.node.root, id).exists();
+        if is_kept { api::days_after_deletion(days) } else { 0 }
+    }
+
+    /// The time before which a deleted bucket is not erased. `None` while nothing of it is dropped.
+    pub(in crate::node) fn kept_until_us(&self, id: &BucketId, deletion: &Logged) -> Option<u64> {
+        let settings = self.repository(id).ok()?.settings();
+        let is_held = !matches!(Holds::of(self.node).get(id), Ok(None));
+        let since_us = settings.deleted_us.unwrap_or_else(api::now_us).max(deletion.time_us);
+        let has_end = !is_held && !matches!(settings.source, Source::Damaged(_));
+        has_end.then(|| days_after(since_us, api::days_after_deletion(settings.days)))
+    }
+
+    /// Count the versions of a bucket again, because its files have returned.
+    pub(in crate::node) fn undeleted(&self, id: &BucketId) -> Result<()> {
+        self.changed(id);
+        self.recount_soon(id)
+    }
+
+    /// Erase a deleted bucket now.
+    ///
+    /// # Errors
+    /// Its files or packs cannot be removed.
+    pub(in crate::node) fn erase_deleted(&self, id: &BucketId) -> Result<()> {
+        Job::begin(*self, &*self.repository(id)?, &unwatched)?.erase_deleted()
+    }
+
+    /// Erase the versions of a copy that was just dropped.
+    ///
+    /// # Errors
+    /// The packs cannot be removed.
+    pub(in crate::node) fn remove(&self, id: &BucketId) -> Result<()> {
+        if self.node.ledger.bucket(id).map_err(errors::ledger)?.is_none() {
+            return Ok(());
+        }
+        Job::begin(*self, &*self.repository(id)?, &unwatched)?.remove_repository()
+    }
+
+    /// A warning for whoever erases something under this name, if a deleted bucket of that name is still kept.
+    pub(crate) fn stays_in_deleted(&self, name: &BucketName) -> Result<Option<Warning>> {
+        Ok((!self.deleted(name)?.is_empty()).then(|| warning::stays_in_deleted_bucket(name)))
+    }
+}
