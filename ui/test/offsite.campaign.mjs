@@ -78,7 +78,7 @@ test('a store is set up in one form, and its recovery file brings everything bac
   assert.equal(node.run(...root, 'get', 'later.txt', 'case', '-'), 'what came later');
 });
 
-test('deleting a folder says what happens to its backup', async (t) => {
+test('a removed folder is restored, and erased only after a question that names the backup', async (t) => {
   const node = new Node();
   t.after(() => node.end());
   node.run('create', 'case');
@@ -86,10 +86,23 @@ test('deleting a folder says what happens to its backup', async (t) => {
   const page = await open(browser, node.link());
   node.run('offsite', 'add', join(node.home, 'store'), '--recovery', join(node.home, 'rescue'));
 
-  await page.getByLabel('More for case').click();
-  await click(page, 'Remove from wizefs');
-  await page.getByLabel('Type case to confirm').fill('case');
-  await click(page, 'Erase 1 file');
-  await page.getByRole('dialog').getByText('The backup keeps case for 30 days').waitFor();
+  const dialog = page.getByRole('dialog');
+  const remove = async () => {
+    await page.getByLabel('More for case').click();
+    await click(page, 'Remove from wizefs');
+    await page.getByLabel('Type case to confirm').fill('case');
+    await click(page, 'Remove 1 file');
+    await page.getByRole('heading', { name: 'Removed folders' }).waitFor();
+  };
+  await remove();
+  await click(page, 'Restore folder');
+  await dialog.getByRole('button', { name: 'Restore folder' }).click();
+  await page.getByRole('link', { name: 'case', exact: true }).waitFor();
+
+  await remove();
+  await click(page, 'Erase now');
+  await dialog.getByText('on this computer and in its backups').waitFor();
   assert.deepEqual(await look(page, 'offsite-deleted'), []);
+  await dialog.getByRole('button', { name: 'Erase now' }).click();
+  await page.getByRole('heading', { name: 'Removed folders' }).waitFor({ state: 'detached' });
 });

@@ -362,7 +362,7 @@ test('an older folder is invited to keep versions, and its settings and hold are
   assert.deepEqual(await look(page, 'not-kept'), []);
   await page.locator('summary', { hasText: 'More' }).click();
   await button(page, 'Remove from wizefs').click();
-  await says(dialog, /Its versions .* are erased, too/);
+  await says(dialog, /You can restore it with its versions/);
   await says(dialog, 'until its hold is ended');
 
   await go(page, 'versions/case');

@@ -25,6 +25,7 @@ import { link } from '../route.ts';
 import { t } from '../texts.ts';
 import { useLater } from '../use-later.ts';
 import { AddFolder, isAdding } from './add-folder.tsx';
+import { DeletedFolders } from './deleted-folders.tsx';
 import { Keeping } from './keeping.tsx';
 import { Safety } from './safety.tsx';
 import { ProblemLine, useProblems } from './problems.tsx';
@@ -48,6 +49,7 @@ export const Folders = (): JSX.Element => {
         <Overview folders={null} status={status} reload={reload} />
         {data?.buckets.length === 0 && !isAdding.value && !hasOthers.value && <FromBackup />}
         <AddFolder />
+        {data && !isAdding.value && <DeletedFolders current={data.buckets} done={reload} />}
       </>
     );
   return (
@@ -81,6 +83,7 @@ export const Folders = (): JSX.Element => {
           />
         ))}
       </ul>
+      {may('owner') && data && <DeletedFolders current={data.buckets} done={reload} />}
       {may('owner') && data && <LoginQuestion />}
     </>
   );
@@ -344,7 +347,7 @@ type DeleteProps = {
   done: () => void;
 };
 
-/** Deleting wants the name typed, and says what goes. */
+/** Deleting wants the name typed, and says for how long it can be undone. */
 const Delete = ({ bucket, versions, close, done }: DeleteProps): JSX.Element => {
   const { busy, failure, run } = useWork();
   const [typed, setTyped] = useState('');
@@ -362,8 +365,8 @@ const Delete = ({ bucket, versions, close, done }: DeleteProps): JSX.Element => 
   return (
     <Dialog title={t.deleteTitle(labelOf(bucket.origin))} close={close}>
       <form onSubmit={send}>
-        <p>{data?.adopted ? t.deleteKeeps(data.backing) : t.deleteErases(files)}</p>
-        {!!versions?.bytes && <p>{t.keeping.goToo(size(versions.bytes))}</p>}
+        {data?.adopted && <p>{t.deleteKeeps(data.backing)}</p>}
+        {versions && <p>{t.removed.keptFor(Math.max(versions.days, 1))}</p>}
         {versions?.hold && (
           <p>
             <Mark state="warn">{t.keeping.heldStays}</Mark>

@@ -166,8 +166,6 @@ export const keeping: typeof en.keeping = {
   endHold: 'Löschsperre beenden',
   endHoldText: 'Von da an können Versionen wieder verworfen und gelöscht werden.',
   heldStays: 'Der Ordner lässt sich erst entfernen, wenn seine Löschsperre unter Versionierung beendet ist.',
-  goToo: (size) =>
-    `Auch seine Versionen (${size}) werden gelöscht. Aus ihnen lässt sich dann nichts mehr wiederherstellen.`,
   fileStays: (days) =>
     `Unter Gelöschte Dateien können Sie sie mindestens ${days} ${one(days, 'Tag', 'Tage')} lang wiederherstellen.`,
   fileIsLost:

@@ -70,6 +70,8 @@ export const warnings: typeof en.warnings = {
     'Inhalte bleiben im Papierkorb oder in Sicherungsdateien. Löschen Sie diese, und wiederholen Sie den Vorgang.',
   'stays-in-deleted-folder':
     'Versionen eines gelöschten Ordners gleichen Namens bleiben. Benennen Sie den jetzigen Ordner kurz um, und wiederholen Sie den Vorgang.',
+  'stays-in-deleted-bucket':
+    'Ein entfernter Ordner {bucket} wird noch mit seinen Dateien aufbewahrt. Löschen Sie ihn unter Entfernte Ordner.',
   'stays-in-moved-file': 'Versionen verschobener Dateien bleiben, etwa die von {path}.',
   'stays-in-other-file': 'Der Inhalt bleibt, weil auch {path} ihn hat.',
   'stays-in-frozen-copy':

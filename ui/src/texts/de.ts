@@ -303,11 +303,29 @@ export const de: Texts = {
   signGone: 'Löschung übernehmen',
   deleteFolder: 'Aus wizefs entfernen',
   deleteTitle: (name) => `${name} entfernen`,
-  deleteErases: (files) => `Das löscht ${files}. Es kann nicht rückgängig gemacht werden.`,
   deleteKeeps: (place) => `Ihr Ordner bleibt, wo er ist: ${place}. Nur wizefs zeichnet ihn nicht mehr auf.`,
   typeName: (name) => `Geben Sie ${name} ein, um fortzufahren`,
-  deleteFiles: (files) => `${files} löschen`,
+  deleteFiles: (files) => `${files} entfernen`,
   release: 'Nicht mehr aufzeichnen',
+  removed: {
+    title: 'Entfernte Ordner',
+    keptFor: (days) =>
+      `Unter Entfernte Ordner können Sie ihn ${days === 1 ? 'einen Tag' : `${days} Tage`} lang mit seinen Versionen wiederherstellen. Danach löscht wizefs, was es aufbewahrt hat, auch in der Sicherung.`,
+    on: (time) => `Entfernt am ${time}.`,
+    until: (time) => `Aufbewahrt mindestens bis ${time}.`,
+    onlyAt: (computer) => `Dieser Computer hat seine Versionen. Stellen Sie den Ordner auf ${computer} wieder her.`,
+    restore: 'Ordner wiederherstellen',
+    restoreTitle: (name) => `${name} wiederherstellen`,
+    comesBack: 'Der Ordner kehrt mit seinen Dateien und Versionen zurück.',
+    nameTaken: 'Ein anderer Ordner hat jetzt seinen Namen. Wählen Sie einen neuen.',
+    name: 'Name',
+    erase: 'Jetzt endgültig löschen',
+    eraseTitle: (name) => `${name} endgültig löschen`,
+    erases: (files, size) =>
+      `Das löscht ${files} und alle Versionen (${size}), auf diesem Computer und in seinen Sicherungen. Es kann nicht rückgängig gemacht werden.`,
+    erasesVersions: (size, place) =>
+      `Das löscht alle Versionen (${size}), auf diesem Computer und in seinen Sicherungen. Es kann nicht rückgängig gemacht werden. Ihr Ordner bleibt, wo er ist: ${place}.`,
+  },
 
   whichFolder: 'Bei welchem Ordner möchten Sie den Inhalt beweisen können?',
   whichFolderWhy:
@@ -456,6 +474,7 @@ export const de: Texts = {
     accept: 'Zustand bestätigt',
     create: 'Ordner hinzugefügt',
     delete: 'Ordner aus wizefs entfernt',
+    undelete: 'Ordner wiederhergestellt',
     transfer: 'sendete',
     coinbase: 'versiegelte einen Block für',
     nodes: 'änderte die Liste der Computer',

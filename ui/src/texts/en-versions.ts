@@ -159,7 +159,6 @@ export const keeping = {
   endHold: 'End legal hold',
   endHoldText: 'From then on, versions can be dropped and erased again.',
   heldStays: 'The folder cannot be removed until its hold is ended under Version settings.',
-  goToo: (size: string) => `Its versions (${size}) are erased, too. Nothing can be restored from them.`,
   fileStays: (days: number) =>
     `You can restore it under Deleted files, for at least ${days} ${one(days, 'day', 'days')}.`,
   fileIsLost: 'wizefs keeps the history of the file, but will not keep this content. Without another copy, it is lost.',

@@ -60,6 +60,7 @@ export const warnings = {
   'stays-in-trash': 'Contents stay in the trash or in backup files. Delete those, and erase again.',
   'stays-in-deleted-folder':
     'Versions of a deleted folder of the same name stay. To erase them, rename the present folder for a moment, and erase again.',
+  'stays-in-deleted-bucket': 'A removed folder {bucket} is still kept with its files. Erase it under Removed folders.',
   'stays-in-moved-file': 'Versions of files that were moved away stay, such as those of {path}.',
   'stays-in-other-file': 'The content stays, because {path} has it too.',
   'stays-in-frozen-copy':

@@ -301,11 +301,29 @@ export const en = {
   signGone: 'Accept deletion',
   deleteFolder: 'Remove from wizefs',
   deleteTitle: (name: string) => `Remove ${name}`,
-  deleteErases: (files: string) => `This erases ${files}. It cannot be undone.`,
   deleteKeeps: (place: string) => `Your folder stays where it is: ${place}. Only wizefs stops recording it.`,
   typeName: (name: string) => `Type ${name} to confirm`,
-  deleteFiles: (files: string) => `Erase ${files}`,
+  deleteFiles: (files: string) => `Remove ${files}`,
   release: 'Stop recording',
+  removed: {
+    title: 'Removed folders',
+    keptFor: (days: number) =>
+      `You can restore it with its versions under Removed folders, for ${days === 1 ? 'one day' : `${days} days`}. Then wizefs erases what it has kept, also in the backup.`,
+    on: (time: string) => `Removed on ${time}.`,
+    until: (time: string) => `Kept at least until ${time}.`,
+    onlyAt: (computer: string) => `This computer has its versions. Restore the folder on ${computer}.`,
+    restore: 'Restore folder',
+    restoreTitle: (name: string) => `Restore ${name}`,
+    comesBack: 'The folder comes back with its files and versions.',
+    nameTaken: 'Another folder has its name now, so choose a new one.',
+    name: 'Name',
+    erase: 'Erase now',
+    eraseTitle: (name: string) => `Erase ${name}`,
+    erases: (files: string, size: string) =>
+      `This erases ${files} and all versions (${size}), on this computer and in its backups. It cannot be undone.`,
+    erasesVersions: (size: string, place: string) =>
+      `This erases all versions (${size}), on this computer and in its backups. It cannot be undone. Your folder stays where it is: ${place}.`,
+  },
 
   whichFolder: 'Which folder do you want to be able to prove?',
   whichFolderWhy:
@@ -444,6 +462,7 @@ export const en = {
     accept: 'state accepted',
     create: 'folder added',
     delete: 'folder released',
+    undelete: 'folder restored',
     transfer: 'sent',
     coinbase: 'sealed a block for',
     nodes: 'changed the list of computers',
