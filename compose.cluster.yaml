@@ -19,7 +19,7 @@ services:
     container_name: wizefs-office
     entrypoint: [wizefs-cluster-node, office, "12001", lab, vault]
     environment:
-      - WIZEFS_USERS
+      - WIZEFS_OWNERS
       - WIZEFS_CHAIN_LISTEN=127.0.0.1:4000
       - WIZEFS_KEY_LISTEN=127.0.0.1:11001
       - WIZEFS_LISTEN=127.0.0.1:13000
@@ -30,7 +30,7 @@ services:
     container_name: wizefs-lab
     entrypoint: [wizefs-cluster-node, lab, "12002"]
     environment:
-      - WIZEFS_USERS
+      - WIZEFS_OWNERS
       - WIZEFS_CHAIN_LISTEN=127.0.0.1:4001
       - WIZEFS_KEY_LISTEN=127.0.0.1:11002
       - WIZEFS_LISTEN=127.0.0.1:13001
@@ -41,7 +41,7 @@ services:
     container_name: wizefs-vault
     entrypoint: [wizefs-cluster-node, vault, "12003"]
     environment:
-      - WIZEFS_USERS
+      - WIZEFS_OWNERS
       - WIZEFS_CHAIN_LISTEN=127.0.0.1:4002
       - WIZEFS_KEY_LISTEN=127.0.0.1:11003
       - WIZEFS_LISTEN=127.0.0.1:13002

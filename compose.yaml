@@ -22,8 +22,8 @@ services:
     # Before it ends, the node settles and seals all changes.
     stop_grace_period: 60s
     environment:
-      # The user of this machine who may use the ports, as the node in the container is root.
-      - WIZEFS_USERS
+      # The user of this machine who acts as the owner on the ports, as the node in the container is root.
+      - WIZEFS_OWNERS
     volumes:
       - ${WIZEFS_DATA:-/var/lib/wizefs-docker}:/wizefs:rshared
       # For the backup. Disks that the host mounts there later are visible too.

@@ -21,7 +21,7 @@ run_without_compose() {
         docker rm wizefs
     fi
     docker run --detach --name wizefs --init --network host --device /dev/fuse --cap-add SYS_ADMIN --cap-add LEASE \
-        --security-opt apparmor=unconfined --restart unless-stopped --stop-timeout 60 --env WIZEFS_USERS \
+        --security-opt apparmor=unconfined --restart unless-stopped --stop-timeout 60 --env WIZEFS_OWNERS \
         --volume "$WIZEFS_DATA:/wizefs:rshared" --volume "$WIZEFS_BACKUP:/backup:rslave" \
         --volume /etc/passwd:/etc/passwd:ro --volume /etc/group:/etc/group:ro wizefs
 }
@@ -53,5 +53,5 @@ start_cluster() {
 has docker || die "docker is missing; on Debian, as root: apt-get install -y docker.io"
 docker info >/dev/null 2>&1 || die "the docker daemon does not answer: is it running, and may $(id -un) use it?"
 # The node runs as root, and lets nobody else use its ports unless told.
-export WIZEFS_USERS="${WIZEFS_USERS:-${SUDO_UID:-$(id -u)}}"
+export WIZEFS_OWNERS="${WIZEFS_OWNERS:-${SUDO_UID:-$(id -u)}}"
 if [ $# = 0 ]; then start_node; else start_cluster; fi

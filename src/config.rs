@@ -97,9 +97,12 @@ pub struct ListenArgs {
     /// A host name that clients on TCP may use for this node, besides localhost and addresses
     #[arg(long = "name", value_name = "HOST", env = "WIZEFS_NAMES", hide_env = true, value_delimiter = ',', value_parser = host_name)]
     pub names: Vec<String>,
-    /// Another user of this machine who may use the ports, by name or number; * for everybody
+    /// Another user of this machine who may use the ports with its own file permissions, by name or number; * for everybody
     #[arg(long = "user", value_name = "NAME", env = "WIZEFS_USERS", hide_env = true, value_delimiter = ',')]
     pub users: Vec<String>,
+    /// Another user of this machine who may do everything on the ports that the node's own user may, by name or number
+    #[arg(long = "owner", value_name = "NAME", env = "WIZEFS_OWNERS", hide_env = true, value_delimiter = ',')]
+    pub owners: Vec<String>,
     /// Allow addresses that other machines can reach without an access token and TLS: anybody there can act as owner
     #[arg(long, env = "WIZEFS_INSECURE", hide_env = true, action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub insecure: bool,
@@ -151,6 +154,7 @@ impl ListenArgs {
         }
         args.extend(self.names.iter().map(|name| format!("--name={name}").into()));
         args.extend(self.users.iter().map(|name| format!("--user={name}").into()));
+        args.extend(self.owners.iter().map(|name| format!("--owner={name}").into()));
         args.extend(
             [("--tls", self.tls), ("--insecure", self.insecure)].iter().filter(|(_, on)| *on).map(|(f, _)| f.into()),
         );
@@ -226,6 +230,8 @@ pub struct Config {
     pub names: Vec<String>,
     /// Users of this machine who may use the ports, besides those in `<root>/users`.
     pub users: Vec<String>,
+    /// Users of this machine who act as the owner on the ports.
+    pub owners: Vec<String>,
     /// Buckets to mount when the node starts without a mount.
     pub mount: Vec<BucketName>,
     /// Days between two checks of a bucket by the node; 0 for none.
@@ -287,6 +293,7 @@ impl Config {
             tls,
             names,
             users: flags.users.iter().filter(|name| !name.is_empty()).cloned().collect(),
+            owners: flags.owners.iter().filter(|name| !name.is_empty()).cloned().collect(),
             mount: file.mount,
             verify_every: file.verify_every.unwrap_or(0),
         })

@@ -7,7 +7,7 @@ pub mod generated;
 mod service;
 
 use crate::error::{Error, Kind};
-use crate::http::access::{Access, Need};
+use crate::http::access::{self, Need};
 use crate::http::auth::{Guard, Refusal};
 use crate::http::body;
 use crate::http::connections::reached;
@@ -113,23 +113,23 @@ async fn check(State((node, guard)): State<(Arc<Node>, Arc<Guard>)>, mut request
     if let Some(why) = guard.foreign(request.headers()) {
         return status(&Error::new(Kind::Unauthorised, why)).into_http();
     }
-    match guard.admit(&node, &mut request) {
-        Ok(()) => {}
+    let caller = match guard.admit(&request, "grpc") {
+        Ok(caller) => caller,
         Err(Refusal { error, asks_for_token: true }) => {
             return Status::unauthenticated(format!("{error}: send the metadata authorization: Bearer TOKEN"))
                 .into_http();
         }
         Err(Refusal { error, .. }) => return status(&error).into_http(),
-    }
-    if let Err(error) = Access::of(request.extensions()).require(need_of(request.uri().path()), None) {
+    };
+    if let Err(error) = caller.require(&node, need_of(request.uri().path()), None) {
         return status(&error).into_http();
     }
     if node.is_stopping() {
         return status(&Error::new(Kind::Stopping, "the node is stopping")).into_http();
     }
-    let access = Access::of(request.extensions());
-    let request = access.watch_upload(request);
-    access.watch(crate::acting::scope(crate::who::client(&guard.client(&request, "grpc")), next.run(request)).await)
+    request.extensions_mut().insert(caller.clone());
+    let request = access::watch_upload(&node, &caller, request);
+    access::watch(&node, &caller, caller.attributing(next.run(request)).await)
 }
 
 /// What an rpc requires. Those for files check the bucket of their message themselves.

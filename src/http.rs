@@ -6,7 +6,6 @@ pub(crate) mod access;
 pub(crate) mod auth;
 pub(crate) mod behind;
 pub(crate) mod body;
-pub(crate) mod caller;
 pub(crate) mod connections;
 pub(crate) mod content;
 pub(crate) mod content_stream;
@@ -22,6 +21,7 @@ pub(crate) mod openapi;
 pub(crate) mod places;
 mod proxies;
 pub(crate) mod ranges;
+pub(crate) mod remote;
 pub(crate) mod v0_failure;
 
 use crate::api;
@@ -68,7 +68,7 @@ async fn unboxed<T: 'static>(work: Work<Box<dyn Any + Send>>) -> Result<T> {
 
 /// This is not generic, because tokio's code for a task is compiled again for each type that it runs.
 async fn on_worker(work: Work<Box<dyn Any + Send>>) -> Result<Box<dyn Any + Send>> {
-    let done = tokio::task::spawn_blocking(crate::acting::carry(work)).await;
+    let done = tokio::task::spawn_blocking(wizefs_fs::Actors::carry(work)).await;
     done.map_err(|e| Error::new(Kind::Internal, format!("a request failed: {e}")))?
 }
 

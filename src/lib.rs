@@ -9,7 +9,6 @@
 //!
 //! A command is always a client of the same routes, over the socket of the running node or inside its own process.
 
-mod acting;
 pub mod api;
 mod atomic_file;
 pub mod cli;

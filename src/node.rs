@@ -3,6 +3,7 @@
 //! It owns the lock of the root folder, the ledger, the open buckets, their mounts and the sealer. Every method blocks, so async
 //! callers use a worker thread.
 
+pub(crate) mod access;
 pub(crate) mod buckets;
 pub(crate) mod chain;
 pub(crate) mod cluster;

@@ -1,10 +1,10 @@
 //! Shares work among the processors.
 
-use crate::acting;
 use parking_lot::Mutex;
 use std::convert::Infallible;
 use std::panic::resume_unwind;
 use std::sync::LazyLock;
+use wizefs_fs::Actors;
 
 /// The number of threads. The system is asked only once, because the answer costs several files of the cgroup.
 pub(crate) static THREADS: LazyLock<usize> =
@@ -58,7 +58,7 @@ pub(crate) fn try_map<I, T: Send, E: Send>(
 fn on_threads(threads: usize, work: &(dyn Fn() + Sync)) {
     std::thread::scope(|scope| {
         // This thread works too, so it does not matter if another one cannot be started.
-        let spawn = |_| std::thread::Builder::new().spawn_scoped(scope, acting::carry(work)).ok();
+        let spawn = |_| std::thread::Builder::new().spawn_scoped(scope, Actors::carry(work)).ok();
         let others: Vec<_> = (1..threads).filter_map(spawn).collect();
         work();
         for other in others {

@@ -55,6 +55,7 @@ impl Code {
     pub(crate) const DISK_FAILING: Code = error("disk-failing", "ledger");
     pub(crate) const DISK_SPACE: Code = acceptable(warning("disk-space", "disk"));
     pub(crate) const CLOCK_WRONG: Code = acceptable(error("clock-wrong", "clock"));
+    pub(crate) const TOKEN_CANNOT_WRITE: Code = acceptable(warning("token-cannot-write", "users"));
     pub(crate) const KEYS_EXPOSED: Code = error("keys-exposed", "keys");
     pub(crate) const KEYS_DAMAGED: Code = error("keys-damaged", "keys");
     pub(crate) const PORTS_OPEN: Code = acceptable(warning("ports-open", "users"));

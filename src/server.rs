@@ -19,6 +19,7 @@ use crate::grpc;
 use crate::http::auth::Guard;
 use crate::http::connections::{PATIENCE, Protocol, accept, reached, send_at_once};
 use crate::name::BucketName;
+use crate::node::access::Caller;
 use crate::node::cluster::Cluster;
 use crate::node::{Node, PastMounts, Role, Sessions, Stop, WantedMounts, uncovered};
 use crate::port;
@@ -268,7 +269,7 @@ async fn begin(node: &Arc<Node>, first: Option<FirstMount>, reporter: &Reporter)
     drop(tokio::time::timeout(MOUNT_TIMEOUT, mounting).await);
     match mounted {
         Some(mounted) => to_json(&api::Warned::of(mounted)),
-        None => to_json(&Health::of(node).status()?),
+        None => to_json(&Health::of(node).status(Caller::node())?),
     }
 }
 
@@ -398,6 +399,7 @@ struct Protection {
     token: Option<String>,
     names: Vec<String>,
     users: Option<Vec<u32>>,
+    owners: Vec<u32>,
     sessions: Arc<Sessions>,
     named: Arc<crate::who::Users>,
     tls: Option<TlsAcceptor>,
@@ -419,6 +421,7 @@ impl Protection {
             token,
             names: config.names.clone(),
             users,
+            owners: config.owners.iter().map(|name| users::user_id(name.trim())).collect::<Result<_>>()?,
             sessions: Arc::clone(node.sessions()),
             named: Arc::clone(node.users()),
             tls,
@@ -429,7 +432,7 @@ impl Protection {
         let reachable = matches!(listen, Listen::On(address) if !address.ip().to_canonical().is_loopback());
         // The kernel knows no users of other machines. An address that these can reach has a token, or is open on purpose.
         let users = self.users.clone().filter(|_| !reachable);
-        let guard = Guard::new(self.token.as_deref(), self.names.clone(), reachable);
+        let guard = Guard::new(self.token.as_deref(), self.names.clone(), reachable).for_owners(self.owners.clone());
         Arc::new(guard.for_users(users, Arc::clone(&self.sessions)).for_named(Arc::clone(&self.named)))
     }
 }

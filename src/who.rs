@@ -5,6 +5,7 @@
 mod accounts;
 mod users;
 
+pub(crate) use accounts::Account;
 pub(crate) use users::Users;
 
 use crate::api::{self, WHO_KEY, WhoRecord};
@@ -51,16 +52,6 @@ fn as_client(actors: &Actors) -> Option<api::Actor> {
     serde_json::from_str(json).ok()
 }
 
-/// The limits of a client's token.
-pub(crate) fn limits(client: &Actors) -> Option<api::Permissions> {
-    as_client(client)?.limits
-}
-
-/// The name of a client's token.
-pub(crate) fn token_name(client: &Actors) -> Option<String> {
-    as_client(client)?.token_name().map(str::to_owned)
-}
-
 /// The client of this thread, in a restore with this [`api::Beginning::mark`]. An undo finds its changes by that.
 pub(crate) fn restoring_after(mark: u64) -> Actors {
     client(&api::Actor { restore: Some(mark), ..client_or_command() })
@@ -72,7 +63,7 @@ pub(crate) fn repairing() -> Actors {
 }
 
 fn client_or_command() -> api::Actor {
-    as_client(&crate::acting::client()).unwrap_or_else(|| api::Actor::via("command"))
+    as_client(&Actors::current()).unwrap_or_else(|| api::Actor::via("command"))
 }
 
 /// What is recorded about actors if accounts are not: only that a restore or a repair has made the change.
@@ -95,30 +86,6 @@ fn describe_marked(actors: &Actors, describe: fn(&Actors) -> Vec<api::Actor>) ->
     described.into_iter().map(|actor| api::Actor { excluded: Some(*round), ..actor }).collect()
 }
 
-/// Whether the client of this thread or task has the role `write`.
-pub(crate) fn has_role_write() -> bool {
-    limits(&crate::acting::client()).is_some_and(|limits| limits.role == Some(api::UserRole::Write))
-}
-
-/// Whether the client of this thread may see deleted buckets. A token for some buckets does not cover earlier ones of their names.
-pub(crate) fn sees_deleted_buckets() -> bool {
-    limits(&Actors::current()).is_none_or(|limits| limits.buckets.is_empty())
-}
-
-/// Whether the client of this thread may not know the owner's contacts. It may if its token names their bucket.
-pub(crate) fn is_kept_from_mail() -> bool {
-    limits(&Actors::current()).is_some_and(|limits| limits.excludes_mail())
-}
-
-/// Create files or folders for the client of this thread.
-pub(crate) fn uploading<T>(create: impl FnOnce() -> T) -> crate::error::Result<T> {
-    let owner = match limits(&Actors::current()).and_then(|limits| limits.account) {
-        Some(account) => Some(accounts::owner_ids(&account)?),
-        None => None,
-    };
-    Ok(wizefs_fs::uploading(owner, create))
-}
-
 /// The actors with the names of their accounts. Looking for a name may take a second.
 pub(crate) fn describe(actors: &Actors) -> Vec<api::Actor> {
     let describe = |actor: &Actor| {
@@ -134,9 +101,14 @@ pub(crate) fn describe(actors: &Actors) -> Vec<api::Actor> {
             let other = found.login.filter(|login| *login != uid);
             found.login_user = other.map(|login| accounts::name_of(login).unwrap_or_else(|| login.to_string()));
         }
-        api::Actor { limits: None, ..found }
+        found
     };
     actors.as_slice().iter().map(describe).collect()
+}
+
+/// As [`describe`], for one client.
+pub(crate) fn describe_client(actor: &api::Actor) -> api::Actor {
+    describe(&client(actor)).pop().unwrap_or_default()
 }
 
 fn without_programs(by: &[api::Actor]) -> Vec<api::Actor> {

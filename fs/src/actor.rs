@@ -1,6 +1,7 @@
 //! Who makes a change: a process in the mount, or a client of the node.
 //!
-//! A thread acts for somebody while it serves that request. So the operations in between need no parameter for it.
+//! A thread acts for somebody while it serves that request. So the operations in between need no parameter for it. Actors are
+//! only recorded, and decide no permission.
 
 use std::cell::RefCell;
 use std::os::unix::ffi::OsStrExt;
@@ -96,6 +97,15 @@ impl Actors {
     /// Let this thread act for them.
     pub fn act(&self) -> Acting {
         Acting(ACTING.replace(Subject::Known(self.clone())))
+    }
+
+    /// Wrap `work`, so that its changes name the current actors of this thread when another thread does it.
+    pub fn carry<T>(work: impl FnOnce() -> T) -> impl FnOnce() -> T {
+        let actors = Self::current();
+        move || {
+            let _acting = actors.act();
+            work()
+        }
     }
 
     /// In the order in which they came.

@@ -93,7 +93,7 @@ pub use interrupt::interruptible;
 pub use lz::{LzBucket, LzFs};
 pub use mark::{Notice, Provenance};
 pub use memory::MemorySink;
-pub use metadata::Account;
+pub use metadata::{Account, Credentials};
 pub use owner_access::{ignoring_write_protection, remove_tree};
 pub use recorder::Purpose;
 pub use recover::Recovery;

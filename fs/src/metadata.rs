@@ -1,6 +1,8 @@
 //! Reads what a file has beside its content. Snapshots keep that, and copies get it from the bucket's home.
 
 mod access;
+
+pub use access::Credentials;
 mod giving;
 
 pub use giving::Applied;
@@ -78,6 +80,15 @@ impl Metadata {
     pub(crate) fn of(fd: impl AsFd, id_of: impl FnOnce(&Stat) -> Id) -> FsResult<Self> {
         let stat = Stat::of_fd(&fd)?;
         Self::read(fd, &stat, id_of(&stat), &[Errno::NODATA])
+    }
+
+    /// Read the metadata of a folder that is not open as a bucket.
+    ///
+    /// # Errors
+    /// Those of the system calls; `ENOTDIR` for a file.
+    pub fn of_folder(path: &std::path::Path) -> FsResult<Self> {
+        use rustix::fs::{Mode, OFlags};
+        Self::of(rustix::fs::open(path, OFlags::PATH | OFlags::DIRECTORY | OFlags::CLOEXEC, Mode::empty())?, |_| Id(0))
     }
 
     /// As [`Metadata::of`], without the extended attributes that the node may not read.

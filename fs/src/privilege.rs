@@ -37,11 +37,12 @@ pub(crate) fn set_id_lost(stat: &Stat, who: Caller) -> u32 {
 
 /// Whether `who` is in the group `gid`, or is root.
 pub(crate) fn is_in_group(who: Caller, gid: u32) -> bool {
-    if who.uid == 0 || who.gid == gid {
-        return true;
-    }
-    // If the process is not visible from here, it is treated as having no further groups.
-    let status = std::fs::read_to_string(format!("/proc/{}/status", who.pid)).unwrap_or_default();
+    who.uid == 0 || who.gid == gid || groups_of(who.pid).contains(&gid)
+}
+
+/// The supplementary groups of a process. One that is not visible from here has none.
+pub(crate) fn groups_of(pid: u32) -> Vec<u32> {
+    let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
     let groups = status.lines().find_map(|line| line.strip_prefix("Groups:")).unwrap_or_default();
-    groups.split_whitespace().any(|group| group.parse() == Ok(gid))
+    groups.split_whitespace().filter_map(|group| group.parse().ok()).collect()
 }

@@ -146,7 +146,7 @@ fn start(kind: &'static str, work: Work) -> Response {
         return Error::new(Kind::Overloaded, "too many streamed replies at once").into_response();
     };
     let (sender, receiver) = channel(8);
-    tokio::task::spawn_blocking(crate::acting::carry(move || {
+    tokio::task::spawn_blocking(wizefs_fs::Actors::carry(move || {
         let _place = place;
         let mut lines = Lines { sender, batch: Vec::new(), sent: Instant::now() };
         let done = work(&mut lines);

@@ -66,10 +66,6 @@ pub(crate) struct Actor {
     /// If the change puts an excluded file of an encrypted bucket: the round of the exclusions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) excluded: Option<u64>,
-    /// The limits of its token. They are not recorded.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(ignore)]
-    pub(crate) limits: Option<Permissions>,
 }
 
 impl Actor {
@@ -239,15 +235,8 @@ pub(crate) struct Permissions {
     pub(crate) buckets: Vec<crate::name::BucketName>,
     /// The last day on which it works, such as 2027-03-31, in the time zone of the node.
     pub(crate) until: Option<String>,
-    /// The account of the machine that owns its new files.
+    /// The account of the machine whose file permissions apply to it, and that owns its new files.
     pub(crate) account: Option<String>,
-}
-
-impl Permissions {
-    /// Whether the token covers all buckets except those with the owner's mail, whose paths are the names of contacts.
-    pub(crate) fn excludes_mail(&self) -> bool {
-        self.role.is_some_and(|role| role != UserRole::Owner) && self.buckets.is_empty()
-    }
 }
 
 /// The client of a request.

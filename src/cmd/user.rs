@@ -1,10 +1,11 @@
 //! `wizefs user`.
 
 use super::Context;
-use crate::api::{Permissions, RecordWho, UserRole, UserToken, Users};
+use crate::api::{Permissions, ProblemList, RecordWho, UserRole, UserToken, Users};
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::problem::Code;
 use crate::terminal::{Table, Terminal};
 use axum::http::Method;
 use std::io::IsTerminal;
@@ -77,7 +78,7 @@ struct Limits {
     /// The last day on which it works, such as 2027-03-31
     #[arg(long, value_name = "DAY")]
     until: Option<String>,
-    /// The account of this machine that owns its new files
+    /// An account of this machine. The token gets only its file permissions, and new files belong to it
     #[arg(long = "as", value_name = "ACCOUNT")]
     account: Option<String>,
 }
@@ -85,12 +86,12 @@ struct Limits {
 impl Limits {
     fn applied_to(&self, old: Permissions) -> Result<Permissions> {
         let buckets: Vec<BucketName> = self.bucket.iter().map(|name| BucketName::new(name)).collect::<Result<_>>()?;
-        let uploads = !matches!(self.role, Some(UserRole::Monitor | UserRole::Read));
+        let takes_account = !matches!(self.role, Some(UserRole::Monitor | UserRole::Owner));
         Ok(Permissions {
             role: self.role.or(old.role),
             buckets: if buckets.is_empty() { old.buckets } else { buckets },
             until: self.until.as_deref().map(|day| day.trim().to_owned()).or(old.until),
-            account: self.account.clone().or(old.account.filter(|_| uploads)),
+            account: self.account.clone().or(old.account.filter(|_| takes_account)),
         })
     }
 }
@@ -106,7 +107,19 @@ fn ask_for_role(out: &Terminal) -> Result<UserRole> {
 }
 
 fn send<T: serde::de::DeserializeOwned>(context: &Context, uri: &str, permissions: &Permissions) -> Result<T> {
-    context.with_node(|client| client.call(Method::PUT, uri, Some(permissions)))
+    context.with_node(|client| {
+        let reply = client.call(Method::PUT, uri, Some(permissions))?;
+        // The token is made, and is shown only once. So nothing may fail any more.
+        if permissions.account.is_some()
+            && let Ok(ProblemList { problems, .. }) = client.get("/v1/problems")
+        {
+            for problem in problems.iter().filter(|problem| problem.is(Code::TOKEN_CANNOT_WRITE)) {
+                context.out.warn(&problem.message);
+                context.out.hint(&problem.remedy);
+            }
+        }
+        Ok(reply)
+    })
 }
 
 pub(super) fn run(context: &Context, args: &Args) -> Result<()> {

@@ -14,11 +14,12 @@ mod request;
 mod tree;
 
 use crate::error::{Error, Kind, Result};
-use crate::http::access::Access;
+use crate::http::access::caller_of;
 use crate::http::body::{self, Upload};
 use crate::http::forward::{Home, Sender, at_home};
 use crate::http::{blocking, content, failure};
 use crate::name::{BucketName, bucket_path};
+use crate::node::access::{Action, Caller};
 use crate::node::{Conditions, Node, errors};
 use axum::body::Body;
 use axum::extract::Request;
@@ -35,7 +36,7 @@ use futures_util::{FutureExt, StreamExt};
 use request::{Purpose, Transfer};
 use std::sync::Arc;
 use tree::Tree;
-use wizefs_fs::BucketPath;
+use wizefs_fs::{BucketPath, FoundKind};
 
 /// The start of all WebDAV paths.
 const PREFIX: &str = "/dav";
@@ -76,13 +77,12 @@ pub(crate) fn is_dav(path: &str) -> bool {
 
 /// Handle a WebDAV request, at the home of the bucket that it changes.
 pub(crate) async fn serve(node: Arc<Node>, sender: Sender, request: Request) -> Result<Response> {
-    if let Some(access) = request.extensions().get::<Access>()
-        && let Err(error) = request::expect_allowed(access, &request)
-    {
+    let caller = caller_of(request.extensions())?.clone();
+    if let Err(error) = request::expect_allowed(&node, &caller, &request) {
         return Ok(crate::http::gate::refuse(request, error).await);
     }
 
-    let here = |request| answer(Arc::clone(&node), sender, request).map(IntoResponse::into_response);
+    let here = |request| answer(Arc::clone(&node), caller, sender, request).map(IntoResponse::into_response);
     match request::changed_bucket(&request) {
         Some(bucket) => at_home(&node, sender, &bucket, request, here).await,
         None => Ok(here(request).await),
@@ -91,9 +91,8 @@ pub(crate) async fn serve(node: Arc<Node>, sender: Sender, request: Request) -> 
 
 /// Refuse requests that lead out of a bucket, or would create, move or delete one, before the crate handles them. To delete a
 /// folder, the crate deletes the files in it first, so a bucket would be empty before the refusal.
-async fn answer(node: Arc<Node>, sender: Sender, mut request: Request) -> Result<Response> {
+async fn answer(node: Arc<Node>, caller: Caller, sender: Sender, mut request: Request) -> Result<Response> {
     let (method, place) = (request.method().clone(), request::place(request.uri())?);
-    let access = Access::of(request.extensions());
     let changes = !matches!(method.as_str(), "GET" | "HEAD" | "OPTIONS" | "PROPFIND" | "LOCK" | "UNLOCK");
     if changes && request::is_top(&place) {
         return Err(Error::new(Kind::Unauthorised, "WebDAV cannot create, move or delete buckets"));
@@ -106,7 +105,7 @@ async fn answer(node: Arc<Node>, sender: Sender, mut request: Request) -> Result
     let mut modified_ns: Option<i64> = None;
     match method.as_str() {
         "GET" | "HEAD" => {
-            if let Some(reply) = download(&node, &place, request.headers()).await? {
+            if let Some(reply) = download(&node, &caller, &place, request.headers()).await? {
                 return Ok(if method == Method::HEAD { reply.map(|_| Body::empty()) } else { reply });
             }
         }
@@ -124,18 +123,19 @@ async fn answer(node: Arc<Node>, sender: Sender, mut request: Request) -> Result
                 node.refuse_private(&transfer.to.0)?;
             }
             if transfer.from.0 != transfer.to.0
-                && let Some(home) = Home::of(&node, &transfer.to.0).await?
+                && let Some(home) = Home::of(&node, &caller, &transfer.to.0).await?
             {
-                return remote_copy::copy(node, home, transfer, request.headers()).await;
+                return remote_copy::copy(node, caller, home, transfer, request.headers()).await;
             }
             tops.push(transfer.target());
-            let node = Arc::clone(&node);
-            purpose = blocking(move || transfer.purpose(&node)).await?;
+            let (node, caller) = (Arc::clone(&node), caller.clone());
+            purpose = blocking(move || transfer.purpose(&node, &caller)).await?;
         }
         "DELETE" if request::is_deep(request.headers()) => {
             request = request::harmless(request).await?.map(Body::from);
-            let (node, (name, path)) = (Arc::clone(&node), Place::of(place.as_bytes())?.inside()?);
-            purpose = blocking(move || Purpose::of_delete(&node, &name, &path)).await?;
+            let (node, caller, (name, path)) =
+                (Arc::clone(&node), caller.clone(), Place::of(place.as_bytes())?.inside()?);
+            purpose = blocking(move || Purpose::of_delete(&node, &caller, &name, &path)).await?;
         }
         "PROPPATCH" => {
             let patch = request::harmless(request).await?;
@@ -144,14 +144,10 @@ async fn answer(node: Arc<Node>, sender: Sender, mut request: Request) -> Result
         }
         _ => request = request::harmless(request).await?.map(Body::from),
     }
+    check_account(&node, &caller, (&method, request.headers()), &place).await?;
     let conditions = crate::http::ranges::conditions(request.headers());
-    let config = DavHandler::builder().filesystem(Box::new(Buckets {
-        node: Arc::clone(&node),
-        access,
-        purpose,
-        tops,
-        conditions,
-    }));
+    let buckets = Buckets { node: Arc::clone(&node), caller: caller.clone(), purpose, tops, conditions };
+    let config = DavHandler::builder().filesystem(Box::new(buckets));
     let mut reply = node.features().dav.handler.handle_with(config, request).await.map(Body::new);
     *reply.status_mut() = status(&method, reply.status());
     // The crate announces that it writes parts of files, which a bucket does not.
@@ -160,7 +156,27 @@ async fn answer(node: Arc<Node>, sender: Sender, mut request: Request) -> Result
     }
     let Some(time_ns) = modified_ns else { return Ok(reply) };
     let (name, path) = Place::of(place.as_bytes())?.inside()?;
-    dates::apply(node, name, path, time_ns, reply).await
+    dates::apply(node, caller, name, path, time_ns, reply).await
+}
+
+/// Refuse what the crate would do without a call of the node, or whose refusal it would take for an empty folder.
+async fn check_account(
+    node: &Arc<Node>,
+    caller: &Caller,
+    (method, headers): (&Method, &HeaderMap),
+    place: &BucketPath,
+) -> Result<()> {
+    let (true, Ok(Place::In(name, path))) = (caller.has_account(), Place::of(place.as_bytes())) else { return Ok(()) };
+    let (node, caller, method, is_deep) = (Arc::clone(node), caller.clone(), method.clone(), request::is_deep(headers));
+    blocking(move || {
+        let action = match method.as_str() {
+            "LOCK" | "UNLOCK" | "PROPPATCH" => Action::Write,
+            "PROPFIND" if is_deep && node.kind_at(&name, &path)? == Some(FoundKind::Directory) => Action::Read,
+            _ => Action::Look,
+        };
+        node.check_access(&caller, &name, &path, action)
+    })
+    .await
 }
 
 /// The status of a reply, where that of the crate is wrong.
@@ -178,9 +194,14 @@ fn status(method: &Method, given: StatusCode) -> StatusCode {
 }
 
 /// A file is sent like every download, in checked pieces. `None` if there is no file.
-async fn download(node: &Arc<Node>, place: &BucketPath, headers: &HeaderMap) -> Result<Option<Response>> {
+async fn download(
+    node: &Arc<Node>,
+    caller: &Caller,
+    place: &BucketPath,
+    headers: &HeaderMap,
+) -> Result<Option<Response>> {
     let Ok((name, path)) = Place::of(place.as_bytes()).and_then(Place::inside) else { return Ok(None) };
-    match content::reply(Arc::clone(node), name, path, headers, false).await {
+    match content::reply(Arc::clone(node), caller, name, path, headers, false).await {
         Err(error) if error.kind == Kind::NotAFile => Ok(None),
         sent => sent.map(Some),
     }
@@ -247,7 +268,7 @@ const MOST_LEVELS: usize = 128;
 #[derive(Clone)]
 struct Buckets {
     node: Arc<Node>,
-    access: Access,
+    caller: Caller,
     purpose: Purpose,
     /// The path of the request.
     tops: Vec<BucketPath>,
@@ -259,11 +280,11 @@ impl Buckets {
     /// Run a call of the node on a worker thread.
     fn run<'a, T: Send + 'static>(
         &self,
-        work: impl FnOnce(&Node) -> Result<T, FsError> + Send + 'static,
+        work: impl FnOnce(&Node, &Caller) -> Result<T, FsError> + Send + 'static,
     ) -> FsFuture<'a, T> {
-        let node = Arc::clone(&self.node);
+        let (node, caller) = (Arc::clone(&self.node), self.caller.clone());
         async move {
-            match blocking(move || Ok(work(&node))).await {
+            match blocking(move || Ok(work(&node, &caller))).await {
                 Ok(result) => result,
                 Err(error) => Err(dav_error(&error)),
             }
@@ -297,12 +318,12 @@ impl Buckets {
     fn change<'a>(
         &self,
         path: &DavPath,
-        work: impl FnOnce(&Node, &BucketName, &BucketPath) -> Result<()> + Send + 'static,
+        work: impl FnOnce(&Node, &Caller, &BucketName, &BucketPath) -> Result<()> + Send + 'static,
     ) -> FsFuture<'a, ()> {
         let place = inside(path);
-        self.run(move |node| {
+        self.run(move |node, caller| {
             let (name, path) = place?;
-            work(node, &name, &path).map_err(|error| dav_error(&error))
+            work(node, caller, &name, &path).map_err(|error| dav_error(&error))
         })
     }
 
@@ -314,9 +335,10 @@ impl Buckets {
         work: impl FnOnce(Tree<'_>, Tree<'_>) -> Result<()> + Send + 'static,
     ) -> FsFuture<'a, ()> {
         let (from, to) = (inside(from), inside(to));
-        self.run(move |node| {
+        self.run(move |node, caller| {
             let (from, to) = (from?, to?);
-            work(Tree::at(node, &from.0, &from.1), Tree::at(node, &to.0, &to.1)).map_err(|error| dav_error(&error))
+            work(Tree::at(node, caller, &from.0, &from.1), Tree::at(node, caller, &to.0, &to.1))
+                .map_err(|error| dav_error(&error))
         })
     }
 }
@@ -328,8 +350,15 @@ impl DavFileSystem for Buckets {
             if matches!(self.purpose, Purpose::Lock) {
                 // RFC 4918 7.3: a locked name has a file from the beginning. The crate only opens it.
                 options.create_new = true;
-                let mut file =
-                    file::Writing::start(Arc::clone(&self.node), name, path, &options, self.conditions.clone()).await?;
+                let mut file = file::Writing::start(
+                    Arc::clone(&self.node),
+                    self.caller.clone(),
+                    name,
+                    path,
+                    &options,
+                    self.conditions.clone(),
+                )
+                .await?;
                 file.flush().await?;
                 return Ok(file);
             }
@@ -338,10 +367,17 @@ impl DavFileSystem for Buckets {
                 if options.append || !options.truncate {
                     return Err(FsError::NotImplemented);
                 }
-                return file::Writing::start(Arc::clone(&self.node), name, path, &options, self.conditions.clone())
-                    .await;
+                return file::Writing::start(
+                    Arc::clone(&self.node),
+                    self.caller.clone(),
+                    name,
+                    path,
+                    &options,
+                    self.conditions.clone(),
+                )
+                .await;
             }
-            file::Reading::open(Arc::clone(&self.node), name, path).await
+            file::Reading::open(Arc::clone(&self.node), self.caller.clone(), name, path).await
         }
         .boxed()
     }
@@ -351,17 +387,16 @@ impl DavFileSystem for Buckets {
             return ready(Err(FsError::Forbidden)).boxed();
         }
         let (place, quoted) = (Place::of(path.as_bytes()), self.quotes_tags());
-        let access = self.access.clone();
-        let listed = self.run(move |node| {
+        let listed = self.run(move |node, caller| {
             let entries = match place.map_err(|error| dav_error(&error))? {
                 Place::Top => node
                     .bucket_names()
                     .into_iter()
-                    .filter(|name| access.can_read(name))
+                    .filter(|name| caller.can_read(node, name))
                     .map(|name| Named::bucket(name.as_str()))
                     .collect(),
                 Place::In(name, path) => {
-                    let listed = node.list(&name, &path).map_err(|error| dav_error(&error))?;
+                    let listed = node.list(caller, &name, &path).map_err(|error| dav_error(&error))?;
                     listed.entries.iter().filter_map(|entry| Named::of(entry, quoted)).collect::<Vec<_>>()
                 }
             };
@@ -377,14 +412,13 @@ impl DavFileSystem for Buckets {
     fn metadata<'a>(&'a self, path: &'a DavPath) -> FsFuture<'a, Box<dyn DavMetaData>> {
         let (place, quoted) = (Place::of(path.as_bytes()), self.quotes_tags());
         let is_whole = self.is_whole(path);
-        let access = self.access.clone();
-        self.run(move |node| {
+        self.run(move |node, caller| {
             let meta = match place.map_err(|error| dav_error(&error))? {
                 Place::Top => Meta::folder(),
                 // The field `If` can name any path.
-                Place::In(name, _) if !access.can_read(&name) => return Err(FsError::NotFound),
+                Place::In(name, _) if !caller.can_read(node, &name) => return Err(FsError::NotFound),
                 Place::In(name, path) => {
-                    let entry = node.entry_at(&name, &path).map_err(|error| dav_error(&error))?;
+                    let entry = node.entry_at(caller, &name, &path).map_err(|error| dav_error(&error))?;
                     Meta::of(&entry, quoted).ok_or(FsError::NotFound)?
                 }
             };
@@ -393,18 +427,18 @@ impl DavFileSystem for Buckets {
     }
 
     fn create_dir<'a>(&'a self, path: &'a DavPath) -> FsFuture<'a, ()> {
-        self.change(path, |node, name, path| node.make_dir(name, path))
+        self.change(path, |node, caller, name, path| node.make_dir(caller, name, path))
     }
 
     fn remove_dir<'a>(&'a self, path: &'a DavPath) -> FsFuture<'a, ()> {
-        self.change(path, |node, name, path| node.remove_dir(name, path))
+        self.change(path, |node, caller, name, path| node.remove_dir(caller, name, path))
     }
 
     fn remove_file<'a>(&'a self, path: &'a DavPath) -> FsFuture<'a, ()> {
         match self.purpose {
             // The crate removes the destination first. It must stay until its replacement is complete.
             Purpose::Replace => ready(Ok(())).boxed(),
-            _ => self.change(path, |node, name, path| Tree::at(node, name, path).remove()),
+            _ => self.change(path, |node, caller, name, path| Tree::at(node, caller, name, path).remove()),
         }
     }
 
@@ -428,11 +462,13 @@ impl DavFileSystem for Buckets {
 
     fn get_quota(&self) -> FsFuture<'_, (u64, Option<u64>)> {
         let is_top = self.tops.iter().all(BucketPath::is_root);
-        let access = self.access.clone();
-        self.run(move |node| {
+        self.run(move |node, caller| {
             let buckets = node.buckets().map_err(|error| dav_error(&error))?;
-            let used =
-                buckets.iter().filter(|bucket| access.can_read(&bucket.origin)).map(|bucket| bucket.bytes).sum::<u64>();
+            let used = buckets
+                .iter()
+                .filter(|bucket| caller.can_read(node, &bucket.origin))
+                .map(|bucket| bucket.bytes)
+                .sum::<u64>();
             let (free, _) = node.free_space().map_err(|error| dav_error(&error))?;
             // The free space. The crate subtracts the used space, for which it takes the size of anything except the root.
             Ok((used, Some(if is_top { used.saturating_add(free) } else { free })))

@@ -19,6 +19,7 @@ use crate::api::{self, ExportQuery};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::Node;
+use crate::node::access::Caller;
 use crate::node::cluster::Cluster;
 use crate::node::copies::Readers;
 use crate::node::exclusions::Exclusions;
@@ -72,7 +73,12 @@ impl Export {
     ///
     /// # Errors
     /// As [`PastTree::at`]; [`Kind::NotKept`] or [`Kind::Busy`] unless the export may be partial.
-    fn new(node: Arc<Node>, (name, path): (&BucketName, &BucketPath), query: &ExportQuery) -> Result<Export> {
+    fn new(
+        node: Arc<Node>,
+        caller: &Caller,
+        (name, path): (&BucketName, &BucketPath),
+        query: &ExportQuery,
+    ) -> Result<Export> {
         crate::root::trial::expect_original(node.root().path())?;
         let is_member = node.ledger().standing() != Standing::Gone;
         let mut is_alone = !is_member || !is_agreed(&node, Cluster::of(&node).have_newest())?;
@@ -88,8 +94,9 @@ impl Export {
             past::record(&node, name)?;
         }
         let moment = (when, past::Pending::LeftOut);
-        let then =
-            PastTree::final_at(&node, (name, past::Scope::Snapshot), moment, &mut |_| ControlFlow::Continue(()))?;
+        let then = PastTree::final_at(&node, caller, (name, past::Scope::Snapshot), moment, &mut |_| {
+            ControlFlow::Continue(())
+        })?;
         let then = then.unlocked(&node)?.choose(&node, past::Asked::of(when)?, path)?;
 
         // Under stake, only the home and the readers may record an export. A former one still has its files.

@@ -24,6 +24,7 @@ use crate::api::{self, Acknowledgement, ProblemList, Status};
 use crate::clock::{MINUTE, SECOND};
 use crate::error::{Error, Result};
 use crate::name::BucketName;
+use crate::node::access::Caller;
 use crate::node::health::{self, incidents, mass_changes};
 use crate::node::{Node, Role, WantedMounts};
 use crate::problem::{Code, Problem};
@@ -104,23 +105,23 @@ impl<'a> Health<'a> {
     }
 
     /// The status of the node and its features, with their problems.
-    pub(crate) fn status(&self) -> Result<Status> {
+    pub(crate) fn status(&self, caller: &Caller) -> Result<Status> {
         let (status, list) = self.inspect();
-        Ok(Status { problems: Some(self.for_client(list.problems)), ..status? })
+        Ok(Status { problems: Some(self.for_caller(caller, list.problems)), ..status? })
     }
 
     /// The answers to "are my files safe?".
-    pub(crate) fn safety(&self) -> Result<api::Safety> {
+    pub(crate) fn safety(&self, caller: &Caller) -> Result<api::Safety> {
         let (status, list) = self.inspect();
         // To acknowledge a problem does not make the files safer. But an exclusion is a choice, which that confirms.
         let accepted = list.acknowledged.into_iter().filter(|problem| !problem.is(Code::FILES_EXCLUDED));
-        let problems = self.for_client(Vec::from_iter(list.problems.into_iter().chain(accepted)));
+        let problems = self.for_caller(caller, Vec::from_iter(list.problems.into_iter().chain(accepted)));
         Ok(safety::judge(&status?, &WantedMounts::of(self.node).buckets()?, &problems))
     }
 
-    /// The problems as the client of this thread may see them. Those of the owner's mail can name contacts.
-    fn for_client(&self, mut problems: Vec<Problem>) -> Vec<Problem> {
-        if crate::who::is_kept_from_mail() {
+    /// The problems as a caller may see them. Those of the owner's mail can name contacts.
+    fn for_caller(&self, caller: &Caller, mut problems: Vec<Problem>) -> Vec<Problem> {
+        if caller.is_kept_from_mail() {
             let is_mail_bucket = |name: &str| BucketName::new(name).is_ok_and(|name| self.node.is_mail(&name));
             for problem in problems.iter_mut().filter(|it| it.is(Code::MAIL_FAILED) || is_mail_bucket(&it.subject)) {
                 problem.subject.clear();
@@ -133,10 +134,15 @@ impl<'a> Health<'a> {
 
     /// The problems as they are now. What cannot be read is one of them.
     pub(crate) fn list(&self) -> ProblemList {
-        let list = self.inspect().1;
+        self.inspect().1
+    }
+
+    /// As [`Health::list`], for a client.
+    fn list_for(&self, caller: &Caller) -> ProblemList {
+        let list = self.list();
         ProblemList {
-            problems: self.for_client(list.problems),
-            acknowledged: self.for_client(list.acknowledged),
+            problems: self.for_caller(caller, list.problems),
+            acknowledged: self.for_caller(caller, list.acknowledged),
             ..list
         }
     }

@@ -9,7 +9,7 @@ use super::{MESSAGE_CONTENT, REPLY_CONTENT, status, too_large};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::features::offsite::Offsite;
-use crate::http::access::{Access, Need};
+use crate::http::access::{Caller, Need, caller_of};
 use crate::http::forward::Home;
 use crate::http::places::place;
 use crate::http::{blocking, body, content_stream};
@@ -74,13 +74,13 @@ impl Service {
     }
 
     /// Change a file at the home of its bucket. Returns the id of the transaction.
-    async fn change(&self, access: &Access, origin: &str, filename: &str, change: Change) -> Result<String> {
+    async fn change(&self, caller: &Caller, origin: &str, filename: &str, change: Change) -> Result<String> {
         let (name, path) = target(origin, filename)?;
-        access.require(Need::Write, Some(&name))?;
+        caller.require(&self.node, Need::WriteFiles, Some(&name))?;
         let route = format!("/v1/buckets/{name}/files/{}", api::url::segments(path.as_bytes()));
-        let node = Arc::clone(&self.node);
+        let (node, caller) = (Arc::clone(&self.node), caller.clone());
         // No route has an empty path, so this node refuses it.
-        let home = Home::of(&node, &name).await?.filter(|_| !path.is_root());
+        let home = Home::of(&node, &caller, &name).await?.filter(|_| !path.is_root());
         let txid = match (home, change) {
             (Some(home), Change::Put(content)) => {
                 home.call::<api::Stored>(Method::PUT, &route, Body::from_stream(content)).await?.txid
@@ -89,32 +89,40 @@ impl Service {
                 home.call::<api::Changed>(Method::DELETE, &route, Body::empty()).await?.txid
             }
             (None, Change::Put(content)) => {
-                let _place = place().await?;
+                let _place = place(&caller).await?;
                 let mut content = SyncIoBridge::new(StreamReader::new(content));
-                blocking(move || node.put(&Conditions::default(), &name, &path, PutOptions::default(), &mut content))
-                    .await?
-                    .txid
+                blocking(move || {
+                    node.put(&caller, &Conditions::default(), &name, &path, PutOptions::default(), &mut content)
+                })
+                .await?
+                .txid
             }
-            (None, Change::Remove) => blocking(move || node.remove(&Conditions::default(), &name, &path)).await?.txid,
+            (None, Change::Remove) => {
+                blocking(move || node.remove(&caller, &Conditions::default(), &name, &path)).await?.txid
+            }
         };
         Ok(txid.unwrap_or_default())
     }
 
-    async fn store(&self, access: &Access, origin: &str, filename: &str, content: Content) -> Reply<PutResponse> {
-        let txid = self.change(access, origin, filename, Change::Put(content)).await.map_err(|error| status(&error))?;
+    async fn store(&self, caller: &Caller, origin: &str, filename: &str, content: Content) -> Reply<PutResponse> {
+        let txid = self.change(caller, origin, filename, Change::Put(content)).await.map_err(|error| status(&error))?;
         Ok(Response::new(PutResponse { executed: true, message: OK.to_owned(), txid }))
     }
 
     async fn fetch(&self, request: Request<GetRequest>) -> Result<(Recorded, Verified), Status> {
-        let access = Access::of(request.extensions());
+        let caller = caller_in(&request)?;
         let GetRequest { filename, origin } = request.into_inner();
         let fetched = self.call(move |node| {
             let (name, path) = target(&origin, &filename)?;
-            access.require(Need::Read, Some(&name))?;
-            node.get(&name, &path)
+            caller.require(node, Need::ReadFiles, Some(&name))?;
+            node.get_for(&caller, &name, &path)
         });
         fetched.await
     }
+}
+
+fn caller_in<T>(request: &Request<T>) -> Result<Caller, Status> {
+    caller_of(request.extensions()).cloned().map_err(|error| status(&error))
 }
 
 fn target(origin: &str, filename: &str) -> Result<(BucketName, BucketPath)> {
@@ -146,16 +154,16 @@ impl WizeFsService for Service {
     }
 
     async fn put(&self, request: Request<PutRequest>) -> Reply<PutResponse> {
-        let access = Access::of(request.extensions());
+        let caller = caller_in(&request)?;
         let PutRequest { filename, content, origin } = request.into_inner();
         if content.len() > MESSAGE_CONTENT {
             return Err(too_large());
         }
-        self.store(&access, &origin, &filename, stream::iter([Ok(content)]).boxed()).await
+        self.store(&caller, &origin, &filename, stream::iter([Ok(content)]).boxed()).await
     }
 
     async fn put_stream(&self, request: Request<Streaming<PutRequest>>) -> Reply<PutResponse> {
-        let access = Access::of(request.extensions());
+        let caller = caller_in(&request)?;
         let mut parts = request.into_inner();
         let first = parts.message().await.map_err(|e| broken_off(&e))?;
         let Some(first) = first else {
@@ -177,7 +185,7 @@ impl WizeFsService for Service {
             Err(failed)
         });
         let all = stream::iter([Ok(content)]).chain(rest);
-        let stored = self.store(&access, &origin, &filename, all.boxed()).await;
+        let stored = self.store(&caller, &origin, &filename, all.boxed()).await;
         let fault = fault.lock().take();
         fault.map_or(stored, Err)
     }
@@ -210,9 +218,9 @@ impl WizeFsService for Service {
     }
 
     async fn remove(&self, request: Request<RemoveRequest>) -> Reply<RemoveResponse> {
-        let access = Access::of(request.extensions());
+        let caller = caller_in(&request)?;
         let RemoveRequest { filename, origin } = request.into_inner();
-        let txid = self.change(&access, &origin, &filename, Change::Remove).await.map_err(|error| status(&error))?;
+        let txid = self.change(&caller, &origin, &filename, Change::Remove).await.map_err(|error| status(&error))?;
         Ok(Response::new(RemoveResponse { executed: true, message: OK.to_owned(), txid }))
     }
 }

@@ -4,13 +4,14 @@
 //! `Sec-Fetch-Site` reveal them, because a page cannot forge these; curl and programs send none, or ours. If a token is required,
 //! it must be there as well, as `Authorization: Bearer TOKEN` or as the password of `Basic`.
 
-use crate::api::{Actor, User, UserRole};
+use crate::api::{Actor, User};
 use crate::error::{Error, Kind};
-use crate::http::access::{Access, Need};
-use crate::http::caller::Caller;
+use crate::http::access::caller_of;
 use crate::http::logins::{FailedLogins, is_proxied};
+use crate::http::remote::Remote;
 use crate::node::Node;
 use crate::node::Sessions;
+use crate::node::access::{Caller, Presence};
 use crate::who::Users;
 use axum::extract::{FromRequestParts, Request};
 use axum::http::request::Parts;
@@ -30,6 +31,8 @@ pub(crate) struct Guard {
     reachable: bool,
     /// The users of this machine who need no token; `None` if nobody does.
     users: Option<Vec<u32>>,
+    /// The users of this machine who act as the owner, besides the node's own and root.
+    owners: Vec<u32>,
     /// Browsers have a token of their own.
     sessions: Arc<Sessions>,
     /// The tokens with names.
@@ -43,10 +46,6 @@ pub(crate) struct Refusal {
     /// Whether the client is asked for a token, with the status 401.
     pub(crate) asks_for_token: bool,
 }
-
-/// Marks a client that may learn whether the node is ready, but not why.
-#[derive(Clone)]
-pub(crate) struct Stranger;
 
 /// What the token of a request is.
 enum Token {
@@ -72,6 +71,20 @@ impl Guard {
         self
     }
 
+    /// Let these users of this machine act as the owner.
+    pub(crate) fn for_owners(self, owners: Vec<u32>) -> Guard {
+        Guard { owners, ..self }
+    }
+
+    fn is_owner(&self, uid: u32) -> bool {
+        uid == 0 || uid == rustix::process::geteuid().as_raw() || self.owners.contains(&uid)
+    }
+
+    /// Whether this is an account of this machine that does not own the node.
+    fn is_guest(&self, actor: &Actor) -> bool {
+        actor.uid.is_some_and(|uid| !self.is_owner(uid))
+    }
+
     /// Allow these tokens too.
     pub(crate) fn for_named(self, named: Arc<Users>) -> Guard {
         Guard { named: Some(named), ..self }
@@ -83,10 +96,12 @@ impl Guard {
             return Token::Unnamed;
         }
 
-        // A session has the permissions that its token has now.
+        // A session has the permissions that its token has now. That of an admitted account gives it no more than it has without one.
         let opener = self.sessions.opener(&given);
         let user = match opener.as_ref().map(Actor::token_name) {
-            Some(None) if self.token.is_none() && opener.as_ref().is_some_and(is_guest) => return Token::Missing,
+            Some(None) if self.token.is_none() && opener.as_ref().is_some_and(|opener| self.is_guest(opener)) => {
+                return Token::Missing;
+            }
             Some(None) => return Token::Unnamed,
             Some(Some(name)) => self.named.as_ref().and_then(|users| users.named(name)),
             None => self.named.as_ref().and_then(|users| users.with_token(&given)),
@@ -94,24 +109,17 @@ impl Guard {
         user.map_or(Token::Unknown, Token::Named)
     }
 
-    /// Who sends a request that is allowed. The user name of `Basic` is ignored, because anybody can choose it.
-    pub(crate) fn client<B>(&self, request: &HttpRequest<B>, via: &str) -> Actor {
+    /// Let a client in, and say who it is. `via` names its protocol. The user name of `Basic` is ignored, because anybody can choose it.
+    pub(crate) fn admit<B>(&self, request: &HttpRequest<B>, via: &str) -> Result<Caller, Refusal> {
         let opener = self.sessions.opener(&token_in(request.headers()).unwrap_or_default());
         let via = if opener.is_some() { "ui" } else { via };
+        let local = || Actor { uid: local_user(request), ..Actor::via(via) };
 
-        match (Access::of(request.extensions()).user(), opener) {
-            (Some(user), _) => {
-                Actor { user: Some(user.name.clone()), limits: Some(user.permissions.clone()), ..Actor::via(via) }
-            }
-            (None, Some(opener)) => Actor { via: via.to_owned(), ..opener },
-            (None, None) => Actor { uid: local_user(request), ..Actor::via(via) },
-        }
-    }
-
-    /// Let a client in. A request with a named token gets its [`Access`].
-    pub(crate) fn admit<B>(&self, node: &Arc<Node>, request: &mut HttpRequest<B>) -> Result<(), Refusal> {
         match self.identify(request.headers()) {
-            Token::Unnamed => Ok(()),
+            Token::Unnamed => Ok(match opener {
+                Some(opener) => Caller::owner(Actor { via: via.to_owned(), ..opener.clone() }, presence_of(&opener)),
+                None => Caller::owner(local(), Presence::None),
+            }),
             Token::Named(user) if user.removed || user.expired => {
                 let reason =
                     format!("the token of {} {}", user.name, if user.removed { "is removed" } else { "has expired" });
@@ -120,28 +128,28 @@ impl Guard {
                 Err(Refusal { error, asks_for_token: true })
             }
             Token::Named(user) => {
-                request.extensions_mut().insert(Access::new(node, user));
-                Ok(())
+                let actor = Actor { user: Some(user.name.clone()), ..Actor::via(via) };
+                Ok(Caller::of_token(user, actor))
             }
-            Token::Missing => self.admit_without_token(request),
-            Token::Unknown => {
-                self.admit_without_token(request).inspect_err(|_| self.failed_logins.log(request, "unknown token"))
-            }
+            Token::Missing => self.admit_without_token(request, local()),
+            Token::Unknown => self
+                .admit_without_token(request, local())
+                .inspect_err(|_| self.failed_logins.log(request, "unknown token")),
         }
     }
 
     /// That takes milliseconds, which the only user of a node without tokens is spared.
     fn is_from_proxy_program<B>(&self, request: &HttpRequest<B>) -> bool {
-        let Some(caller) = request.extensions().get::<Arc<Caller>>() else { return false };
-        let is_own = caller.user() == Some(rustix::process::geteuid().as_raw());
-        (!is_own || self.has_named_tokens()) && caller.is_proxy()
+        let Some(remote) = request.extensions().get::<Arc<Remote>>() else { return false };
+        let is_own = remote.user() == Some(rustix::process::geteuid().as_raw());
+        (!is_own || self.has_named_tokens()) && remote.is_proxy()
     }
 
     fn has_named_tokens(&self) -> bool {
         self.named.as_ref().is_some_and(|users| users.has_tokens())
     }
 
-    fn admit_without_token<B>(&self, request: &HttpRequest<B>) -> Result<(), Refusal> {
+    fn admit_without_token<B>(&self, request: &HttpRequest<B>, actor: Actor) -> Result<Caller, Refusal> {
         // An address that other machines can reach has a token, or is open on purpose.
         if self.token.is_some() || !self.reachable && (is_proxied(request) || self.is_from_proxy_program(request)) {
             let message = if self.token.is_some() {
@@ -153,12 +161,14 @@ impl Guard {
             return Err(Refusal { error, asks_for_token: true });
         }
 
-        // The names of folders outside the buckets are for the node's own user alone.
-        let own = (request.uri().path() == "/v1/places").then(|| vec![0, rustix::process::geteuid().as_raw()]);
-        let Some(users) = own.as_ref().or(self.users.as_ref()) else { return Ok(()) };
-        let user = local_user(request);
-        if user.is_some_and(|user| users.contains(&user)) {
-            return Ok(());
+        // With `--insecure`, everybody is the owner. But the names of folders outside the buckets stay on this machine.
+        let is_open_to_all = self.reachable && request.uri().path() != "/v1/places";
+        let user = actor.uid;
+        if is_open_to_all || user.is_some_and(|uid| self.is_owner(uid)) {
+            return Ok(Caller::owner(actor, Presence::None));
+        }
+        if let Some(uid) = user.filter(|uid| self.users.as_ref().is_none_or(|users| users.contains(uid))) {
+            return Ok(Caller::of_account(uid, actor));
         }
 
         let who = user.map_or("an unknown user".to_owned(), |user| format!("user {user}"));
@@ -170,16 +180,17 @@ impl Guard {
 
 /// The account of this machine that sends a request. That of a proxy is not the client's.
 fn local_user<B>(request: &HttpRequest<B>) -> Option<u32> {
-    request.extensions().get::<Arc<Caller>>().filter(|_| !is_proxied(request))?.user()
+    request.extensions().get::<Arc<Remote>>().filter(|_| !is_proxied(request))?.user()
 }
 
-/// Whether this is another account of this machine. If it needs no token, a session gives it no more than it has without one.
-fn is_guest(opener: &Actor) -> bool {
-    opener.uid.is_some_and(|uid| uid != 0 && uid != rustix::process::geteuid().as_raw())
+/// The presence of a session with the owner's rights. The node's own account can use `node.sock` as well.
+fn presence_of(opener: &Actor) -> Presence {
+    let is_own = opener.via == "command" || opener.uid == Some(rustix::process::geteuid().as_raw());
+    if is_own { Presence::Owner } else { Presence::Session }
 }
 
-fn has_owner_token(parts: &Parts) -> bool {
-    Access::of(&parts.extensions).role() == Some(UserRole::Owner)
+fn has_presence(parts: &Parts, wanted: Presence) -> bool {
+    caller_of(&parts.extensions).is_ok_and(|caller| caller.presence() >= wanted)
 }
 
 /// The token of `Bearer`, or the password of `Basic`.
@@ -193,12 +204,6 @@ fn token_in(headers: &HeaderMap) -> Option<Vec<u8>> {
         }
         _ => None,
     }
-}
-
-/// Who has opened the session of a request. For `node.sock`, that is the command itself.
-fn opener(parts: &Parts, node: &Node) -> Option<Actor> {
-    let command = parts.extensions.get::<Actor>().filter(|client| client.via == "command");
-    command.cloned().or_else(|| node.sessions().opener(bearer(&parts.headers).as_bytes()))
 }
 
 /// Marks a refusal that a sign-in would end: `any`, or only that of the `owner`. A store that refuses a key has no such header.
@@ -226,10 +231,8 @@ pub(crate) struct Owner;
 impl FromRequestParts<Arc<Node>> for Owner {
     type Rejection = NotOwner;
 
-    async fn from_request_parts(parts: &mut Parts, node: &Arc<Node>) -> Result<Owner, NotOwner> {
-        // That account can use `node.sock` as well.
-        let is_own = |opener: Actor| opener.via == "command" || opener.uid == Some(rustix::process::geteuid().as_raw());
-        if has_owner_token(parts) || opener(parts, node).is_some_and(is_own) {
+    async fn from_request_parts(parts: &mut Parts, _: &Arc<Node>) -> Result<Owner, NotOwner> {
+        if has_presence(parts, Presence::Owner) {
             return Ok(Owner);
         }
         let text = "only the owner of this node changes its users or alerts, or erases names and notes";
@@ -250,9 +253,8 @@ pub(crate) struct InPerson;
 impl FromRequestParts<Arc<Node>> for InPerson {
     type Rejection = NotOwner;
 
-    async fn from_request_parts(parts: &mut Parts, node: &Arc<Node>) -> Result<InPerson, NotOwner> {
-        let is_trusted = |opener: Actor| opener.token_name().is_none() && (node.settings().token || !is_guest(&opener));
-        if has_owner_token(parts) || opener(parts, node).is_some_and(is_trusted) {
+    async fn from_request_parts(parts: &mut Parts, _: &Arc<Node>) -> Result<InPerson, NotOwner> {
+        if has_presence(parts, Presence::Session) {
             return Ok(InPerson);
         }
         let error = Error::new(
@@ -263,11 +265,10 @@ impl FromRequestParts<Arc<Node>> for InPerson {
     }
 }
 
-/// What a browser may load before it has a token: the pages of the interface, which are the same for everybody, and what opens a
-/// session.
+/// What a browser may load before it has a token: the pages of the interface, which are the same for everybody, and downloads
+/// whose address is a secret.
 fn is_open(path: &str) -> bool {
-    let exact = ["/healthz", "/readyz", "/v1/sessions/open"];
-    exact.contains(&path) || path.starts_with("/ui/") || path.starts_with("/v1/downloads/")
+    path == "/healthz" || path.starts_with("/ui/") || path.starts_with("/v1/downloads/")
 }
 
 /// Whether somebody follows a link to the interface, which may be on any page: no script there can read what is loaded.
@@ -281,29 +282,35 @@ fn is_visit(request: &Request) -> bool {
 }
 
 impl Guard {
-    /// The reply to requests that are not allowed.
-    pub(crate) fn refusal(&self, node: &Arc<Node>, request: &mut Request) -> Option<Response> {
+    /// The caller of a request, or the reply if that is not allowed.
+    pub(crate) fn check(&self, request: &Request, via: &str) -> Result<Caller, Box<Response>> {
         let is_visit = is_visit(request);
         let foreign = if is_visit { self.foreign_host(request.headers()) } else { self.foreign(request.headers()) };
         if let Some(why) = foreign {
-            return Some(Error::new(Kind::Unauthorised, why).into_response());
+            return Err(Box::new(Error::new(Kind::Unauthorised, why).into_response()));
         }
-        if request.uri().path() == "/readyz" {
-            let is_monitor =
-                self.admit(node, request).is_ok() && Access::of(request.extensions()).allows(Need::Monitor, None);
-            if !is_monitor {
-                request.extensions_mut().insert(Stranger);
-            }
+        match request.uri().path() {
+            // It tells more to a client that has logged in.
+            "/readyz" => Ok(self.admit(request, via).unwrap_or_else(|_| Caller::stranger())),
+            // The owner's accounts may use each other's links.
+            "/v1/sessions/open" => Ok(match local_user(request).filter(|uid| self.is_owner(*uid)) {
+                Some(uid) => Caller::owner(Actor { uid: Some(uid), ..Actor::via(via) }, Presence::None),
+                None => Caller::stranger(),
+            }),
+            path if is_visit || is_open(path) => Ok(Caller::stranger()),
+            _ => self.login(request, via),
         }
-        if is_visit || is_open(request.uri().path()) { None } else { self.login(node, request) }
     }
 
-    /// The reply to a client who may not use this node.
-    pub(crate) fn login(&self, node: &Arc<Node>, request: &mut Request) -> Option<Response> {
-        let Refusal { error, asks_for_token } = self.admit(node, request).err()?;
+    /// The caller of a request, or the reply to a client who may not use this node.
+    pub(crate) fn login(&self, request: &Request, via: &str) -> Result<Caller, Box<Response>> {
+        let Refusal { error, asks_for_token } = match self.admit(request, via) {
+            Ok(caller) => return Ok(caller),
+            Err(refusal) => refusal,
+        };
         let sign_in = [(SIGN_IN_FIELD, "any")];
         if !asks_for_token {
-            return Some((sign_in, error).into_response());
+            return Err(Box::new((sign_in, error).into_response()));
         }
         let mut reply = (sign_in, super::failure(&error, StatusCode::UNAUTHORIZED)).into_response();
         // For a script of the interface, a browser would ask for a password.
@@ -314,7 +321,7 @@ impl Guard {
                 reply.headers_mut().append(header::WWW_AUTHENTICATE, HeaderValue::from_static(challenge));
             }
         }
-        Some(reply)
+        Err(Box::new(reply))
     }
 
     /// Why a request is not allowed, or `None`.

@@ -2,7 +2,7 @@
 //!
 //! They are accepted while there is room. When the node stops, requests in progress are completed.
 
-use crate::http::caller::{Caller, Process};
+use crate::http::remote::{Process, Remote};
 use axum::Router;
 use axum::serve::Listener;
 use hyper::Request;
@@ -64,15 +64,15 @@ impl Protocol {
 /// A stream that may know which user is at its other end.
 pub(crate) trait Accepted: AsyncRead + AsyncWrite + Unpin + Send + 'static {
     /// The other end, if the kernel can be asked about it.
-    fn caller(&self) -> Option<Arc<Caller>>;
+    fn remote(&self) -> Option<Arc<Remote>>;
 
     /// The process at the other end, if the kernel names it.
     fn process(&self) -> Option<Process>;
 }
 
 impl Accepted for TcpStream {
-    fn caller(&self) -> Option<Arc<Caller>> {
-        Some(Arc::new(Caller::new(self.peer_addr().ok()?, self.local_addr().ok()?)))
+    fn remote(&self) -> Option<Arc<Remote>> {
+        Some(Arc::new(Remote::new(self.peer_addr().ok()?, self.local_addr().ok()?)))
     }
 
     fn process(&self) -> Option<Process> {
@@ -82,7 +82,7 @@ impl Accepted for TcpStream {
 
 impl Accepted for UnixStream {
     /// Nobody else can open the socket.
-    fn caller(&self) -> Option<Arc<Caller>> {
+    fn remote(&self) -> Option<Arc<Remote>> {
         None
     }
 
@@ -113,7 +113,7 @@ pub(crate) async fn accept(
             biased;
             (stream, place) = accepted => {
                 let (watcher, tls, end) = (graceful.watcher(), tls.clone(), end.clone());
-                let service = Service { routes: TowerToHyperService::new(router.clone()), caller: stream.caller(), process: stream.process() };
+                let service = Service { routes: TowerToHyperService::new(router.clone()), remote: stream.remote(), process: stream.process() };
                 tokio::spawn(async move {
                     match tls {
                         None => serve(Box::new(stream), protocol, service, watcher, end).await,
@@ -167,7 +167,7 @@ async fn serve(
 #[derive(Clone)]
 struct Service {
     routes: TowerToHyperService<Router>,
-    caller: Option<Arc<Caller>>,
+    remote: Option<Arc<Remote>>,
     process: Option<Process>,
 }
 
@@ -177,8 +177,8 @@ impl hyper::service::Service<Request<Incoming>> for Service {
     type Future = <TowerToHyperService<Router> as hyper::service::Service<Request<Incoming>>>::Future;
 
     fn call(&self, mut request: Request<Incoming>) -> Self::Future {
-        if let Some(caller) = &self.caller {
-            request.extensions_mut().insert(Arc::clone(caller));
+        if let Some(remote) = &self.remote {
+            request.extensions_mut().insert(Arc::clone(remote));
         }
         if let Some(process) = self.process {
             request.extensions_mut().insert(process);

@@ -9,6 +9,7 @@ use crate::http::content_stream::rest;
 use crate::http::hot_files::{self, KnownReply};
 use crate::http::ranges::{Wanted, wanted};
 use crate::name::BucketName;
+use crate::node::access::{Action, Caller};
 use crate::node::past::PastTree;
 use crate::node::{Node, Recorded, errors};
 use axum::body::{Body, Bytes};
@@ -32,6 +33,7 @@ const UMASK: HeaderName = HeaderName::from_static("wizefs-umask");
 /// As [`Node::recorded`] and [`Node::open_recorded`].
 pub(crate) async fn reply(
     node: Arc<Node>,
+    caller: &Caller,
     name: BucketName,
     path: BucketPath,
     headers: &HeaderMap,
@@ -41,17 +43,19 @@ pub(crate) async fn reply(
     let for_umask = check_first.then(|| (Arc::clone(&node), name.clone(), path.clone()));
     let before = asked_for.before();
     let known = |said: &Arc<KnownReply>| node.get_at_once(&name, &path, &said.recorded);
-    let (opened, recorded) = match before.as_ref().and_then(known) {
+    let (opened, recorded) = match before.as_ref().filter(|_| !caller.has_account()).and_then(known) {
         Some((recorded, content)) => (opened(headers, &recorded, content)?, recorded),
         None => {
-            let fields = headers.clone();
+            let (fields, caller) = (headers.clone(), caller.clone());
             let open = move || {
+                node.check_access(&caller, &name, &path, Action::Read)?;
                 for last in [false, false, true] {
                     let recorded = node.recorded(&name, &path)?;
                     if asked(&fields, &recorded) == Wanted::Nothing {
                         return Ok((Opened::Nothing(StatusCode::NOT_MODIFIED), Arc::new(recorded)));
                     }
                     let (recorded, content) = node.open_recorded(&name, &path, recorded, check_first)?;
+                    node.check_opened(&caller, &name, &path, &recorded)?;
                     match opened(&fields, &recorded, content) {
                         // If it was written since it was opened, the ledger now has another entry.
                         Err(error) if error.kind == Kind::Damaged && !last => {}
@@ -87,6 +91,7 @@ pub(crate) fn past_reply(
     headers: &HeaderMap,
     check_first: bool,
 ) -> Result<Response> {
+    tree.check_access(node, path, Action::Read)?;
     let found = tree.existing(node, path)?;
     let (recorded, about) = tree.recorded(node, path, &found)?;
     let mut head = describe(&recorded);

@@ -1,8 +1,9 @@
 //! How downloads have ended. A browser does not tell a page why one has failed, so the page asks the node.
 
-use super::access::Access;
+use super::access::{Caller, watch};
 use crate::api::{DownloadState, V, Warned};
 use crate::error::{Error, Kind, Result};
+use crate::node::Node;
 use crate::warning::Warning;
 use axum::body::Body;
 use axum::response::Response;
@@ -24,8 +25,8 @@ struct Outcome {
 /// By the hash of the download's id, oldest first.
 static RESULTS: Mutex<VecDeque<(blake3::Hash, Arc<Outcome>)>> = Mutex::new(VecDeque::new());
 
-/// Remember how this reply ends. It ends early if the token that has asked for it loses its `access`.
-pub(crate) async fn track(id: &[u8], access: Access, reply: impl Future<Output = Response>) -> Response {
+/// Remember how this reply ends. It ends early if the token of its caller changes.
+pub(crate) async fn track(node: &Node, caller: &Caller, id: &[u8], reply: impl Future<Output = Response>) -> Response {
     let outcome = Arc::<Outcome>::default();
     {
         let mut results = RESULTS.lock();
@@ -35,7 +36,7 @@ pub(crate) async fn track(id: &[u8], access: Access, reply: impl Future<Output =
         results.push_back((blake3::hash(id), Arc::clone(&outcome)));
     }
 
-    let reply = access.watch(reply.await);
+    let reply = watch(node, caller, reply.await);
     if let Some(error) = reply.extensions().get::<Error>() {
         outcome.failure.get_or_init(|| error.clone());
         return reply;

@@ -1,8 +1,9 @@
 //! Passes requests that change a bucket to the node that is its home.
 
+use super::access::{Caller, caller_of};
 use super::body::Upload;
 use super::{JSON_LIMIT, blocking, bucket_at, v0_failure};
-use crate::api::{Actor, ErrorBody};
+use crate::api::{Actor, ErrorBody, Permissions};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::Node;
@@ -10,7 +11,7 @@ use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
 use crate::node::copies::Readers;
 use crate::peer::Undelivered;
-use crate::{acting, who};
+use crate::who;
 use axum::body::{Body, HttpBody, to_bytes};
 use axum::extract::Request;
 use axum::http::{HeaderMap, Method, Uri, Version, header};
@@ -21,6 +22,7 @@ use base64::engine::general_purpose::STANDARD;
 use futures_util::{StreamExt, stream};
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::task::Poll;
 
@@ -36,7 +38,7 @@ const OWN_FIELDS: [header::HeaderName; 8] = [
     header::TE,
 ];
 
-/// The field that names the client of a request that is passed on: an actor as JSON, in base64. Only the port for nodes reads it.
+/// The field that names the client of a request that is passed on: a [`Stated`] as JSON, in base64. Only the port for nodes reads it.
 const ACTOR_FIELD: &str = "wizefs-actor";
 
 /// 0.3.0 puts this before the path of a request with limits. The limits themselves are in [`ACTOR_FIELD`].
@@ -44,26 +46,41 @@ pub(crate) const LIMITED_PREFIX: &str = "/limited";
 /// Marks the replies of a home. Without it, 0.3.0 takes a 404 for a sign that the home knows no limits.
 pub(crate) const LIMITS_FIELD: &str = "wizefs-limits";
 
-/// The client for whom the node of this name has passed a request on.
-pub(crate) fn client_of(headers: &HeaderMap, node: String) -> Actor {
-    let json = headers.get(ACTOR_FIELD).and_then(|field| STANDARD.decode(field).ok());
-    let actor = json.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_else(|| Actor::via("peer"));
-    Actor { node: Some(node), ..actor }
+/// The caller of a request, as a node states it to the home of a bucket.
+#[derive(Serialize, Deserialize)]
+struct Stated {
+    #[serde(flatten)]
+    actor: Actor,
+    /// The owner of that node has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    limits: Option<Permissions>,
 }
 
-/// Name the client of this task, and drop what that client has said about itself.
-async fn name_client(headers: &mut HeaderMap) -> Result<()> {
-    headers.remove(ACTOR_FIELD);
-    let client = blocking(|| Ok(who::describe(&acting::client()).pop())).await?;
-    let client = client.map(|client| Actor { limits: who::limits(&acting::client()), ..client });
-    let field = client.and_then(|client| STANDARD.encode(serde_json::to_vec(&client).ok()?).parse().ok());
-    headers.extend(field.map(|field| (header::HeaderName::from_static(ACTOR_FIELD), field)));
+/// The caller for whom the node of this name has passed a request on.
+///
+/// # Errors
+/// [`Kind::Unauthorised`] if that node has stated none.
+pub(crate) fn stated_caller(headers: &HeaderMap, node: String) -> Result<Caller> {
+    let json = headers.get(ACTOR_FIELD).and_then(|field| STANDARD.decode(field).ok());
+    let Some(Stated { actor, limits }) = json.and_then(|json| serde_json::from_slice(&json).ok()) else {
+        return Err(Error::new(Kind::Unauthorised, "the request does not say for whom it was passed on"));
+    };
+    Ok(Caller::forwarded(Actor { node: Some(node), ..actor }, limits))
+}
+
+/// State the caller, in place of what the client has said about itself.
+async fn name_caller(caller: Caller, headers: &mut HeaderMap) -> Result<()> {
+    let stated = blocking(move || Ok(Stated { actor: who::describe_client(caller.actor()), limits: caller.limits()? }));
+    let json = serde_json::to_vec(&stated.await?).map_err(malformed)?;
+    headers.insert(ACTOR_FIELD, STANDARD.encode(json).parse().map_err(malformed)?);
     Ok(())
 }
 
 /// Another node, on which a bucket is changed.
 pub(crate) struct Home {
     node: Arc<Node>,
+    /// For whom this node asks.
+    caller: Caller,
     bucket: BucketName,
     number: u64,
     name: String,
@@ -71,18 +88,18 @@ pub(crate) struct Home {
 
 impl Home {
     /// The home of a bucket. `None` if this node serves the request itself.
-    pub(crate) async fn of(node: &Arc<Node>, bucket: &BucketName) -> Result<Option<Home>> {
+    pub(crate) async fn of(node: &Arc<Node>, caller: &Caller, bucket: &BucketName) -> Result<Option<Home>> {
         if !Cluster::of(node).has_others() {
             return Ok(None);
         }
         let node = Arc::clone(node);
-        let bucket = bucket.clone();
+        let (caller, bucket) = (caller.clone(), bucket.clone());
         blocking(move || {
             let home = Cluster::of(&node).home_elsewhere(&bucket)?;
             if home.is_some() {
                 Cluster::of(&node).expect_home(&Copies::of(&node).known(&bucket)?)?;
             }
-            Ok(home.map(|(number, name)| Home { node, bucket, number, name }))
+            Ok(home.map(|(number, name)| Home { node, caller, bucket, number, name }))
         })
         .await
     }
@@ -93,7 +110,7 @@ impl Home {
         *request.uri_mut() = format!("https://wizefs.invalid/peer/home{path}").parse::<Uri>().map_err(malformed)?;
         *request.version_mut() = Version::HTTP_2;
         remove_own(request.headers_mut());
-        name_client(request.headers_mut()).await?;
+        name_caller(self.caller.clone(), request.headers_mut()).await?;
         let only_reads = request.method().is_safe();
         let reply = Cluster::of(&self.node).links().forward(self.number, request).await;
         let mut reply = match reply {
@@ -199,8 +216,9 @@ pub(crate) async fn at_home<F: Future<Output = Response>>(
     here: impl FnOnce(Request) -> F,
 ) -> Result<Response> {
     let is_restore = request.method() == Method::POST && crate::http::segment(request.uri(), 3) == b"restore";
+    let caller = caller_of(request.extensions())?.clone();
     let home = match sender {
-        Sender::Client => Home::of(node, bucket).await,
+        Sender::Client => Home::of(node, &caller, bucket).await,
         Sender::Peer => admit_peer(node, bucket, request.extensions().get().copied(), is_restore).await.map(|()| None),
     };
     match home {

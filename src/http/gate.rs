@@ -1,6 +1,6 @@
 //! Checks the [`Need`] of a route before its handler runs.
 
-use super::access::{Access, Need};
+use super::access::{Need, caller_of};
 use super::body::Upload;
 use super::handler::{BoxedHandler, NodeHandler};
 use super::{bucket_at, v0_failure};
@@ -37,11 +37,10 @@ impl Gate {
         Gated(self, BoxedHandler::new(handler))
     }
 
-    pub(super) fn check(self, request: &Request) -> Result<()> {
-        let Some(access) = request.extensions().get::<Access>() else { return Ok(()) };
+    pub(super) fn check(self, node: &Node, request: &Request) -> Result<()> {
         // A name that is not valid needs access to all buckets. Such a client gets the route's own error.
         let bucket = self.segment.and_then(|segment| bucket_at(request.uri(), segment).ok());
-        access.require(self.need, bucket.as_ref())
+        caller_of(request.extensions())?.require(node, self.need, bucket.as_ref())
     }
 }
 
@@ -49,7 +48,7 @@ impl Handler<(), Arc<Node>> for Gated {
     type Future = BoxFuture<'static, Response>;
 
     fn call(self, request: Request, node: Arc<Node>) -> Self::Future {
-        match self.0.check(&request) {
+        match self.0.check(&node, &request) {
             Ok(()) => self.1.call(request, node),
             Err(error) => refuse(request, error),
         }

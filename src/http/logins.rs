@@ -1,6 +1,6 @@
 //! Where a request comes from: whether through a proxy, and what is logged if its token is refused.
 
-use super::caller::Caller;
+use super::remote::Remote;
 use crate::clock::MINUTE;
 use axum::http::{Request, Version, header};
 use parking_lot::Mutex;
@@ -33,7 +33,7 @@ impl FailedLogins {
             return;
         }
 
-        let client = request.extensions().get::<Arc<Caller>>().map(|caller| caller.address().to_string());
+        let client = request.extensions().get::<Arc<Remote>>().map(|remote| remote.address().to_string());
         // A proxy appends its own client to what that client has claimed.
         let forwarded =
             request.headers().get("x-forwarded-for").and_then(|field| field.to_str().ok()?.rsplit(',').next());

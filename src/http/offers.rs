@@ -1,12 +1,10 @@
 //! Downloads that a browser may fetch once and without a token, because it cannot send one with them.
 
-use super::access::Access;
-use crate::api::User;
+use super::access::Caller;
 use crate::error::{Error, Kind, Result};
 use crate::node::Node;
 use crate::random;
 use parking_lot::Mutex;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// How long the address of a download works.
@@ -17,8 +15,8 @@ const MAX_OFFERS: usize = 64;
 struct Offer<T> {
     id: blake3::Hash,
     made: Instant,
-    /// The token that has asked for it.
-    user: Option<User>,
+    /// Who has asked for it.
+    caller: Caller,
     download: T,
 }
 
@@ -32,25 +30,24 @@ impl<T> Default for Offers<T> {
 
 impl<T> Offers<T> {
     /// Returns the id for its address.
-    pub(crate) fn add(&self, access: &Access, download: T) -> Result<String> {
+    pub(crate) fn add(&self, caller: &Caller, download: T) -> Result<String> {
         let id = random::text().map_err(|e| Error::io(Kind::Internal, "cannot make an address", &e))?;
         let mut offers = self.0.lock();
         offers.retain(|offer| offer.made.elapsed() < LIFETIME);
         if offers.len() >= MAX_OFFERS {
             return Err(Error::new(Kind::Overloaded, "too many downloads wait to be fetched"));
         }
-        let user = access.user().cloned();
-        offers.push(Offer { id: blake3::hash(id.as_bytes()), made: Instant::now(), user, download });
+        offers.push(Offer { id: blake3::hash(id.as_bytes()), made: Instant::now(), caller: caller.clone(), download });
         Ok(id)
     }
 
-    /// The offer with this id, which is used up, and the access with which it was made.
-    pub(crate) fn take(&self, node: &Arc<Node>, id: &[u8]) -> Result<(T, Access)> {
+    /// The offer with this id, which is used up, and who has asked for it.
+    pub(crate) fn take(&self, node: &Node, id: &[u8]) -> Result<(T, Caller)> {
         let hash = blake3::hash(id);
         let found = self.0.lock().extract_if(.., |offer| offer.id == hash).next();
         found
             .filter(|offer| offer.made.elapsed() < LIFETIME && !node.sessions().is_void(offer.made))
-            .map(|offer| (offer.download, Access::of_user(node, offer.user)))
+            .map(|offer| (offer.download, offer.caller))
             .ok_or_else(|| {
                 Error::new(Kind::NotFound, "this address works once, and only for a minute")
                     .hint("start the download again")

@@ -166,7 +166,7 @@ impl Routes {
             let node = Arc::clone(node);
             let gate = Gate::new(need, &path);
             // The home does not know the token, so the request is checked before it is forwarded.
-            let layer = from_fn(move |request: Request, next| match gate.check(&request) {
+            let layer = from_fn(move |request: Request, next| match gate.check(&node, &request) {
                 Ok(()) => route_at_home(Arc::clone(&node), sender, segment, request, next).left_future(),
                 Err(error) => refuse(request, error).right_future(),
             });

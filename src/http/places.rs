@@ -1,7 +1,7 @@
 //! The places of uploads. Each needs a worker thread, so there are few, and no client gets all of them.
 
 use crate::error::{Error, Kind, Result};
-use crate::who;
+use crate::node::access::Caller;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -58,15 +58,15 @@ fn too_many() -> Error {
     Error::new(Kind::Overloaded, "too many uploads at once")
 }
 
-/// Wait for a place for the client of this task.
+/// Wait for a place for a caller.
 ///
 /// # Errors
 /// [`Kind::Overloaded`] if the queue stands still, or that of a token is full.
-pub(crate) async fn place() -> Result<Place> {
-    place_of(who::token_name(&crate::acting::client())).await
+pub(crate) async fn place(caller: &Caller) -> Result<Place> {
+    place_of((caller.token().is_some() || !caller.is_owner()).then(|| caller.actor().to_string())).await
 }
 
-/// All clients without a named token are the owner, and have one share.
+/// Each named token and each admitted account has a share. The other clients are the owner, and have one together.
 async fn place_of(token: Option<String>) -> Result<Place> {
     static ALL: LazyLock<Queue> = LazyLock::new(|| Queue::new(TOTAL));
     static CLIENTS: Mutex<BTreeMap<Option<String>, Arc<Queue>>> = Mutex::new(BTreeMap::new());

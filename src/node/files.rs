@@ -20,6 +20,7 @@ mod syncing;
 pub(crate) use reading::Recorded;
 
 use self::guard::Fate;
+use super::access::{Action, Caller};
 use super::copies::Copies;
 use super::{Node, OpenBucket, errors};
 use crate::api::{self, TxStatus};
@@ -51,13 +52,14 @@ impl Node {
     /// [`Kind::NoSpace`], [`Kind::BucketUnknown`].
     pub(crate) fn put(
         &self,
+        caller: &Caller,
         conditions: &Conditions,
         name: &BucketName,
         path: &BucketPath,
         options: PutOptions,
         content: &mut dyn Read,
     ) -> Result<api::Stored> {
-        let (stored, fate) = self.replace(conditions, &|| Ok(()), name, path, options, content)?;
+        let (stored, fate) = self.replace(caller, conditions, &|| Ok(()), (name, path), options, content)?;
         self.report_fate(name, path, &fate);
         Ok(stored)
     }
@@ -65,10 +67,10 @@ impl Node {
     /// As [`Node::put`], and say what has become of the former content.
     pub(crate) fn replace(
         &self,
+        caller: &Caller,
         conditions: &Conditions,
         expect_wanted: &dyn Fn() -> Result<()>,
-        name: &BucketName,
-        path: &BucketPath,
+        (name, path): (&BucketName, &BucketPath),
         PutOptions { mode, mtime_ns, stays_pending }: PutOptions,
         content: &mut dyn Read,
     ) -> Result<(api::Stored, Fate)> {
@@ -78,7 +80,8 @@ impl Node {
         Copies::of(self).wait_until_writable(name)?;
         let bucket = self.bucket(name)?;
         let fs = bucket.fs()?;
-        self.require(conditions, &bucket, &fs, path)?;
+        bucket.check_put(caller, &fs, path, mode)?;
+        self.require(caller, conditions, &bucket, &fs, path)?;
         expect_wanted()?;
         if let Some(found) = fs.inspect(path).map_err(errors::fs)?
             && found.kind == FoundKind::Directory
@@ -92,14 +95,15 @@ impl Node {
         let mut wanted = || {
             // The end of a content may be read twice.
             if fate.is_none() {
-                fate = Some(self.guard(&bucket, &fs, path)?);
+                bucket.check_put(caller, &fs, path, mode)?;
+                fate = Some(self.guard(caller, &bucket, &fs, path)?);
                 expect_wanted()?;
             }
             turn = (*conditions != Conditions::default()).then(|| self.conditional.lock());
-            self.require(conditions, &bucket, &fs, path)
+            self.require(caller, conditions, &bucket, &fs, path)
         };
         let mut content = Conditional { content, wanted: &mut wanted, refused: None };
-        let stored = crate::who::uploading(|| fs.put(path, mode, mtime_ns, &mut content))?;
+        let stored = caller.uploading(|| fs.put(path, mode, mtime_ns, &mut content))?;
         let stored = stored.map_err(|e| content.refused.unwrap_or_else(|| errors::cannot("store", name, path, e)))?;
         drop((turn, fs));
         let change = if stays_pending {
@@ -127,8 +131,14 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::FileMissing`]; [`Kind::NotAFile`] for a directory; [`Kind::Precondition`] if the conditions do not hold.
-    pub(crate) fn remove(&self, conditions: &Conditions, name: &BucketName, path: &BucketPath) -> Result<api::Changed> {
-        let (changed, fate) = self.remove_file(conditions, name, path)?;
+    pub(crate) fn remove(
+        &self,
+        caller: &Caller,
+        conditions: &Conditions,
+        name: &BucketName,
+        path: &BucketPath,
+    ) -> Result<api::Changed> {
+        let (changed, fate) = self.remove_file(caller, conditions, name, path)?;
         self.report_fate(name, path, &fate);
         Ok(changed)
     }
@@ -136,19 +146,21 @@ impl Node {
     /// As [`Node::remove`], and say what has become of the content.
     pub(crate) fn remove_file(
         &self,
+        caller: &Caller,
         conditions: &Conditions,
         name: &BucketName,
         path: &BucketPath,
     ) -> Result<(api::Changed, Fate)> {
         let bucket = self.bucket(name)?;
         let fs = bucket.fs()?;
+        bucket.check_access(caller, &fs, path, Action::Remove)?;
         let turn = (*conditions != Conditions::default()).then(|| self.conditional.lock());
-        self.require(conditions, &bucket, &fs, path)?;
+        self.require(caller, conditions, &bucket, &fs, path)?;
         let kind = existing(&fs, name, path)?.kind;
         if kind == FoundKind::Directory {
             return Err(Error::new(Kind::NotAFile, format!("{name}/{path} is a folder")));
         }
-        let fate = self.guard(&bucket, &fs, path)?;
+        let fate = self.guard(caller, &bucket, &fs, path)?;
         let number = fs.remove(path).map_err(|e| errors::cannot("remove", name, path, e))?;
         drop((turn, fs));
         if kind == FoundKind::Special {
@@ -264,18 +276,31 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::FileMissing`]; [`Kind::FileExists`] if a folder is not empty; [`Kind::Precondition`] if the conditions do not hold.
-    pub(crate) fn remove_pending(&self, conditions: &Conditions, name: &BucketName, path: &BucketPath) -> Result<()> {
-        self.remove_entry(conditions, name, path).map(|fate| self.report_fate(name, path, &fate))
+    pub(crate) fn remove_pending(
+        &self,
+        caller: &Caller,
+        conditions: &Conditions,
+        name: &BucketName,
+        path: &BucketPath,
+    ) -> Result<()> {
+        self.remove_entry(caller, conditions, name, path).map(|fate| self.report_fate(name, path, &fate))
     }
 
     /// As [`Node::remove_pending`], and say what has become of the content.
-    pub(crate) fn remove_entry(&self, conditions: &Conditions, name: &BucketName, path: &BucketPath) -> Result<Fate> {
+    pub(crate) fn remove_entry(
+        &self,
+        caller: &Caller,
+        conditions: &Conditions,
+        name: &BucketName,
+        path: &BucketPath,
+    ) -> Result<Fate> {
         let bucket = self.bucket(name)?;
         let fs = bucket.fs()?;
+        bucket.check_access(caller, &fs, path, Action::Remove)?;
         let _turn = (*conditions != Conditions::default()).then(|| self.conditional.lock());
-        self.require(conditions, &bucket, &fs, path)?;
+        self.require(caller, conditions, &bucket, &fs, path)?;
         let is_folder = existing(&fs, name, path)?.kind == FoundKind::Directory;
-        let fate = self.guard(&bucket, &fs, path)?;
+        let fate = self.guard(caller, &bucket, &fs, path)?;
         let removed = if is_folder { fs.remove_dir(path) } else { fs.remove(path).map(drop) };
         removed.map(|()| fate).map_err(|e| errors::cannot("remove", name, path, e))
     }

@@ -6,6 +6,7 @@ pub(crate) mod certificate;
 pub(crate) mod check_times;
 pub(crate) mod incidents;
 pub(crate) mod mass_changes;
+mod tokens;
 
 pub(crate) use backings::has_backing;
 pub(super) use backings::inspect_identity;
@@ -127,6 +128,7 @@ pub(crate) fn inspect(node: &Node, status: &Status) -> Vec<Problem> {
 
     found.extend(replaced_program(node));
     found.extend(node.users.problems());
+    found.extend(tokens::inspect(node, status));
     found.extend(certificate::inspect(node, now_us));
     found.extend(Cluster::of(node).problems());
     match Copies::of(node).inspect(status) {

@@ -16,6 +16,7 @@ mod moment;
 mod proofs;
 pub(crate) mod restore;
 pub(crate) mod special_names;
+mod visibility;
 
 pub(crate) use choice::Asked;
 pub(crate) use diff::Diff;
@@ -23,6 +24,7 @@ pub(in crate::node) use file_system::{PastFs, Pause, Top};
 pub(crate) use file_versions::{Version, versions_of};
 pub(crate) use moment::{Pending, Scope, has_pending, has_pending_snapshot, ledger_with_pending, record};
 pub(crate) use proofs::PastProof;
+pub(in crate::node) use visibility::Visibility;
 
 use super::files::ledger_paths::tree_path;
 use super::snapshots::{RightsAt, Snapshots};
@@ -30,6 +32,7 @@ use super::{Node, PastMounts, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
+use crate::node::access::Caller;
 use crate::node::chain::marks::is_foreign;
 use crate::when::When;
 use std::ops::ControlFlow;
@@ -50,6 +53,8 @@ const NEAR_TRANSACTIONS: usize = 16;
 /// A bucket at one moment.
 #[derive(Clone)]
 pub(crate) struct PastTree {
+    /// For whom it was opened.
+    caller: Caller,
     pub(crate) name: BucketName,
     pub(crate) id: BucketId,
     pub(crate) past: Past,
@@ -92,11 +97,12 @@ impl PastTree {
     /// [`Kind::Usage`] for a WHEN that means no moment of the bucket; [`Kind::BucketUnknown`]; [`Kind::Passphrase`] if it is locked.
     pub(crate) fn at(
         node: &Node,
+        caller: &Caller,
         (name, scope): (&BucketName, Scope<'_>),
         when: &str,
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<PastTree> {
-        moment::locate(node, (name, scope), (when, Pending::Included), progress)?.unlocked(node)
+        moment::locate(node, caller, (name, scope), (when, Pending::Included), progress)?.unlocked(node)
     }
 
     /// As [`PastTree::stored_at`], for a caller that needs final changes.
@@ -105,11 +111,12 @@ impl PastTree {
     /// As there; [`Kind::NotFinal`].
     pub(crate) fn final_at(
         node: &Node,
+        caller: &Caller,
         (name, scope): (&BucketName, Scope<'_>),
         (when, pending): (&str, Pending),
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<PastTree> {
-        moment::locate(node, (name, scope), (when, pending), progress)
+        moment::locate(node, caller, (name, scope), (when, pending), progress)
     }
 
     /// The same tree with its keys.
@@ -145,11 +152,12 @@ impl PastTree {
     /// As there, except that the bucket may be locked.
     pub(crate) fn stored_at(
         node: &Node,
+        caller: &Caller,
         (name, scope): (&BucketName, Scope<'_>),
         when: &str,
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<PastTree> {
-        moment::locate(node, (name, scope), (when, Pending::Included), progress)
+        moment::locate(node, caller, (name, scope), (when, Pending::Included), progress)
     }
 
     /// As [`PastTree::stored_at`], but a time before the bucket means its creation.
@@ -158,14 +166,15 @@ impl PastTree {
     /// As there.
     pub(crate) fn stored_since(
         node: &Node,
+        caller: &Caller,
         (name, scope): (&BucketName, Scope<'_>),
         when: &str,
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<PastTree> {
-        match PastTree::stored_at(node, (name, scope), when, progress) {
+        match PastTree::stored_at(node, caller, (name, scope), when, progress) {
             Err(error) if error.kind == Kind::Usage && matches!(When::parse(when), Ok(When::Time(_))) => {
-                let first = moment::lifetimes(&node.ledger, name)?.first().map(|bucket| bucket.id.to_string());
-                PastTree::stored_at(node, (name, scope), &first.ok_or(error)?, progress)
+                let first = moment::lifetimes(&node.ledger, caller, name)?.first().map(|bucket| bucket.id.to_string());
+                PastTree::stored_at(node, caller, (name, scope), &first.ok_or(error)?, progress)
             }
             located => located,
         }
@@ -190,7 +199,7 @@ impl PastTree {
 
     /// The WHEN of the last files of a bucket: before its deletion, or at the snapshot to which a rescue would return.
     pub(crate) fn last_sound_moment(node: &Node, name: &BucketName) -> Result<Option<String>> {
-        let Some(last) = moment::lifetimes(&node.ledger, name)?.pop() else { return Ok(None) };
+        let Some(last) = moment::lifetimes(&node.ledger, Caller::node(), name)?.pop() else { return Ok(None) };
         if let Some(index) = last.deleted {
             let deletion = node.ledger.transaction_at(index).map_err(errors::ledger)?;
             return Ok(deletion.map(|logged| When::Before(logged.txid.to_string()).to_string()));
@@ -203,8 +212,9 @@ impl PastTree {
 
     /// The same bucket with its last files. It keeps the description of this moment.
     pub(in crate::node) fn latest(&self, node: &Node) -> Result<PastTree> {
-        let lifetime =
-            moment::lifetimes(self.ledger(node), &self.name)?.into_iter().find(|lifetime| lifetime.id == self.id);
+        let lifetime = moment::lifetimes(self.ledger(node), &self.caller, &self.name)?
+            .into_iter()
+            .find(|lifetime| lifetime.id == self.id);
         let end = lifetime.and_then(|lifetime| lifetime.deleted).unwrap_or(self.past.end());
         Ok(PastTree { end, put_path: None, former: None, ..self.clone() })
     }

@@ -3,9 +3,10 @@
 //!
 //! Only hashes are kept, and only in memory: every session ends with the node.
 
-use crate::api::{Actor, User};
+use crate::api::Actor;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::access::Caller;
 use parking_lot::Mutex;
 use std::time::{Duration, Instant};
 use wizefs_fs::BucketPath;
@@ -26,8 +27,8 @@ pub(crate) struct Download {
     pub(crate) path: BucketPath,
     /// Its WHEN, if it is of the past.
     pub(crate) at: Option<String>,
-    /// The token that has asked for it.
-    pub(crate) user: Option<User>,
+    /// Who has asked for it.
+    pub(crate) caller: Caller,
 }
 
 /// Who may use the services with a browser.
@@ -84,15 +85,15 @@ impl Sessions {
         Ok(text)
     }
 
-    /// The token of a new session.
+    /// The token of a new session. `may_use` says whether the client may use the ticket of the one who has asked for it.
     ///
     /// # Errors
-    /// [`Kind::Refused`] if the ticket was used before, [`Kind::Unauthorised`] if it is unknown or too old.
-    pub(crate) fn open(&self, ticket: &str) -> Result<String> {
-        self.open_at(ticket, Instant::now())
+    /// [`Kind::Refused`] if the ticket was used before, [`Kind::Unauthorised`] if it is unknown, too old, or not for this client.
+    pub(crate) fn open(&self, ticket: &str, may_use: &dyn Fn(&Actor) -> bool) -> Result<String> {
+        self.open_at(ticket, may_use, Instant::now())
     }
 
-    fn open_at(&self, ticket: &str, now: Instant) -> Result<String> {
+    fn open_at(&self, ticket: &str, may_use: &dyn Fn(&Actor) -> bool, now: Instant) -> Result<String> {
         let hash = blake3::hash(ticket.as_bytes());
         let mut kept = self.0.lock();
         kept.forget_old(now);
@@ -100,6 +101,10 @@ impl Sessions {
         let Some((_, made, used, opener)) = known else {
             return Err(Error::new(Kind::Unauthorised, "this link is not known").hint("wizefs ui opens a new one"));
         };
+        if !may_use(opener) {
+            let error = Error::new(Kind::Unauthorised, "this link is for another account");
+            return Err(error.hint("run wizefs ui as the account of your browser, or sign in with an access token"));
+        }
         if *used {
             let error = Error::new(Kind::Refused, "this link was used already");
             return Err(error.hint("if it was not you, sign everybody out; wizefs ui opens a new one"));
@@ -211,10 +216,11 @@ mod tests {
     fn a_ticket_opens_one_session() {
         let sessions = Sessions::default();
         let ticket = sessions.ticket(Actor::via("command")).unwrap();
-        let token = sessions.open(&ticket).unwrap();
+        assert_eq!(sessions.open(&ticket, &|_| false).unwrap_err().kind, Kind::Unauthorised);
+        let token = sessions.open(&ticket, &|_| true).unwrap();
         assert!(sessions.opener(token.as_bytes()).is_some() && sessions.opener(ticket.as_bytes()).is_none());
-        assert_eq!(sessions.open(&ticket).unwrap_err().kind, Kind::Refused);
-        assert_eq!(sessions.open("nonsense").unwrap_err().kind, Kind::Unauthorised);
+        assert_eq!(sessions.open(&ticket, &|_| true).unwrap_err().kind, Kind::Refused);
+        assert_eq!(sessions.open("nonsense", &|_| true).unwrap_err().kind, Kind::Unauthorised);
         assert!(sessions.was_used(&ticket) && !sessions.was_used("nonsense"));
         assert_eq!(sessions.end_all(), 1);
         assert!(sessions.opener(token.as_bytes()).is_none());
@@ -224,8 +230,8 @@ mod tests {
     fn tickets_and_sessions_end_with_time() {
         let sessions = Sessions::default();
         let (now, late) = (Instant::now(), sessions.ticket(Actor::via("command")).unwrap());
-        assert_eq!(sessions.open_at(&late, now + MOMENT * 2).unwrap_err().kind, Kind::Unauthorised);
-        let token = sessions.open_at(&sessions.ticket(Actor::via("command")).unwrap(), now).unwrap();
+        assert_eq!(sessions.open_at(&late, &|_| true, now + MOMENT * 2).unwrap_err().kind, Kind::Unauthorised);
+        let token = sessions.open_at(&sessions.ticket(Actor::via("command")).unwrap(), &|_| true, now).unwrap();
         assert!(sessions.opener_at(token.as_bytes(), now + UNUSED / 2).is_some());
         assert!(sessions.opener_at(token.as_bytes(), now + UNUSED).is_some(), "it was used in between");
         assert!(sessions.opener_at(token.as_bytes(), now + UNUSED * 2).is_none());
@@ -237,7 +243,14 @@ mod tests {
         let path = |number: usize| BucketPath::new(number.to_string().into_bytes()).unwrap();
         let bucket = BucketName::new("docs").unwrap();
         let download = |number| {
-            sessions.offer(Download { bucket: bucket.clone(), path: path(number), at: None, user: None }).unwrap()
+            sessions
+                .offer(Download {
+                    bucket: bucket.clone(),
+                    path: path(number),
+                    at: None,
+                    caller: Caller::node().clone(),
+                })
+                .unwrap()
         };
         let first = download(0);
         assert_eq!(sessions.take_download(&first).unwrap().path, path(0));

@@ -7,6 +7,7 @@ use super::chain::history::Names;
 use super::{Node, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::node::access::Caller;
 use crate::passphrase::{Passphrase, Secret};
 use crate::wallets::{self, Kept};
 use std::ops::ControlFlow;
@@ -71,7 +72,7 @@ impl Node {
             if left == 0 || found.len() >= n { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
         visited.map_err(errors::ledger)?;
-        let mut names = Names::default();
+        let mut names = Names::new(Caller::node());
         found.iter().map(|logged| names.line(self, logged)).collect()
     }
 }

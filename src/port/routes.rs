@@ -383,16 +383,19 @@ async fn at_home(node: Arc<Node>, caller: Caller, home: Arc<OnceLock<Router>>, m
     }
     request.extensions_mut().insert(crate::http::forward::Forwarder(number));
     let sender = node.ledger().nodes().and_then(|nodes| nodes.list.into_iter().find(|known| known.number == number));
-    let client =
-        crate::http::forward::client_of(request.headers(), sender.map(|it| it.name.to_string()).unwrap_or_default());
+    let sender = sender.map(|it| it.name.to_string()).unwrap_or_default();
+    let client = match crate::http::forward::stated_caller(request.headers(), sender) {
+        Ok(client) => client,
+        Err(error) => return error.into_response(),
+    };
     let path = request.uri().path_and_query().and_then(|path| path.as_str().strip_prefix("/peer/home"));
     match path.and_then(|path| path.trim_start_matches(LIMITED_PREFIX).parse::<Uri>().ok()) {
         Some(uri) => *request.uri_mut() = uri,
         None => return Error::new(Kind::Usage, "the address of the request is malformed").into_response(),
     }
-    request.extensions_mut().insert(crate::http::access::Access::forwarded(&node, &client));
+    request.extensions_mut().insert(client.clone());
     let served = home.get_or_init(|| home_router(&node)).clone().oneshot(request);
-    match crate::acting::scope(crate::who::client(&client), served).await {
+    match client.attributing(served).await {
         Ok(reply) => ([(LIMITS_FIELD, "1")], reply).into_response(),
         Err(never) => match never {},
     }

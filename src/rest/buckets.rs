@@ -7,7 +7,7 @@ use crate::error::{Error, Kind, Result, listed};
 use crate::features::health::Health;
 use crate::features::offsite::{ErasedIn, Offsite};
 use crate::features::ui::Ui;
-use crate::http::access::{Access, Need};
+use crate::http::access::{Caller, Need};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, bucket_at, warn_if_weak};
@@ -78,7 +78,7 @@ pub(super) fn routes() -> Routes {
                 .body::<api::RecoveryRequest>()
                 .reply::<api::Recovery>(),
         )
-        .post("/v1/buckets/{bucket}/sync", Need::Write, Changes::LocalBucket, sync_one, synced())
+        .post("/v1/buckets/{bucket}/sync", Need::WriteFiles, Changes::LocalBucket, sync_one, synced())
         .post(
             "/v1/buckets/{bucket}/compact",
             Need::Owner,
@@ -93,13 +93,13 @@ fn synced() -> crate::http::openapi::About {
     about("Make everything done so far final").query::<SyncQuery>().reply::<api::Synced>()
 }
 
-async fn status(State(node): State<Arc<Node>>, access: Access) -> Response {
-    answer(move || Ok(visible::status(&access, Health::of(&node).status()?))).await
+async fn status(State(node): State<Arc<Node>>, caller: Caller) -> Response {
+    answer(move || Ok(visible::status(&node, &caller, Health::of(&node).status(&caller)?))).await
 }
 
-async fn list(State(node): State<Arc<Node>>, access: Access) -> Response {
+async fn list(State(node): State<Arc<Node>>, caller: Caller) -> Response {
     answer(move || {
-        let reply = visible::buckets(&access, WantedMounts::of(&node).buckets()?);
+        let reply = visible::buckets(&node, &caller, WantedMounts::of(&node).buckets()?);
         let labels = Ui::of(&node).labels(reply.buckets.iter().map(|bucket| &bucket.origin));
         Ok(api::Buckets { labels, ..reply })
     })
@@ -109,7 +109,7 @@ async fn list(State(node): State<Arc<Node>>, access: Access) -> Response {
 /// JSON lines: the progress while a directory is adopted, then the bucket. If the client disconnects, the import stops.
 async fn create(
     State(node): State<Arc<Node>>,
-    access: Access,
+    caller: Caller,
     QueryParams(query): QueryParams<CreateQuery>,
     sent: Sent,
 ) -> Response {
@@ -117,7 +117,7 @@ async fn create(
         Ok(request) => api::Create { versions: query.versions, ..request },
         Err(error) => return error.into_response(),
     };
-    if let Err(error) = access.require_for_paths(&[&request.from, &request.passfile, &request.recovery]) {
+    if let Err(error) = caller.require_for_paths(&node, &[&request.from, &request.passfile, &request.recovery]) {
         return error.into_response();
     }
     let passphrase = request.passphrase.clone();
@@ -176,13 +176,13 @@ async fn check(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     }
 }
 
-async fn passphrase(State(node): State<Arc<Node>>, access: Access, uri: Uri, sent: Sent) -> Response {
+async fn passphrase(State(node): State<Arc<Node>>, caller: Caller, uri: Uri, sent: Sent) -> Response {
     let request: api::NewPassphrase = match sent.json() {
         Ok(request) => request,
         Err(error) => return error.into_response(),
     };
     answer(move || {
-        access.require_for_paths(&[&request.recovery])?;
+        caller.require_for_paths(&node, &[&request.recovery])?;
         let name = bucket_at(&uri, 2)?;
         let changed = warn_if_weak(node.change_passphrase(&name, &request)?, Some(request.new.bytes()));
         let erased_in = ErasedIn { name: &name, is_deleted: false };
@@ -207,9 +207,12 @@ struct SyncQuery {
 }
 
 impl SyncQuery {
-    fn work(&self, node: &Node, name: Option<&BucketName>) -> Result<api::Synced> {
+    fn work(&self, node: &Node, caller: &Caller, name: Option<&BucketName>) -> Result<api::Synced> {
         let outdated = snapshots::request(node, name);
-        let synced = node.sync(name, self.strict)?;
+        let synced = visible::unfinished_files(node, caller, node.sync(name, false)?);
+        if self.strict {
+            synced.check_complete()?;
+        }
         if let Some(name) = Notary::take_refusal(node.ledger(), name.map(BucketName::as_str)).map_err(errors::ledger)? {
             let error = Error::new(Kind::Refused, format!("the ledger has refused a change in {name}"));
             return Err(error.hint(format!("wizefs verify {name} names the files that are not recorded")));
@@ -235,6 +238,7 @@ impl SyncQuery {
         }
         let mut snapshots = snapshots::latest_of(node, name, u64::MAX)?;
         snapshots.retain(|snapshot| !outdated.contains(&snapshot.bucket));
+        snapshots.iter_mut().for_each(|snapshot| snapshot.unsure.retain(|_| !caller.has_account()));
         Ok(api::Synced {
             not_recording: WantedMounts::of(node).not_recording_of(name)?,
             not_kept,
@@ -245,9 +249,14 @@ impl SyncQuery {
     }
 }
 
-async fn sync_one(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<SyncQuery>) -> Response {
+async fn sync_one(
+    State(node): State<Arc<Node>>,
+    caller: Caller,
+    uri: Uri,
+    QueryParams(query): QueryParams<SyncQuery>,
+) -> Response {
     match bucket_at(&uri, 2) {
-        Ok(name) => answer(move || query.work(&node, Some(&name)).map(api::Warned::of)).await,
+        Ok(name) => answer(move || query.work(&node, &caller, Some(&name)).map(api::Warned::of)).await,
         Err(error) => error.into_response(),
     }
 }
@@ -259,6 +268,10 @@ async fn compact(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     }
 }
 
-async fn sync_all(State(node): State<Arc<Node>>, QueryParams(query): QueryParams<SyncQuery>) -> Response {
-    answer(move || query.work(&node, None).map(api::Warned::of)).await
+async fn sync_all(
+    State(node): State<Arc<Node>>,
+    caller: Caller,
+    QueryParams(query): QueryParams<SyncQuery>,
+) -> Response {
+    answer(move || query.work(&node, &caller, None).map(api::Warned::of)).await
 }

@@ -5,7 +5,7 @@
 use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind, Result};
-use crate::http::access::Need;
+use crate::http::access::{Caller, Need};
 use crate::http::behind::wait_for_queued;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
@@ -362,13 +362,13 @@ async fn transfer(State(node): State<Arc<Node>>, sent: Sent) -> Response {
     .await
 }
 
-async fn tip(State(node): State<Arc<Node>>) -> Response {
-    answer(move || node.block(None)).await
+async fn tip(State(node): State<Arc<Node>>, caller: Caller) -> Response {
+    answer(move || node.block(&caller, None)).await
 }
 
-async fn one_block(State(node): State<Arc<Node>>, uri: Uri) -> Response {
+async fn one_block(State(node): State<Arc<Node>>, caller: Caller, uri: Uri) -> Response {
     let which = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
-    answer(move || node.block(Some(&which))).await
+    answer(move || node.block(&caller, Some(&which))).await
 }
 
 async fn mine(State(node): State<Arc<Node>>) -> Response {

@@ -3,7 +3,7 @@
 use super::visible::is_event_visible;
 use crate::api;
 use crate::error::Result;
-use crate::http::access::{Access, Need};
+use crate::http::access::{Caller, Need};
 use crate::http::blocking;
 use crate::http::body::QueryParams;
 use crate::http::openapi::{Routes, about};
@@ -41,7 +41,7 @@ async fn watch_events(
     State(node): State<Arc<Node>>,
     QueryParams(query): QueryParams<WatchQuery>,
     headers: HeaderMap,
-    access: Access,
+    caller: Caller,
 ) -> Response {
     let last = headers.get("last-event-id").map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned());
     let cursor = match last.or(query.after) {
@@ -51,7 +51,7 @@ async fn watch_events(
             Err(error) => return crate::error::Error::into_response(error),
         },
     };
-    let watcher = Watcher { bell: node.bell(), stopping: node.stopping(), node, access, cursor };
+    let watcher = Watcher { bell: node.bell(), stopping: node.stopping(), node, caller, cursor };
     let batches = stream::unfold(watcher, |mut watcher| async {
         let batch = watcher.next().await?;
         Some((batch, watcher))
@@ -62,7 +62,7 @@ async fn watch_events(
 
 struct Watcher {
     node: Arc<Node>,
-    access: Access,
+    caller: Caller,
     cursor: Cursor,
     bell: watch::Receiver<u64>,
     stopping: watch::Receiver<bool>,
@@ -74,10 +74,10 @@ impl Watcher {
         loop {
             // Mark the signal as seen before looking, so that a later one causes another look.
             self.bell.borrow_and_update();
-            let (node, mut cursor) = (Arc::clone(&self.node), self.cursor);
-            let looked = blocking(move || Ok((node.events_after(&mut cursor)?, cursor))).await;
+            let (node, caller, mut cursor) = (Arc::clone(&self.node), self.caller.clone(), self.cursor);
+            let looked = blocking(move || Ok((node.events_after(&caller, &mut cursor)?, cursor))).await;
             let (mut news, cursor) = looked.inspect_err(|error| tracing::warn!("events end: {error}")).ok()?;
-            news.retain(|(_, event)| is_event_visible(&self.access, event));
+            news.retain(|(_, event)| is_event_visible(&self.node, &self.caller, event));
             let moved = cursor != self.cursor;
             self.cursor = cursor;
             if !news.is_empty() {

@@ -5,7 +5,7 @@ use super::past::tree_at;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::features::dav;
-use crate::http::access::Need;
+use crate::http::access::{Caller, Need};
 use crate::http::body::{QueryParams, Sent, Upload};
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::places::place;
@@ -37,18 +37,18 @@ pub(super) fn routes() -> Routes {
             .reply::<api::Listing>()
     };
     Routes::new()
-        .get("/v1/buckets/{bucket}/entries", Need::Read, list, listed())
-        .get("/v1/buckets/{bucket}/entries/", Need::Read, list, listed())
-        .get("/v1/buckets/{bucket}/entries/{*path}", Need::Read, list, listed())
+        .get("/v1/buckets/{bucket}/entries", Need::ReadFiles, list, listed())
+        .get("/v1/buckets/{bucket}/entries/", Need::ReadFiles, list, listed())
+        .get("/v1/buckets/{bucket}/entries/{*path}", Need::ReadFiles, list, listed())
         .get(
             "/v1/buckets/{bucket}/files/{*path}",
-            Need::Read,
+            Need::ReadFiles,
             fetch,
             about_content("Fetch a file, compared with the ledger").query::<FetchQuery>(),
         )
         .put(
             "/v1/buckets/{bucket}/files/{*path}",
-            Need::Write,
+            Need::WriteFiles,
             Changes::Bucket,
             store,
             conditional("Store a file, and replace an existing one")
@@ -58,7 +58,7 @@ pub(super) fn routes() -> Routes {
         )
         .delete(
             "/v1/buckets/{bucket}/files/{*path}",
-            Need::Write,
+            Need::WriteFiles,
             Changes::Bucket,
             remove,
             conditional("Remove a file").query::<RemoveQuery>().reply::<api::Changed>(),
@@ -88,7 +88,7 @@ pub(super) fn routes() -> Routes {
                 .upload(BYTES)
                 .reply::<api::Repaired>(),
         )
-        .post("/v1/buckets/{bucket}/batch", Need::Write, Changes::Bucket, batch, about_batch())
+        .post("/v1/buckets/{bucket}/batch", Need::WriteFiles, Changes::Bucket, batch, about_batch())
         .post("/v1/keep", Need::Path, Changes::NoBucket, keep, about_keep())
         .post("/v1/buckets/{bucket}/repair", Need::Owner, Changes::LocalBucket, repair, about_repair())
         .post("/v1/buckets/{bucket}/repair/{*path}", Need::Owner, Changes::LocalBucket, repair, about_repair())
@@ -126,6 +126,7 @@ struct PastQuery {
 
 async fn list(
     State(node): State<Arc<Node>>,
+    caller: Caller,
     uri: Uri,
     QueryParams(query): QueryParams<ListQuery>,
     QueryParams(order): QueryParams<Order>,
@@ -134,15 +135,17 @@ async fn list(
     let mut reply = answer(move || {
         let (name, path) = target(&uri)?;
         let listing = match (&past.at, past.deleted) {
-            (None, false) => api::Listing::Present(node.list_ordered(&name, &path, &query, order)?),
+            (None, false) => api::Listing::Present(node.list_ordered(&caller, &name, &path, &query, order)?),
             (None, true) if past.recursive => api::Listing::Past(Box::new(
-                tree_at(&node, (&name, Scope::Saves(&path)), "now")?.list_deleted_files(&node, &path, &query, order)?,
+                tree_at(&node, &caller, (&name, Scope::Saves(&path)), "now")?
+                    .list_deleted_files(&node, &path, &query, order)?,
             )),
             (None, true) => api::Listing::Past(Box::new(
-                tree_at(&node, (&name, Scope::Saves(&path)), "now")?.list_deleted(&node, &path, &query, order)?,
+                tree_at(&node, &caller, (&name, Scope::Saves(&path)), "now")?
+                    .list_deleted(&node, &path, &query, order)?,
             )),
             (Some(when), false) => api::Listing::Past(Box::new(
-                tree_at(&node, (&name, Scope::of(&path)), when)?.list(&node, &path, &query, order)?,
+                tree_at(&node, &caller, (&name, Scope::of(&path)), when)?.list(&node, &path, &query, order)?,
             )),
             (Some(_), true) => return Err(Error::new(Kind::Usage, "deleted excludes at")),
         };
@@ -183,12 +186,13 @@ struct StoreQuery {
 
 async fn store(
     State(node): State<Arc<Node>>,
+    caller: Caller,
     uri: Uri,
     QueryParams(query): QueryParams<StoreQuery>,
     headers: HeaderMap,
     content: Body,
 ) -> Response {
-    let _place = match place().await {
+    let _place = match place(&caller).await {
         Ok(place) => place,
         Err(error) => return error.into_response(),
     };
@@ -210,7 +214,7 @@ async fn store(
             }
             node.expect_folders(&name, &path, query.existing)
         };
-        let put = || node.replace(&conditions(&headers), &expect_wanted, &name, &path, options, &mut upload);
+        let put = || node.replace(&caller, &conditions(&headers), &expect_wanted, (&name, &path), options, &mut upload);
         let stored = noted(&node, (&name, &headers, query.pending), put, |(stored, _)| {
             vec![(path.clone(), stored.txid.clone())]
         });
@@ -237,12 +241,13 @@ pub(super) struct FetchQuery {
 
 async fn fetch(
     State(node): State<Arc<Node>>,
+    caller: Caller,
     uri: Uri,
     QueryParams(query): QueryParams<FetchQuery>,
     headers: HeaderMap,
 ) -> Response {
     match target(&uri) {
-        Ok(target) => content_at(node, target, headers, query).await,
+        Ok(target) => content_at(node, caller, target, headers, query).await,
         Err(error) => error.into_response(),
     }
 }
@@ -250,6 +255,7 @@ async fn fetch(
 /// The content of a file, as it is or as it was.
 pub(super) async fn content_at(
     node: Arc<Node>,
+    caller: Caller,
     (name, path): (BucketName, BucketPath),
     headers: HeaderMap,
     FetchQuery { check_first, at }: FetchQuery,
@@ -259,7 +265,7 @@ pub(super) async fn content_at(
             blocking(move || {
                 content::past_reply(
                     &node,
-                    &tree_at(&node, (&name, Scope::of(&path)), &when)?,
+                    &tree_at(&node, &caller, (&name, Scope::of(&path)), &when)?,
                     &path,
                     &headers,
                     check_first,
@@ -267,7 +273,7 @@ pub(super) async fn content_at(
             })
             .await
         }
-        None => content::reply(node, name, path, &headers, check_first).await,
+        None => content::reply(node, &caller, name, path, &headers, check_first).await,
     };
     reply.unwrap_or_else(IntoResponse::into_response)
 }
@@ -282,6 +288,7 @@ struct RemoveQuery {
 
 async fn remove(
     State(node): State<Arc<Node>>,
+    caller: Caller,
     uri: Uri,
     QueryParams(query): QueryParams<RemoveQuery>,
     headers: HeaderMap,
@@ -290,9 +297,9 @@ async fn remove(
         let (name, path) = present_target(&uri)?;
         let remove = || {
             if !query.pending {
-                return node.remove_file(&conditions(&headers), &name, &path);
+                return node.remove_file(&caller, &conditions(&headers), &name, &path);
             }
-            let fate = node.remove_entry(&conditions(&headers), &name, &path)?;
+            let fate = node.remove_entry(&caller, &conditions(&headers), &name, &path)?;
             let (bucket, path) = (name.clone(), (&path).into());
             Ok((
                 api::Changed { v: api::V, txid: None, status: api::TxStatus::Pending, block: None, bucket, path },
@@ -319,10 +326,10 @@ fn about_batch() -> About {
         .reply::<api::BatchReply>()
 }
 
-async fn batch(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
+async fn batch(State(node): State<Arc<Node>>, caller: Caller, uri: Uri, sent: Sent) -> Response {
     answer(move || {
         let name = bucket_at(&uri, 2)?;
-        node.batch(&name, sent.json()?, &|path| dav::is_locked(&node, &name, path))
+        node.batch(&caller, &name, sent.json()?, &|path| dav::is_locked(&node, &name, path))
     })
     .await
 }
@@ -345,11 +352,11 @@ fn about_keep() -> About {
         .reply::<api::KeepReply>()
 }
 
-async fn keep(State(node): State<Arc<Node>>, sent: Sent) -> Response {
+async fn keep(State(node): State<Arc<Node>>, caller: Caller, sent: Sent) -> Response {
     answer(move || {
         let api::KeepRequest { paths } = sent.json()?;
         let files: Vec<PathBuf> = paths.iter().map(|path| OsString::from_vec(path.bytes()).into()).collect();
-        Ok(api::Warned::new(api::KeepReply { v: api::V }, node.guard_local_files(&files)?))
+        Ok(api::Warned::new(api::KeepReply { v: api::V }, node.guard_local_files(&caller, &files)?))
     })
     .await
 }
@@ -380,8 +387,14 @@ async fn accept_many(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap
     .await
 }
 
-async fn restore(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap, content: Body) -> Response {
-    let _place = match place().await {
+async fn restore(
+    State(node): State<Arc<Node>>,
+    caller: Caller,
+    uri: Uri,
+    headers: HeaderMap,
+    content: Body,
+) -> Response {
+    let _place = match place(&caller).await {
         Ok(place) => place,
         Err(error) => return error.into_response(),
     };

@@ -4,13 +4,14 @@ use crate::api;
 use crate::api::{IntegrityLine, Replayed, VerifyLine, lines};
 use crate::error::Result;
 use crate::features::offsite::{ErasedIn, Offsite};
-use crate::http::access::{Access, Need};
+use crate::http::access::{Caller, Need};
 use crate::http::auth::{NotOwner, Owner};
 use crate::http::behind::wait_for_queued;
 use crate::http::body::QueryParams;
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::{answer, bucket_at, rest_of, segment};
 use crate::name::{BucketName, bucket_path};
+use crate::node::access::Action;
 use crate::node::chain::notes::Notes;
 use crate::node::copies::Copies;
 use crate::node::{LogQuery, Node, SearchQuery};
@@ -31,8 +32,8 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 pub(super) fn routes() -> Routes {
     Routes::new()
         .get("/v1/log", Need::Read, log, logged())
-        .get("/v1/buckets/{bucket}/log", Need::Read, log, logged())
-        .get("/v1/buckets/{bucket}/log/{*path}", Need::Read, log, logged())
+        .get("/v1/buckets/{bucket}/log", Need::ReadFiles, log, logged())
+        .get("/v1/buckets/{bucket}/log/{*path}", Need::ReadFiles, log, logged())
         .get("/v1/verify", Need::Owner, verify_bytes, verified())
         .get("/v1/buckets/{bucket}/verify", Need::Read, verify_bytes, verified())
         .get("/v1/buckets/{bucket}/verify/{*path}", Need::Read, verify_bytes, verified())
@@ -45,7 +46,7 @@ pub(super) fn routes() -> Routes {
         )
         .post(
             "/v1/buckets/{bucket}/verify/{*path}",
-            Need::Read,
+            Need::ReadFiles,
             Changes::LocalBucket,
             check_one,
             about("Compare a path with the ledger, and keep the result").reply::<api::Findings>(),
@@ -112,6 +113,7 @@ struct EventsQuery {
 
 async fn log(
     State(node): State<Arc<Node>>,
+    caller: Caller,
     uri: Uri,
     QueryParams(query): QueryParams<LogQuery>,
     QueryParams(EventsQuery { events }): QueryParams<EventsQuery>,
@@ -123,7 +125,7 @@ async fn log(
             let behind = wait_for_queued(&node, scope.clone()).await;
             let reply = lines::lines(move |lines| {
                 let scope = scope.as_ref().map(|(name, path)| (name, path));
-                node.log(scope, (query, events), lines)
+                node.log(&caller, scope, (query, events), lines)
             });
             (behind, reply).into_response()
         }
@@ -175,11 +177,14 @@ async fn check_all(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     .await
 }
 
-async fn check_one(State(node): State<Arc<Node>>, uri: Uri) -> Response {
+async fn check_one(State(node): State<Arc<Node>>, caller: Caller, uri: Uri) -> Response {
     answer(move || {
         let (name, path) = (existing(&node, &uri)?, bucket_path(&rest_of(&uri, 4))?);
+        node.check_access(&caller, &name, &path, Action::Read)?;
         verify::run(&node, Some((&name, &path)), Tell::default(), &mut |_| ControlFlow::Continue(()))?;
-        Ok(node.findings(&name))
+        let mut findings = node.findings(&name);
+        findings.findings.retain(|finding| !caller.has_account() || finding.path.bytes() == path.as_bytes());
+        Ok(findings)
     })
     .await
 }
@@ -266,27 +271,27 @@ struct LooseQuery {
 }
 
 async fn search(
-    access: Access,
+    caller: Caller,
     State(node): State<Arc<Node>>,
     QueryParams(query): QueryParams<SearchQuery>,
     QueryParams(LooseQuery { loose }): QueryParams<LooseQuery>,
 ) -> Result<Response> {
     let bucket = query.bucket.as_deref().map(BucketName::new).transpose()?;
     if let Some(name) = &bucket {
-        access.require(Need::Read, Some(name))?;
+        caller.require(&node, Need::ReadFiles, Some(name))?;
     }
     node.check_search(&query, loose)?;
     let behind = wait_for_queued(&node, bucket.map(|name| (name, BucketPath::ROOT))).await;
 
-    if query.bucket.is_some() || !access.is_filtered() {
-        return Ok((behind, lines::lines(move |lines| node.search(&query, loose, lines))).into_response());
+    if query.bucket.is_some() || !caller.is_filtered() {
+        return Ok((behind, lines::lines(move |lines| node.search(&caller, &query, loose, lines))).into_response());
     }
     let reply = lines::lines(move |lines| {
         let mut result = Ok(());
-        for name in node.bucket_names().into_iter().filter(|name| access.can_read(name)) {
+        for name in node.bucket_names().into_iter().filter(|name| caller.can_read(&node, name)) {
             let in_one = SearchQuery { pattern: query.pattern.clone(), bucket: Some(name.to_string()) };
             // A locked bucket is named after the matches of the others.
-            result = result.and(node.search(&in_one, loose, lines));
+            result = result.and(node.search(&caller, &in_one, loose, lines));
         }
         result
     });

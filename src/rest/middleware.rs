@@ -1,14 +1,12 @@
 //! The checks that every request passes before its route: whether the client is allowed, and whether the node still answers.
 
-use crate::api::{Actor, UserRole};
 use crate::error::{Error, Kind};
 use crate::features::{dav, sites};
-use crate::http::access::{Access, Need};
+use crate::http::access::{self, Caller, Need};
 use crate::http::auth::Guard;
 use crate::http::body;
-use crate::http::caller::Process;
+use crate::http::remote::Process;
 use crate::node::Node;
-use crate::{acting, who};
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::{Method, header};
@@ -24,7 +22,7 @@ struct Public {
     service: &'static str,
 }
 
-/// The routes without checks.
+/// The routes for `node.sock`, and for a command that is the node itself.
 pub(super) fn private(routes: Router<Arc<Node>>, node: Arc<Node>) -> Router {
     routes.layer(from_fn_with_state(Arc::clone(&node), pass_command)).with_state(node)
 }
@@ -37,32 +35,28 @@ pub(super) fn public(routes: Router<Arc<Node>>, node: Arc<Node>, guard: Arc<Guar
     routes.layer(from_fn_with_state(public, check)).with_state(node)
 }
 
-async fn check(State(public): State<Arc<Public>>, mut request: Request, next: Next) -> Response {
+async fn check(State(public): State<Arc<Public>>, request: Request, next: Next) -> Response {
     let Public { node, guard, service } = &*public;
     // The host decides first, so that no site reaches a route of the node.
     if *service == "rest"
         && let Some(name) = guard.site(request.headers())
     {
-        if let Some(refusal) = guard.login(node, &mut request) {
-            return refusal;
-        }
-        return match Access::of(request.extensions()).require(Need::Read, None) {
-            Err(error) => error.into_response(),
-            Ok(()) => site(Arc::clone(node), Some(name), request).await,
+        return match guard.login(&request, "rest").map(|caller| caller.require(node, Need::Read, None)) {
+            Err(refusal) => *refusal,
+            Ok(Err(error)) => error.into_response(),
+            Ok(Ok(())) => site(Arc::clone(node), Some(name), request).await,
         };
     }
     let (start, method) = (Instant::now(), request.method().clone());
-    let reply = match guard.refusal(node, &mut request) {
-        Some(refusal) => {
+    let via = if dav::is_dav(request.uri().path()) { "dav" } else { "rest" };
+    let reply = match guard.check(&request, via) {
+        Err(refusal) => {
             body::discard(request).await;
-            refusal
+            *refusal
         }
-        None => {
-            let via = if dav::is_dav(request.uri().path()) { "dav" } else { "rest" };
-            let client = needs_client(&request).then(|| guard.client(&request, via));
-            let access = Access::of(request.extensions());
-            let request = access.watch_upload(body::paced(request));
-            access.watch(pass(node, client, request, next).await)
+        Ok(caller) => {
+            let request = access::watch_upload(node, &caller, body::paced(request));
+            access::watch(node, &caller, pass(node, &caller, request, next).await)
         }
     };
     node.counters().answered(service, method.as_str(), reply.status().as_u16(), start.elapsed());
@@ -77,21 +71,18 @@ pub(super) async fn site(node: Arc<Node>, name: Option<String>, request: Request
     reply
 }
 
-/// Whether the client of a request is looked up: if it has limits, may lead to a transaction, or reads the owner's secrets.
-fn needs_client(request: &Request) -> bool {
-    let path = request.uri().path();
-    let has_limits = Access::of(request.extensions()).role().is_some_and(|role| role != UserRole::Owner);
-    has_limits || !request.method().is_safe() || path.split('/').nth(4) == Some("export") || path == "/v1/alerts"
+/// Whether the ledger names the caller for what a request records. A reader is not the author of the outside edits that it finds.
+fn is_attributed(request: &Request) -> bool {
+    !request.method().is_safe() || request.uri().path().split('/').nth(4) == Some("export")
 }
 
 async fn pass_command(State(node): State<Arc<Node>>, request: Request, next: Next) -> Response {
-    let process = request.extensions().get::<Process>().copied();
-    let client = needs_client(&request).then(|| process.unwrap_or_else(Process::own).actor());
-    pass(&node, client, request, next).await
+    let process = request.extensions().get::<Process>().copied().unwrap_or_else(Process::own);
+    pass(&node, &process.caller(), request, next).await
 }
 
-/// Serve a request for its client. Refuse it while the node stops, so that the client asks the next node.
-async fn pass(node: &Node, client: Option<Actor>, mut request: Request, next: Next) -> Response {
+/// Serve a request for its caller. Refuse it while the node stops, so that the client asks the next node.
+async fn pass(node: &Node, caller: &Caller, mut request: Request, next: Next) -> Response {
     if node.is_stopping() {
         return Error::new(Kind::Stopping, "the node is stopping").into_response();
     }
@@ -99,8 +90,6 @@ async fn pass(node: &Node, client: Option<Actor>, mut request: Request, next: Ne
     if request.method() == Method::HEAD {
         request.headers_mut().remove(header::RANGE);
     }
-    let Some(client) = client else { return next.run(request).await };
-    let actors = who::client(&client);
-    request.extensions_mut().insert(client);
-    acting::scope(actors, next.run(request)).await
+    request.extensions_mut().insert(caller.clone());
+    if is_attributed(&request) { caller.attributing(next.run(request)).await } else { next.run(request).await }
 }

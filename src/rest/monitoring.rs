@@ -2,14 +2,12 @@
 
 use crate::api;
 use crate::features::health::Health;
-use crate::http::access::Need;
-use crate::http::auth::Stranger;
+use crate::http::access::{Caller, Need};
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{blocking, json};
 use crate::node::{Node, WantedMounts};
 use crate::{metrics, trace};
-use axum::Extension;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -20,7 +18,7 @@ pub(super) fn routes() -> Routes {
     Routes::new()
         .get("/healthz", Need::Any, healthz, about("Whether the process answers").media("text/plain"))
         .get("/readyz", Need::Any, readyz, about("Whether the node accepts writes").media("text/plain"))
-        .get("/metrics", Need::Monitor, scrape, about("Metrics for Prometheus").media(metrics::MEDIA_TYPE))
+        .get("/metrics", Need::Metrics, scrape, about("Metrics for Prometheus").media(metrics::MEDIA_TYPE))
         .get("/v1/trace", Need::Owner, filter, about("The log level").reply::<api::Trace>())
         .put("/v1/trace", Need::Owner, Changes::NoBucket, set_filter, set)
 }
@@ -31,17 +29,18 @@ async fn healthz() -> &'static str {
 }
 
 /// The node accepts writes, its mounts answer, and those that are wanted are there.
-async fn readyz(State(node): State<Arc<Node>>, stranger: Option<Extension<Stranger>>) -> Response {
+async fn readyz(State(node): State<Arc<Node>>, caller: Caller) -> Response {
+    let may_know_why = caller.allows(&node, Need::Monitor, None);
     match blocking(move || Ok(node.problem().or_else(|| WantedMounts::of(&node).problem()))).await {
         Ok(None) => "ready\n".into_response(),
-        Ok(Some(_)) if stranger.is_some() => (StatusCode::SERVICE_UNAVAILABLE, "not ready\n").into_response(),
+        Ok(Some(_)) if !may_know_why => (StatusCode::SERVICE_UNAVAILABLE, "not ready\n").into_response(),
         Ok(Some(problem)) => (StatusCode::SERVICE_UNAVAILABLE, format!("{problem}\n")).into_response(),
         Err(error) => error.into_response(),
     }
 }
 
-async fn scrape(State(node): State<Arc<Node>>) -> Response {
-    match blocking(move || metrics::text(&node, Health::of(&node).status()?)).await {
+async fn scrape(State(node): State<Arc<Node>>, caller: Caller) -> Response {
+    match blocking(move || metrics::text(&node, Health::of(&node).status(&caller)?)).await {
         Ok(text) => ([(header::CONTENT_TYPE, metrics::MEDIA_TYPE)], text).into_response(),
         Err(error) => error.into_response(),
     }

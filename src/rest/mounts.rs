@@ -2,7 +2,7 @@
 
 use crate::api;
 use crate::error::{Error, Kind};
-use crate::http::access::{Access, Need};
+use crate::http::access::{Caller, Need};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, bucket_at, json};
@@ -76,7 +76,7 @@ async fn accept_backing(
 }
 
 async fn mount(
-    access: Access,
+    caller: Caller,
     State(node): State<Arc<Node>>,
     uri: Uri,
     QueryParams(query): QueryParams<MountQuery>,
@@ -91,7 +91,7 @@ async fn mount(
     }
     answer(move || {
         let name = bucket_at(&uri, 2)?;
-        access.require_for_paths(&[&request.mountpoint, &request.passfile])?;
+        caller.require_for_paths(&node, &[&request.mountpoint, &request.passfile])?;
         let mounts = WantedMounts::of(&node);
         let mounted = match query.wanted_by {
             _ if query.at_start => mounts.add(&name, &request)?,

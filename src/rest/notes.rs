@@ -2,7 +2,7 @@
 
 use crate::api::{self, NOTE_FIELD};
 use crate::error::{Error, Kind, Result};
-use crate::http::access::Need;
+use crate::http::access::{Caller, Need};
 use crate::http::body::Sent;
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::{answer, target};
@@ -16,9 +16,9 @@ use std::sync::Arc;
 
 pub(super) fn routes() -> Routes {
     let noting = || about("Say why a change was made").body::<api::NewNote>().reply::<api::Changed>();
-    Routes::new().post("/v1/buckets/{bucket}/notes", Need::Write, Changes::Bucket, add, noting()).post(
+    Routes::new().post("/v1/buckets/{bucket}/notes", Need::WriteFiles, Changes::Bucket, add, noting()).post(
         "/v1/buckets/{bucket}/notes/{*path}",
-        Need::Write,
+        Need::WriteFiles,
         Changes::Bucket,
         add,
         noting(),
@@ -30,10 +30,10 @@ pub(super) fn with_note(about: About) -> About {
     about.field("Wizefs-Note", "one line in UTF-8 that says why; it is recorded as a note")
 }
 
-async fn add(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
+async fn add(State(node): State<Arc<Node>>, caller: Caller, uri: Uri, sent: Sent) -> Response {
     answer(move || {
         let ((name, path), api::NewNote { text, txid }) = (target(&uri)?, sent.json()?);
-        let noted = Notes::of(&node).add(&name, (path, txid), &text)?;
+        let noted = Notes::of(&node).add(&caller, &name, (path, txid), &text)?;
         let pending = api::unless_final(noted.block);
         Ok(api::Warned::plain(noted).listing(pending))
     })

@@ -3,7 +3,7 @@
 
 use crate::api::{self, Working, lines};
 use crate::error::{Error, Kind, Result};
-use crate::http::access::{Access, Need};
+use crate::http::access::{Caller, Need};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::{answer, blocking, bucket_at, segment, target};
@@ -24,7 +24,7 @@ pub(super) fn routes() -> Routes {
     Routes::new()
         .get(
             "/v1/buckets/{bucket}/moment",
-            Need::Read,
+            Need::ReadFiles,
             moment,
             about("The moment that a WHEN means; lines of progress come first while the history is indexed")
                 .query::<MomentQuery>()
@@ -33,12 +33,12 @@ pub(super) fn routes() -> Routes {
         )
         .get(
             "/v1/buckets/{bucket}/versions/{*path}",
-            Need::Read,
+            Need::ReadFiles,
             versions,
             about("The versions of a file, newest first").query::<VersionsQuery>().lines::<api::VersionLine>(),
         )
-        .get("/v1/buckets/{bucket}/diff", Need::Read, diff, compared())
-        .get("/v1/buckets/{bucket}/diff/{*path}", Need::Read, diff, compared())
+        .get("/v1/buckets/{bucket}/diff", Need::ReadFiles, diff, compared())
+        .get("/v1/buckets/{bucket}/diff/{*path}", Need::ReadFiles, diff, compared())
         .get(
             "/v1/buckets/{bucket}/mounts",
             Need::Owner,
@@ -86,8 +86,8 @@ fn compared() -> About {
 }
 
 /// The bucket at WHEN, for a reply that cannot show progress.
-pub(super) fn tree_at(node: &Node, bucket: (&BucketName, Scope<'_>), when: &str) -> Result<PastTree> {
-    PastTree::at(node, bucket, when, &mut unwatched)
+pub(super) fn tree_at(node: &Node, caller: &Caller, bucket: (&BucketName, Scope<'_>), when: &str) -> Result<PastTree> {
+    PastTree::at(node, caller, bucket, when, &mut unwatched)
 }
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -107,6 +107,7 @@ struct SinceQuery {
 
 async fn moment(
     State(node): State<Arc<Node>>,
+    caller: Caller,
     uri: Uri,
     QueryParams(query): QueryParams<MomentQuery>,
     QueryParams(SinceQuery { since, path }): QueryParams<SinceQuery>,
@@ -116,7 +117,7 @@ async fn moment(
         let path = path.map(|path| bucket_path(path.as_bytes())).transpose()?;
         let scope = path.as_ref().map_or(Scope::Snapshot, Scope::Saves);
         let name = bucket_at(&uri, 2)?;
-        let moment = locate(&node, (&name, scope), &query.at, &mut |progress| watch(progress))?.moment;
+        let moment = locate(&node, &caller, (&name, scope), &query.at, &mut |progress| watch(progress))?.moment;
         let warnings = moment.warnings(&name);
         Ok(api::Warned::plain(moment).listing(warnings))
     })
@@ -130,23 +131,27 @@ struct VersionsQuery {
     n: Option<usize>,
 }
 
-async fn versions(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<VersionsQuery>) -> Response {
-    let checker = Arc::clone(&node);
+async fn versions(
+    State(node): State<Arc<Node>>,
+    caller: Caller,
+    uri: Uri,
+    QueryParams(query): QueryParams<VersionsQuery>,
+) -> Response {
+    let (checker, asker) = (Arc::clone(&node), caller.clone());
     // A file without versions gets the status of its error.
     let check = move || {
         let (name, path) = target(&uri)?;
-        versions_of(&checker, &name, &path, &mut |_| Ok(ControlFlow::Break(()))).map(|()| (name, path))
+        versions_of(&checker, &asker, &name, &path, &mut |_| Ok(ControlFlow::Break(()))).map(|()| (name, path))
     };
     let (name, path) = match blocking(check).await {
         Ok(target) => target,
         Err(error) => return error.into_response(),
     };
     lines::lines(move |lines| {
-        let mut names = Names::default();
+        let mut names = Names::new(&caller);
         let mut left = query.n.unwrap_or(usize::MAX);
-        versions_of(&node, &name, &path, &mut |Version {
-                                                   logged, is_kept, is_present, is_partial, is_damaged, ..
-                                               }| {
+        versions_of(&node, &caller, &name, &path, &mut |version| {
+            let Version { logged, is_kept, is_present, is_partial, is_damaged, .. } = version;
             let Some(fewer) = left.checked_sub(1) else { return Ok(ControlFlow::Break(())) };
             left = fewer;
             let block_time = node.deviating_block_time(&logged)?;
@@ -169,12 +174,17 @@ struct DiffQuery {
     to: Option<String>,
 }
 
-async fn diff(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<DiffQuery>) -> Response {
+async fn diff(
+    State(node): State<Arc<Node>>,
+    caller: Caller,
+    uri: Uri,
+    QueryParams(query): QueryParams<DiffQuery>,
+) -> Response {
     let finder = Arc::clone(&node);
     let find = move || {
         let (name, path) = target(&uri)?;
-        let old = tree_at(&finder, (&name, Scope::of(&path)), &query.from)?;
-        let new = tree_at(&finder, (&name, Scope::of(&path)), query.to.as_deref().unwrap_or("now"))?;
+        let old = tree_at(&finder, &caller, (&name, Scope::of(&path)), &query.from)?;
+        let new = tree_at(&finder, &caller, (&name, Scope::of(&path)), query.to.as_deref().unwrap_or("now"))?;
         Diff::of(old, new, &finder, &path)
     };
     match blocking(find).await {
@@ -197,9 +207,9 @@ async fn mounts(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     .await
 }
 
-fn mount_request(access: &Access, sent: &Sent) -> Result<api::MountRequest> {
+fn mount_request(node: &Node, caller: &Caller, sent: &Sent) -> Result<api::MountRequest> {
     let request: api::MountRequest = sent.json()?;
-    access.require_for_paths(&[&request.mountpoint, &request.passfile])?;
+    caller.require_for_paths(node, &[&request.mountpoint, &request.passfile])?;
     if request.mountpoint.as_ref().is_some_and(|path| !path.is_absolute()) {
         return Err(Error::new(Kind::Mountpoint, "the mountpoint must be an absolute path"));
     }
@@ -207,7 +217,7 @@ fn mount_request(access: &Access, sent: &Sent) -> Result<api::MountRequest> {
 }
 
 async fn mount(
-    access: Access,
+    caller: Caller,
     State(node): State<Arc<Node>>,
     uri: Uri,
     QueryParams(query): QueryParams<MomentQuery>,
@@ -215,7 +225,7 @@ async fn mount(
 ) -> Response {
     answer(move || {
         PastMounts::of(&node)
-            .mount(&bucket_at(&uri, 2)?, &query.at, &mount_request(&access, &sent)?)
+            .mount(&bucket_at(&uri, 2)?, &query.at, &mount_request(&node, &caller, &sent)?)
             .map(api::Warned::of)
     })
     .await
@@ -229,14 +239,14 @@ struct HistoryQuery {
 }
 
 async fn mount_history(
-    access: Access,
+    caller: Caller,
     State(node): State<Arc<Node>>,
     uri: Uri,
     QueryParams(query): QueryParams<HistoryQuery>,
     sent: Sent,
 ) -> Response {
     answer(move || {
-        HistoryMounts::of(&node).mount(&bucket_at(&uri, 2)?, &mount_request(&access, &sent)?, query.at_start)
+        HistoryMounts::of(&node).mount(&bucket_at(&uri, 2)?, &mount_request(&node, &caller, &sent)?, query.at_start)
     })
     .await
 }

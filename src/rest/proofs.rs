@@ -4,11 +4,12 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::features::evidence::{self, Anchor};
 use crate::features::witnesses::Witnesses;
-use crate::http::access::Need;
+use crate::http::access::{Caller, Need};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, segment, target};
 use crate::name::BucketName;
+use crate::node::access::Action;
 use crate::node::chain::history::Names;
 use crate::node::chain::proofs::ProofRequest;
 use crate::node::past::{PastProof, PastTree, Pending, Scope};
@@ -16,13 +17,15 @@ use crate::node::versions::unwatched;
 use crate::node::{Node, errors};
 use crate::proof_check::dated_part;
 use crate::text_file;
+use axum::body::{Body, Bytes};
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
+use std::convert::Infallible;
 use std::sync::Arc;
 use utoipa::IntoParams;
-use wizefs_fs::BucketPath;
+use wizefs_fs::{BucketPath, PIECE_BYTES};
 use wizefs_ledger::{Bundle, Checkpoint};
 
 /// The number of hashes in a full tile.
@@ -34,7 +37,7 @@ pub(super) fn routes() -> Routes {
     Routes::new()
         .get(
             "/v1/buckets/{bucket}/proof/{*path}",
-            Need::Read,
+            Need::ReadFiles,
             prove,
             about("A C2SP tlog-proof of the present content, or of an earlier one")
                 .query::<ProofQuery>()
@@ -42,7 +45,7 @@ pub(super) fn routes() -> Routes {
         )
         .get(
             "/v1/buckets/{bucket}/slice/{*path}",
-            Need::Read,
+            Need::ReadFiles,
             slice,
             about("A bao slice of some bytes").query::<Range>().media(BYTES),
         )
@@ -80,17 +83,29 @@ struct ProofQuery {
     anchor: Option<bool>,
 }
 
-fn final_tree(node: &Node, name: &BucketName, path: &BucketPath, when: &str) -> Result<PastTree> {
-    PastTree::final_at(node, (name, Scope::of(path)), (when, Pending::Refused), &mut unwatched)?.unlocked(node)
+fn final_tree(node: &Node, caller: &Caller, name: &BucketName, path: &BucketPath, when: &str) -> Result<PastTree> {
+    PastTree::final_at(node, caller, (name, Scope::of(path)), (when, Pending::Refused), &mut unwatched)?.unlocked(node)
 }
 
-async fn prove(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<ProofQuery>) -> Response {
+async fn prove(
+    State(node): State<Arc<Node>>,
+    caller: Caller,
+    uri: Uri,
+    QueryParams(query): QueryParams<ProofQuery>,
+) -> Response {
     let ProofQuery { state, open, first, at, anchor } = query;
     answer(move || {
         let request = ProofRequest { state, open, first, newest: Witnesses::of(&node).are_used()? };
         let (name, path) = target(&uri)?;
+        // The proof of a removal or an absence names entries whose permissions are unknown.
+        if at.is_none() && caller.has_account() {
+            node.entry_at(&caller, &name, &path)?;
+            node.check_access(&caller, &name, &path, Action::Read)?;
+        }
         let mut dated = match at {
-            Some(when) => PastProof::of(&node, &final_tree(&node, &name, &path, &when)?, &path).answer(request),
+            Some(when) => {
+                PastProof::of(&node, &final_tree(&node, &caller, &name, &path, &when)?, &path).answer(request)
+            }
             None => request.answer(&node, &name, &path),
         }?;
         let api::Proof { proof, state, .. } = &mut dated;
@@ -116,20 +131,37 @@ struct Range {
     at: Option<String>,
 }
 
-async fn slice(State(node): State<Arc<Node>>, uri: Uri, QueryParams(range): QueryParams<Range>) -> Response {
+async fn slice(
+    State(node): State<Arc<Node>>,
+    caller: Caller,
+    uri: Uri,
+    QueryParams(range): QueryParams<Range>,
+) -> Response {
     let made = blocking(move || {
         let (name, path) = target(&uri)?;
         match range.at {
-            Some(when) => {
-                PastProof::of(&node, &final_tree(&node, &name, &path, &when)?, &path).slice(range.first, range.last)
+            Some(when) => PastProof::of(&node, &final_tree(&node, &caller, &name, &path, &when)?, &path)
+                .slice(range.first, range.last),
+            None => {
+                node.check_access(&caller, &name, &path, Action::Read)?;
+                node.slice(&name, &path, range.first, range.last)
             }
-            None => node.slice(&name, &path, range.first, range.last),
         }
     });
     match made.await {
-        Ok(bytes) => ([(header::CONTENT_TYPE, "application/octet-stream")], bytes).into_response(),
+        Ok(bytes) => {
+            let fields = [(header::CONTENT_TYPE, BYTES.to_owned()), (header::CONTENT_LENGTH, bytes.len().to_string())];
+            (fields, in_pieces(bytes.into())).into_response()
+        }
         Err(error) => error.into_response(),
     }
+}
+
+/// A body that can end early, when the token of its caller changes.
+fn in_pieces(bytes: Bytes) -> Body {
+    let starts = (0..bytes.len()).step_by(PIECE_BYTES);
+    let pieces = starts.map(move |start| Ok::<_, Infallible>(bytes.slice(start..bytes.len().min(start + PIECE_BYTES))));
+    Body::from_stream(futures_util::stream::iter(pieces))
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -168,10 +200,15 @@ async fn checkpoint(State(node): State<Arc<Node>>) -> Response {
     ([(header::CACHE_CONTROL, "no-cache")], reply).into_response()
 }
 
-async fn tile(State(node): State<Arc<Node>>, uri: Uri, Path((level, number)): Path<(String, String)>) -> Response {
+async fn tile(
+    State(node): State<Arc<Node>>,
+    caller: Caller,
+    uri: Uri,
+    Path((level, number)): Path<(String, String)>,
+) -> Response {
     let path = uri.path();
     let Some((number, width)) = place(&number) else { return StatusCode::NOT_FOUND.into_response() };
-    let found = blocking(move || hashes_or_entries(&node, &level, number, width)).await;
+    let found = blocking(move || hashes_or_entries(&node, &caller, &level, number, width)).await;
     // More entries of the bundle may be erased later.
     let lasts = if path.contains("/remaining/") { "no-cache" } else { "private, max-age=31536000, immutable" };
     let head = [(header::CONTENT_TYPE, "application/octet-stream"), (header::CACHE_CONTROL, lasts)];
@@ -194,7 +231,7 @@ enum Tile {
     Erased(u64),
 }
 
-fn hashes_or_entries(node: &Node, level: &str, number: u64, width: usize) -> Result<Option<Tile>> {
+fn hashes_or_entries(node: &Node, caller: &Caller, level: &str, number: u64, width: usize) -> Result<Option<Tile>> {
     let bundle = match level {
         "entries" => Some(node.ledger().bundle(number, width)),
         "remaining" => Some(node.ledger().remaining(number, width)),
@@ -205,7 +242,7 @@ fn hashes_or_entries(node: &Node, level: &str, number: u64, width: usize) -> Res
             Bundle::Absent => None,
             Bundle::Erased { index } => Some(Tile::Erased(index)),
             Bundle::Entries(bytes) => {
-                expect_no_mail(node, number, width)?;
+                expect_no_mail(node, caller, number, width)?;
                 Some(Tile::Bytes(bytes))
             }
         });
@@ -215,11 +252,11 @@ fn hashes_or_entries(node: &Node, level: &str, number: u64, width: usize) -> Res
 }
 
 /// Refuse a bundle that would tell the client the names of contacts. No other bytes have the hashes of its entries.
-fn expect_no_mail(node: &Node, number: u64, width: usize) -> Result<()> {
-    if !crate::who::is_kept_from_mail() {
+fn expect_no_mail(node: &Node, caller: &Caller, number: u64, width: usize) -> Result<()> {
+    if !caller.is_kept_from_mail() {
         return Ok(());
     }
-    let (first, mut names) = (number * FULL as u64, Names::default());
+    let (first, mut names) = (number * FULL as u64, Names::new(caller));
     for index in first..first + width as u64 {
         let Some(logged) = node.ledger().transaction_at(index).map_err(errors::ledger)? else { continue };
         if names.is_withheld(node, &logged)? {

@@ -2,7 +2,7 @@
 
 use crate::api::{self, RestoreLine, RestoreQuery, lines};
 use crate::error::Result;
-use crate::http::access::Need;
+use crate::http::access::{Caller, Need};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::target;
@@ -17,8 +17,8 @@ use wizefs_fs::BucketPath;
 
 pub(super) fn routes() -> Routes {
     Routes::new()
-        .post("/v1/buckets/{bucket}/restore", Need::Write, Changes::Bucket, restore, about_restore())
-        .post("/v1/buckets/{bucket}/restore/{*path}", Need::Write, Changes::Bucket, restore, about_restore())
+        .post("/v1/buckets/{bucket}/restore", Need::WriteFiles, Changes::Bucket, restore, about_restore())
+        .post("/v1/buckets/{bucket}/restore/{*path}", Need::WriteFiles, Changes::Bucket, restore, about_restore())
         .get("/v1/buckets/{bucket}/tree", Need::Read, tree, about_tree())
         .get("/v1/buckets/{bucket}/tree/{*path}", Need::Read, tree, about_tree())
 }
@@ -43,6 +43,7 @@ fn chosen(query: &RestoreQuery, sent: &Sent) -> Result<Vec<BucketPath>> {
 /// If the client disconnects, the restore stops.
 async fn restore(
     State(node): State<Arc<Node>>,
+    caller: Caller,
     uri: Uri,
     QueryParams(query): QueryParams<RestoreQuery>,
     sent: Sent,
@@ -50,10 +51,11 @@ async fn restore(
     match target(&uri).and_then(|target| Ok((target, chosen(&query, &sent)?, query.checked()?))) {
         Ok(((name, path), chosen, query)) => lines::lines(move |lines| {
             let result =
-                Restore { node: &node, name: &name, path: &path, query: &query, chosen: &chosen }.run(&mut |line| {
-                    lines.line(&line)?;
-                    lines.flush()
-                })?;
+                Restore { node: &node, caller: &caller, name: &name, path: &path, query: &query, chosen: &chosen }
+                    .run(&mut |line| {
+                        lines.line(&line)?;
+                        lines.flush()
+                    })?;
             // The changes are made, even if nobody reads the last line.
             let _gone = lines.line(&api::Warned::of(result));
             Ok(())
@@ -62,12 +64,21 @@ async fn restore(
     }
 }
 
-async fn tree(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<api::TreeQuery>) -> Response {
+async fn tree(
+    State(node): State<Arc<Node>>,
+    caller: Caller,
+    uri: Uri,
+    QueryParams(query): QueryParams<api::TreeQuery>,
+) -> Response {
     let api::TreeQuery { at, exact, links, force, dry_run } = query;
     let query = RestoreQuery { at, exact, force, dry_run, ..RestoreQuery::default() };
     match target(&uri) {
         Ok((name, path)) => lines::mixed(move |lines| {
-            Export::send(&Restore { node: &node, name: &name, path: &path, query: &query, chosen: &[] }, links, lines)
+            Export::send(
+                &Restore { node: &node, caller: &caller, name: &name, path: &path, query: &query, chosen: &[] },
+                links,
+                lines,
+            )
         }),
         Err(error) => error.into_response(),
     }

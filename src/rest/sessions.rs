@@ -2,13 +2,13 @@
 
 use crate::api;
 use crate::error::{Error, Kind, Result};
-use crate::http::access::{Access, Need};
+use crate::http::access::{Caller, Need};
 use crate::http::auth::bearer;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
+use crate::http::remote::Remote;
 use crate::http::{download_results, json, segment};
 use crate::name::bucket_path;
-use crate::node::past::Scope;
 use crate::node::{Download, Node};
 use crate::rest::files::{self, FetchQuery};
 use axum::extract::{Extension, State};
@@ -17,7 +17,6 @@ use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use std::sync::Arc;
-use wizefs_fs::BucketPath;
 
 pub(super) fn routes() -> Routes {
     let open = about("Open a session with a ticket").body::<api::OpenSession>().reply::<api::Session>();
@@ -65,8 +64,8 @@ fn reply<T: serde::Serialize>(made: Result<T>) -> Response {
     made.map_or_else(IntoResponse::into_response, |value| json(&value))
 }
 
-async fn ticket(State(node): State<Arc<Node>>, Extension(opener): Extension<api::Actor>) -> Response {
-    reply(node.sessions().ticket(opener).map(|ticket| api::Ticket { v: api::V, ticket }))
+async fn ticket(State(node): State<Arc<Node>>, caller: Caller) -> Response {
+    reply(node.sessions().ticket(caller.actor().clone()).map(|ticket| api::Ticket { v: api::V, ticket }))
 }
 
 async fn end(State(node): State<Arc<Node>>) -> Response {
@@ -77,7 +76,12 @@ async fn end_own(State(node): State<Arc<Node>>, headers: HeaderMap) -> Response 
     json(&api::SessionsEnded { v: api::V, ended: node.sessions().end(bearer(&headers).as_bytes()) })
 }
 
-async fn begin(State(node): State<Arc<Node>>, sent: Sent) -> Response {
+async fn begin(
+    State(node): State<Arc<Node>>,
+    caller: Caller,
+    remote: Option<Extension<Arc<Remote>>>,
+    sent: Sent,
+) -> Response {
     let sessions = node.sessions();
     reply(sent.json().and_then(|asked: api::OpenSession| {
         if asked.end_all && sessions.was_used(&asked.ticket) {
@@ -87,25 +91,23 @@ async fn begin(State(node): State<Arc<Node>>, sent: Sent) -> Response {
             }
             return Ok(api::Session { v: api::V, token: None });
         }
-        sessions.open(&asked.ticket).map(|token| api::Session { v: api::V, token: Some(token) })
+        let may_use = |asker: &api::Actor| {
+            caller.is_owner() || remote.as_ref().is_some_and(|remote| remote.may_use_link_of(asker))
+        };
+        sessions.open(&asked.ticket, &may_use).map(|token| api::Session { v: api::V, token: Some(token) })
     }))
 }
 
-async fn offer(State(node): State<Arc<Node>>, access: Access, sent: Sent) -> Response {
+async fn offer(State(node): State<Arc<Node>>, caller: Caller, sent: Sent) -> Response {
     crate::http::answer(move || {
         let asked: api::DownloadRequest = sent.json()?;
-        access.require(Need::Read, Some(&asked.bucket))?;
-        // The download has no token, so this refuses the moments of an earlier bucket of that name.
-        if let Some(when) = asked.at.as_ref().filter(|_| access.is_filtered()) {
-            super::past::tree_at(&node, (&asked.bucket, Scope::Saves(&BucketPath::ROOT)), when)?;
-        }
+        caller.require(&node, Need::ReadFiles, Some(&asked.bucket))?;
 
         let bytes = match &asked.path.path_b64 {
             Some(text) => STANDARD.decode(text).map_err(|_| Error::new(Kind::BadPath, "the path is not base64"))?,
             None => asked.path.text().as_bytes().to_vec(),
         };
-        let download =
-            Download { bucket: asked.bucket, path: bucket_path(&bytes)?, at: asked.at, user: access.user().cloned() };
+        let download = Download { bucket: asked.bucket, path: bucket_path(&bytes)?, at: asked.at, caller };
         let id = node.sessions().offer(download)?;
         Ok(api::DownloadAddress { v: api::V, url: format!("/v1/downloads/{id}") })
     })
@@ -114,13 +116,18 @@ async fn offer(State(node): State<Arc<Node>>, access: Access, sent: Sent) -> Res
 
 async fn fetch(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap) -> Response {
     let id = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
-    let Some(Download { bucket, path, at, user }) = node.sessions().take_download(&id) else {
+    let Some(Download { bucket, path, at, caller }) = node.sessions().take_download(&id) else {
         let error = Error::new(Kind::NotFound, "this address works once, and only for a minute");
         return error.hint("start the download again").into_response();
     };
-    let access = Access::of_user(&node, user);
-    let content = files::content_at(node, (bucket, path), headers, FetchQuery { at, check_first: false });
-    download_results::track(id.as_bytes(), access, content).await
+    let content = files::content_at(
+        Arc::clone(&node),
+        caller.clone(),
+        (bucket, path),
+        headers,
+        FetchQuery { at, check_first: false },
+    );
+    download_results::track(&node, &caller, id.as_bytes(), content).await
 }
 
 async fn result(uri: Uri) -> Response {

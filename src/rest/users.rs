@@ -4,12 +4,13 @@ use crate::api;
 use crate::config::file::{self, Setting};
 use crate::error::{Error, Kind, Result};
 use crate::features::offsite::Offsite;
-use crate::http::access::{Access, Need};
-use crate::http::auth::{NotOwner, Owner};
+use crate::http::access::{Caller, Need};
+use crate::http::auth::Owner;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, segment};
 use crate::node::Node;
+use crate::node::access::Presence;
 use crate::node::copies::Copies;
 use axum::extract::State;
 use axum::http::Uri;
@@ -52,10 +53,13 @@ async fn record(State(node): State<Arc<Node>>, _: Owner, sent: Sent) -> Response
     .await
 }
 
-async fn me(access: Access, owner: Result<Owner, NotOwner>) -> Response {
-    let name = access.user().map(|user| user.name.clone());
-    let permissions = access.user().map(|user| user.permissions.clone()).unwrap_or_default();
-    crate::http::json(&api::Me { v: api::V, name, permissions, is_owner: owner.is_ok() })
+async fn me(caller: Caller) -> Response {
+    answer(move || {
+        let name = caller.token().map(|token| token.name.clone());
+        let is_owner = caller.presence() == Presence::Owner;
+        Ok(api::Me { v: api::V, name, permissions: caller.limits()?.unwrap_or_default(), is_owner })
+    })
+    .await
 }
 
 /// A mistyped bucket is refused, because the token would get a later bucket of that name.

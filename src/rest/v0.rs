@@ -6,7 +6,7 @@
 use crate::api;
 use crate::error::Result;
 use crate::features::offsite::Offsite;
-use crate::http::access::Need;
+use crate::http::access::{Caller, Need};
 use crate::http::body::{Sent, Upload};
 use crate::http::form::Form;
 use crate::http::openapi::{Changes, Routes, about};
@@ -58,30 +58,35 @@ pub(super) fn routes() -> Routes {
             unmount,
             about("Unmount a bucket").reply::<Success>(),
         )
-        .get("/buckets/{bucket}/state", Need::Read, state, about("Whether it exists and is mounted").reply::<State>())
+        .get(
+            "/buckets/{bucket}/state",
+            Need::ReadFiles,
+            state,
+            about("Whether it exists and is mounted").reply::<State>(),
+        )
         .post(
             "/buckets/{bucket}/putfile",
-            Need::Write,
+            Need::WriteFiles,
             Changes::Bucket,
             put_file,
             about("Store the file in a form").upload("multipart/form-data").reply::<Success>(),
         )
         .post(
             "/buckets/{bucket}/put",
-            Need::Write,
+            Need::WriteFiles,
             Changes::Bucket,
             put,
             about("Store a text; the body has at most 8 MiB").body::<Text>().reply::<Success>(),
         )
         .get(
             "/buckets/{bucket}/files/{*path}",
-            Need::Read,
+            Need::ReadFiles,
             fetch,
             files::about_content("Fetch a file, compared with the ledger"),
         )
         .delete(
             "/buckets/{bucket}/files/{*path}",
-            Need::Write,
+            Need::WriteFiles,
             Changes::Bucket,
             remove_file,
             about("Remove a file").reply::<Success>(),
@@ -159,29 +164,47 @@ async fn state(Extract(node): Extract<Arc<Node>>, uri: Uri) -> Response {
     json(&State { success: true, created, mounted })
 }
 
-async fn put(Extract(node): Extract<Arc<Node>>, uri: Uri, headers: HeaderMap, content: Body) -> Response {
-    let _place = match place().await {
+async fn put(
+    Extract(node): Extract<Arc<Node>>,
+    caller: Caller,
+    uri: Uri,
+    headers: HeaderMap,
+    content: Body,
+) -> Response {
+    let _place = match place(&caller).await {
         Ok(place) => place,
         Err(error) => return failure(&error),
     };
     let mut upload = Upload::of_body(content).of_client(&headers);
     let put = blocking(move || {
-        let stored = put_text(&node, &uri, &headers, &mut upload);
+        let stored = put_text(&node, &caller, &uri, &headers, &mut upload);
         upload.settle(stored)
     });
     reply(put.await.map(|(name, file)| (StatusCode::OK, uploaded(&name, &file))))
 }
 
-fn put_text(node: &Node, uri: &Uri, headers: &HeaderMap, upload: &mut Upload) -> Result<(BucketName, String)> {
+fn put_text(
+    node: &Node,
+    caller: &Caller,
+    uri: &Uri,
+    headers: &HeaderMap,
+    upload: &mut Upload,
+) -> Result<(BucketName, String)> {
     let name = bucket_at(uri, 1)?;
     let file = TextFile::read(headers, upload)?;
     let path = bucket_path(file.name.as_bytes())?;
-    node.put(&Conditions::default(), &name, &path, PutOptions::default(), &mut file.content.as_bytes())?;
+    node.put(caller, &Conditions::default(), &name, &path, PutOptions::default(), &mut file.content.as_bytes())?;
     Ok((name, file.name))
 }
 
-async fn put_file(Extract(node): Extract<Arc<Node>>, uri: Uri, headers: HeaderMap, content: Body) -> Response {
-    let _place = match place().await {
+async fn put_file(
+    Extract(node): Extract<Arc<Node>>,
+    caller: Caller,
+    uri: Uri,
+    headers: HeaderMap,
+    content: Body,
+) -> Response {
+    let _place = match place(&caller).await {
         Ok(place) => place,
         Err(error) => return failure(&error),
     };
@@ -196,8 +219,9 @@ async fn put_file(Extract(node): Extract<Arc<Node>>, uri: Uri, headers: HeaderMa
     let file = form.name.clone();
     let (mut upload, rest) = form.content();
     let put = blocking(move || {
-        let stored = bucket_path(file.as_bytes())
-            .and_then(|path| node.put(&Conditions::default(), &name, &path, PutOptions::default(), &mut upload));
+        let stored = bucket_path(file.as_bytes()).and_then(|path| {
+            node.put(&caller, &Conditions::default(), &name, &path, PutOptions::default(), &mut upload)
+        });
         upload.settle(stored)?;
         Ok((name, file))
     });
@@ -210,21 +234,21 @@ fn uploaded(name: &BucketName, file: &str) -> Success {
     success(&format!("File {file} was upload to Bucket!"), name)
 }
 
-async fn fetch(Extract(node): Extract<Arc<Node>>, uri: Uri, headers: HeaderMap) -> Response {
+async fn fetch(Extract(node): Extract<Arc<Node>>, caller: Caller, uri: Uri, headers: HeaderMap) -> Response {
     let target = bucket_at(&uri, 1).and_then(|name| Ok((name, bucket_path(&rest_of(&uri, 3))?)));
     match target {
         Ok((name, path)) => {
-            let reply = content::reply(node, name, path, &headers, false).await;
+            let reply = content::reply(node, &caller, name, path, &headers, false).await;
             reply.unwrap_or_else(|error| failure(&error))
         }
         Err(error) => failure(&error),
     }
 }
 
-async fn remove_file(Extract(node): Extract<Arc<Node>>, uri: Uri) -> Response {
+async fn remove_file(Extract(node): Extract<Arc<Node>>, caller: Caller, uri: Uri) -> Response {
     let removed = blocking(move || {
         let (name, path) = (bucket_at(&uri, 1)?, bucket_path(&rest_of(&uri, 3))?);
-        node.remove(&Conditions::default(), &name, &path)?;
+        node.remove(&caller, &Conditions::default(), &name, &path)?;
         Ok((name, path))
     });
     let reply_of = |(name, path)| (StatusCode::OK, success(&format!("File {path} was removed from Bucket!"), &name));

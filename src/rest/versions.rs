@@ -37,7 +37,7 @@ pub(super) fn routes() -> Routes {
                 .body::<api::VersionsRequest>()
                 .lines::<Working<api::VersionsReply>>(),
         )
-        .get("/v1/buckets/{bucket}/hold", Need::Read, hold, held("The legal hold of a bucket"))
+        .get("/v1/buckets/{bucket}/hold", Need::ReadFiles, hold, held("The legal hold of a bucket"))
         .put(
             "/v1/buckets/{bucket}/hold",
             Need::Owner,

@@ -1,13 +1,14 @@
-//! Removes the buckets that a token may not read from replies about the whole node.
+//! Removes from replies about the whole node the buckets that a caller may not read, and for an account the names of files.
 //!
 //! Each function names all fields or variants, so that a new one cannot slip through.
 
-use crate::api::{Buckets, Event, Status, UserRole};
-use crate::http::access::{Access, Need};
+use crate::api::{BucketStatus, Buckets, Event, Status, Synced};
+use crate::http::access::{Caller, Need};
 use crate::name::BucketName;
+use crate::node::Node;
 
-pub(super) fn status(access: &Access, mut reply: Status) -> Status {
-    if !access.is_filtered() {
+pub(super) fn status(node: &Node, caller: &Caller, mut reply: Status) -> Status {
+    if !caller.is_filtered() {
         return reply;
     }
 
@@ -15,7 +16,7 @@ pub(super) fn status(access: &Access, mut reply: Status) -> Status {
         v: _,
         ledger: _,
         nodes: _,
-        node,
+        node: state,
         buckets,
         requests,
         not_recording,
@@ -24,13 +25,13 @@ pub(super) fn status(access: &Access, mut reply: Status) -> Status {
         offsite,
         problems,
     } = &mut reply;
-    buckets.retain(|bucket| access.can_read(&bucket.origin));
-    requests.retain(|name, _| access.can_read(name));
-    not_recording.retain(|stopped| access.can_read(&stopped.bucket));
+    keep_readable(node, caller, buckets);
+    requests.retain(|name, _| caller.can_read(node, name));
+    not_recording.retain(|stopped| caller.can_read(node, &stopped.bucket));
 
     // These texts can name any bucket.
-    if !access.allows(Need::Monitor, None) {
-        node.problem = node.problem.as_ref().map(|_| "the node has a problem, which its owner can see".to_owned());
+    if !caller.allows(node, Need::Monitor, None) {
+        state.problem = state.problem.as_ref().map(|_| "the node has a problem, which its owner can see".to_owned());
         witnesses.clear();
         *shard = None;
         *offsite = None;
@@ -39,31 +40,51 @@ pub(super) fn status(access: &Access, mut reply: Status) -> Status {
     reply
 }
 
-pub(super) fn buckets(access: &Access, mut reply: Buckets) -> Buckets {
+pub(super) fn buckets(node: &Node, caller: &Caller, mut reply: Buckets) -> Buckets {
     let Buckets { v: _, buckets, not_recording, not_imported, mounted_elsewhere, labels } = &mut reply;
-    buckets.retain(|bucket| access.can_read(&bucket.origin));
-    not_recording.retain(|one| access.can_read(&one.bucket));
-    not_imported.retain(|one| access.can_read(&one.bucket));
-    mounted_elsewhere.retain(|one| access.can_read(&one.bucket));
-    labels.retain(|name, _| access.can_read(name));
+    keep_readable(node, caller, buckets);
+    not_recording.retain(|one| caller.can_read(node, &one.bucket));
+    not_imported.retain(|one| !caller.has_account() && caller.can_read(node, &one.bucket));
+    mounted_elsewhere.retain(|one| caller.can_read(node, &one.bucket));
+    labels.retain(|name, _| caller.can_read(node, name));
     reply
 }
 
-pub(super) fn is_event_visible(access: &Access, event: &Event) -> bool {
-    if matches!(access.role(), None | Some(UserRole::Owner)) {
+fn keep_readable(node: &Node, caller: &Caller, buckets: &mut Vec<BucketStatus>) {
+    buckets.retain(|bucket| caller.can_read(node, &bucket.origin));
+    for bucket in buckets.iter_mut().filter(|_| caller.has_account()) {
+        bucket.hashing.clear();
+        bucket.snapshot.iter_mut().for_each(|snapshot| snapshot.unsure.clear());
+        bucket.importing = None;
+    }
+}
+
+/// Name only the bucket of a file that is still being written or hashed, unless the caller may read all files there.
+pub(super) fn unfinished_files(node: &Node, caller: &Caller, mut reply: Synced) -> Synced {
+    for file in reply.open_writers.iter_mut().chain(&mut reply.hashing) {
+        let name = file.split('/').next().unwrap_or_default();
+        if !BucketName::new(name).is_ok_and(|name| caller.allows(node, Need::Read, Some(&name))) {
+            *file = format!("{name}/");
+        }
+    }
+    reply
+}
+
+pub(super) fn is_event_visible(node: &Node, caller: &Caller, event: &Event) -> bool {
+    if caller.is_owner() {
         return true;
     }
 
     match event {
-        Event::Block(_) => access.allows(Need::Monitor, None),
+        Event::Block(_) => caller.allows(node, Need::Monitor, None),
         Event::Transaction(line) => match &line.bucket {
-            Some(name) => BucketName::new(name).is_ok_and(|name| access.can_read_at(&name, line.index)),
-            None => access.allows(Need::Read, None),
+            Some(name) => BucketName::new(name).is_ok_and(|name| caller.can_read_at(node, &name, line.index)),
+            None => caller.allows(node, Need::Read, None),
         },
-        Event::Mount(event) => access.can_read(&event.bucket),
-        Event::Unmount(event) => access.can_read(&event.bucket),
-        Event::Verify(event) => access.can_read(&event.bucket),
-        Event::Import(event) => access.can_read(&event.bucket),
+        Event::Mount(event) => caller.can_read(node, &event.bucket),
+        Event::Unmount(event) => caller.can_read(node, &event.bucket),
+        Event::Verify(event) => caller.allows(node, Need::Read, Some(&event.bucket)),
+        Event::Import(event) => caller.allows(node, Need::Read, Some(&event.bucket)),
         Event::Message(_) => false,
     }
 }

@@ -4,7 +4,7 @@ use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind};
 use crate::features::shards::Shards;
-use crate::http::access::Need;
+use crate::http::access::{Caller, Need};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, segment};
@@ -87,8 +87,8 @@ async fn heads(State(node): State<Arc<Node>>, QueryParams(query): QueryParams<He
     answer(move || node.heads(query.before, query.n.unwrap_or(50).min(1000))).await
 }
 
-async fn transaction(State(node): State<Arc<Node>>, uri: Uri) -> Response {
-    answer(move || node.transaction(&name_in(&uri))).await
+async fn transaction(State(node): State<Arc<Node>>, caller: Caller, uri: Uri) -> Response {
+    answer(move || node.transaction(&caller, &name_in(&uri))).await
 }
 
 async fn create(State(node): State<Arc<Node>>, sent: Sent) -> Response {

@@ -35,7 +35,7 @@ pub(crate) fn allowed(root: &Root, named: &[String]) -> Result<Option<Vec<u32>>>
 }
 
 /// The number of a user, from the name or the number.
-fn user_id(name: &str) -> Result<u32> {
+pub(super) fn user_id(name: &str) -> Result<u32> {
     if let Ok(number) = name.parse() {
         return Ok(number);
     }

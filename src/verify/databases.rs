@@ -4,6 +4,7 @@ use crate::api::Inexact;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
 use crate::node::Node;
+use crate::node::access::Caller;
 use crate::node::past::PastTree;
 use crate::node::past::databases::{FROM_SNAPSHOT, Fit, database_of, journals_of};
 use crate::node::snapshots::{Snapshot, Snapshots};
@@ -29,7 +30,7 @@ pub(super) fn align(
         return Ok(Vec::new());
     }
 
-    let now = PastTree::at(node, (name, crate::node::past::Scope::Snapshot), "now", &mut unwatched)?;
+    let now = PastTree::at(node, Caller::node(), (name, crate::node::past::Scope::Snapshot), "now", &mut unwatched)?;
     let mut aligned: Vec<Inexact> = Vec::new();
     for database in databases {
         let Fit::Earlier(snapshot) = now.fit_of(node, &database, now.end)? else { continue };

@@ -1,17 +1,19 @@
-//! The names of the accounts of this machine. They may come from a directory service that does not answer.
+//! The accounts of this machine: their names and their groups. They may come from a directory service that does not answer.
 
 use crate::error::{Error, Kind, Result};
+use nix::unistd::{Gid, User, getgrouplist};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
-use std::ffi::{CStr, CString};
+use std::ffi::CString;
 use std::sync::mpsc::channel;
 use std::time::{Duration, Instant};
+use wizefs_fs::Credentials;
 
 const TIMEOUT: Duration = Duration::from_secs(1);
 /// An account is looked up again after this time.
 const FRESH: Duration = Duration::from_secs(300);
-/// Room for the texts of one account.
-const BUFFER_BYTES: usize = 16 * 1024;
+/// The group `nogroup`, which new files of a user id without an account get.
+const NO_GROUP: u32 = 65534;
 
 /// When each account was last looked up, and its name.
 static NAMES: Mutex<BTreeMap<u32, (Instant, Option<String>)>> = Mutex::new(BTreeMap::new());
@@ -30,40 +32,52 @@ pub(super) fn name_of(uid: u32) -> Option<String> {
 }
 
 fn look_up(uid: u32) -> Option<String> {
-    let mut buffer = vec![0; BUFFER_BYTES];
-    let mut account = std::mem::MaybeUninit::<libc::passwd>::uninit();
-    let mut found: *mut libc::passwd = std::ptr::null_mut();
-    // SAFETY: the pointers are valid for these sizes. `found` is null or points to `account`, whose texts are in `buffer`.
-    unsafe {
-        libc::getpwuid_r(uid, account.as_mut_ptr(), buffer.as_mut_ptr(), buffer.len(), &raw mut found);
-        found.as_ref().map(|account| CStr::from_ptr(account.pw_name).to_string_lossy().into_owned())
+    Some(User::from_uid(uid.into()).ok()??.name)
+}
+
+/// An account of this machine, as the system knows it now.
+#[derive(Debug, Clone)]
+pub(crate) struct Account {
+    /// Its name, or its number if it has none.
+    pub(crate) name: String,
+    /// The group of its new files.
+    pub(crate) gid: u32,
+    pub(crate) credentials: Credentials,
+}
+
+impl Account {
+    pub(crate) fn named(name: &str) -> Result<Account> {
+        match User::from_name(name) {
+            Ok(Some(user)) => Account::of(user),
+            _ => Err(Error::new(Kind::Usage, format!("this machine has no account {name:?}")).without_hint()),
+        }
+    }
+
+    /// A user id that the system does not list is in no group.
+    pub(crate) fn numbered(uid: u32) -> Result<Account> {
+        let Some(user) = User::from_uid(uid.into()).map_err(|error| lookup_error(&uid.to_string(), error))? else {
+            let credentials = Credentials { uid, groups: Vec::new() };
+            return Ok(Account { name: uid.to_string(), gid: NO_GROUP, credentials });
+        };
+        Account::of(user)
+    }
+
+    fn of(User { name, uid, gid, .. }: User) -> Result<Account> {
+        let text = CString::new(name.as_str()).map_err(|error| lookup_error(&name, error))?;
+        let groups = getgrouplist(&text, gid).map_err(|error| lookup_error(&name, error))?;
+        let credentials = Credentials { uid: uid.as_raw(), groups: groups.into_iter().map(Gid::as_raw).collect() };
+        Ok(Account { name, gid: gid.as_raw(), credentials })
+    }
+
+    /// Whether the node can give files to this account. That needs root, unless it is the node's own.
+    pub(crate) fn can_own_uploads(&self) -> bool {
+        let own = rustix::process::geteuid();
+        own.is_root() || own.as_raw() == self.credentials.uid
     }
 }
 
-/// The uid and the gid of an account to which the node can give files.
-pub(super) fn owner_ids(name: &str) -> Result<(u32, u32)> {
-    let Some((uid, gid)) = ids_of(name) else {
-        return Err(Error::new(Kind::Usage, format!("this machine has no account {name:?}")).without_hint());
-    };
-
-    let own = rustix::process::geteuid();
-    if !own.is_root() && own.as_raw() != uid {
-        let message = format!("only a node that runs as root can give files to {name}");
-        return Err(Error::new(Kind::Refused, message).without_hint());
-    }
-    Ok((uid, gid))
-}
-
-fn ids_of(name: &str) -> Option<(u32, u32)> {
-    let name = CString::new(name).ok()?;
-    let mut buffer = vec![0; BUFFER_BYTES];
-    let mut account = std::mem::MaybeUninit::<libc::passwd>::uninit();
-    let mut found: *mut libc::passwd = std::ptr::null_mut();
-    // SAFETY: as in `look_up`, and `name` ends with a zero byte.
-    unsafe {
-        libc::getpwnam_r(name.as_ptr(), account.as_mut_ptr(), buffer.as_mut_ptr(), buffer.len(), &raw mut found);
-        found.as_ref().map(|account| (account.pw_uid, account.pw_gid))
-    }
+fn lookup_error(name: &str, why: impl std::fmt::Display) -> Error {
+    Error::new(Kind::Failed, format!("cannot look up the account {name}: {why}")).without_hint()
 }
 
 #[cfg(test)]
@@ -73,5 +87,12 @@ mod tests {
     #[test]
     fn an_account_has_its_name_and_a_mere_number_has_none() {
         assert_eq!([look_up(0), look_up(3_999_999_999)], [Some("root".to_owned()), None]);
+    }
+
+    #[test]
+    fn an_account_is_in_its_primary_group_and_a_mere_number_is_in_none() {
+        assert!(Account::named("root").unwrap().credentials.groups.contains(&0));
+        assert!(Account::numbered(3_999_999_999).unwrap().credentials.groups.is_empty());
+        assert_eq!(Account::named("no-such-account").unwrap_err().kind, Kind::Usage);
     }
 }

@@ -1,6 +1,6 @@
 //! Tokens with names, for clients that have no account on this machine. `ROOT/user-tokens` keeps their hashes.
 
-use super::accounts;
+use super::Account;
 use crate::api::{self, BucketIds, Permissions, UserRole};
 use crate::config;
 use crate::error::{Error, Kind, Result};
@@ -51,17 +51,20 @@ fn check(permissions: &Permissions) -> Result<()> {
         Some(UserRole::Monitor | UserRole::Owner) if !buckets.is_empty() => {
             return refuse("only the roles read and write can be limited to buckets");
         }
-        Some(UserRole::Monitor | UserRole::Read) if account.is_some() => {
-            return refuse("this role uploads nothing, so it takes no account");
+        Some(UserRole::Monitor | UserRole::Owner) if account.is_some() => {
+            return refuse("only the roles read and write can be limited to an account");
         }
         _ => {}
     }
     if let Some(day) = until.as_deref().filter(|day| !is_to_come(day)) {
         return refuse(&format!("the last day must be today or later, in the form 2027-03-31, and not {day:?}"));
     }
-    match account {
-        Some(account) => accounts::owner_ids(account).map(drop),
-        None => Ok(()),
+    match account.as_deref().map(Account::named).transpose()? {
+        Some(account) if *role == Some(UserRole::Write) && !account.can_own_uploads() => {
+            let message = format!("only a node that runs as root can give files to {}", account.name);
+            Err(Error::new(Kind::Refused, message).without_hint())
+        }
+        _ => Ok(()),
     }
 }
 

@@ -1,5 +1,6 @@
 //! Tokens with roles: what each can do over REST, WebDAV and gRPC, and how clients log in.
 
+mod accounts;
 mod logins;
 mod routes;
 
@@ -70,7 +71,7 @@ fn campaign_each_rpc_needs_its_role_in_each_bucket() {
 #[test]
 fn a_request_for_another_home_keeps_its_limits() {
     let mut roots = machines(&["home", "desk"]);
-    roots[0].shell("wizefs create docs; wizefs create payroll");
+    roots[0].shell("wizefs create docs; wizefs create payroll; chmod 777 root/buckets/docs/data");
     let desk = roots.pop().unwrap();
     desk.wait_for("the copies", || desk.run("list").stdout.contains("payroll"));
     desk.run("stop").expect(0);
@@ -82,6 +83,10 @@ fn a_request_for_another_home_keeps_its_limits() {
     rest.root.wait_for("the home", || rest.ask("PUT", "/dav/docs/a", &ann, "x").0 < 300);
     assert_eq!(roots[0].shell("stat -c %U root/buckets/docs/data/a").stdout.trim(), account.trim());
     assert!(!roots[0].run("log docs/a --json").stdout.contains("limits"));
+
+    roots[0].shell("chmod 444 root/buckets/docs/data/a");
+    let refused = rest.ask("PUT", "/v1/buckets/docs/files/a", &ann, "y");
+    assert!(refused.0 == 403 && refused.1.contains("permission denied"), "{refused:?}");
 
     roots[0].shell("wizefs bucket versions docs off --yes; wizefs bucket hold docs audit");
     assert!(rest.ask("DELETE", "/v1/buckets/docs/files/a", &ann, "").1.contains("audit"));
@@ -103,7 +108,7 @@ fn uploads_belong_to_their_account_and_follow_the_default_acl_as_root() {
     for (bucket, flags) in [("plain", ""), ("safe", "--encrypt --passfile pass")] {
         rest.root.shell(&format!(
             "echo 'a long passphrase' > pass; wizefs create {bucket} {flags} --mount; cd root/mnt/{bucket}
-            install -d -g 61001 -m 2770 inbox; setfacl -d -m g::rwx,o::- inbox"
+            chown daemon .; install -d -o daemon -g 61001 -m 2770 inbox; setfacl -d -m g::rwx,o::- inbox"
         ));
         assert_eq!(rest.ask("PUT", &format!("/dav/{bucket}/top"), &scanner, "x").0, 201);
         assert_eq!(rest.ask("MKCOL", &format!("/dav/{bucket}/inbox/made"), &scanner, "").0, 201);
@@ -119,7 +124,7 @@ fn uploads_belong_to_their_account_and_follow_the_default_acl_as_root() {
 fn limits_that_make_no_sense_are_refused_and_a_change_keeps_the_others() {
     office().root.shell(
         "for limits in '--bucket docs' '--role owner --bucket docs' '--role read --until 2001-01-01' '--role read --until soon' \
-            '--role write --as no-such-account'; do never 2 wizefs user add ann $limits; done
+            '--role write --as no-such-account' '--role owner --as root'; do never 2 wizefs user add ann $limits; done
         if wizefs user add ann --role read --bucket dosc; then exit 1; fi
         wizefs user add ann --role READ --bucket docs --until 2999-01-01
         wizefs user set ann --role write | grep 'write.*docs.*2999-01-01'

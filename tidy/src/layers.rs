@@ -5,7 +5,8 @@ use crate::sources::{expect_none, sources};
 use std::collections::BTreeSet;
 
 /// The folders of the core.
-const CORE: [&str; 13] = [
+const CORE: [&str; 14] = [
+    "access",
     "buckets",
     "chain",
     "cluster",

@@ -4,15 +4,16 @@ import type { Me } from './api-types.ts';
 
 export const me = signal<Me | null>(null);
 
-/** `ledger` is reading all folders. */
-export type Need = 'monitor' | 'read' | 'ledger' | 'write' | 'owner';
+/** `ledger` is reading all folders, and `whole` is reading a folder whatever the permissions of its files. */
+export type Need = 'monitor' | 'read' | 'whole' | 'ledger' | 'write' | 'owner';
 
 export const may = (need: Need): boolean => {
-  const { role, buckets } = me.value?.permissions ?? {};
+  const { role, buckets, account } = me.value?.permissions ?? {};
+  if (account) return need === 'read' || (need === 'write' && role !== 'read');
   if (!role || role === 'owner') return true;
   if (role === 'monitor') return need === 'monitor';
   if (need === 'monitor' || need === 'ledger') return !buckets?.length;
-  return need === 'read' || need === role;
+  return need === 'read' || need === 'whole' || need === role;
 };
 
 const SCREENS: [Need, string][] = [

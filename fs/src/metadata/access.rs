@@ -1,7 +1,7 @@
-//! Decides as the kernel does whether the mode and the ACL of an entry admit a process.
+//! Decides as the kernel does whether the mode and the ACL of an entry admit an account.
 
 use super::Metadata;
-use crate::privilege::is_in_group;
+use crate::privilege::groups_of;
 use crate::vfs::Caller;
 
 /// The tags of the entries of an ACL, as the kernel encodes it.
@@ -11,10 +11,28 @@ const NAMED_GROUP: u16 = 0x08;
 /// Its entries follow a version number.
 const HEAD_BYTES: usize = 4;
 
+/// The user and the groups of a process or an account.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Credentials {
+    /// The user id.
+    pub uid: u32,
+    /// All groups, including the primary one.
+    pub groups: Vec<u32>,
+}
+
+impl Credentials {
+    /// Those that a process has now.
+    pub fn of_process(process: Caller) -> Self {
+        let mut groups = groups_of(process.pid);
+        groups.push(process.gid);
+        Self { uid: process.uid, groups }
+    }
+}
+
 impl Metadata {
-    /// Whether a process has these permissions: 4 to read, 2 to write, and 1 to search.
-    pub fn permits(&self, who: Caller, wanted: u32) -> bool {
-        who.uid == 0 || self.permissions_of(who.uid, &|gid| is_in_group(who, gid), wanted) & wanted == wanted
+    /// Whether `who` has these permissions: 4 to read, 2 to write, and 1 to search.
+    pub fn permits(&self, who: &Credentials, wanted: u32) -> bool {
+        who.uid == 0 || self.permissions_of(who.uid, &|gid| who.groups.contains(&gid), wanted) & wanted == wanted
     }
 
     fn permissions_of(&self, uid: u32, is_member: &dyn Fn(u32) -> bool, wanted: u32) -> u32 {

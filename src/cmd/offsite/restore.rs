@@ -8,6 +8,7 @@ use crate::config::{Config, ListenArgs};
 use crate::error::{Error, Kind, Result};
 use crate::features::offsite::{Opened, Rescue, open_for_restore};
 use crate::name::Target;
+use crate::node::access::Caller;
 use crate::node::past::PastTree;
 use crate::node::versions::{Archives, unwatched};
 use crate::node::{Node, PastMounts};
@@ -130,8 +131,13 @@ fn write(
 ) -> Result<()> {
     let out = &context.out;
     let name = &target.bucket;
-    let tree =
-        PastTree::stored_at(node, (name, crate::node::past::Scope::Snapshot), &when.to_string(), &mut unwatched)?;
+    let tree = PastTree::stored_at(
+        node,
+        Caller::node(),
+        (name, crate::node::past::Scope::Snapshot),
+        &when.to_string(),
+        &mut unwatched,
+    )?;
 
     if Archives::of(node).was_stored(&tree.id)? {
         let path = folder.path.join(format!("{}.zip", name.as_str().trim_end_matches(".zip")));

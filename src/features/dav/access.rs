@@ -2,11 +2,18 @@
 
 use crate::error::Result;
 use crate::name::BucketName;
+use crate::node::access::{Action, Caller};
 use crate::node::{Node, errors};
 use wizefs_fs::{BucketPath, Metadata, Replacing, Restoring, Source};
 
 /// The copy keeps its owner.
-pub(super) fn give(node: &Node, name: &BucketName, path: &BucketPath, original: &Metadata) -> Result<()> {
+pub(super) fn give(
+    node: &Node,
+    caller: &Caller,
+    name: &BucketName,
+    path: &BucketPath,
+    original: &Metadata,
+) -> Result<()> {
     let bucket = node.bucket(name)?;
     let fs = bucket.fs()?;
     let stored = bucket.stored_path(path)?;
@@ -18,6 +25,7 @@ pub(super) fn give(node: &Node, name: &BucketName, path: &BucketPath, original: 
     wanted.uid = present.uid;
 
     if !present.has_rights_of(&wanted) {
+        bucket.check_access(caller, &fs, path, Action::Own)?;
         files.write(&stored, Source::Present, &wanted, Replacing::Anything).map_err(failed)?;
     }
     Ok(())

@@ -4,6 +4,7 @@ use crate::error::{Error, Kind, Result};
 use crate::http::blocking;
 use crate::name::BucketName;
 use crate::node::Node;
+use crate::node::access::Caller;
 use axum::body::Body;
 use axum::http::StatusCode;
 use axum::response::Response;
@@ -41,6 +42,7 @@ pub(super) fn requested(body: &[u8]) -> Result<Option<i64>> {
 /// Set the time if `reply` confirms it. By then, dav-server has checked the locks and the other properties.
 pub(super) async fn apply(
     node: Arc<Node>,
+    caller: Caller,
     name: BucketName,
     path: BucketPath,
     time_ns: i64,
@@ -53,7 +55,7 @@ pub(super) async fn apply(
     let body = axum::body::to_bytes(body, usize::MAX).await.map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
 
     if status_in(&body).is_some_and(|status| status.contains(" 200 ")) {
-        blocking(move || node.set_modified(&name, &path, time_ns)).await?;
+        blocking(move || node.set_modified(&caller, &name, &path, time_ns)).await?;
     }
     Ok(Response::from_parts(head, Body::from(body)))
 }

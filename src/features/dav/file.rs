@@ -9,6 +9,7 @@ use crate::http::body::Upload;
 use crate::http::places::{Place, place};
 use crate::name::BucketName;
 use crate::node::Node;
+use crate::node::access::Caller;
 use crate::node::{Conditions, PutOptions};
 use bytes::{Buf, Bytes};
 use dav_server::fs::{DavFile, DavMetaData, FsError, FsFuture, OpenOptions};
@@ -29,11 +30,15 @@ pub(super) struct Reading {
 }
 
 impl Reading {
-    pub(super) async fn open(node: Arc<Node>, name: BucketName, path: BucketPath) -> Result<Box<dyn DavFile>> {
+    pub(super) async fn open(
+        node: Arc<Node>,
+        caller: Caller,
+        name: BucketName,
+        path: BucketPath,
+    ) -> Result<Box<dyn DavFile>> {
         let opened = blocking(move || {
-            let entry = node.entry_at(&name, &path)?;
-            let recorded = node.recorded(&name, &path)?;
-            let (_, content) = node.open_recorded(&name, &path, recorded, false)?;
+            let entry = node.entry_at(&caller, &name, &path)?;
+            let (_, content) = node.open_for(&caller, &name, &path, false)?;
             Ok((entry, content))
         });
         let (entry, content) = opened.await.map_err(|error| dav_error(&error))?;
@@ -107,23 +112,24 @@ pub(super) struct Writing {
 impl Writing {
     pub(super) async fn start(
         node: Arc<Node>,
+        caller: Caller,
         name: BucketName,
         path: BucketPath,
         options: &OpenOptions,
         conditions: Conditions,
     ) -> Result<Box<dyn DavFile>> {
-        let place = place().await.map_err(|error| dav_error(&error))?;
+        let place = place(&caller).await.map_err(|error| dav_error(&error))?;
         let (create, create_new) = (options.create, options.create_new);
-        let (at, there) = ((name.clone(), path.clone()), Arc::clone(&node));
+        let (at, there, asker) = ((name.clone(), path.clone()), Arc::clone(&node), caller.clone());
         // The parent must exist: RFC 4918 requires 409, and no new folders.
         let looked = blocking(move || {
             let (name, path) = at;
             if let Some((parent, _)) = path.split_last()
                 && !parent.is_root()
             {
-                there.entry_at(&name, &parent)?;
+                there.entry_at(&asker, &name, &parent)?;
             }
-            match there.entry_at(&name, &path) {
+            match there.entry_at(&asker, &name, &path) {
                 Ok(_) if create_new => Err(Error::new(Kind::FileExists, format!("{name}/{path} exists"))),
                 Ok(entry) if entry.kind != "file" => {
                     Err(Error::new(Kind::NotAFile, format!("{name}/{path} is not a file")))
@@ -142,8 +148,8 @@ impl Writing {
             }
         });
         let mut upload = Upload::of_stream(pieces.boxed());
-        let storing = tokio::task::spawn_blocking(crate::acting::carry(move || {
-            let stored = node.put(&conditions, &name, &path, PutOptions::default(), &mut upload);
+        let storing = tokio::task::spawn_blocking(wizefs_fs::Actors::carry(move || {
+            let stored = node.put(&caller, &conditions, &name, &path, PutOptions::default(), &mut upload);
             drop(upload);
             stored
         }));

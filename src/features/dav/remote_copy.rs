@@ -6,6 +6,7 @@ use crate::api::url::segments;
 use crate::error::{Error, Kind, Result};
 use crate::http::forward::Home;
 use crate::http::{blocking, content_stream, failure};
+use crate::node::access::Caller;
 use crate::node::{Foreign, Node};
 use axum::body::Body;
 use axum::http::{HeaderMap, Request, StatusCode, header};
@@ -13,7 +14,13 @@ use axum::response::Response;
 use std::sync::Arc;
 
 /// Copy a file of this node to the home of the destination, which checks its own locks.
-pub(super) async fn copy(node: Arc<Node>, home: Home, transfer: Transfer, headers: &HeaderMap) -> Result<Response> {
+pub(super) async fn copy(
+    node: Arc<Node>,
+    caller: Caller,
+    home: Home,
+    transfer: Transfer,
+    headers: &HeaderMap,
+) -> Result<Response> {
     // A condition may be about both files, and no node knows both.
     if headers.keys().any(|name| name == "if" || name.as_str().starts_with("if-")) {
         return Ok(refusal("a COPY to a bucket with another home cannot have conditions"));
@@ -24,7 +31,7 @@ pub(super) async fn copy(node: Arc<Node>, home: Home, transfer: Transfer, header
     }
     let (bucket, path) = transfer.from;
     let open = move || {
-        let (_, content) = node.get(&bucket, &path)?;
+        let (_, content) = node.get_for(&caller, &bucket, &path)?;
         Foreign::of(&node, &bucket)?.expect_vouched(&path)?;
         Ok(content)
     };

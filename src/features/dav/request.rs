@@ -4,7 +4,7 @@ use super::tree::Tree;
 use super::{PREFIX, Place, is_dav};
 use crate::api::url::segments;
 use crate::error::{Error, Kind, Result};
-use crate::http::access::{Access, Need};
+use crate::http::access::{Caller, Need};
 use crate::http::body::Sent;
 use crate::http::rest_of;
 use crate::name::{BucketName, bucket_path};
@@ -42,9 +42,11 @@ impl Purpose {
 
     /// # Errors
     /// As [`Tree::expect_removable`].
-    pub(super) fn of_delete(node: &Node, name: &BucketName, path: &BucketPath) -> Result<Purpose> {
+    pub(super) fn of_delete(node: &Node, caller: &Caller, name: &BucketName, path: &BucketPath) -> Result<Purpose> {
         match node.kind_at(name, path) {
-            Ok(Some(FoundKind::Directory)) => Tree::at(node, name, path).expect_removable().map(|()| Purpose::Delete),
+            Ok(Some(FoundKind::Directory)) => {
+                Tree::at(node, caller, name, path).expect_removable().map(|()| Purpose::Delete)
+            }
             _ => Ok(Purpose::Other),
         }
     }
@@ -77,22 +79,22 @@ pub(super) fn changed_bucket(request: &Request) -> Option<BucketName> {
     }
 }
 
-/// Refuse a request that its token may not make. This comes before it is forwarded to a home.
-pub(super) fn expect_allowed(access: &Access, request: &Request) -> Result<()> {
+/// Refuse a request that its caller may not make. This comes before it is forwarded to a home.
+pub(super) fn expect_allowed(node: &Node, caller: &Caller, request: &Request) -> Result<()> {
     let method = request.method().as_str();
     let need = match method {
-        "GET" | "HEAD" | "OPTIONS" | "PROPFIND" | "COPY" => Need::Read,
-        "PUT" | "MKCOL" | "MOVE" | "DELETE" | "PROPPATCH" | "LOCK" | "UNLOCK" => Need::Write,
+        "GET" | "HEAD" | "OPTIONS" | "PROPFIND" | "COPY" => Need::ReadFiles,
+        "PUT" | "MKCOL" | "MOVE" | "DELETE" | "PROPPATCH" | "LOCK" | "UNLOCK" => Need::WriteFiles,
         _ => Need::Owner,
     };
     let expect = |need: Need, place: BucketPath| match Place::of(place.as_bytes())? {
-        Place::In(name, _) => access.require(need, Some(&name)),
-        Place::Top if need == Need::Read => access.require(Need::ReadSome, None),
-        Place::Top => access.require(Need::Owner, None),
+        Place::In(name, _) => caller.require(node, need, Some(&name)),
+        Place::Top if need == Need::ReadFiles => caller.require(node, Need::ReadSome, None),
+        Place::Top => caller.require(node, Need::Owner, None),
     };
 
     expect(need, place(request.uri())?)?;
-    if matches!(method, "COPY" | "MOVE") { expect(Need::Write, destination(request.headers())?) } else { Ok(()) }
+    if matches!(method, "COPY" | "MOVE") { expect(Need::WriteFiles, destination(request.headers())?) } else { Ok(()) }
 }
 
 /// A COPY or MOVE.
@@ -144,8 +146,8 @@ impl Transfer {
     ///
     /// # Errors
     /// [`Kind::NotAFile`] for a destination that WebDAV does not have; as [`Tree::expect_intact`] and [`Tree::expect_removable`].
-    pub(super) fn purpose(self, node: &Node) -> Result<Purpose> {
-        let kind = |(name, path): &(BucketName, BucketPath)| node.entry_at(name, path).map(|entry| entry.kind);
+    pub(super) fn purpose(self, node: &Node, caller: &Caller) -> Result<Purpose> {
+        let kind = |(name, path): &(BucketName, BucketPath)| node.entry_at(caller, name, path).map(|entry| entry.kind);
         let (source, target) = (kind(&self.from), kind(&self.to));
         match (source.as_deref(), target.as_deref()) {
             (_, Ok(kind)) if !matches!(kind, "file" | "directory") => {
@@ -157,10 +159,10 @@ impl Transfer {
             (Ok("file"), Ok("file") | Err(_)) => {}
             (Ok("file" | "directory"), target) => {
                 if target.is_ok() {
-                    Tree::at(node, &self.to.0, &self.to.1).expect_removable()?;
+                    Tree::at(node, caller, &self.to.0, &self.to.1).expect_removable()?;
                 }
                 if self.is_copy {
-                    Tree::at(node, &self.from.0, &self.from.1).expect_intact()?;
+                    Tree::at(node, caller, &self.from.0, &self.from.1).expect_intact()?;
                 }
             }
             _ => {}

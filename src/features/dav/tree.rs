@@ -6,6 +6,7 @@ use super::{MOST_LEVELS, access};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
+use crate::node::access::{Action, Caller};
 use crate::node::{Conditions, Foreign, Node, PutOptions};
 use wizefs_fs::{BucketPath, FoundKind};
 
@@ -13,6 +14,7 @@ use wizefs_fs::{BucketPath, FoundKind};
 #[derive(Clone, Copy)]
 pub(super) struct Tree<'a> {
     node: &'a Node,
+    caller: &'a Caller,
     name: &'a BucketName,
     top: &'a BucketPath,
 }
@@ -26,14 +28,14 @@ struct Item {
 }
 
 impl<'a> Tree<'a> {
-    pub(super) fn at(node: &'a Node, name: &'a BucketName, top: &'a BucketPath) -> Tree<'a> {
-        Tree { node, name, top }
+    pub(super) fn at(node: &'a Node, caller: &'a Caller, name: &'a BucketName, top: &'a BucketPath) -> Tree<'a> {
+        Tree { node, caller, name, top }
     }
 
     /// Everything in the tree, each folder before its entries. A client does not see what WebDAV does not have, so a tree with
     /// such an entry is refused.
     fn items(self) -> Result<Vec<Item>> {
-        let (mut items, mut waiting) = (Vec::new(), vec![(self.node.entry_at(self.name, self.top)?, 0)]);
+        let (mut items, mut waiting) = (Vec::new(), vec![(self.node.entry_at(self.caller, self.name, self.top)?, 0)]);
         while let Some((entry, level)) = waiting.pop() {
             if level > 0 && Named::of(&entry, false).is_none() {
                 let place = format!("{}/{}", self.name, entry.path.text());
@@ -45,7 +47,7 @@ impl<'a> Tree<'a> {
                 let text = format!("{}/{} has more than {MOST_LEVELS} levels of folders", self.name, self.top);
                 return Err(Error::new(Kind::Unauthorised, text).hint("do this in a mount"));
             }
-            let entries = if is_folder { self.node.list(self.name, &path)?.entries } else { Vec::new() };
+            let entries = if is_folder { self.node.list(self.caller, self.name, &path)?.entries } else { Vec::new() };
             items.push(Item { path, is_folder, is_protected: !entries.is_empty() && !is_writable(&entry) });
             waiting.extend(entries.into_iter().map(|entry| (entry, level + 1)));
         }
@@ -62,7 +64,7 @@ impl<'a> Tree<'a> {
             if item.is_folder {
                 foreign.expect_none_missing(&item.path)?;
             } else {
-                self.node.get(self.name, &item.path)?;
+                self.node.get_for(self.caller, self.name, &item.path)?;
                 foreign.expect_vouched(&item.path)?;
             }
         }
@@ -74,12 +76,15 @@ impl<'a> Tree<'a> {
     /// # Errors
     /// [`Kind::NotAFile`] for an entry that WebDAV does not have; [`Kind::Unauthorised`] for a write-protected folder.
     pub(super) fn expect_removable(self) -> Result<()> {
-        if crate::who::has_role_write() {
-            self.items()?.iter().try_for_each(|item| self.node.expect_replaceable(self.name, &item.path))?;
+        if !self.caller.is_owner() {
+            for item in self.items()? {
+                self.node.check_access(self.caller, self.name, &item.path, Action::Remove)?;
+                self.node.expect_replaceable(self.caller, self.name, &item.path)?;
+            }
         }
 
         let parent = self.parent();
-        let protected = if is_writable(&self.node.entry_at(self.name, &parent)?) {
+        let protected = if is_writable(&self.node.entry_at(self.caller, self.name, &parent)?) {
             self.items()?.into_iter().find(|item| item.is_protected).map(|item| item.path)
         } else {
             Some(parent)
@@ -98,14 +103,14 @@ impl<'a> Tree<'a> {
 
     fn remove_items(self, items: &[Item]) -> Result<()> {
         items.iter().rev().try_for_each(|item| match item.is_folder {
-            true => self.node.remove_dir(self.name, &item.path),
-            false => self.node.remove(&Conditions::default(), self.name, &item.path).map(drop),
+            true => self.node.remove_dir(self.caller, self.name, &item.path),
+            false => self.node.remove(self.caller, &Conditions::default(), self.name, &item.path).map(drop),
         })
     }
 
     /// Move it within its bucket.
     pub(super) fn move_to(self, target: Tree<'_>) -> Result<()> {
-        target.replace(self, || self.node.rename(self.name, self.top, target.top))
+        target.replace(self, || self.node.rename(self.caller, self.name, self.top, target.top))
     }
 
     /// Copy it. A copy that fails is removed.
@@ -129,12 +134,11 @@ impl<'a> Tree<'a> {
         let mut original = self.node.metadata(self.name, &item.path)?;
 
         if item.is_folder {
-            self.node.make_dir(target.name, &path)?;
+            self.node.make_dir(self.caller, target.name, &path)?;
             // Its entries follow.
             original.iter_mut().for_each(|folder| folder.mode |= 0o700);
         } else {
-            let recorded = self.node.recorded(self.name, &item.path)?;
-            let (recorded, content) = self.node.open_recorded(self.name, &item.path, recorded, false)?;
+            let (recorded, content) = self.node.open_for(self.caller, self.name, &item.path, false)?;
             Foreign::of(self.node, self.name)?.expect_vouched(&item.path)?;
 
             // Most files need only their mode. The others are private until they have their group and their ACL.
@@ -145,11 +149,11 @@ impl<'a> Tree<'a> {
 
             let mode = recorded.mode & if original.is_some() { 0o700 } else { 0o777 };
             let options = PutOptions { mode: Some(mode), ..PutOptions::default() };
-            self.node.put(&Conditions::default(), target.name, &path, options, &mut content.reader())?;
+            self.node.put(self.caller, &Conditions::default(), target.name, &path, options, &mut content.reader())?;
         }
 
         if let Some(original) = &original {
-            access::give(self.node, target.name, &path, original)?;
+            access::give(self.node, self.caller, target.name, &path, original)?;
         }
         Ok(Item { path, is_folder: item.is_folder, is_protected: false })
     }
@@ -157,7 +161,7 @@ impl<'a> Tree<'a> {
     /// Let `fill` put `source` in this place. A file replaces a file in one step. Anything else waits under another name, and
     /// returns if `fill` fails.
     fn replace(self, source: Tree<'_>, fill: impl FnOnce() -> Result<()>) -> Result<()> {
-        let Tree { node, name, top } = self;
+        let Tree { node, caller, name, top } = self;
         match (node.kind_at(source.name, source.top)?, node.kind_at(name, top)?) {
             (_, None) | (Some(FoundKind::File), Some(FoundKind::File)) => return fill(),
             _ => {}
@@ -167,14 +171,14 @@ impl<'a> Tree<'a> {
         self.items()?.iter().try_for_each(|item| foreign.keep_edit(&item.path).map(drop))?;
 
         let aside = self.unused_neighbour()?;
-        node.rename(name, top, &aside)?;
+        node.rename(caller, name, top, &aside)?;
         if let Err(error) = fill() {
-            if let Err(stuck) = node.rename(name, &aside, top) {
+            if let Err(stuck) = node.rename(caller, name, &aside, top) {
                 tracing::error!("a WebDAV request failed, and its destination stays at {name}/{aside}: {stuck}");
             }
             return Err(error);
         }
-        if let Err(error) = Tree::at(node, name, &aside).remove() {
+        if let Err(error) = Tree::at(node, caller, name, &aside).remove() {
             tracing::warn!("a part of what WebDAV has replaced stays at {name}/{aside}: {error}");
         }
         Ok(())

@@ -2,11 +2,10 @@
 
 use super::Export;
 use super::bag::unwritten;
-use crate::acting;
 use crate::api::lines::{self, Lines};
 use crate::api::{self, ExportQuery, PackageFile, PackageLine, Warned, Warns};
 use crate::error::Result;
-use crate::http::access::{Access, Need};
+use crate::http::access::{Caller, Need};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::offers::Offers;
 use crate::http::openapi::{Changes, Routes, about};
@@ -20,7 +19,7 @@ use axum::http::{HeaderValue, Method, Uri, header};
 use axum::response::{IntoResponse, Response};
 use std::io::{self, Write};
 use std::sync::Arc;
-use wizefs_fs::{Actors, BucketPath};
+use wizefs_fs::BucketPath;
 
 const ZIP: &str = "application/zip";
 /// The most bytes that one line announces, unless they come at once.
@@ -28,6 +27,7 @@ const BATCH_BYTES: usize = 64 * 1024;
 
 /// What a client wants.
 struct Request {
+    caller: Caller,
     name: BucketName,
     path: BucketPath,
     query: ExportQuery,
@@ -36,8 +36,7 @@ struct Request {
 
 #[derive(Default)]
 pub(crate) struct State {
-    /// Each with the client that has asked for it.
-    offers: Offers<(Actors, Request)>,
+    offers: Offers<Request>,
 }
 
 type Shared = extract::State<Arc<Node>>;
@@ -66,7 +65,7 @@ pub(crate) fn routes() -> Routes {
 
 impl Request {
     fn export(&self, node: Arc<Node>) -> Result<Export> {
-        Export::new(node, (&self.name, &self.path), &self.query)
+        Export::new(node, &self.caller, (&self.name, &self.path), &self.query)
     }
 
     /// `download` is the id of its address, under which the warnings can be fetched afterwards.
@@ -91,12 +90,13 @@ impl Request {
 
 async fn export(
     extract::State(node): Shared,
+    caller: Caller,
     method: Method,
     uri: Uri,
     QueryParams(query): QueryParams<ExportQuery>,
 ) -> Result<Response> {
     let (name, path) = target(&uri)?;
-    let request = Request { name, path, query, passphrase: None };
+    let request = Request { caller, name, path, query, passphrase: None };
     // Nobody would get that package, so it is not signed.
     if method == Method::HEAD {
         blocking(move || request.export(node).map(drop)).await?;
@@ -106,17 +106,18 @@ async fn export(
 }
 
 /// The export is checked now, because a browser cannot say why a download has failed.
-async fn offer(extract::State(node): Shared, access: Access, sent: Sent) -> Response {
+async fn offer(extract::State(node): Shared, caller: Caller, sent: Sent) -> Response {
     answer(move || {
         let api::NewExport { bucket, path, at, partial, trash, passphrase } = sent.json()?;
-        access.require(Need::Read, Some(&bucket))?;
+        caller.require(&node, Need::Read, Some(&bucket))?;
         let passphrase = passphrase.map(|text| Secret::new(text.into_bytes()));
         passphrase.iter().try_for_each(|secret| check_passphrase(secret))?;
         let query = ExportQuery { at, partial, trash, lines: false };
-        let request = Request { name: bucket, path: bucket_path(&path.bytes())?, query, passphrase };
+        let request =
+            Request { caller: caller.clone(), name: bucket, path: bucket_path(&path.bytes())?, query, passphrase };
         let export = request.export(Arc::clone(&node))?;
         export.read_contents()?;
-        let id = node.features().export.offers.add(&access, (Actors::current(), request))?;
+        let id = node.features().export.offers.add(&caller, request)?;
         Ok(api::ExportAddress {
             v: api::V,
             url: format!("/v1/downloads/exports/{id}"),
@@ -130,9 +131,9 @@ async fn offer(extract::State(node): Shared, access: Access, sent: Sent) -> Resp
 
 async fn download(extract::State(node): Shared, uri: Uri) -> Result<Response> {
     let id = segment(&uri, 3);
-    let ((client, request), access) = node.features().export.offers.take(&node, &id)?;
-    let reply = async { acting::scope(client, request.reply(node, Some(id.clone()))).await.into_response() };
-    Ok(download_results::track(&id, access, reply).await)
+    let (request, caller) = node.features().export.offers.take(&node, &id)?;
+    let reply = async { caller.attributing(request.reply(Arc::clone(&node), Some(id.clone()))).await.into_response() };
+    Ok(download_results::track(&node, &caller, &id, reply).await)
 }
 
 fn send_lines(export: &Export, lines: &mut Lines) -> Result<()> {

@@ -2,7 +2,7 @@
 
 use super::Health;
 use crate::api::{Acknowledgement, Alerts, AlertsChange, ProblemList};
-use crate::http::access::Need;
+use crate::http::access::{Caller, Need};
 use crate::http::answer;
 use crate::http::auth::{InPerson, Owner};
 use crate::http::body::Sent;
@@ -49,12 +49,12 @@ pub(crate) fn routes() -> Routes {
         )
 }
 
-async fn list(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Ok(Health::of(&node).list())).await
+async fn list(State(node): State<Arc<Node>>, caller: Caller) -> Response {
+    answer(move || Ok(Health::of(&node).list_for(&caller))).await
 }
 
-async fn safety(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Health::of(&node).safety()).await
+async fn safety(State(node): State<Arc<Node>>, caller: Caller) -> Response {
+    answer(move || Health::of(&node).safety(&caller)).await
 }
 
 async fn acknowledge(State(node): State<Arc<Node>>, _: InPerson, sent: Sent) -> Response {

@@ -11,6 +11,7 @@ use crate::features::mail::format::content::{FileNote, Source};
 use crate::features::mail::format::is_hex;
 use crate::features::mail::format::letter::{Note, NoteKind};
 use crate::features::mail::format::signed::Signed;
+use crate::node::access::Caller;
 use crate::node::chain::history::Names;
 
 /// The ending of the postmark.
@@ -116,7 +117,7 @@ impl Store<'_> {
     fn name_at(&self, source: &Source) -> Option<String> {
         let logged = self.node.logged(&source.txid.parse().ok()?).ok()??;
         self.node.unlocked_keys(&api::log_line::bucket_id(&logged)?)?;
-        let line = Names::default().line(self.node, &logged).ok()?;
+        let line = Names::new(Caller::node()).line(self.node, &logged).ok()?;
 
         let whole = format!("{}/{}", line.bucket?, line.path.text());
         let parts: Vec<&str> = whole.split('/').collect();

@@ -4,7 +4,7 @@ use super::Mail;
 use super::format::letter::text_of;
 use crate::api::{self, Boxes, ContactChanged, Messages};
 use crate::error::{Error, Kind, Result};
-use crate::http::access::Need;
+use crate::http::access::{Caller, Need};
 use crate::http::auth::InPerson;
 use crate::http::body::{QueryParams, Sent, Upload};
 use crate::http::openapi::{Changes, Routes, about};
@@ -149,8 +149,8 @@ async fn shares(State(node): Shared) -> Response {
     answer(move || Mail::of(&node).shares()).await
 }
 
-async fn open(State(node): Shared, request: Request) -> Result<Response> {
-    let _place = place().await?;
+async fn open(State(node): Shared, caller: Caller, request: Request) -> Result<Response> {
+    let _place = place(&caller).await?;
     let mut upload = Upload::of_body(request.into_body());
     let opened = blocking(move || {
         let opened = Mail::of(&node).open_letter(&mut upload);

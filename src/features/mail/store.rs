@@ -5,6 +5,7 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::features::mail::format::letter::NOTE_BYTES;
 use crate::name::{BucketName, bucket_path};
+use crate::node::access::Caller;
 use crate::node::{Conditions, Node, PutOptions, errors};
 use std::io::Read;
 use wizefs_fs::listing::Part;
@@ -96,7 +97,7 @@ impl<'a> Store<'a> {
     pub(super) fn put_pending(&self, path: &str, content: &mut dyn Read) -> Result<()> {
         let path = bucket_path(path.as_bytes())?;
         let options = PutOptions { mode: MODE, mtime_ns: None, stays_pending: true };
-        self.node.put(&Conditions::default(), &self.bucket, &path, options, content).map(drop)
+        self.node.put(Caller::node(), &Conditions::default(), &self.bucket, &path, options, content).map(drop)
     }
 
     /// Make the changes durable. Mail does not wait long for the other machines of a chain.
@@ -109,12 +110,17 @@ impl<'a> Store<'a> {
         if self.kind(path)? == Some(FoundKind::Directory) {
             self.list(path, "")?.iter().try_for_each(|item| self.remove(&format!("{path}/{}", item.name)))?;
         }
-        if_there(self.node.remove_pending(&Conditions::default(), &self.bucket, &bucket_path(path.as_bytes())?))
-            .map(drop)
+        if_there(self.node.remove_pending(
+            Caller::node(),
+            &Conditions::default(),
+            &self.bucket,
+            &bucket_path(path.as_bytes())?,
+        ))
+        .map(drop)
     }
 
     pub(super) fn rename(&self, from: &str, to: &str) -> Result<()> {
-        self.node.rename(&self.bucket, &bucket_path(from.as_bytes())?, &bucket_path(to.as_bytes())?)
+        self.node.rename(Caller::node(), &self.bucket, &bucket_path(from.as_bytes())?, &bucket_path(to.as_bytes())?)
     }
 
     /// A path as clients get it.

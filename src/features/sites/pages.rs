@@ -12,6 +12,7 @@ use crate::features::tokens;
 use crate::http::{blocking, content};
 use crate::name::{BucketName, is_left_out};
 use crate::node::Node;
+use crate::node::access::Caller;
 use crate::web::AGENT;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, Uri, header};
@@ -103,9 +104,11 @@ async fn page(node: Arc<Node>, site: Option<String>, mut request: Request) -> Re
     };
     let has_other_encoding = found.as_ref().is_ok_and(|(_, is_other)| *is_other);
     let reply = match found.map(|(page, _)| page) {
-        Ok(Page::File(path, StatusCode::OK)) => content::reply(node, name, path, request.headers(), false).await,
+        Ok(Page::File(path, StatusCode::OK)) => {
+            content::reply(node, Caller::node(), name, path, request.headers(), false).await
+        }
         Ok(Page::File(path, status)) => {
-            let reply = content::reply(node, name, path, &HeaderMap::new(), false).await;
+            let reply = content::reply(node, Caller::node(), name, path, &HeaderMap::new(), false).await;
             reply.map(|mut reply| {
                 *reply.status_mut() = status;
                 reply.headers_mut().remove(header::ETAG);

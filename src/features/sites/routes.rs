@@ -3,7 +3,7 @@
 use super::Sites;
 use crate::api;
 use crate::error::Result;
-use crate::http::access::Need;
+use crate::http::access::{Caller, Need};
 use crate::http::body::{QueryParams, Sent, Upload};
 use crate::http::form::Form;
 use crate::http::openapi::{Changes, Routes, about};
@@ -61,12 +61,13 @@ struct PublishQuery {
 
 async fn publish(
     State(node): State<Arc<Node>>,
+    caller: Caller,
     QueryParams(query): QueryParams<PublishQuery>,
     uri: Uri,
     headers: HeaderMap,
     content: Body,
 ) -> Result<Response> {
-    let _place = place().await?;
+    let _place = place(&caller).await?;
     let site = match blocking(move || Sites::of(&node).upload_site(bucket_at(&uri, 2)?)).await {
         Ok(site) => site,
         Err(error) => return Upload::of_body(content).refuse(error).await,

@@ -4,6 +4,7 @@ use super::Tokens;
 use super::people::Person;
 use crate::api::{self, TxStatus};
 use crate::error::{Error, Kind, Result};
+use crate::node::access::Caller;
 use crate::node::chain::history::Names;
 use crate::node::cluster::Cluster;
 use crate::node::errors;
@@ -105,8 +106,11 @@ impl Tokens<'_> {
         let person = |address: &AddressHash| people?.iter().find(|person| person.address == *address);
         let name = |address: &AddressHash| person(address).map(|person| person.name.clone());
         let owner = self.node.address_of(&token.owner.address())?;
-        let mint =
-            self.node.logged(&token.mint)?.map(|logged| Names::default().line(self.node, &logged)).transpose()?;
+        let mint = self
+            .node
+            .logged(&token.mint)?
+            .map(|logged| Names::new(Caller::node()).line(self.node, &logged))
+            .transpose()?;
         let place = mint.as_ref().filter(|_| people.is_some());
         let last = self.node.ledger().token_history(id, 1).map_err(errors::ledger)?;
         let log = wizefs_ledger::checkpoint::origin(&self.node.ledger().chain_id());

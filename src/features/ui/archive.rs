@@ -3,9 +3,9 @@
 use super::Ui;
 use crate::api::{self, PackageFile, lines};
 use crate::error::{Error, Kind, Result};
-use crate::http::access::Access;
 use crate::http::content::disposition;
 use crate::name::{BucketName, bucket_path};
+use crate::node::access::{Action, Caller};
 use crate::node::files::existing;
 use crate::node::{Node, errors};
 use crate::package::sink::{Archive, Sink};
@@ -31,18 +31,24 @@ impl Ui<'_> {
     /// Make the address of an archive. What can be checked is checked now, because a browser cannot say why a download has failed.
     pub(super) fn offer_archive(
         &self,
-        access: &Access,
+        caller: &Caller,
         api::NewArchive { bucket, folder, paths }: api::NewArchive,
     ) -> Result<String> {
         let (open, folder) = (self.node.bucket(&bucket)?, bucket_path(&folder.bytes())?);
         let (fs, start) = (open.fs()?, folder.as_bytes().len() + usize::from(!folder.is_root()));
+        let list = |folder: &BucketPath| {
+            open.check_access(caller, &fs, folder, Action::Read)?;
+            fs.list(folder).map_err(errors::fs)
+        };
         let chosen = |path: &api::WirePath| {
             let is_in_folder = |path: &BucketPath| path.split_last().is_some_and(|(above, _)| above == folder);
             let path = Some(bucket_path(&path.bytes())?).filter(is_in_folder);
-            existing(&fs, &bucket, &path.ok_or_else(|| Error::new(Kind::Usage, "each path must be in the folder"))?)
+            let path = path.ok_or_else(|| Error::new(Kind::Usage, "each path must be in the folder"))?;
+            open.check_access(caller, &fs, &path, Action::Look)?;
+            existing(&fs, &bucket, &path)
         };
         let mut left = match paths.is_empty() {
-            true => fs.list(&folder).map_err(errors::fs)?,
+            true => list(&folder)?,
             false => paths.iter().map(chosen).collect::<Result<_>>()?,
         };
         let named = if let [only] = &left[..]
@@ -58,14 +64,16 @@ impl Ui<'_> {
         let mut entries = Vec::new();
         while let Some(found) = left.pop() {
             if found.kind == FoundKind::Directory {
-                left.extend(fs.list(&found.path).map_err(errors::fs)?);
+                left.extend(list(&found.path)?);
+            } else {
+                open.check_access(caller, &fs, &found.path, Action::Read)?;
             }
             entries.push(found);
         }
         drop(fs);
         entries.sort_unstable_by(|a, b| a.path.as_bytes().cmp(b.path.as_bytes()));
         entries.iter().try_for_each(|found| expect_fit(self.node, &bucket, found))?;
-        self.state.archives.add(access, Selection { bucket, start, name, entries })
+        self.state.archives.add(caller, Selection { bucket, start, name, entries })
     }
 }
 
@@ -82,15 +90,15 @@ fn expect_fit(node: &Node, bucket: &BucketName, found: &Found) -> Result<()> {
 }
 
 impl Selection {
-    pub(super) fn reply(self, node: Arc<Node>) -> Response {
+    pub(super) fn reply(self, node: Arc<Node>, caller: Caller) -> Response {
         let name = HeaderValue::from_str(&disposition(&self.name)).ok();
-        let mut reply = lines::streamed(ZIP, move |lines| self.write(&node, Archive::plain(lines)));
+        let mut reply = lines::streamed(ZIP, move |lines| self.write(&node, &caller, Archive::plain(lines)));
         reply.headers_mut().extend(name.map(|field| (header::CONTENT_DISPOSITION, field)));
         reply.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
         reply
     }
 
-    fn write(&self, node: &Node, mut archive: Archive<'_, impl Write>) -> Result<()> {
+    fn write(&self, node: &Node, caller: &Caller, mut archive: Archive<'_, impl Write>) -> Result<()> {
         let failed = |error: io::Error| Error::io(Kind::Failed, "cannot write the archive", &error);
         for Found { path, kind, mtime_ns, target, .. } in &self.entries {
             let name = String::from_utf8_lossy(&path.as_bytes()[self.start..]).into_owned();
@@ -99,7 +107,7 @@ impl Selection {
                 archive.add_name(&name, Some(*mtime_ns), target.as_deref()).map_err(failed)?;
                 continue;
             }
-            let (recorded, content) = node.get(&self.bucket, path)?;
+            let (recorded, content) = node.get_for(caller, &self.bucket, path)?;
             let file = PackageFile { name, max_size: recorded.stored.size, mtime_ns: Some(recorded.mtime_ns) };
             archive.begin(&file).map_err(failed)?;
             let mut pieces = content.all();

@@ -3,7 +3,7 @@
 use super::archive::ZIP;
 use super::{Ui, assets};
 use crate::api;
-use crate::http::access::{Access, Need};
+use crate::http::access::{Caller, Need};
 use crate::http::auth::{InPerson, Owner};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
@@ -106,12 +106,12 @@ fn routes_of_other_processes() -> Routes {
         )
 }
 
-async fn offer(State(node): State<Arc<Node>>, access: Access, sent: Sent) -> Response {
+async fn offer(State(node): State<Arc<Node>>, caller: Caller, sent: Sent) -> Response {
     let address = |id| api::DownloadAddress { v: api::V, url: format!("/v1/downloads/archives/{id}") };
     answer(move || {
         let new: api::NewArchive = sent.json()?;
-        access.require(Need::Read, Some(&new.bucket))?;
-        Ui::of(&node).offer_archive(&access, new).map(address)
+        caller.require(&node, Need::ReadFiles, Some(&new.bucket))?;
+        Ui::of(&node).offer_archive(&caller, new).map(address)
     })
     .await
 }
@@ -119,7 +119,10 @@ async fn offer(State(node): State<Arc<Node>>, access: Access, sent: Sent) -> Res
 async fn archive(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     let id = segment(&uri, 3);
     match Ui::of(&node).state.archives.take(&node, &id) {
-        Ok((selection, access)) => download_results::track(&id, access, async { selection.reply(node) }).await,
+        Ok((selection, caller)) => {
+            let reply = async { selection.reply(Arc::clone(&node), caller.clone()) };
+            download_results::track(&node, &caller, &id, reply).await
+        }
         Err(error) => error.into_response(),
     }
 }

@@ -5,6 +5,7 @@ use super::notes::Notes;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::access::Caller;
 use crate::node::copies::Copies;
 use crate::node::snapshots::{self, Snapshots};
 use crate::node::versions::{Holds, Versions};
@@ -47,7 +48,7 @@ impl Node {
 
         Versions::of(self).finish_erasures();
         let logged = self.logged(&txid)?.filter(|_| dry_run);
-        let transaction = logged.map(|logged| Names::default().line(self, &logged)).transpose()?;
+        let transaction = logged.map(|logged| Names::new(Caller::node()).line(self, &logged)).transpose()?;
         let reply = |(index, block), content_stays| {
             let forgotten =
                 api::Forgotten { v: api::V, txid: txid.to_string(), index, block, dry_run, content_stays, transaction };

@@ -7,6 +7,7 @@ use super::history::Names;
 use crate::api::{self, Event};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::access::Caller;
 use crate::node::{Node, errors};
 use parking_lot::Mutex;
 use std::collections::VecDeque;
@@ -172,7 +173,7 @@ impl Node {
     ///
     /// # Errors
     /// The ledger cannot be read.
-    pub(crate) fn events_after(&self, cursor: &mut Cursor) -> Result<Vec<(Cursor, Event)>> {
+    pub(crate) fn events_after(&self, caller: &Caller, cursor: &mut Cursor) -> Result<Vec<(Cursor, Event)>> {
         /// The most transactions at once.
         const MOST: u64 = 256;
         cursor.not_after(self.height());
@@ -183,13 +184,15 @@ impl Node {
             cursor.sent = 1;
             sent.push((*cursor, Event::Block(api::log_line::head(&block))));
         }
-        let mut names = Names::default();
+        let mut names = Names::new(caller);
         // The position comes from the client, so it may be anything.
         let next = header.first_index.saturating_add(cursor.sent - 1);
         let end = header.log_size.min(next.saturating_add(MOST));
         for index in next..end {
             cursor.sent += 1;
-            if let Some(logged) = self.ledger.transaction_at(index).map_err(errors::ledger)? {
+            if let Some(logged) = self.ledger.transaction_at(index).map_err(errors::ledger)?
+                && names.shows(self, &logged)?
+            {
                 sent.push((*cursor, Event::Transaction(Box::new(names.line(self, &logged)?))));
             }
         }

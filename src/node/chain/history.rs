@@ -6,9 +6,11 @@ use crate::api::lines::Lines;
 use crate::api::{TokenEventKind, log_line};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::access::{Action, Caller};
 use crate::node::buckets::conf::bucket_id;
 use crate::node::files::ledger_paths::{opened_transaction, tree_path};
 use crate::node::health::check_times::{CheckTimes, Target};
+use crate::node::past::Visibility;
 use crate::node::past::documents::Documents;
 use crate::node::{Node, errors};
 use crate::wallets;
@@ -53,12 +55,14 @@ impl Node {
     /// [`crate::error::Kind::BucketUnknown`]; the ledger cannot be read.
     pub(crate) fn log(
         &self,
+        caller: &Caller,
         scope: Option<(&BucketName, &BucketPath)>,
         (query, has_events): (LogQuery, bool),
         lines: &mut Lines,
     ) -> Result<()> {
+        scope.map_or(Ok(()), |(name, path)| self.check_access(caller, name, path, Action::Look))?;
         let history = self.history_of(scope)?;
-        let mut names = Names::default();
+        let mut names = Names::new(caller);
         if has_events && let History::Bucket(id) | History::Path(id, _) = &history {
             names.past = self.ledger.past(id, &mut |_| lines.are_read()).map_err(errors::ledger)?;
         }
@@ -68,12 +72,12 @@ impl Node {
         if let Some(before) = query.before {
             let Some(last) = before.min(self.ledger.size()).checked_sub(1) else { return Ok(()) };
             return self.visit_lines(&history, Order::NewestFirst, Some(last), query.n, lines, &mut |logged, lines| {
-                Ok(lines.line(&names.entry(self, &logged)?))
+                names.write(self, &logged, lines)
             });
         }
         let from = if self.may_show_pending()? { None } else { self.ledger.size().checked_sub(1) };
         self.visit_lines(&history, Order::NewestFirst, from, query.n, lines, &mut |logged, lines| {
-            Ok(lines.line(&names.entry(self, &logged)?))
+            names.write(self, &logged, lines)
         })
     }
 
@@ -101,7 +105,8 @@ impl Node {
                 lines,
                 &mut |logged, lines| {
                     next = logged.index.unwrap_or(next);
-                    Ok(lines.are_read())
+                    let is_shown = names.shows(self, &logged)?;
+                    Ok(lines.are_read().map_continue(|()| is_shown))
                 },
             )?;
             next = next.max(from);
@@ -112,7 +117,7 @@ impl Node {
                 // Pending transactions come after all final ones.
                 let Some(index) = logged.index else { return Ok(ControlFlow::Break(())) };
                 next = index + 1;
-                Ok(lines.line(&names.entry(self, &logged)?))
+                names.write(self, &logged, lines)
             })?;
             if lines.flush().is_break() || self.is_stopping() || !query.follow {
                 return Ok(());
@@ -121,7 +126,7 @@ impl Node {
         }
     }
 
-    /// Pass at most `n` transactions of a history to `each`, until it breaks, the reader is gone or the node stops.
+    /// Pass the transactions of a history to `each`, until it has counted `n` or breaks, the reader is gone or the node stops.
     fn visit_lines(
         &self,
         history: &History,
@@ -129,7 +134,7 @@ impl Node {
         from: Option<u64>,
         n: Option<usize>,
         lines: &mut Lines,
-        each: &mut dyn FnMut(Logged, &mut Lines) -> Result<ControlFlow<()>>,
+        each: &mut dyn FnMut(Logged, &mut Lines) -> Result<ControlFlow<(), bool>>,
     ) -> Result<()> {
         let (mut left, mut done) = (n.unwrap_or(usize::MAX), Ok(()));
         if left == 0 {
@@ -138,10 +143,12 @@ impl Node {
         let visited = self.visit_with_notes(history, (order, from), left, &mut |logged| {
             self.unless_stopping()?;
             let Some(logged) = logged else { return lines.are_read() };
-            left -= 1;
             match each(logged, lines) {
-                Ok(ControlFlow::Continue(())) if left > 0 => ControlFlow::Continue(()),
-                Ok(_) => ControlFlow::Break(()),
+                Ok(ControlFlow::Continue(is_counted)) => {
+                    left -= usize::from(is_counted);
+                    if left > 0 { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+                }
+                Ok(ControlFlow::Break(())) => ControlFlow::Break(()),
                 Err(error) => {
                     done = Err(error);
                     ControlFlow::Break(())
@@ -188,7 +195,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::NotFound`] when there is no such block; the ledger cannot be read.
-    pub(crate) fn block(&self, which: Option<&str>) -> Result<api::Block> {
+    pub(crate) fn block(&self, caller: &Caller, which: Option<&str>) -> Result<api::Block> {
         let found = match which.map(|text| (text.parse::<u64>(), text.parse::<wizefs_ledger::Hash>())) {
             None => Ok(Some(self.ledger.tip())),
             Some((_, Ok(hash))) => self.ledger.block_by_hash(&hash),
@@ -200,7 +207,7 @@ impl Node {
             Error::new(Kind::NotFound, text).hint("wizefs status shows the height of the newest block")
         };
         let block = found.map_err(errors::ledger)?.ok_or_else(missing)?;
-        let (header, mut names) = (&block.header, Names::default());
+        let (header, mut names) = (&block.header, Names::new(caller));
         let mut transactions = Vec::with_capacity(header.count as usize);
         for index in header.first_index..header.log_size {
             if let Some(logged) = self.ledger.transaction_at(index).map_err(errors::ledger)? {
@@ -290,11 +297,11 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::NotFound`]; the ledger cannot be read.
-    pub(crate) fn transaction(&self, txid: &str) -> Result<api::TransactionDetails> {
+    pub(crate) fn transaction(&self, caller: &Caller, txid: &str) -> Result<api::TransactionDetails> {
         let missing = || Error::new(Kind::NotFound, format!("there is no transaction {txid}"));
         let id: wizefs_ledger::Hash = txid.parse().map_err(|_| missing())?;
         let logged = self.ledger.transaction(&id).map_err(errors::ledger)?.ok_or_else(missing)?;
-        let mut names = Names::default();
+        let mut names = Names::new(caller);
         let is_shown = !names.is_withheld(self, &logged)?;
         let shown = logged.transaction.as_ref().filter(|_| is_shown);
         let bytes = shown.map(|transaction| api::hex(&transaction.to_bytes()));
@@ -367,9 +374,10 @@ fn problem_of(problem: wizefs_ledger::Problem) -> api::Problem {
     api::Problem { block, index, problem, derived }
 }
 
-/// Names of buckets and nodes, looked up once per reply.
-#[derive(Default)]
+/// Names of buckets and nodes, looked up once per reply, and what its caller may see.
 pub(crate) struct Names {
+    caller: Caller,
+    visibility: Visibility,
     buckets: HashMap<BucketId, Known>,
     /// Addresses of wallets, by their keys.
     authors: HashMap<PublicKey, String>,
@@ -378,7 +386,7 @@ pub(crate) struct Names {
     actors: Records,
     /// The index of the bucket whose lines get events.
     past: Option<Past>,
-    /// By bucket: whether it has mail that the client may not see.
+    /// By bucket: whether it has mail that the caller may not see.
     withheld: HashMap<BucketId, bool>,
 }
 
@@ -386,6 +394,31 @@ pub(crate) struct Names {
 type Known = (Option<String>, Option<Arc<BucketKeys>>);
 
 impl Names {
+    pub(crate) fn new(caller: &Caller) -> Names {
+        Names {
+            caller: caller.clone(),
+            visibility: Visibility::of(caller),
+            buckets: HashMap::new(),
+            authors: HashMap::new(),
+            nodes: None,
+            actors: Records::default(),
+            past: None,
+            withheld: HashMap::new(),
+        }
+    }
+
+    /// Whether the account of the caller, if it has one, may see a transaction.
+    pub(in crate::node) fn shows(&mut self, node: &Node, logged: &Logged) -> Result<bool> {
+        self.visibility.shows(node, logged)
+    }
+
+    /// Write the line of a transaction, unless it is hidden. Continues with whether it was written.
+    fn write(&mut self, node: &Node, logged: &Logged, lines: &mut Lines) -> Result<ControlFlow<(), bool>> {
+        let is_shown = self.shows(node, logged)?;
+        let flow = if is_shown { lines.line(&self.entry(node, logged)?) } else { lines.are_read() };
+        Ok(flow.map_continue(|()| is_shown))
+    }
+
     /// The line with its actors.
     fn entry(&mut self, node: &Node, logged: &Logged) -> Result<api::LogLine> {
         let transaction = logged.transaction.as_ref();
@@ -428,13 +461,13 @@ impl Names {
         Ok(line)
     }
 
-    /// Whether the paths of a transaction are the names of contacts, and the client of this thread may not know those.
+    /// Whether the paths of a transaction are the names of contacts, and the caller may not know those.
     pub(crate) fn is_withheld(&mut self, node: &Node, logged: &Logged) -> Result<bool> {
         let Some(id) = log_line::bucket_id(logged) else { return Ok(false) };
         if let Some(is_withheld) = self.withheld.get(&id) {
             return Ok(*is_withheld);
         }
-        let is_withheld = crate::who::is_kept_from_mail()
+        let is_withheld = self.caller.is_kept_from_mail()
             && node.ledger.bucket(&id).map_err(errors::ledger)?.is_some_and(|bucket| node.was_mail(&bucket));
         self.withheld.insert(id, is_withheld);
         Ok(is_withheld)

@@ -3,6 +3,7 @@
 use crate::api::{self, NoteRecord, TxStatus, WHO_KEY};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::access::{Action, Caller};
 use crate::node::buckets::conf::bucket_id;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::versions::Holds;
@@ -58,7 +59,8 @@ impl<'n> Notes<'n> {
     }
 
     /// Record a note, and seal it.
-    pub(crate) fn add(&self, name: &BucketName, subject: Subject, text: &str) -> Result<api::Changed> {
+    pub(crate) fn add(&self, caller: &Caller, name: &BucketName, subject: Subject, text: &str) -> Result<api::Changed> {
+        self.node.check_access(caller, name, &subject.0, Action::Write)?;
         self.check(name, text)?;
         past::Scope::of(&subject.0).make_final(self.node, name)?;
         let path = (&subject.0).into();

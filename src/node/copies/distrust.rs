@@ -66,7 +66,6 @@ impl Copies<'_> {
     pub(in crate::node) fn attributes_to_give(&self, entry: &Entry) -> Option<Attributes> {
         let leaf = entry.leaf()?;
         let (mode, (uid, gid)) = match self.trusts(entry) {
-            true if crate::who::has_role_write() => (without_set_id(leaf.mode), (leaf.uid, leaf.gid)),
             true => (leaf.mode, (leaf.uid, leaf.gid)),
             false => (without_set_id(leaf.mode), own_user()),
         };

@@ -185,7 +185,7 @@ impl<'n> Excluder<'n> {
                 format!("no recorded file of {name} may be excluded, because it is under a hold: {}", hold.reason);
             return Err(Error { message: text, ..hold.refusal(name.as_str()) });
         }
-        let by = api::Actor::list(&crate::who::describe(&crate::acting::client()));
+        let by = api::Actor::list(&crate::who::describe(&wizefs_fs::Actors::current()));
         let by = if by.is_empty() { "wizefs" } else { &by };
         let message = format!(
             "that {by} has excluded recorded files of {name} ({count}), whose changes get no versions and no backup"

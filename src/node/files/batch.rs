@@ -7,12 +7,14 @@ use crate::api::{self, BatchAction, BatchRequest, EntryState, SeenEntry};
 use crate::error::MOST_NAMED;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
+use crate::node::access::{Action, Caller};
 use crate::node::{Node, errors};
 use crate::warning::{self, Warning};
 use wizefs_fs::{BucketPath, FoundKind};
 
 struct Batch<'a> {
     node: &'a Node,
+    caller: &'a Caller,
     name: &'a BucketName,
     action: BatchAction,
     creates_folders: bool,
@@ -32,6 +34,7 @@ impl Node {
     /// One entry that fails does not stop the others.
     pub(crate) fn batch(
         &self,
+        caller: &Caller,
         name: &BucketName,
         request: BatchRequest,
         is_locked: IsLocked<'_>,
@@ -39,6 +42,7 @@ impl Node {
         let in_use = self.in_use(name, request.seen_ms.unwrap_or(api::now_us() / 1000), is_locked)?;
         let mut batch = Batch {
             node: self,
+            caller,
             name,
             action: request.action,
             creates_folders: request.create_folders,
@@ -64,7 +68,7 @@ impl Node {
 impl Batch<'_> {
     fn apply(&mut self, seen: &SeenEntry) -> Result<()> {
         let path = self.changeable(&seen.path.bytes())?;
-        let is_as_seen = match self.node.entry_at(self.name, &path) {
+        let is_as_seen = match self.node.entry_at(self.caller, self.name, &path) {
             Err(error) if error.kind == Kind::FileMissing => false,
             present => self.is_as_seen(seen, &present?),
         };
@@ -88,6 +92,7 @@ impl Batch<'_> {
         if path.is_root() {
             return Err(Error::new(Kind::BadPath, "the top folder cannot be moved, replaced or deleted"));
         }
+        self.node.check_access(self.caller, self.name, &path, Action::Remove)?;
         self.in_use.expect_unlocked(&path)?;
         Ok(path)
     }
@@ -110,20 +115,25 @@ impl Batch<'_> {
 
     /// The tree is listed first, so a file that is saved into it meanwhile stays.
     fn delete(&mut self, top: BucketPath, is_folder: bool) -> Result<()> {
-        self.in_use.expect_free(&top)?;
         let bucket = self.node.bucket(self.name)?;
         let mut folders = Vec::from_iter(is_folder.then(|| top.clone()));
-        let mut paths = vec![top];
+        let mut paths = vec![top.clone()];
         while let Some(folder) = folders.pop() {
-            for found in bucket.fs()?.list(&folder).map_err(|e| errors::cannot("list", self.name, &folder, e))? {
+            let fs = bucket.fs()?;
+            bucket.check_access(self.caller, &fs, &folder, Action::Read)?;
+            let listed = fs.list(&folder).map_err(|e| errors::cannot("list", self.name, &folder, e))?;
+            listed.iter().try_for_each(|found| bucket.check_access(self.caller, &fs, &found.path, Action::Remove))?;
+            drop(fs);
+            for found in listed {
                 self.in_use.expect_untouched(&found)?;
                 folders.extend((found.kind == FoundKind::Directory).then(|| found.path.clone()));
                 paths.push(found.path);
             }
         }
+        self.in_use.expect_free(&top)?;
 
         for (done, path) in paths.iter().rev().enumerate() {
-            match self.node.remove_entry(&Conditions::default(), self.name, path) {
+            match self.node.remove_entry(self.caller, &Conditions::default(), self.name, path) {
                 Ok(fate) => self.note(path, &fate),
                 Err(error) if done == 0 => return Err(error),
                 Err(error) => {
@@ -145,13 +155,13 @@ impl Batch<'_> {
         let mut folder = BucketPath::ROOT;
         for part in to.components() {
             if self.creates_folders && self.node.kind_at(name, &folder)?.is_none() {
-                self.node.make_dir(name, &folder)?;
+                self.node.make_dir(self.caller, name, &folder)?;
             }
             folder = folder.join(part).map_err(|error| errors::fs(error.into()))?;
         }
 
         self.in_use.expect_free(&to)?;
-        let fate = self.node.rename_pending(name, from, &to)?;
+        let fate = self.node.rename_pending(self.caller, name, from, &to)?;
         self.note(&to, &fate);
         Ok(())
     }
@@ -159,6 +169,7 @@ impl Batch<'_> {
     fn target(&self, wanted: &[u8], is_folder: bool) -> Result<BucketPath> {
         let name = self.name;
         let mut to = bucket_path(wanted)?;
+        self.node.check_access(self.caller, name, &to, Action::Look)?;
         let mut number: u64 = 1;
         while let Some(kind) = self.node.kind_at(name, &to)?.filter(|_| !to.is_root()) {
             match self.action {

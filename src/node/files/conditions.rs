@@ -4,6 +4,7 @@
 //! take turns from there. Programs in the mount do not take part in this.
 
 use crate::error::{Error, Kind, Result};
+use crate::node::access::{Action, Caller};
 use crate::node::{Node, OpenBucket, errors, files};
 use std::io::{self, Read};
 use wizefs_fs::{AnyBucket, BucketPath, FoundKind};
@@ -59,6 +60,7 @@ impl Node {
     /// [`Kind::Precondition`]; the file system or the ledger cannot answer.
     pub(super) fn require(
         &self,
+        caller: &Caller,
         conditions: &Conditions,
         bucket: &OpenBucket,
         fs: &AnyBucket,
@@ -66,6 +68,10 @@ impl Node {
     ) -> Result<()> {
         if *conditions == Conditions::default() {
             return Ok(());
+        }
+        // A tag is the hash of the content.
+        if conditions.matches.iter().chain(&conditions.differs).flatten().any(|tag| tag != "*") {
+            bucket.check_access(caller, fs, path, Action::Read)?;
         }
         let there = match fs.inspect(path).map_err(errors::fs)? {
             None => None,

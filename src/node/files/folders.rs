@@ -4,6 +4,7 @@ use super::existing;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::access::{Action, Caller};
 use crate::node::{Fate, Node, errors};
 use wizefs_fs::{BucketPath, FoundKind};
 
@@ -12,13 +13,14 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`], [`Kind::FileMissing`].
-    pub(crate) fn entry_at(&self, name: &BucketName, path: &BucketPath) -> Result<api::Entry> {
+    pub(crate) fn entry_at(&self, caller: &Caller, name: &BucketName, path: &BucketPath) -> Result<api::Entry> {
         let bucket = self.bucket(name)?;
+        bucket.check_access(caller, &*bucket.fs()?, path, Action::Look)?;
         let found = existing(&*bucket.fs()?, name, path)?;
         if found.kind == FoundKind::Directory {
             return self.entry(&found, &[]);
         }
-        let listed = self.list(name, path)?;
+        let listed = self.list(caller, name, path)?;
         listed.entries.into_iter().next().ok_or_else(|| Error::new(Kind::FileMissing, format!("there is no {path}")))
     }
 
@@ -26,18 +28,26 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::FileExists`], [`Kind::FileMissing`] if the parent is missing, [`Kind::Unsupported`].
-    pub(crate) fn make_dir(&self, name: &BucketName, path: &BucketPath) -> Result<()> {
+    pub(crate) fn make_dir(&self, caller: &Caller, name: &BucketName, path: &BucketPath) -> Result<()> {
         let bucket = self.bucket(name)?;
         let fs = bucket.fs()?;
-        let made = crate::who::uploading(move || fs.make_dir(path, 0o755))?;
+        bucket.check_access(caller, &fs, path, Action::Write)?;
+        let made = caller.uploading(move || fs.make_dir(path, 0o755))?;
         made.map_err(|e| errors::cannot("make", name, path, e))?;
         self.seal_or_keep()
     }
 
     /// Set the modification time of a file or folder. As after `touch`, the next put records it.
-    pub(crate) fn set_modified(&self, name: &BucketName, path: &BucketPath, time_ns: i64) -> Result<()> {
+    pub(crate) fn set_modified(
+        &self,
+        caller: &Caller,
+        name: &BucketName,
+        path: &BucketPath,
+        time_ns: i64,
+    ) -> Result<()> {
         let bucket = self.bucket(name)?;
         let fs = bucket.fs()?;
+        bucket.check_access(caller, &fs, path, Action::Write)?;
         let stored = bucket.stored_path(path)?;
 
         let set = wizefs_fs::Restoring::of(&fs).and_then(|files| files.set_modified(&stored, time_ns));
@@ -48,8 +58,9 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::FileMissing`], [`Kind::FileExists`] if it is not empty, [`Kind::NotAFile`] if it is not a folder.
-    pub(crate) fn remove_dir(&self, name: &BucketName, path: &BucketPath) -> Result<()> {
+    pub(crate) fn remove_dir(&self, caller: &Caller, name: &BucketName, path: &BucketPath) -> Result<()> {
         let bucket = self.bucket(name)?;
+        bucket.check_access(caller, &*bucket.fs()?, path, Action::Remove)?;
         let removed = bucket.fs()?.remove_dir(path);
         removed.map_err(|e| errors::cannot("remove", name, path, e))?;
         self.seal_or_keep()
@@ -59,16 +70,23 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::FileMissing`]; [`Kind::FileExists`], [`Kind::NotAFile`] for a target that cannot be replaced.
-    pub(crate) fn rename(&self, name: &BucketName, from: &BucketPath, to: &BucketPath) -> Result<()> {
-        let fate = self.rename_pending(name, from, to)?;
+    pub(crate) fn rename(&self, caller: &Caller, name: &BucketName, from: &BucketPath, to: &BucketPath) -> Result<()> {
+        let fate = self.rename_pending(caller, name, from, to)?;
         self.report_fate(name, to, &fate);
         self.seal_or_keep()
     }
 
     /// Returns what has become of the content at `to`.
-    pub(super) fn rename_pending(&self, name: &BucketName, from: &BucketPath, to: &BucketPath) -> Result<Fate> {
+    pub(super) fn rename_pending(
+        &self,
+        caller: &Caller,
+        name: &BucketName,
+        from: &BucketPath,
+        to: &BucketPath,
+    ) -> Result<Fate> {
         let bucket = self.bucket(name)?;
-        let fate = self.guard(&bucket, &*bucket.fs()?, to)?;
+        bucket.check_move(caller, &*bucket.fs()?, from, to)?;
+        let fate = self.guard(caller, &bucket, &*bucket.fs()?, to)?;
         let moved = bucket.fs()?.rename(from, to);
         moved.map_err(|e| errors::cannot("move", name, from, e))?;
         Ok(fate)

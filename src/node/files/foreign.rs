@@ -4,6 +4,7 @@ use super::ledger_paths::opened_content;
 use crate::api::{self, ChangeKind, Difference, EntryState, Finding, ForeignChange, Unread, WirePath};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
+use crate::node::access::Caller;
 use crate::node::buckets::identity::Backing;
 use crate::node::chain::marks::Marks;
 use crate::node::chain::marks::is_foreign;
@@ -394,7 +395,7 @@ impl<'n> Foreign<'n> {
                 (!is_behind && (!has_mode || is_new.is_ok_and(|is_new| is_new))).then_some(Difference::Foreign)
             }
             (Some(FoundKind::File | FoundKind::Symlink), Some(_)) => {
-                match self.node.list(&self.bucket.name, path).ok()?.entries.pop()?.state? {
+                match self.node.list(Caller::node(), &self.bucket.name, path).ok()?.entries.pop()?.state? {
                     EntryState::Damaged => Some(Difference::Damaged),
                     EntryState::Foreign => Some(Difference::Foreign),
                     _ => None,

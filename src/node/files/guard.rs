@@ -4,6 +4,7 @@ use super::replaced::Replaced;
 use crate::api::VersionsMode;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
+use crate::node::access::Caller;
 use crate::node::chain::marks::Marks;
 use crate::node::versions::{Holds, Versions};
 use crate::node::{Node, OpenBucket, errors};
@@ -42,8 +43,14 @@ impl Node {
     ///
     /// # Errors
     /// As [`Node::expect_replaceable`]; unrecorded bytes cannot be saved.
-    pub(super) fn guard(&self, bucket: &OpenBucket, fs: &AnyBucket, path: &BucketPath) -> Result<Fate> {
-        self.expect_replaceable(&bucket.name, path)?;
+    pub(super) fn guard(
+        &self,
+        caller: &Caller,
+        bucket: &OpenBucket,
+        fs: &AnyBucket,
+        path: &BucketPath,
+    ) -> Result<Fate> {
+        self.expect_replaceable(caller, &bucket.name, path)?;
         // The change itself reports why a path cannot be reached, or the bucket cannot be written.
         let Ok(Some(found)) = fs.inspect(path) else { return Ok(Fate::Kept) };
         if !matches!(found.kind, FoundKind::File | FoundKind::Symlink) || wizefs_fs::Restoring::of(fs).is_err() {
@@ -106,7 +113,7 @@ impl Node {
     ///
     /// # Errors
     /// As [`Node::guard`]; the bucket of a path cannot be opened.
-    pub(crate) fn guard_local_files(&self, files: &[PathBuf]) -> Result<Vec<Warning>> {
+    pub(crate) fn guard_local_files(&self, caller: &Caller, files: &[PathBuf]) -> Result<Vec<Warning>> {
         let mut warnings: Vec<Warning> = Vec::new();
 
         for name in self.bucket_names() {
@@ -117,7 +124,7 @@ impl Node {
                 let Ok(below) = file.strip_prefix(&conf.originpath) else { continue };
                 let path = bucket_path(below.as_os_str().as_bytes())?;
                 let bucket = self.bucket(&name)?;
-                let fate = self.guard(&bucket, &*bucket.fs()?, &path)?;
+                let fate = self.guard(caller, &bucket, &*bucket.fs()?, &path)?;
                 warnings.extend(fate.warning(&name, &path));
             }
         }
@@ -136,9 +143,9 @@ impl Node {
         Ok(Fate::Saved(folder))
     }
 
-    /// Refuse to let a client with the role `write` replace or remove a file that should have a version, and has none.
-    pub(crate) fn expect_replaceable(&self, name: &BucketName, path: &BucketPath) -> Result<()> {
-        if !crate::who::has_role_write() {
+    /// Refuse to let anybody but the owner replace or remove a file that should have a version, and has none.
+    pub(crate) fn expect_replaceable(&self, caller: &Caller, name: &BucketName, path: &BucketPath) -> Result<()> {
+        if caller.is_owner() {
             return Ok(());
         }
         let bucket = self.bucket(name)?;

@@ -3,6 +3,7 @@
 use crate::api::now_us;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::access::Caller;
 use crate::node::{Node, errors};
 use wizefs_fs::{BucketPath, Found};
 
@@ -75,7 +76,7 @@ impl InUse<'_> {
     fn expect_no_newcomer(&self, found: &Found) -> Result<()> {
         const RECORDING_DELAY_US: i64 = 10_000_000;
 
-        let recorded = self.node.entry_at(self.name, &found.path)?.recorded;
+        let recorded = self.node.entry_at(Caller::node(), self.name, &found.path)?.recorded;
         let Some(Ok(time)) = recorded.map(|time| time.parse::<jiff::Timestamp>()) else { return Ok(()) };
         let is_backdated = found.mtime_ns / 1000 < time.as_microsecond() - RECORDING_DELAY_US;
         if is_backdated && self.is_after_decision(time.as_microsecond()) {

@@ -6,6 +6,7 @@ use super::order::Order;
 use crate::api::{self, EntryState};
 use crate::error::Result;
 use crate::name::{BucketName, folded};
+use crate::node::access::{Action, Caller};
 use crate::node::buckets::findings::Verdicts;
 use crate::node::copies::Copies;
 use crate::node::{Node, OpenBucket, errors};
@@ -41,13 +42,14 @@ impl Node {
     ///
     /// # Errors
     /// [`BucketUnknown`](crate::error::Kind::BucketUnknown), [`FileMissing`](crate::error::Kind::FileMissing).
-    pub(crate) fn list(&self, name: &BucketName, path: &BucketPath) -> Result<api::Entries> {
-        self.list_ordered(name, path, &ListQuery::default(), Order::default())
+    pub(crate) fn list(&self, caller: &Caller, name: &BucketName, path: &BucketPath) -> Result<api::Entries> {
+        self.list_ordered(caller, name, path, &ListQuery::default(), Order::default())
     }
 
     /// As [`Node::list`], only the entries that are wanted, in an order for people.
     pub(crate) fn list_ordered(
         &self,
+        caller: &Caller,
         name: &BucketName,
         path: &BucketPath,
         query: &ListQuery,
@@ -55,11 +57,15 @@ impl Node {
     ) -> Result<api::Entries> {
         let bucket = self.bucket(name)?;
         let fs = bucket.fs()?;
+        bucket.check_access(caller, &fs, path, Action::Look)?;
         let found = if path.is_root() { None } else { Some(existing(&fs, name, path)?) };
         let part = Part { wants: &|name| query.wants(name), skip: query.skip, most: query.n.unwrap_or(usize::MAX) };
         let (found, total) = match found {
             Some(one) if one.kind != FoundKind::Directory => part.of(vec![one], |one| name_of(one)),
-            _ => order.list(&fs, path, &part).map_err(errors::fs)?,
+            _ => {
+                bucket.check_access(caller, &fs, path, Action::Read)?;
+                order.list(&fs, path, &part).map_err(errors::fs)?
+            }
         };
         if found.iter().any(|found| fs.is_undelivered(&found.path)) {
             // An entry that is still not recorded is listed as pending.
@@ -79,6 +85,9 @@ impl Node {
                 entry.state =
                     Some(present_state((self, &bucket, &fs), found, entry_of(found, &recorded), checked, is_copy));
                 entry.ranges = ranges;
+                if !bucket.allows(caller, &fs, &found.path, Action::Read)? {
+                    entry.hide_content();
+                }
             }
         }
         Ok(api::Entries { v: api::V, entries, total: total as u64 })
@@ -121,6 +130,13 @@ impl Node {
             ranges: Vec::new(),
             target: found.target.as_deref().map(|target| api::text_and_bytes(target).0),
         })
+    }
+}
+
+impl api::Entry {
+    /// Remove the hashes, from which a short content can be guessed.
+    pub(in crate::node) fn hide_content(&mut self) {
+        (self.blake3, self.sha256) = (None, None);
     }
 }
 

@@ -4,11 +4,12 @@ use super::{being_written, establish, existing, status_of};
 use crate::api::{self, TxStatus};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
+use crate::node::access::{Action, Caller, Disk, denied};
 use crate::node::chain::marks::Marks;
 use crate::node::health::check_times::CheckTimes;
 use crate::node::{Node, OpenBucket, errors};
 use std::sync::Arc;
-use wizefs_fs::{AnyBucket, BucketPath, FoundKind, FsError, Mark, PIECE_BYTES, Verified};
+use wizefs_fs::{AnyBucket, BucketPath, FoundKind, FsError, Mark, Metadata, PIECE_BYTES, Verified};
 use wizefs_ledger::Leaf;
 
 /// Whether a reader gets an outside edit that is kept, but not accepted.
@@ -25,6 +26,8 @@ pub(crate) struct Recorded {
     pub(crate) stored: api::Stored,
     /// Permission bits.
     pub(crate) mode: u32,
+    /// The user and the group.
+    owner: (u32, u32),
     /// When the content was last changed, in nanoseconds since 1970.
     pub(crate) mtime_ns: i64,
     /// Bytes of the stored file, which is larger than its content if it is encrypted.
@@ -43,7 +46,15 @@ impl Recorded {
         (recorded_size, blake3): (u64, [u8; 32]),
         revision: u64,
     ) -> Recorded {
-        Recorded { stored, mode: leaf.mode, mtime_ns: leaf.mtime_ns, recorded_size, blake3, revision }
+        Recorded {
+            stored,
+            mode: leaf.mode,
+            owner: (leaf.uid, leaf.gid),
+            mtime_ns: leaf.mtime_ns,
+            recorded_size,
+            blake3,
+            revision,
+        }
     }
 
     /// Its entity tag.
@@ -206,6 +217,51 @@ impl Node {
     pub(crate) fn get(&self, name: &BucketName, path: &BucketPath) -> Result<(Recorded, Verified)> {
         let recorded = self.recorded(name, path)?;
         self.open_recorded(name, path, recorded, true)
+    }
+
+    /// As [`Node::get`], if the caller may read the file.
+    pub(crate) fn get_for(
+        &self,
+        caller: &Caller,
+        name: &BucketName,
+        path: &BucketPath,
+    ) -> Result<(Recorded, Verified)> {
+        self.open_for(caller, name, path, true)
+    }
+
+    /// As [`Node::get_for`]. Without `check_first`, the content is compared only while it is read.
+    pub(crate) fn open_for(
+        &self,
+        caller: &Caller,
+        name: &BucketName,
+        path: &BucketPath,
+        check_first: bool,
+    ) -> Result<(Recorded, Verified)> {
+        self.check_access(caller, name, path, Action::Read)?;
+        let (recorded, content) = self.open_recorded(name, path, self.recorded(name, path)?, check_first)?;
+        self.check_opened(caller, name, path, &recorded).map(|()| (recorded, content))
+    }
+
+    /// Refuse a file that was opened for a caller who may not read it. A program may have moved it to the path since the first check,
+    /// and away again, so its recorded owner and mode must admit the caller too.
+    pub(crate) fn check_opened(
+        &self,
+        caller: &Caller,
+        name: &BucketName,
+        path: &BucketPath,
+        opened: &Recorded,
+    ) -> Result<()> {
+        let Some(who) = caller.credentials()? else { return Ok(()) };
+        let bucket = self.bucket(name)?;
+        let mut way = Disk::of(&*bucket.fs()?).way(&bucket.stored_path(path)?)?;
+        let is_allowed_now = way.allows(who, Action::Read);
+
+        // An archive does not record the owners that its files have.
+        if !bucket.is_archive() {
+            let (mode, (uid, gid)) = (opened.mode, opened.owner);
+            way.entry = Some(Metadata { mode, uid, gid, ..way.entry.unwrap_or_default() });
+        }
+        if is_allowed_now && way.allows(who, Action::Read) { Ok(()) } else { Err(denied(name, path)) }
     }
 
     /// Like [`Node::get`], but only for a small file of an open bucket that is final, matches its record, and is not being

@@ -7,7 +7,8 @@ use crate::api;
 use crate::api::lines::Lines;
 use crate::api::log_line;
 use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, folded};
+use crate::name::{BucketName, bucket_path, folded};
+use crate::node::access::{Action, Caller};
 use crate::node::chain::history::Names;
 use crate::node::{Node, errors};
 use globset::{GlobBuilder, GlobMatcher};
@@ -134,7 +135,7 @@ impl Node {
     /// # Errors
     /// [`Kind::Usage`] for a bad pattern, [`Kind::BucketUnknown`]; the ledger cannot be read. [`Kind::Passphrase`] after the
     /// matches, if a bucket is locked.
-    pub(crate) fn search(&self, query: &SearchQuery, is_loose: bool, lines: &mut Lines) -> Result<()> {
+    pub(crate) fn search(&self, caller: &Caller, query: &SearchQuery, is_loose: bool, lines: &mut Lines) -> Result<()> {
         let pattern = Pattern::of(&query.pattern, is_loose)?;
         let names = match &query.bucket {
             Some(name) => vec![self.bucket_status(&BucketName::new(name)?)?.origin],
@@ -146,12 +147,12 @@ impl Node {
         for name in &names {
             let Some(bucket) = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? else { continue };
             scope.push(bucket.id);
-            if self.search_bucket(&pattern, (name, &bucket.id), pending, &mut shown, lines)?.is_break() {
+            if self.search_bucket(caller, &pattern, (name, &bucket.id), pending, &mut shown, lines)?.is_break() {
                 return Ok(());
             }
         }
         for id in scope.iter().filter(|_| is_loose) {
-            self.search_gone(&pattern, id, pending, &mut shown, lines)?;
+            self.search_gone(caller, &pattern, id, pending, &mut shown, lines)?;
         }
         if let Some(hash) = &pattern.hash {
             if query.bucket.is_none() {
@@ -159,7 +160,7 @@ impl Node {
                 scope.sort_unstable();
                 scope.dedup();
             }
-            self.search_history((&pattern, hash), &scope, pending, &shown, lines)?;
+            self.search_history(caller, (&pattern, hash), &scope, pending, &shown, lines)?;
         }
         // A copy for another machine is locked for good.
         let is_locked =
@@ -173,6 +174,7 @@ impl Node {
 
     fn search_bucket(
         &self,
+        caller: &Caller,
         pattern: &Pattern,
         (name, id): (&BucketName, &BucketId),
         pending: bool,
@@ -181,6 +183,12 @@ impl Node {
     ) -> Result<ControlFlow<()>> {
         let mut flow = Ok(ControlFlow::Continue(()));
         let keys = self.unlocked_keys(id);
+        // The bucket is opened before the ledger is read.
+        let bucket = caller.has_account().then(|| self.bucket(name)).transpose()?;
+        let can_find = |path: &TreePath| match &bucket {
+            Some(bucket) => bucket.allows(caller, &*bucket.fs()?, &bucket_path(path.as_bytes())?, Action::Find),
+            None => Ok(true),
+        };
         let mut visit = |path: &TreePath, entry: &Entry| {
             let path = &keys.as_ref().map_or_else(|| path.clone(), |keys| opened(keys, path));
             let by_name = pattern.is_name(path.as_bytes());
@@ -188,12 +196,12 @@ impl Node {
             if !by_name && !is_by_hash() {
                 return ControlFlow::Continue(());
             }
-            flow = self.current(name, path, keys.as_deref(), entry).map(|found| {
-                if !pending && found.block.is_none() {
-                    return ControlFlow::Continue(());
+            flow = self.current(name, path, keys.as_deref(), entry).and_then(|found| {
+                if (!pending && found.block.is_none()) || !can_find(path)? {
+                    return Ok(ControlFlow::Continue(()));
                 }
                 shown.insert(entry.content_txid());
-                lines.line(&found)
+                Ok(lines.line(&found))
             });
             if matches!(flow, Ok(ControlFlow::Continue(()))) {
                 ControlFlow::Continue(())
@@ -253,6 +261,7 @@ impl Node {
     /// The names that a bucket no longer has, each with the last change that gave it a content.
     fn search_gone(
         &self,
+        caller: &Caller,
         pattern: &Pattern,
         id: &BucketId,
         pending: bool,
@@ -263,7 +272,7 @@ impl Node {
         if keys.is_none() && self.is_encrypted(id)? {
             return Ok(());
         }
-        let (mut names, mut seen, mut done) = (Names::default(), HashSet::new(), Ok(()));
+        let (mut names, mut seen, mut done) = (Names::new(caller), HashSet::new(), Ok(()));
         let mut gone = |logged: &Logged| -> Result<Option<api::Match>> {
             let stored = match logged.transaction.as_ref().and_then(|transaction| Some(&transaction.file()?.op)) {
                 Some(FileOp::Put(put) | FileOp::Accept(put)) => &put.path,
@@ -274,6 +283,7 @@ impl Node {
             let is_first = pattern.is_name(path.as_bytes()) && seen.insert(path);
             if !is_first
                 || self.ledger.entry(id, stored).map_err(errors::ledger)?.is_some()
+                || !names.shows(self, logged)?
                 || !shown.insert(logged.txid)
             {
                 return Ok(None);
@@ -298,6 +308,7 @@ impl Node {
     /// Files that were put earlier and no longer exist.
     fn search_history(
         &self,
+        caller: &Caller,
         (pattern, hash): (&Pattern, &str),
         buckets: &[BucketId],
         pending: bool,
@@ -311,9 +322,9 @@ impl Node {
         found.retain(|logged| (pending || logged.index.is_some()) && !shown.contains(&logged.txid));
         found.sort_by_key(|logged| logged.index.unwrap_or(u64::MAX));
 
-        let mut names = Names::default();
+        let mut names = Names::new(caller);
         for logged in found {
-            if lines.line(&past(names.line(self, &logged)?)).is_break() {
+            if names.shows(self, &logged)? && lines.line(&past(names.line(self, &logged)?)).is_break() {
                 break;
             }
         }

@@ -13,6 +13,18 @@ struct Unhashed {
     hashing: Vec<String>,
 }
 
+impl api::Synced {
+    /// Fail with [`Kind::Busy`] if files are still being written or hashed.
+    pub(crate) fn check_complete(&self) -> Result<()> {
+        for (what, files) in [("written", &self.open_writers), ("hashed", &self.hashing)] {
+            if !files.is_empty() {
+                return Err(Error::new(Kind::Busy, format!("still being {what}: {}", files.join(", "))));
+            }
+        }
+        Ok(())
+    }
+}
+
 impl Node {
     /// Make everything final that programs did in one bucket, or in all, except for files that are still being written. If one
     /// bucket fails, the others are synced nevertheless.
@@ -41,13 +53,9 @@ impl Node {
         self.seal_changes(name)?;
         failed.map_or(Ok(()), Err)?;
         let Unhashed { open_writers, hashing } = unhashed;
-        for (what, files) in [("written", &open_writers), ("hashed", &hashing)] {
-            if strict && !files.is_empty() {
-                return Err(Error::new(Kind::Busy, format!("still being {what}: {}", files.join(", "))));
-            }
-        }
         let (height, transactions) = (self.ledger.tip().header.height, self.ledger.size());
-        Ok(api::Synced { v: api::V, height, transactions, open_writers, hashing, ..api::Synced::default() })
+        let synced = api::Synced { v: api::V, height, transactions, open_writers, hashing, ..api::Synced::default() };
+        if strict { synced.check_complete().map(|()| synced) } else { Ok(synced) }
     }
 
     /// As [`Node::sync`], only for the finished saves at or below a path. This starts no snapshot.
@@ -96,8 +104,7 @@ impl Node {
             return self.sync_bucket(name, unhashed);
         };
         let report = fs.sync().map_err(errors::fs)?;
-        let is_withheld = crate::who::is_kept_from_mail() && self.is_mail(name);
-        let named = |path: &BucketPath| if is_withheld { format!("{name}/") } else { format!("{name}/{path}") };
+        let named = |path: &BucketPath| format!("{name}/{path}");
         unhashed.open_writers.extend(report.open_writers.iter().filter(|path| fs.is_pending(path)).map(named));
         unhashed.hashing.extend(report.hashing.iter().map(named));
         Ok(())

@@ -8,6 +8,7 @@ use crate::api::{self};
 use crate::config;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::access::Caller;
 use crate::node::buckets::encryption::open_key;
 use crate::node::copies::Copies;
 use crate::node::past::{Asked, PastFs, PastTree, Pause, Pending, Scope, Top};
@@ -159,7 +160,13 @@ impl<'n> PastMounts<'n> {
             return Err(Error::new(Kind::Usage, text)
                 .hint("omit --allow-other, and unset WIZEFS_ALLOW_OTHER; --history checks both"));
         }
-        let tree = PastTree::final_at(self.node, (name, Scope::Snapshot), (when, Pending::Refused), &mut unwatched)?;
+        let tree = PastTree::final_at(
+            self.node,
+            Caller::node(),
+            (name, Scope::Snapshot),
+            (when, Pending::Refused),
+            &mut unwatched,
+        )?;
         self.unlock_and_show(tree, request, |tree| {
             Ok((tree.choose(self.node, Asked::of(when)?, &BucketPath::ROOT)?, Top::Files))
         })
@@ -179,7 +186,13 @@ impl<'n> PastMounts<'n> {
         }
 
         let newest = node.ledger.tip().header.height.to_string();
-        let tree = PastTree::final_at(node, (name, Scope::Snapshot), (&newest, Pending::LeftOut), &mut unwatched)?;
+        let tree = PastTree::final_at(
+            node,
+            Caller::node(),
+            (name, Scope::Snapshot),
+            (&newest, Pending::LeftOut),
+            &mut unwatched,
+        )?;
         if !tree.is_here(node) || Versions::of(node).mode(&tree.id) == api::VersionsMode::Off {
             let error = Error::new(Kind::NotKept, format!("this machine keeps no versions of {name}"));
             return Err(error.hint(format!("to keep them from now on: wizefs bucket versions {name} on")));

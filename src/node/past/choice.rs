@@ -6,6 +6,7 @@ use super::{PastTree, put_in};
 use crate::api::{self, VersionsMode};
 use crate::error::Result;
 use crate::name::BucketName;
+use crate::node::access::Caller;
 use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use crate::when::When;
@@ -66,12 +67,13 @@ impl PastTree {
     /// The tree in which a restore finds `path`. Only a folder can need a new snapshot, which tells what was being written.
     pub(super) fn for_restore(
         node: &Node,
+        caller: &Caller,
         (name, path): (&BucketName, &BucketPath),
         (when, asked): (&str, Asked),
         follow: Follow,
         progress: &mut Progress<'_>,
     ) -> Result<PastTree> {
-        let mut at = |scope| PastTree::at(node, (name, scope), when, progress)?.following(node, path, follow);
+        let mut at = |scope| PastTree::at(node, caller, (name, scope), when, progress)?.following(node, path, follow);
         let mut tree = at(Scope::of(path))?;
         if !path.is_root() && tree.folder(node, path)?.is_some() {
             tree = at(Scope::Snapshot)?;
@@ -145,6 +147,7 @@ impl PastTree {
         let exclusions = self.exclusions(node)?;
         let mut paths: BTreeSet<BucketPath> = BTreeSet::new();
         let mut last: Option<TxId> = None;
+        let mut visibility = super::Visibility::of(&self.caller);
 
         snapshots.each_change(self.end..end, Order::OldestFirst, &mut |_, logged, index| {
             last = Some(logged.txid);
@@ -156,6 +159,7 @@ impl PastTree {
                 && path.below(top).is_some()
                 && !documents.is_temporary(&path)?
                 && !exclusions.covers(path.as_bytes(), false)
+                && visibility.shows(node, logged)?
             {
                 paths.insert(self.opened_path(&path));
             }

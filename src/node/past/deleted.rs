@@ -10,6 +10,7 @@ use super::special_names::{is_of_program, is_temporary};
 use super::{PastFound, PastTree};
 use crate::clock::{MINUTE, age};
 use crate::error::Result;
+use crate::node::access::{Action, Disk};
 use crate::node::exclusions::Exclusions;
 use crate::node::versions::Versions;
 use crate::node::{Node, errors};
@@ -315,8 +316,23 @@ impl PastTree {
         if let Some(disk) = disk {
             files.extend(self.missing_files(node, disk, top)?);
         }
+        let mut files = self.only_visible(node, disk, files)?;
         files.sort_by(|a, b| (&a.path, a.is_name_in_use, b.index).cmp(&(&b.path, b.is_name_in_use, a.index)));
         Ok(DeletedFiles { files, temporary: search.temporary })
+    }
+
+    /// The files that the caller can find. `disk` is there if the bucket is in use already.
+    fn only_visible(&self, node: &Node, disk: Option<&AnyBucket>, files: Vec<Deleted>) -> Result<Vec<Deleted>> {
+        let disk = disk.map(|disk| Disk::new(disk.clone(), self.keys.is_some()));
+        let mut visible = Vec::with_capacity(files.len());
+        for file in files {
+            let is_visible = match &disk {
+                Some(disk) => self.allows_on(node, disk, &file.found, Action::Find)?,
+                None => self.allows(node, &file.found, Action::Find)?,
+            };
+            visible.extend(is_visible.then_some(file));
+        }
+        Ok(visible)
     }
 
     /// Whether files that this tree lacks were deleted below a path, and can be restored.

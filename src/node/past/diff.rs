@@ -8,6 +8,7 @@ use super::{PastTree, is_foreign, is_unhashed, join, kind_name, mode_of};
 use crate::api::{self, DiffChange};
 use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
+use crate::node::access::Action;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::{Node, errors};
 use std::cmp::Ordering;
@@ -69,6 +70,7 @@ impl Diff {
             let text = format!("{} was deleted and created again between these moments", old.name);
             return Err(Error::new(Kind::Usage, text).hint("choose two moments of the same bucket"));
         }
+        node.check_access(&old.caller, &old.name, path, Action::Look)?;
         let stored = old.stored_path(path)?;
         let former = if new.entry(node, &stored)?.is_some() { old.former_path(node, path)? } else { None };
         let top = Pair {
@@ -88,6 +90,38 @@ impl Diff {
     /// # Errors
     /// The ledger cannot be read.
     pub(crate) fn run(&self, node: &Node, report: &mut Report<'_>) -> Result<()> {
+        let mut failure = None;
+        self.report_all(node, &mut |line| match line.as_ref().map_or(Ok(true), |line| self.is_visible(node, line)) {
+            Ok(is_visible) => report(line.filter(|_| is_visible)),
+            Err(error) => {
+                failure = Some(error);
+                ControlFlow::Break(())
+            }
+        })?;
+        failure.map_or(Ok(()), Err)
+    }
+
+    /// Whether the caller can find both sides of a difference.
+    fn is_visible(&self, node: &Node, line: &api::DiffLine) -> Result<bool> {
+        if !self.old.caller.has_account() {
+            return Ok(true);
+        }
+        let from = api::WirePath { path: line.from.clone(), path_b64: line.from_b64.clone() };
+        let old_path = if from.path.is_some() { &from } else { &line.path };
+        for (tree, path, side) in [(&self.old, old_path, &line.before), (&self.new, &line.path, &line.after)] {
+            let is_visible = match tree.find(node, &bucket_path(&path.bytes())?)? {
+                _ if side.is_none() => true,
+                Some(found) => tree.allows(node, &found, Action::Find)?,
+                None => false,
+            };
+            if !is_visible {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    fn report_all(&self, node: &Node, report: &mut Report<'_>) -> Result<()> {
         let Pair { old_path, new_path, old, .. } = &self.top;
         if old_path != new_path && report(Some(self.moved(old_path, new_path, old.as_ref(), old.as_ref()))).is_break() {
             return Ok(());

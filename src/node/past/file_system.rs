@@ -339,7 +339,7 @@ impl ReadFs for PastFs {
             return Ok(());
         }
         let (node, inode) = (self.node()?, self.inode(ino)?);
-        let ask = || history::is_admitted_now(&node, &inode.view.tree, &inode.found, (who, wanted));
+        let ask = || inode.view.tree.is_admitted_now(&node, &inode.found, (who, wanted));
         // No change is recorded for the permissions of the top folder, and each path begins there.
         let is_logged_folder = inode.found.entry.is_directory() && ino != Ino::ROOT;
         let change = node.open_bucket(&self.tree.id).and_then(|bucket| bucket.fs_at_once()?.last_change());

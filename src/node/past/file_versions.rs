@@ -1,10 +1,11 @@
 //! The versions of a file: its puts, through renames and after its removal.
 
 use super::documents::Documents;
-use super::{keys_of, moment, put_in, stored_path};
+use super::{Visibility, keys_of, moment, put_in, stored_path};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
 use crate::node::Foreign;
+use crate::node::access::{Action, Caller};
 use crate::node::chain::marks::Marks;
 use crate::node::snapshots::Snapshots;
 use crate::node::versions::Versions;
@@ -37,25 +38,29 @@ pub(crate) struct Version {
 /// those of `visit`.
 pub(crate) fn versions_of(
     node: &Node,
+    caller: &Caller,
     name: &BucketName,
     path: &BucketPath,
     visit: &mut dyn FnMut(Version) -> Result<ControlFlow<()>>,
 ) -> Result<()> {
-    visit_versions(node, (name, path), false, visit)
+    visit_versions(node, caller, (name, path), false, visit)
 }
 
 /// As [`versions_of`]. With `is_by_name`, those that the path itself has had come first, from the last one back.
 pub(super) fn visit_versions(
     node: &Node,
+    caller: &Caller,
     (name, path): (&BucketName, &BucketPath),
     is_by_name: bool,
     visit: &mut dyn FnMut(Version) -> Result<ControlFlow<()>>,
 ) -> Result<()> {
+    node.check_access(caller, name, path, Action::Read)?;
     // The past needs neither the backing nor the file.
     let has_unkept_edit =
         Foreign::of(node, name).and_then(|foreign| foreign.keep_edit(path)).is_ok_and(|is_kept| !is_kept);
     node.make_final(name, path, wizefs_fs::Level::Saves)?;
-    let id = moment::lifetimes(&node.ledger, name)?.pop().expect("invariant: a name has at least one bucket").id;
+    let id =
+        moment::lifetimes(&node.ledger, caller, name)?.pop().expect("invariant: a name has at least one bucket").id;
     let stored = stored_path(keys_of(node, name, &id)?.as_deref(), path)?;
     let present = if path.is_root() { None } else { node.ledger.entry(&id, &stored).map_err(errors::ledger)? };
     if path.is_root() || present.as_ref().is_some_and(Entry::is_directory) {
@@ -70,9 +75,13 @@ pub(super) fn visit_versions(
     let mut outcome =
         Err(Error::new(Kind::FileMissing, text).hint(format!("wizefs list {name} --deleted shows the deleted files")));
     let ledger = moment::ledger_with_pending(node)?;
+    let mut visibility = Visibility::of(caller);
     let mut step = |logged: Option<Logged>, left_at: Option<TxId>| {
-        let Some(version) = logged.and_then(|logged| version_in(node, (&ledger, &id), logged, present).transpose())
-        else {
+        let visible = |logged: Logged| match visibility.shows(node, &logged)? {
+            true => version_in(node, (&ledger, &id), logged, present),
+            false => Ok(None),
+        };
+        let Some(version) = logged.map(visible).and_then(Result::transpose) else {
             return ControlFlow::Continue(());
         };
         outcome = version.and_then(|version| visit(Version { left_at, ..version }));

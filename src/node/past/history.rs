@@ -2,7 +2,7 @@
 
 mod access;
 
-pub(super) use access::{Admitted, is_admitted_now};
+pub(super) use access::Admitted;
 
 use super::PastTree;
 use crate::clock::{DAY, HOUR, age};

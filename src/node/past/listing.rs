@@ -6,6 +6,7 @@ use super::{PastFound, PastTree, join, kind_name, mode_of};
 use crate::api::time_of;
 use crate::api::{self, EntryState};
 use crate::error::{Error, Kind, Result};
+use crate::node::access::Action;
 use crate::node::files::order::Key;
 use crate::node::{ListQuery, Node, Order, errors};
 use std::ffi::OsStr;
@@ -29,12 +30,14 @@ impl PastTree {
         query: &ListQuery,
         order: Order,
     ) -> Result<api::PastEntries> {
+        self.check_access(node, path, Action::Look)?;
         let top = self.existing(node, path)?;
         let mut page = Page::new(query);
         let Some(folder) = top.entry.directory_id() else {
             page.add(path.components().last().unwrap_or_default().as_bytes(), || self.listed(node, &top))?;
             return Ok(page.reply(self));
         };
+        self.check_access(node, path, Action::Read)?;
         let mut children = Children::of(node, self, Some(folder));
         let mut add = |Child { name, stored_name, entry }| {
             page.add(&name, || self.listed(node, &self.found(node, join(&top.stored_path, &stored_name)?, entry)?))
@@ -71,6 +74,7 @@ impl PastTree {
         query: &ListQuery,
         order: Order,
     ) -> Result<api::PastEntries> {
+        self.check_access(node, path, Action::Read)?;
         let top = self.existing(node, path)?;
         if !top.entry.is_directory() {
             return Err(Error::new(Kind::NotAFile, format!("{}/{path} is not a folder", self.name)));
@@ -87,9 +91,11 @@ impl PastTree {
                 let removal = self.transaction_at(node, index)?;
                 // A folder above it may have had another name then.
                 let path_then = removal.as_ref().and_then(removed_path).unwrap_or(&stored_path).clone();
-                let found = PastFound { stored_path, ..self.found_at(node, index, path_then, entry)? };
+                let found = self.found_at(node, index, path_then, entry)?;
                 let deleted = removal.map(|logged| time_of(logged.time_us));
-                Ok(api::PastEntry { deleted, ..self.listed(node, &found)? })
+                let mut listed = self.listed(node, &found)?;
+                listed.entry.path = (&self.opened_path(&stored_path)).into();
+                Ok(api::PastEntry { deleted, ..listed })
             })?;
         }
         Ok(page.reply(self))
@@ -106,6 +112,7 @@ impl PastTree {
         query: &ListQuery,
         order: Order,
     ) -> Result<api::PastEntries> {
+        node.check_access(&self.caller, &self.name, path, Action::Look)?;
         let top = self.stored_path(path)?;
         if !self.documents(node).is_known(&top)? {
             return Err(self.missing(path));
@@ -179,7 +186,7 @@ impl PastTree {
         let recorded = logged.as_ref().map(|logged| time_of(logged.time_us));
         let modified = entry.leaf().and_then(|leaf| jiff::Timestamp::from_nanosecond(leaf.mtime_ns.into()).ok());
         let state = if found.is_foreign() { EntryState::Foreign } else { EntryState::Recorded };
-        let entry = api::Entry {
+        let mut entry = api::Entry {
             path: (&self.opened_path(&found.stored_path)).into(),
             kind: kind_name(entry).to_owned(),
             size: self.size_of(entry),
@@ -194,6 +201,9 @@ impl PastTree {
             ranges: Vec::new(),
             target: self.target_of(entry).map(|target| api::text_and_bytes(&target).0),
         };
+        if !found.entry.is_directory() && !self.allows(node, found, Action::Read)? {
+            entry.hide_content();
+        }
         let kept = self.has_content(node, found)?;
         Ok(api::PastEntry {
             entry,

@@ -6,6 +6,7 @@ use crate::api::time_of;
 use crate::clock::MINUTE;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::access::Caller;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::snapshots::{Record, Snapshots};
 use crate::node::versions::{Versions, unwatched};
@@ -55,6 +56,7 @@ pub(crate) enum Pending {
 /// The bucket that had this name at WHEN, without keys.
 pub(super) fn locate(
     node: &Node,
+    caller: &Caller,
     (name, scope): (&BucketName, Scope<'_>),
     (when, pending): (&str, Pending),
     progress: &mut Progress<'_>,
@@ -62,7 +64,7 @@ pub(super) fn locate(
     let when = When::parse(when)?;
     let mut find = |pending: Pending| {
         let ledger = if pending == Pending::LeftOut { Arc::clone(&node.ledger) } else { ledger_with_pending(node)? };
-        Search { node, ledger: &ledger, name, progress }.find(&when)
+        Search { node, caller, ledger: &ledger, name, progress }.find(&when)
     };
 
     let tree = match &when {
@@ -126,14 +128,15 @@ fn may_lack_changes(node: &Node, tree: &PastTree, time_us: u64) -> Result<bool> 
 
 /// The same bucket after the transaction with this index.
 pub(super) fn after_index(node: &Node, tree: &PastTree, index: u64) -> Result<PastTree> {
-    let mut search = Search { node, ledger: tree.ledger(node), name: &tree.name, progress: &mut unwatched };
+    let mut search =
+        Search { node, caller: &tree.caller, ledger: tree.ledger(node), name: &tree.name, progress: &mut unwatched };
     let past = search.index(&tree.id)?;
     search.tree_after(past, &search.logged(index)?)
 }
 
 /// The same bucket after one of its transactions.
 pub(super) fn after_transaction(node: &Node, tree: &PastTree, txid: &TxId) -> Result<PastTree> {
-    Search { node, ledger: tree.ledger(node), name: &tree.name, progress: &mut unwatched }
+    Search { node, caller: &tree.caller, ledger: tree.ledger(node), name: &tree.name, progress: &mut unwatched }
         .after_transaction(&txid.to_string())
 }
 
@@ -155,11 +158,11 @@ pub(crate) fn has_pending_snapshot(node: &Node, id: &BucketId) -> bool {
     node.ledger.pending_from(0).iter().any(|(_, _, transaction)| Record::stated_in(transaction, id).is_some())
 }
 
-/// Every bucket that had this name, oldest first. There is at least one.
-pub(super) fn lifetimes(ledger: &Ledger, name: &BucketName) -> Result<Vec<Lifetime>> {
+/// Every bucket that had this name and that the caller may see, oldest first. There is at least one.
+pub(super) fn lifetimes(ledger: &Ledger, caller: &Caller, name: &BucketName) -> Result<Vec<Lifetime>> {
     let mut all = ledger.buckets_ever_named(name.as_str()).map_err(errors::ledger)?;
-    let may_be_mail = crate::who::is_kept_from_mail() && crate::node::buckets::conf::has_mail_name(name);
-    let sees_deleted = crate::who::sees_deleted_buckets() && !may_be_mail;
+    let may_be_mail = caller.is_kept_from_mail() && crate::node::buckets::conf::has_mail_name(name);
+    let sees_deleted = caller.sees_deleted_buckets() && !may_be_mail;
     all.retain(|lifetime| lifetime.deleted.is_none() || sees_deleted);
     if all.is_empty() {
         return Err(Error::new(Kind::BucketUnknown, format!("no bucket is called {name}")));
@@ -169,6 +172,7 @@ pub(super) fn lifetimes(ledger: &Ledger, name: &BucketName) -> Result<Vec<Lifeti
 
 struct Search<'a, 'p> {
     node: &'a Node,
+    caller: &'a Caller,
     /// That of the node, or its preview.
     ledger: &'a Ledger,
     name: &'a BucketName,
@@ -218,7 +222,8 @@ impl Search<'_, '_> {
         if !node.ledger.has_strangers() || is_here(node, name, &present.bucket()) {
             return Ok(());
         }
-        let copied = lifetimes(self.ledger, name)?.into_iter().find(|lifetime| is_here(node, name, &lifetime.id));
+        let copied =
+            lifetimes(self.ledger, self.caller, name)?.into_iter().find(|lifetime| is_here(node, name, &lifetime.id));
         let Some(Lifetime { id, deleted: Some(deletion), .. }) = copied else { return Ok(()) };
         let past = self.index(&id)?;
         let text = format!("{name} is another bucket now, and this machine has a copy of the deleted one");
@@ -314,7 +319,7 @@ impl Search<'_, '_> {
 
     /// The past of the bucket that had the name. `is_done` says whether the transaction with an index is before the moment.
     fn bucket(&mut self, is_done: impl Fn(u64) -> Result<bool>) -> Result<Past> {
-        let all = lifetimes(self.ledger, self.name)?;
+        let all = lifetimes(self.ledger, self.caller, self.name)?;
         for lifetime in all.iter().rev() {
             if is_done(lifetime.created)? {
                 let past = self.index(&lifetime.id)?;
@@ -382,7 +387,9 @@ impl Search<'_, '_> {
         let position = snapshots.position(end)?;
         moment.has_existed = snapshots.has_existed(&position)?;
         if let Some(nearest) = position.snapshot().or(position.before.as_ref()) {
-            moment.snapshot = Some(snapshots.describe(self.name, nearest)?);
+            let mut snapshot = snapshots.describe(self.name, nearest)?;
+            snapshot.unsure.retain(|_| !self.caller.has_account());
+            moment.snapshot = Some(snapshot);
         }
 
         if let Some(last) = past.last_before(&self.node.ledger, end).map_err(errors::ledger)? {
@@ -394,6 +401,7 @@ impl Search<'_, '_> {
         moment.needs_fraction = last_us >= api::now_us() || !self.reads_back(&past, last_us, end)?;
 
         Ok(PastTree {
+            caller: self.caller.clone(),
             name: self.name.clone(),
             id: past.bucket(),
             past,

@@ -3,6 +3,7 @@
 use super::{PastFound, PastTree, is_unhashed};
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::node::access::Action;
 use crate::node::chain::proofs::{ProofRequest, Subject, check_range, unproven};
 use crate::node::cluster::Cluster;
 use crate::node::{Node, errors};
@@ -38,7 +39,9 @@ impl<'a> PastProof<'a> {
     pub(crate) fn answer(&self, request: ProofRequest) -> Result<api::Proof> {
         let PastProof { node, tree, path } = *self;
         request.check(&tree.name, path, tree.keys.is_some())?;
-        let found = tree.find(node, path)?;
+        tree.check_access(node, path, Action::Read)?;
+        // The proof of a removal or an absence names entries whose permissions are unknown.
+        let found = if tree.caller.has_account() { Some(tree.existing(node, path)?) } else { tree.find(node, path)? };
         let subject = self.subject(found.as_ref(), request.state)?;
         let content = |_: &Entry| tree.open(node, found.as_ref()?).ok();
         let dated = request.dated(node, &tree.name, path, subject, &content)?;
@@ -57,6 +60,7 @@ impl<'a> PastProof<'a> {
     /// As [`Node::slice`] and [`PastTree::open`].
     pub(crate) fn slice(&self, first: u64, last: u64) -> Result<Vec<u8>> {
         let PastProof { node, tree, path } = *self;
+        tree.check_access(node, path, Action::Read)?;
         let found = tree.existing(node, path)?;
         tree.expect_content(&found)?;
         check_range(&tree.name, path, tree.size_of(&found.entry), (first, last), tree.keys.is_some())?;

@@ -4,6 +4,7 @@
 //! with stored paths and contents. `recheck` finds what others have changed meanwhile. `export` sends a tree to a client instead.
 
 mod access;
+mod account;
 mod compare;
 mod export;
 mod footprint;
@@ -24,6 +25,7 @@ use crate::api::{self, RestoreLine};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, is_below};
 use crate::node::OpenBucket;
+use crate::node::access::{Action, Caller, Disk};
 use crate::node::copies::Copies;
 use crate::node::exclusions::Exclusions;
 use crate::node::files::ledger_paths::tree_path;
@@ -51,6 +53,7 @@ type Report<'a> = &'a mut dyn FnMut(RestoreLine) -> ControlFlow<()>;
 /// A request to bring something back.
 pub(crate) struct Restore<'a> {
     pub(crate) node: &'a Node,
+    pub(crate) caller: &'a Caller,
     pub(crate) name: &'a BucketName,
     pub(crate) path: &'a BucketPath,
     pub(crate) query: &'a api::RestoreQuery,
@@ -61,12 +64,14 @@ pub(crate) struct Restore<'a> {
 /// A restore that has its moment and its open bucket.
 struct Job<'a> {
     node: &'a Node,
+    caller: &'a Caller,
     query: &'a api::RestoreQuery,
     protection: &'a Protection,
     then: PastTree,
     /// The bucket before the first step, to which an undo goes back.
     now: PastTree,
     stored: AnyBucket,
+    disk: Disk,
     files: Restoring,
     rights: RightsAt,
     sources: Sources,
@@ -89,6 +94,7 @@ impl Restore<'_> {
     pub(crate) fn run(&self, report: Report<'_>) -> Result<api::Restored> {
         let (node, name) = (self.node, self.name);
         Copies::of(node).wait_until_writable(name)?;
+        node.check_access(self.caller, name, self.path, Action::Look)?;
         let bucket = node.bucket(name).map_err(|error| match error.kind {
             Kind::BucketUnknown => error.hint("--to DIR restores the files of a deleted bucket, if they are kept"),
             _ => error,
@@ -167,7 +173,7 @@ impl Restore<'_> {
             // An undo needs the present owners and ACLs.
             snapshots::request(node, Some(name));
         }
-        let now = PastTree::at(node, (name, self.scope(bucket)), "now", progress)?;
+        let now = PastTree::at(node, self.caller, (name, self.scope(bucket)), "now", progress)?;
 
         let fs = bucket.fs()?;
         let files = Restoring::of(&fs).map_err(|error| errors::cannot("restore", name, self.path, error))?;
@@ -179,6 +185,7 @@ impl Restore<'_> {
         };
         let job = Job {
             node,
+            caller: self.caller,
             query: self.query,
             protection,
             rights: then.rights(node)?,
@@ -188,6 +195,7 @@ impl Restore<'_> {
             then,
             now,
             stored: fs.stored(),
+            disk: Disk::of(&fs),
             files,
             footprint,
             may_keep,
@@ -261,7 +269,7 @@ impl Restore<'_> {
         // The result says what is not final.
         synced.or_else(|error| if error.kind == Kind::NotFinal { Ok(()) } else { Err(error) })?;
 
-        let after = PastTree::at(node, (name, Scope::Saves(&job.path)), "now", progress)?;
+        let after = PastTree::at(node, self.caller, (name, Scope::Saves(&job.path)), "now", progress)?;
         result.is_pending = after.moment.is_pending;
         job.recheck(&job.path, &after, result)
     }
@@ -350,6 +358,7 @@ impl Job<'_> {
         let (below, excluded) = self.compare(top, meter)?;
         differences.extend(below);
         self.keep_private(&mut differences)?;
+        let differences = self.limit_to_caller(differences)?;
         let mut plan = self.plan(differences, path.is_root(), meter)?;
         plan.journals.extend(self.footprint.iter().flat_map(|footprint| &footprint.unfit_journals).map(Into::into));
         plan.skipped.extend(left_out);
@@ -387,7 +396,7 @@ impl Job<'_> {
             let error = Error::new(Kind::Busy, "nothing was restored, because other files have changed since the plan");
             return Err(error.hint("try again, to see the new plan"));
         }
-        if let Some((_, lost)) = plan.lost.first().filter(|_| self.query.force && crate::who::has_role_write()) {
+        if let Some((_, lost)) = plan.lost.first().filter(|_| self.query.force && !self.caller.is_owner()) {
             let text = format!("only the owner can force this restore, because it destroys bytes: {}", lost.message);
             return Err(Error::new(Kind::Unauthorised, text));
         }
@@ -417,7 +426,11 @@ impl Job<'_> {
     /// The result without any step. `top` is the highest path that the plan changes.
     fn result_before(&self, plan: &Plan, top: &BucketPath) -> api::Restored {
         let of_others = self.footprint.iter().flat_map(|footprint| &footprint.of_others);
-        let of_others = of_others.flat_map(|path| BucketPath::new(&path[..])).map(|path| self.opened(&path));
+        // They may be in folders that an account cannot read.
+        let of_others = of_others
+            .filter(|_| !self.caller.has_account())
+            .flat_map(|path| BucketPath::new(&path[..]))
+            .map(|path| self.opened(&path));
         let of_others = of_others.collect::<std::collections::BTreeSet<_>>().into_iter();
         api::Restored {
             newer: plan.newer,
@@ -489,7 +502,7 @@ fn empty_result(then: &PastTree, query: &api::RestoreQuery) -> api::Restored {
         other_path: None,
         is_pending: false,
         undo: None,
-        undo_by: query.by.as_ref().and_then(|_| crate::who::describe(&crate::acting::client()).pop()?.account()),
+        undo_by: query.by.as_ref().and_then(|_| crate::who::describe_client(then.caller.actor()).account()),
         undo_path: (&BucketPath::ROOT).into(),
         not_undone: 0,
         dry_run: query.dry_run,

@@ -118,6 +118,12 @@ impl Rights {
         self.doubt = Some(CLOSED);
     }
 
+    /// Remove the set-id bits and the capabilities of a file.
+    pub(crate) fn remove_privileges(&mut self) {
+        self.metadata.mode &= 0o1777;
+        self.metadata.xattrs.remove(CAPABILITIES);
+    }
+
     /// Keep a `chmod` from outside wizefs that locked other accounts out. Only a repair or a restore in place undoes it.
     pub(crate) fn without_revoked(mut self) -> Rights {
         if self.metadata.mode & self.revoked != 0 {
@@ -205,7 +211,7 @@ impl RightsAt {
 
     /// What the entry at a stored path gets. `present` is the metadata of an entry of its kind that is there now.
     pub(crate) fn of(&self, node: &Node, path: &TreePath, entry: &Entry, present: Option<&Metadata>) -> Result<Rights> {
-        let mut rights = match &self.find(node, path, entry)?[..] {
+        Ok(match &self.find(node, path, entry)?[..] {
             [(_, earlier), (_, later)] if path.is_root() && !has_same_access(earlier, later) => {
                 self.guess_folder(node, path, entry, present)
             }
@@ -221,13 +227,7 @@ impl RightsAt {
             }
             [] if entry.is_directory() => self.guess_folder(node, path, entry, present),
             [] => self.guess_leaf(node, path, entry, present)?,
-        };
-
-        if crate::who::has_role_write() && !entry.is_directory() {
-            rights.metadata.mode &= 0o1777;
-            rights.metadata.xattrs.remove(CAPABILITIES);
-        }
-        Ok(rights)
+        })
     }
 
     /// The entry in each manifest that has it in this state.
@@ -376,8 +376,7 @@ impl RightsAt {
         let found = if_kept(source.manifest().specials_in(listed.metadata.inode, &|part| source.load(node, part)))?;
         let mut specials = Vec::new();
         for entry in found.unwrap_or_default() {
-            let is_allowed = |special: &Special| special.file_type == libc::S_IFIFO || !crate::who::has_role_write();
-            if let Some(special) = entry.special.filter(is_allowed) {
+            if let Some(special) = entry.special {
                 specials.push((special, Rights { metadata: entry.metadata, is_listed: true, ..Rights::default() }));
             }
         }

@@ -9,6 +9,7 @@ use crate::api::lines::Watch;
 use crate::api::{self, ErasedFile, VersionsMode, WhyKept};
 use crate::error::{Error, Result};
 use crate::name::{BucketName, bucket_path};
+use crate::node::access::Caller;
 use crate::node::chain::waiting::Behind;
 use crate::node::cluster::roles::{Roles, Step};
 use crate::node::copies::Copies;
@@ -278,9 +279,13 @@ impl Versions<'_> {
         }
         let Behind(warning) = self.node.wait_before_erasure(name, path);
         let position = |when: &str| {
-            PastTree::final_at(self.node, (name, Scope::of(path)), (when, Pending::LeftOut), &mut |progress| {
-                watch(progress)
-            })
+            PastTree::final_at(
+                self.node,
+                Caller::node(),
+                (name, Scope::of(path)),
+                (when, Pending::LeftOut),
+                &mut |progress| watch(progress),
+            )
         };
         let before = selection.before.map(position).transpose()?;
         let since = selection.since.map(position).transpose()?;

@@ -2,6 +2,7 @@
 
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::node::access::Caller;
 use crate::node::cluster::Cluster;
 use crate::node::{Node, errors};
 use crate::wallets::{self, Kept};
@@ -198,7 +199,7 @@ impl Node {
     pub(crate) fn mine(&self) -> Result<api::Block> {
         if Cluster::of(self).is_staked() {
             // No block has a stamp or a reward there.
-            return self.seal_empty_block().and_then(|()| self.block(None));
+            return self.seal_empty_block().and_then(|()| self.block(Caller::node(), None));
         }
         let mut height = self.ledger.tip().header.height + 1;
         self.seal()?;
@@ -208,7 +209,7 @@ impl Node {
                 Some(block)
                     if block.header.stamp_bits == self.ledger.genesis().stamp_bits || block.header.is_staked() =>
                 {
-                    return self.block(Some(&height.to_string()));
+                    return self.block(Caller::node(), Some(&height.to_string()));
                 }
                 Some(_) => height += 1,
                 None => self.seal_empty_block()?,

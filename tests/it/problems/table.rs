@@ -198,6 +198,17 @@ rows! {
         cause: "rm root/users",
         repair: "follow 'wizefs doctor --fix'",
     }
+    token_of_an_account_without_permission {
+        code: "token-cannot-write",
+        subject: "scanner",
+        cause: "
+            account=$(id -un | sed s/^root$/nobody/)
+            wizefs create scans
+            chmod 555 root/buckets/scans/data
+            wizefs user add scanner --role write --bucket scans --as $account 2> said
+            grep 'cannot write to scans' said",
+        repair: "advises setfacl; chmod 777 root/buckets/scans/data",
+    }
     damaged_offsite_settings {
         code: "unreadable",
         subject: "offsite",

@@ -20,6 +20,58 @@ const READ_ALL: &str = "/v1/log /v1/heads /v1/integrity /v1/transactions /v1/blo
 const WRITE: &str =
     "PUTB/files DELETEB/files POSTB/notes POSTB/sync POSTB/verify POSTB/restore POST/buckets/{bucket}/put
     POSTB/batch POST/buckets/{bucket}/putfile DELETE/buckets/{bucket}/files";
+// A caller with an account has only the routes that check its permissions, or name no file.
+const READ_AS: &str = "B/diff B/entries B/files B/hold B/log B/moment B/proof B/slice B/versions/{path} POSTB/verify/{path}
+    /buckets/{bucket}/state /buckets/{bucket}/files /v1/buckets /v1/search POST/v1/downloads POST/v1/archives POST/v1/exports
+    /log/checkpoint /v1/log/policy /v1/log/since /v1/nodes/policy /v1/main/policy /v1/stake";
+const WRITE_AS: &str =
+    "PUTB/files DELETEB/files POSTB/notes POSTB/sync POSTB/restore POST/buckets/{bucket}/put POSTB/batch
+    POST/buckets/{bucket}/putfile DELETE/buckets/{bucket}/files";
+
+/// A kind of token, and what it may use in the bucket docs.
+struct Role {
+    /// The arguments of `user add`. `ME` stands for the account of the test.
+    limits: &'static str,
+    routes: &'static [&'static str],
+    /// Rpcs and WebDAV methods.
+    calls: &'static [&'static str],
+}
+
+const READ_CALLS: &str = "Get GetStream GET HEAD OPTIONS PROPFIND";
+const WRITE_CALLS: &str = "Put PutStream Remove PUT COPY MOVE PROPPATCH LOCK UNLOCK MKCOL DELETE";
+
+const ROLES: [Role; 7] = [
+    Role { limits: "monitor --role monitor", routes: &[ANY, MONITOR], calls: &[] },
+    Role { limits: "auditor --role read --bucket docs", routes: &[ANY, READ], calls: &[READ_CALLS] },
+    Role { limits: "reader --role read", routes: &[ANY, MONITOR, READ, READ_ALL], calls: &[READ_CALLS] },
+    Role { limits: "viewer --role read --bucket docs --as ME", routes: &[ANY, READ_AS], calls: &[READ_CALLS] },
+    Role {
+        limits: "scanner --role write --bucket docs",
+        routes: &[ANY, READ, WRITE],
+        calls: &[READ_CALLS, WRITE_CALLS],
+    },
+    Role {
+        limits: "writer --role write",
+        routes: &[ANY, MONITOR, READ, READ_ALL, WRITE, "POST/v1/sync"],
+        calls: &[READ_CALLS, WRITE_CALLS],
+    },
+    Role {
+        limits: "clerk --role write --as ME",
+        routes: &[ANY, READ_AS, WRITE_AS, "/metrics"],
+        calls: &[READ_CALLS, WRITE_CALLS],
+    },
+];
+
+impl Role {
+    /// Make the token, and return its header line.
+    fn add(&self, rest: &Service) -> String {
+        user(&rest.root, &self.limits.replace("ME", rest.root.shell("id -un").stdout.trim()))
+    }
+
+    fn has_call(&self, call: &str) -> bool {
+        self.calls.iter().flat_map(|list| list.split(' ')).any(|listed| listed == call)
+    }
+}
 
 struct Route {
     method: String,
@@ -65,14 +117,8 @@ fn each_role_can_use_exactly_its_routes() {
     let rest = office();
     let routes = Route::all(&rest);
 
-    for (limits, lists) in [
-        ("monitor --role monitor", &[ANY, MONITOR][..]),
-        ("auditor --role read --bucket docs", &[ANY, READ]),
-        ("reader --role read", &[ANY, MONITOR, READ, READ_ALL]),
-        ("scanner --role write --bucket docs", &[ANY, READ, WRITE]),
-        ("writer --role write", &[ANY, MONITOR, READ, READ_ALL, WRITE, "POST/v1/sync"]),
-    ] {
-        let who = user(&rest.root, limits);
+    for role @ Role { limits, routes: lists, .. } in &ROLES {
+        let who = role.add(&rest);
         for route in &routes {
             let reply = route.ask(&rest, &who, "docs");
             let case = format!("{limits}: {} {}: {reply:?}", route.method, route.path);
@@ -84,6 +130,87 @@ fn each_role_can_use_exactly_its_routes() {
             }
         }
     }
+}
+
+/// Every rpc of the service, with a message about a.txt in a bucket.
+fn rpcs(bucket: &str) -> Vec<(&'static str, Vec<u8>)> {
+    let field =
+        |number: u8, text: &str| [&[number << 3 | 2, u8::try_from(text.len()).unwrap()], text.as_bytes()].concat();
+    let declarations =
+        include_str!("../../../proto/wizefs.proto").lines().filter_map(|line| line.trim().strip_prefix("rpc "));
+    let with_message = |declaration: &'static str| {
+        let (name, rest) = declaration.split_once('(').unwrap();
+        let message = match rest.trim_start_matches("stream ").split_once(')').unwrap().0 {
+            "FilesystemRequest" => field(1, if name == "Create" { "new" } else { bucket }),
+            "PutRequest" => [field(1, "a.txt"), field(2, "changed"), field(3, bucket)].concat(),
+            "GetRequest" | "RemoveRequest" => [field(1, "a.txt"), field(2, bucket)].concat(),
+            other => panic!("{name} has the unknown message {other}"),
+        };
+        (name, [&[0, 0, 0, 0, u8::try_from(message.len()).unwrap()], &message[..]].concat())
+    };
+    declarations.map(with_message).collect()
+}
+
+/// The head of the reply to an rpc.
+fn call(rest: &Service, address: &Value, who: &str, (name, message): &(&str, Vec<u8>)) -> String {
+    std::fs::write(rest.root.outside().join("message"), message).unwrap();
+    let (who, address) = (who.trim_end(), address.as_str().unwrap());
+    let script = format!(
+        "curl -sS --http2-prior-knowledge -D - -o /dev/null -H '{who}' -H 'content-type: application/grpc' \
+            --data-binary @message http://{address}/wizefsservice.WizeFsService/{name}"
+    );
+    rest.root.shell(&script).stdout
+}
+
+/// The ledger, the files and the settings of a node, and what it mounts.
+fn state(rest: &Service) -> String {
+    let script = "
+        wizefs sync > /dev/null
+        wizefs log --json
+        wizefs list --json
+        wizefs user list --json
+        cat root/node.conf
+        find root/buckets/*/data -type f -exec sha256sum {} + | sort";
+    rest.root.shell(script).stdout
+}
+
+#[test]
+fn what_a_role_may_not_use_is_refused_and_changes_nothing() {
+    let rest = office();
+    let routes = Route::all(&rest);
+    let address = rest.root.run("status --json").json()["node"]["grpc"].clone();
+    let tokens = ROLES.each_ref().map(|role| role.add(&rest));
+    let before = state(&rest);
+
+    for (role, who) in ROLES.iter().zip(&tokens) {
+        let other_bucket = role.limits.contains("--bucket").then_some("payroll");
+        for bucket in ["docs"].into_iter().chain(other_bucket) {
+            let case = format!("{} in {bucket}", role.limits);
+            let is_other = bucket != "docs";
+
+            for route in
+                routes.iter().filter(|route| !route.is_in(role.routes) || (is_other && route.path.contains("{bucket}")))
+            {
+                let reply = route.ask(&rest, who, bucket);
+                assert!(is_refusal(&reply), "{case}: {} {}: {reply:?}", route.method, route.path);
+            }
+            for rpc in rpcs(bucket).iter().filter(|(name, _)| is_other || !role.has_call(name)) {
+                let head = call(&rest, &address, who, rpc);
+                assert!(head.contains("wizefs-kind: unauthorised"), "{case}: {}: {head}", rpc.0);
+            }
+            let methods = [READ_CALLS, WRITE_CALLS, "PATCH"].into_iter().flat_map(|list| list.split(' '));
+            for method in methods.filter(|call| *call == call.to_uppercase() && (is_other || !role.has_call(call))) {
+                let head = format!("{who}Destination: /dav/{bucket}/b.txt\r\n");
+                assert_eq!(rest.ask(method, &format!("/dav/{bucket}/a.txt"), &head, "").0, 403, "{case}: {method}");
+            }
+        }
+    }
+    assert_eq!(state(&rest), before);
+
+    // The same message is understood, and the state shows its effect.
+    let put = rpcs("docs").into_iter().find(|(name, _)| *name == "Put").unwrap();
+    call(&rest, &address, &tokens[6], &put);
+    assert_ne!(state(&rest), before);
 }
 
 #[test]

@@ -31,7 +31,7 @@ type Place = { bucket: string; path: string; moment?: Moment };
 export const MoreOfFolder = (place: Place): JSX.Element | null => {
   const { folder } = useFolder(place.bucket);
   const [exports, setExports] = useState(false);
-  if (!folder || folder.locked) return null;
+  if (!folder || folder.locked || !may('whole')) return null;
   return (
     <>
       <More label={t.moreOf(nameOf(place))} isSmall>

@@ -81,7 +81,7 @@ export const PermissionFields = ({ before }: { before: Permissions }): JSX.Eleme
         {words.until} (optional)
         <input name="until" type="date" defaultValue={before.until ?? ''} />
       </label>
-      {(role === 'write' || role === 'owner') && (
+      {(role === 'read' || role === 'write') && (
         <label>
           {words.account} (optional)
           <input name="account" autocapitalize="off" defaultValue={before.account ?? ''} />

@@ -23,6 +23,7 @@ const placeOf = ({ code, area, subject }: NodeProblem): string | null => {
   if (code === 'token-without-role') return link('settings');
   if (area === 'mail') return link('messages');
   if (area === 'offsite') return link('backup');
+  if (code === 'token-cannot-write') return link('settings');
   return ['cluster', 'shard'].includes(area) ? link('computers') : null;
 };
 

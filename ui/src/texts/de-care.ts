@@ -11,6 +11,8 @@ export const advice: typeof en.advice = {
   'keys-damaged': 'Stellen Sie den Schlüssel aus einer Sicherung wieder her, bevor Sie wizefs neu starten.',
   'token-without-role': 'Geben Sie dem Token eine Rolle.',
   'ports-open': 'Schließen Sie die Ports für andere Benutzer.',
+  'token-cannot-write':
+    'Erlauben Sie seinem Konto das Schreiben im Ordner, oder geben Sie dem Token ein anderes Konto.',
   unreadable: 'Weitere Probleme bleiben dadurch unerkannt. Prüfen Sie die Datei, die in den Details steht.',
   'task-failed': 'wizefs versucht es weiter. Die Ursache steht in den Details.',
   'unclean-stop': 'Prüfen Sie Ihre Ordner. Die Meldung endet nach einem Tag.',

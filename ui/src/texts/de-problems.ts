@@ -17,6 +17,7 @@ export const health: typeof en.health = {
     'keys-damaged': 'Ein Schlüssel fehlt oder ist beschädigt',
     'token-without-role': 'Ein Token hat keine Rolle',
     'ports-open': 'Andere Benutzer können wizefs ohne Token benutzen',
+    'token-cannot-write': 'Ein Token kann nicht in seinen Ordner schreiben',
     unreadable: 'wizefs kann einen Teil seines Zustands nicht lesen',
     'task-failed': 'Eine Hintergrundaufgabe schlägt fehl',
     'unclean-stop': 'wizefs wurde nicht sauber beendet',

@@ -60,7 +60,7 @@ export const people: typeof en.people = {
   chooseFolder: 'Wählen Sie mindestens einen Ordner.',
   until: 'Gültig bis',
   expired: 'Abgelaufen',
-  account: 'Konto, dem die Uploads gehören',
+  account: 'Konto, dessen Dateirechte gelten',
   permissions: 'Berechtigungen',
   permissionsOf: (name) => `Berechtigungen von ${name}`,
   signInTitle: 'Oder mit einem Token anmelden',

@@ -12,6 +12,7 @@ export const advice = {
   'keys-damaged': 'Restore the key from a backup before wizefs is restarted.',
   'token-without-role': 'Give the token a role.',
   'ports-open': 'Close the ports to other users.',
+  'token-cannot-write': 'Let its account write to the folder, or give the token another account.',
   unreadable: 'Other problems may stay unnoticed. Check the file that is named above.',
   'task-failed': 'wizefs keeps trying. Remove the cause that is named above.',
   'unclean-stop': 'Check your folders. This ends after a day.',

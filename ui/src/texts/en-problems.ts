@@ -16,6 +16,7 @@ export const health = {
     'keys-damaged': 'A key is damaged or missing',
     'token-without-role': 'A token has no role',
     'ports-open': 'Other users can use wizefs without a token',
+    'token-cannot-write': 'A token cannot write to its folder',
     unreadable: 'wizefs cannot read a part of its state',
     'task-failed': 'A background task fails',
     'unclean-stop': 'wizefs was not shut down cleanly',

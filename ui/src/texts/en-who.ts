@@ -52,7 +52,7 @@ export const people = {
   chooseFolder: 'Choose at least one folder.',
   until: 'Valid until',
   expired: 'Expired',
-  account: 'Account that owns its uploads',
+  account: 'Account whose file permissions apply',
   permissions: 'Permissions',
   permissionsOf: (name: string) => `Permissions of ${name}`,
   signInTitle: 'Or sign in with an access token',

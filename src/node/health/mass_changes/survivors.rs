@@ -3,6 +3,7 @@
 use super::logged_at;
 use crate::error::Result;
 use crate::name::BucketName;
+use crate::node::access::Caller;
 use crate::node::exclusions::Exclusions;
 use crate::node::past::{PastTree, Scope};
 use crate::node::{Node, errors};
@@ -57,7 +58,9 @@ impl Survivors<'_> {
         let Some(last) = rows.last() else { return Ok(Vec::new()) };
         let at = logged_at(node, last.index)?.txid.to_string();
         let mut tree =
-            PastTree::stored_at(node, (self.name, Scope::Saves(&BucketPath::ROOT)), &at, &mut |_| super::flow(true))?;
+            PastTree::stored_at(node, Caller::node(), (self.name, Scope::Saves(&BucketPath::ROOT)), &at, &mut |_| {
+                super::flow(true)
+            })?;
         tree.keys.clone_from(&self.keys);
 
         let hash_of = |end: u64, path: TreePath, entry: Entry| -> Result<Option<blake3::Hash>> {

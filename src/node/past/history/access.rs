@@ -1,46 +1,138 @@
-//! Checks the present permissions of an old entry, so that a revoked access also ends for the past. The kernel checks the old ones.
+//! Checks whether an account may see an old entry: it needs the permissions of that time, and those of today, so that a revoked access
+//! also ends for the past. In the history mount, the kernel checks the old ones.
 
 use crate::clock::SECOND;
 use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
+use crate::node::access::{Action, Disk, Permission, Way, denied};
 use crate::node::past::{PastFound, PastTree, join};
 use crate::node::{Node, errors};
 use parking_lot::Mutex;
 use std::collections::HashSet;
 use std::time::Instant;
+use wizefs_fs::cipher::is_carrier;
 use wizefs_fs::vfs::{Caller, Ino};
-use wizefs_fs::{AnyBucket, FoundKind, Metadata, Restoring};
-use wizefs_ledger::TreePath;
+use wizefs_fs::{BucketPath, Credentials, Metadata};
+use wizefs_ledger::{Entry, TreePath};
 
-const READ: u32 = 4;
-const SEARCH: u32 = 1;
+impl PastTree {
+    /// Whether the account of the tree's caller, if it has one, may do this with an entry.
+    pub(in crate::node) fn allows(&self, node: &Node, found: &PastFound, action: Action) -> Result<bool> {
+        if !self.caller.has_account() {
+            return Ok(true);
+        }
+        let bucket = node.stored_bucket(&self.name)?;
+        let fs = bucket.fs()?;
+        self.allows_on(node, &Disk::of(&fs), found, action)
+    }
 
-/// Whether a process has these permissions for an entry of `tree` at the places that stand for it today. If it is gone from there, it
-/// must also have had them last, because deleting a closed folder must not open its past.
-pub(in crate::node::past) fn is_admitted_now(
-    node: &Node,
-    tree: &PastTree,
-    found: &PastFound,
-    (who, wanted): (Caller, u32),
-) -> Result<bool> {
-    let bucket = node.stored_bucket(&tree.name)?;
-    let fs = bucket.fs()?;
-    let past = tree.newest_past(node)?;
-    let now = PastTree { end: past.end(), past, ..tree.clone() };
-    let Places { today, last } = places(node, &now, found)?;
+    /// As [`PastTree::allows`], while the bucket is in use.
+    pub(in crate::node) fn allows_on(
+        &self,
+        node: &Node,
+        disk: &Disk,
+        found: &PastFound,
+        action: Action,
+    ) -> Result<bool> {
+        let Some(who) = self.caller.credentials()? else { return Ok(true) };
+        let check = Check::new(node, self, disk, who, Permission::of(action, found.entry.is_directory()))?;
+        Ok(check.is_admitted_now(found)? && check.was_admitted(found.end, &found.stored_path)?)
+    }
 
-    let mut is_gone = last.as_ref().is_some_and(|(end, _)| *end < now.end);
-    for place in today {
-        let place = tree.after_pending_moves(node, place);
-        match admission_at(&fs.stored(), (&place, found.entry.is_directory()), who, wanted)? {
-            Admission::Refused => return Ok(false),
-            Admission::ByFolderAbove => is_gone = true,
-            Admission::Granted => {}
+    /// As [`PastTree::allows`] for what is at a path, with an error in place of false. If nothing was there, the caller may learn that.
+    pub(crate) fn check_access(&self, node: &Node, path: &BucketPath, action: Action) -> Result<()> {
+        if !self.caller.has_account() {
+            return Ok(());
+        }
+        node.check_access(&self.caller, &self.name, path, Action::Look)?;
+        match self.find(node, path)? {
+            Some(found) if !self.allows(node, &found, action)? => Err(denied(&self.name, path)),
+            _ => Ok(()),
         }
     }
-    match last.filter(|_| is_gone) {
-        Some((end, path)) => was_admitted(node, &PastTree { end, ..now }, &path, (who, wanted)),
-        None => Ok(true),
+
+    /// Whether a process has these permission bits for an entry today.
+    pub(in crate::node::past) fn is_admitted_now(
+        &self,
+        node: &Node,
+        found: &PastFound,
+        (process, wanted): (Caller, u32),
+    ) -> Result<bool> {
+        let bucket = node.stored_bucket(&self.name)?;
+        let fs = bucket.fs()?;
+        let (disk, who) = (Disk::of(&fs), Credentials::of_process(process));
+        Check::new(node, self, &disk, &who, Permission::on_entry(wanted))?.is_admitted_now(found)
+    }
+}
+
+/// One question about the permissions of an account.
+struct Check<'a> {
+    node: &'a Node,
+    /// The bucket after its last block.
+    now: PastTree,
+    disk: &'a Disk,
+    who: &'a Credentials,
+    wanted: Permission,
+}
+
+impl<'a> Check<'a> {
+    fn new(node: &'a Node, tree: &PastTree, disk: &'a Disk, who: &'a Credentials, wanted: Permission) -> Result<Self> {
+        let past = tree.newest_past(node)?;
+        Ok(Check { node, now: PastTree { end: past.end(), past, ..tree.clone() }, disk, who, wanted })
+    }
+
+    /// Whether the account is admitted at the places that stand for an entry today. If it is gone from there, the account must also
+    /// have been admitted last, because deleting a closed folder must not open its past.
+    fn is_admitted_now(&self, found: &PastFound) -> Result<bool> {
+        let Places { today, last } = places(self.node, &self.now, found)?;
+
+        let mut is_gone = last.as_ref().is_some_and(|(end, _)| *end < self.now.end);
+        for place in today {
+            let place = self.now.after_pending_moves(self.node, place);
+            let way = self.disk.way(&bucket_path(place.as_bytes())?)?;
+            let is_admitted = if way.entry.is_some() && way.is_folder == found.entry.is_directory() {
+                way.permits(self.who, self.wanted)
+            } else {
+                is_gone = true;
+                way.above().permits(self.who, self.wanted.on_folder_above())
+            };
+            if !is_admitted {
+                return Ok(false);
+            }
+        }
+        match last.filter(|_| is_gone) {
+            Some((end, path)) => self.was_admitted(end, &path),
+            None => Ok(true),
+        }
+    }
+
+    /// Whether the recorded permissions of a path and of the folders above it have admitted the account at a position in the log.
+    fn was_admitted(&self, end: u64, path: &TreePath) -> Result<bool> {
+        let (node, then) = (self.node, PastTree { end, ..self.now.clone() });
+        let rights = then.rights(node)?;
+        let mut way = Way::default();
+
+        // The top folder is still there.
+        for step in std::iter::successors(Some(path.clone()), |path| Some(path.split()?.0)) {
+            let Some((_, name)) = step.split() else { break };
+            let is_part_of_name = self.disk.is_encrypted() && is_carrier(name);
+            let Some(entry) = then.entry(node, &step)?.filter(|_| !is_part_of_name) else { continue };
+
+            let present = self.present_metadata(&step, &entry)?;
+            let metadata = rights.of(node, &step, &entry, present.as_ref())?.without_revoked().metadata;
+            if step == *path { way.entry = Some(metadata) } else { way.folders.push(metadata) }
+        }
+        Ok(way.permits(self.who, self.wanted))
+    }
+
+    /// The metadata on the disk, if the path still has the same folder, or a file. It stands in until a snapshot has the entry.
+    fn present_metadata(&self, path: &TreePath, entry: &Entry) -> Result<Option<Metadata>> {
+        let now = self.now.entry(self.node, path)?;
+        if now.is_none_or(|now| now.directory_id() != entry.directory_id()) {
+            return Ok(None);
+        }
+        let found = self.disk.entry(&bucket_path(path.as_bytes())?)?;
+        Ok(found.filter(|(_, is_folder)| *is_folder == entry.is_directory()).map(|(metadata, _)| metadata))
     }
 }
 
@@ -77,56 +169,6 @@ fn places(node: &Node, now: &PastTree, found: &PastFound) -> Result<Places> {
         places.last = documents.before_trash(end, &path)?;
     }
     Ok(places)
-}
-
-/// Whether the recorded permissions of a path and of the folders above it have admitted a process in this tree.
-fn was_admitted(node: &Node, tree: &PastTree, path: &TreePath, (who, wanted): (Caller, u32)) -> Result<bool> {
-    let rights = tree.rights(node)?;
-    // The top folder is still there.
-    let way = std::iter::successors(Some(path.clone()), |path| Some(path.split()?.0)).filter(|step| !step.is_root());
-    for step in way {
-        let Some(entry) = tree.entry(node, &step)? else { continue };
-        let metadata = rights.of(node, &step, &entry, None)?.without_revoked().metadata;
-        if !metadata.permits(who, if step == *path { wanted } else { SEARCH }) {
-            return Ok(false);
-        }
-    }
-    Ok(true)
-}
-
-enum Admission {
-    Granted,
-    /// The entry is gone, and its nearest surviving folder admits the process.
-    ByFolderAbove,
-    Refused,
-}
-
-/// Walk down to a place on the disk.
-fn admission_at(
-    disk: &AnyBucket,
-    (place, is_folder): (&TreePath, bool),
-    who: Caller,
-    wanted: u32,
-) -> Result<Admission> {
-    let mut way: Vec<TreePath> = std::iter::successors(Some(place.clone()), |path| Some(path.split()?.0)).collect();
-    let mut above: Option<Metadata> = None;
-
-    while let Some(step) = way.pop() {
-        let is_last = way.is_empty();
-        let path = bucket_path(step.as_bytes())?;
-        let kind = if is_folder || !is_last { FoundKind::Directory } else { FoundKind::File };
-        if disk.inspect(&path).map_err(errors::fs)?.is_none_or(|found| found.kind != kind) {
-            let is_admitted = above.is_some_and(|folder| folder.permits(who, wanted & READ | SEARCH));
-            return Ok(if is_admitted { Admission::ByFolderAbove } else { Admission::Refused });
-        }
-
-        // A zip archive has no owners.
-        above = Restoring::metadata_in(disk, &path).map_err(errors::fs)?;
-        if !above.as_ref().is_some_and(|metadata| metadata.permits(who, if is_last { wanted } else { SEARCH })) {
-            return Ok(Admission::Refused);
-        }
-    }
-    Ok(Admission::Granted)
 }
 
 /// The folders that processes have just been admitted to. Each path leads through all its folders again.

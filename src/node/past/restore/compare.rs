@@ -119,6 +119,7 @@ impl Job<'_> {
     }
 
     fn list(&self, place: &Place) -> Result<Vec<Found>> {
+        self.check_listing(place)?;
         match &place.found {
             Some(found) if found.kind == FoundKind::Directory => self.stored.list(&place.path).map_err(errors::fs),
             Some(found) if found.kind == FoundKind::Unreadable => Err(Error::new(Kind::Failed, "it cannot be read")),
@@ -191,6 +192,7 @@ impl Job<'_> {
         }
         if it.problem.is_none() {
             it.problem = self.add_rights(&mut it).err();
+            self.limit_rights(&mut it);
         }
 
         let has_links = it.rights.has_links() || it.present.as_ref().is_some_and(Observed::has_other_names);

@@ -17,13 +17,14 @@ use wizefs_ledger::Content;
 impl Restore<'_> {
     /// The bucket at the moment of the request.
     pub(super) fn tree(&self, progress: &mut Progress<'_>) -> Result<PastTree> {
-        let Restore { node, name, path, query, .. } = *self;
+        let Restore { node, caller, name, path, query, .. } = *self;
         let saves = (name, Scope::Saves(path));
         if let Some(mark) = query.undo {
-            return PastTree::at(node, saves, &Beginning::of(mark).when().to_string(), progress);
+            return PastTree::at(node, caller, saves, &Beginning::of(mark).when().to_string(), progress);
         }
         if query.deleted {
-            return PastTree::stored_since(node, saves, query.at.as_deref().unwrap_or("now"), progress)?.unlocked(node);
+            return PastTree::stored_since(node, caller, saves, query.at.as_deref().unwrap_or("now"), progress)?
+                .unlocked(node);
         }
 
         let (when, asked) = match &query.at {
@@ -32,19 +33,19 @@ impl Restore<'_> {
             None => (self.default_moment(progress)?, Asked::LastState),
         };
         if query.by.is_some() {
-            return PastTree::at(node, saves, &when, progress);
+            return PastTree::at(node, caller, saves, &when, progress);
         }
         let follow = if query.follow { Follow::Always } else { Follow::IfMissing };
-        PastTree::for_restore(node, (name, path), (&when, asked), follow, progress)
+        PastTree::for_restore(node, caller, (name, path), (&when, asked), follow, progress)
     }
 
     fn tree_at(&self, when: &str) -> Result<PastTree> {
-        PastTree::at(self.node, (self.name, Scope::Saves(self.path)), when, &mut unwatched)
+        PastTree::at(self.node, self.caller, (self.name, Scope::Saves(self.path)), when, &mut unwatched)
     }
 
     fn default_moment(&self, progress: &mut Progress<'_>) -> Result<String> {
         // The versions of a deleted bucket need no present tree.
-        if let Ok(now) = PastTree::at(self.node, (self.name, Scope::Saves(self.path)), "now", progress)
+        if let Ok(now) = PastTree::at(self.node, self.caller, (self.name, Scope::Saves(self.path)), "now", progress)
             && let Some((_, first)) = now.first_removal_in(self.node, &now.stored_path(self.path)?)?
         {
             return Ok(When::Before(first.to_string()).to_string());
@@ -62,7 +63,7 @@ impl Restore<'_> {
     fn last_other_version(&self) -> Result<Version> {
         let stored_path = || self.tree_at("now")?.stored_path(self.path);
         let (mut present, mut other) = (None, None);
-        let listed = visit_versions(self.node, (self.name, self.path), true, &mut |version| {
+        let listed = visit_versions(self.node, self.caller, (self.name, self.path), true, &mut |version| {
             if version.is_present && self.is_on_disk(&version.put.content)? {
                 present = Some(version.put.content);
             } else if present.as_ref() != Some(&version.put.content) {

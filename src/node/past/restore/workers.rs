@@ -1,6 +1,5 @@
 //! The threads of a restore, how far they are, and how they are stopped.
 
-use crate::acting;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::node::Node;
@@ -9,6 +8,7 @@ use std::panic::resume_unwind;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
+use wizefs_fs::Actors;
 
 /// The time between two reports of progress.
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -31,7 +31,7 @@ impl Meter {
         let meter = &Meter::default();
         let (running, ended) = channel::<()>();
         std::thread::scope(|scope| {
-            let worker = scope.spawn(acting::carry(move || {
+            let worker = scope.spawn(Actors::carry(move || {
                 let _running = running;
                 work(meter)
             }));

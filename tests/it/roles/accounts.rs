@@ -1,0 +1,179 @@
+//! A caller with an account gets no more than that account, through each interface.
+
+use crate::rest::Service;
+use crate::root::TestRoot;
+
+/// The token's account is nobody. Everything that it must not learn has the word `hidden`, except for the name `salary`.
+const OFFICE: &str = r#"
+    chmod 755 .
+    mkdir m
+    wizefs mount docs m --allow-other $passfile
+    chmod 777 m
+    as() { setpriv --reuid $1 --regid $(id -g $1) --clear-groups sh -c "$2"; }
+    as daemon 'umask 077; echo hidden > m/salary'
+    as daemon 'mkdir -m 700 m/private; echo hidden > m/private/hidden'
+    as daemon 'mkdir -m 755 m/notices; echo notice > m/notices/first'
+    as daemon 'mkdir -m 1777 m/sticky; echo theirs > m/sticky/theirs'
+    as daemon 'umask 077; echo shared > m/shared; setfacl -m u:nobody:r m/shared'
+    as nobody 'echo mine > m/own'
+    wizefs sync
+    block() { wizefs status --json | grep -o '"height":[0-9]*' | head -1 | cut -d: -f2; }
+    then=$(block)
+    token=$(wizefs user add clerk --role write --bucket docs --as nobody)
+    docs=/v1/buckets/docs
+
+    # gives STATUS PATH [OPTIONS] sends a request, and leaves its body in the file reply.
+    gives() {
+        [ $(curl -s -o reply -w '%{http_code}' -u ":$token" "${@:3}" "$url$2") = $1 ]
+        never 1 grep hidden reply
+    }
+"#;
+
+fn in_office(options: &str, script: &str) {
+    if !rustix::process::geteuid().is_root() {
+        return skipped!("only root can become other accounts");
+    }
+    let rest = Service::start_with(or_skip!(TestRoot::with_fuse()), "--user nobody");
+    let passfile = if options.is_empty() { "" } else { "--passfile pass" };
+    rest.root.shell(&format!(
+        "url=http://{}; passfile='{passfile}'
+        echo 'a long passphrase' > pass
+        wizefs create docs {options} $passfile
+        {OFFICE}
+        {script}",
+        rest.address
+    ));
+}
+
+const READING: &str = r#"
+    for prefix in $docs/files /buckets/docs/files /dav/docs; do
+        gives 200 $prefix/own
+        gives 200 $prefix/shared
+        gives 403 $prefix/salary
+        gives 403 $prefix/private/absent
+    done
+    gives 403 "$docs/slice/salary?first=0&last=1"
+    gives 403 $docs/proof/salary
+    gives 200 $docs/proof/own
+    gives 403 $docs/entries/private
+    gives 403 /dav/docs/private -X PROPFIND -H 'Depth: 1'
+    gives 200 $docs/entries
+    grep salary reply
+    never 1 grep $(sha256sum < m/salary | cut -c1-64) reply
+    gives 403 /dav/docs/salary -X COPY -H 'Destination: /dav/docs/copy'
+    [ ! -e m/copy ]
+
+    gives 403 /v1/archives --json '{"bucket": "docs", "folder": {"path": "private"}, "paths": []}'
+    gives 200 /v1/archives --json '{"bucket": "docs", "folder": {"path": "notices"}, "paths": []}'
+    gives 403 /v1/exports --json '{"bucket": "docs", "path": "notices"}'
+    gives 200 /v1/downloads --json '{"bucket": "docs", "path": "salary"}'
+    gives 403 $(grep -o '/v1/[^"]*' reply)
+
+    for listing in '/v1/search?pattern=*' $docs/log "$docs/diff?from=$then&to=1"; do
+        gives 200 "$listing"
+        grep notices/first reply
+        never 1 grep salary reply
+    done
+"#;
+
+#[test]
+fn an_account_reads_only_its_files_as_root() {
+    in_office("", READING);
+}
+
+#[test]
+fn an_account_reads_only_its_files_in_an_encrypted_bucket_as_root() {
+    in_office("--encrypt", READING);
+}
+
+#[test]
+fn an_old_version_needs_the_old_and_the_present_permissions_as_root() {
+    in_office(
+        "",
+        r#"
+        gives 200 "$docs/files/notices/first?at=$then"
+        gives 403 "$docs/files/salary?at=$then"
+        gives 403 "$docs/entries/private?at=$then"
+
+        echo public > m/salary
+        chmod 644 m/salary
+        chmod 600 m/notices/first
+        rm -r m/private m/own
+        wizefs sync
+        gives 200 $docs/files/salary
+        gives 403 "$docs/files/salary?at=$then"
+        gives 403 "$docs/files/notices/first?at=$then"
+        gives 403 $docs/versions/notices/first
+
+        mkdir -m 777 m/private
+        gives 403 "$docs/entries/private?at=$then"
+        gives 200 "$docs/entries?deleted=true&recursive=true"
+        grep own reply
+        gives 200 '/v1/search?pattern=hid&loose=true'
+        gives 200 "$docs/restore?deleted=true" -X POST
+        grep mine m/own
+        [ ! -e m/private/hidden ]"#,
+    );
+}
+
+#[test]
+fn an_account_changes_only_what_it_could_change_in_the_mount_as_root() {
+    in_office(
+        "",
+        r#"
+        before=$(wizefs log docs --json)
+        for prefix in $docs/files /dav/docs; do
+            gives 403 $prefix/salary -X PUT -d changed
+            gives 403 $prefix/notices/new -X PUT -d new
+            gives 403 $prefix/notices/first -X DELETE
+            gives 403 $prefix/sticky/theirs -X DELETE
+        done
+        gives 403 /dav/docs/notices -X DELETE
+        gives 403 /dav/docs/notices/folder -X MKCOL
+        gives 403 /dav/docs/own -X MOVE -H 'Destination: /dav/docs/notices/own'
+        gives 403 /dav/docs/own -X MOVE -H 'Destination: /dav/docs/sticky/theirs'
+        gives 403 /dav/docs/notices/first -X MOVE -H 'Destination: /dav/docs/first'
+        gives 403 /dav/docs/shared -X LOCK
+        gives 403 $docs/notes/salary --json '{"text": "mine"}'
+        gives 200 $docs/batch --json \
+            '{"action": "delete", "entries": [{"path": "private", "kind": "directory", "size": 0, "modified": "2999-01-01T00:00:00Z"}]}'
+        grep 'permission denied' reply
+        wizefs sync
+        [ "$(wizefs log docs --json)" = "$before" ]
+
+        gives 200 $docs/files/own -X PUT -d changed
+        gives 201 /dav/docs/own -X COPY -H 'Destination: /dav/docs/sticky/copy'
+        gives 204 /dav/docs/sticky/copy -X DELETE
+
+        echo later > m/notices/first
+        wizefs sync
+        gives 200 "$docs/restore?at=$then" -X POST
+        grep 'nothing was restored' reply
+        gives 200 "$docs/restore?at=$then&force=true" -X POST
+        grep mine m/own
+        grep later m/notices/first"#,
+    );
+}
+
+#[test]
+fn an_admitted_account_has_its_own_permissions_and_no_link_of_the_owner_as_root() {
+    in_office(
+        "",
+        r#"
+        status() { as nobody "curl -s -o /dev/null -w '%{http_code}' $2 '$url$1'"; }
+        [ $(status $docs/files/own) = 200 ]
+        [ $(status $docs/files/salary) = 403 ]
+        [ $(status $docs/files/new '-X PUT -d new') = 200 ]
+        [ $(stat -c %U m/new) = nobody ]
+        [ $(status /v1/buckets "--json '{\"origin\": \"mine\", \"from\": \"$PWD/m/private\"}'") = 403 ]
+        [ $(status $docs '-X DELETE') = 403 ]
+
+        ticket="{\"ticket\": \"$(wizefs ui --print | sed 's/.*ticket=//')\"}"
+        [ $(status /v1/sessions/open "--json '$ticket'") = 403 ]
+        curl -sf --json "$ticket" $url/v1/sessions/open
+
+        wizefs stop
+        wizefs node --listen ${url#http://} --owner nobody
+        [ $(status $docs/files/salary) = 200 ]"#,
+    );
+}
