@@ -242,7 +242,7 @@ impl SyncQuery {
         Ok(api::Synced {
             not_recording: WantedMounts::of(node).not_recording_of(name)?,
             not_kept,
-            dropped: Versions::of(node).announce_drops(name),
+            dropped: if caller.has_account() { Vec::new() } else { Versions::of(node).announce_drops(name) },
             snapshots,
             ..synced
         })

@@ -57,7 +57,8 @@ async fn me(caller: Caller) -> Response {
     answer(move || {
         let name = caller.token().map(|token| token.name.clone());
         let is_owner = caller.presence() == Presence::Owner;
-        Ok(api::Me { v: api::V, name, permissions: caller.limits()?.unwrap_or_default(), is_owner })
+        let unlimited = api::Permissions { role: Some(api::UserRole::Owner), ..api::Permissions::default() };
+        Ok(api::Me { v: api::V, name, permissions: caller.limits()?.unwrap_or(unlimited), is_owner })
     })
     .await
 }

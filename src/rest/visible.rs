@@ -56,6 +56,7 @@ fn keep_readable(node: &Node, caller: &Caller, buckets: &mut Vec<BucketStatus>) 
         bucket.hashing.clear();
         bucket.snapshot.iter_mut().for_each(|snapshot| snapshot.unsure.clear());
         bucket.importing = None;
+        bucket.versions.iter_mut().for_each(|versions| versions.dropped = None);
     }
 }
 

@@ -86,12 +86,18 @@ impl PastTree {
         order.arrange(&mut deleted);
         let mut page = Page::new(query);
         for (_, (Child { name, stored_name, entry }, index)) in deleted {
-            page.add(&name, || {
-                let stored_path = join(&top.stored_path, &stored_name)?;
+            let stored_path = join(&top.stored_path, &stored_name)?;
+            let last_state = || -> Result<(PastFound, Option<Logged>)> {
                 let removal = self.transaction_at(node, index)?;
                 // A folder above it may have had another name then.
                 let path_then = removal.as_ref().and_then(removed_path).unwrap_or(&stored_path).clone();
-                let found = self.found_at(node, index, path_then, entry)?;
+                Ok((self.found_at(node, index, path_then, entry.clone())?, removal))
+            };
+            if self.caller.has_account() && !self.allows(node, &last_state()?.0, Action::Find)? {
+                continue;
+            }
+            page.add(&name, || {
+                let (found, removal) = last_state()?;
                 let deleted = removal.map(|logged| time_of(logged.time_us));
                 let mut listed = self.listed(node, &found)?;
                 listed.entry.path = (&self.opened_path(&stored_path)).into();
