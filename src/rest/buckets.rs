@@ -225,6 +225,9 @@ impl SyncQuery {
         // The message about a copy has its own remedy.
         let hint = not_kept.first().map(|first| format!("wizefs bucket versions {}", first.bucket));
         not_kept.extend(gaps);
+        if caller.has_account() {
+            not_kept.iter_mut().for_each(|gap| visible::hide_details(&mut gap.message));
+        }
         if self.strict && !not_kept.is_empty() {
             let problems: Vec<String> = not_kept.iter().map(ToString::to_string).collect();
             let error = Error::new(Kind::NotKept, format!("everything is final, but not kept: {}", listed(&problems)));

@@ -25,7 +25,7 @@ use serde::Deserialize;
 use std::convert::Infallible;
 use std::sync::Arc;
 use utoipa::IntoParams;
-use wizefs_fs::{BucketPath, PIECE_BYTES};
+use wizefs_fs::BucketPath;
 use wizefs_ledger::{Bundle, Checkpoint};
 
 /// The number of hashes in a full tile.
@@ -159,8 +159,10 @@ async fn slice(
 
 /// A body that can end early, when the token of its caller changes.
 fn in_pieces(bytes: Bytes) -> Body {
-    let starts = (0..bytes.len()).step_by(PIECE_BYTES);
-    let pieces = starts.map(move |start| Ok::<_, Infallible>(bytes.slice(start..bytes.len().min(start + PIECE_BYTES))));
+    const PIECE: usize = 64 << 10;
+
+    let starts = (0..bytes.len()).step_by(PIECE);
+    let pieces = starts.map(move |start| Ok::<_, Infallible>(bytes.slice(start..bytes.len().min(start + PIECE))));
     Body::from_stream(futures_util::stream::iter(pieces))
 }
 

@@ -56,8 +56,17 @@ fn keep_readable(node: &Node, caller: &Caller, buckets: &mut Vec<BucketStatus>) 
         bucket.hashing.clear();
         bucket.snapshot.iter_mut().for_each(|snapshot| snapshot.unsure.clear());
         bucket.importing = None;
-        bucket.versions.iter_mut().for_each(|versions| versions.dropped = None);
+        bucket.problem.iter_mut().for_each(hide_details);
+        if let Some(versions) = &mut bucket.versions {
+            versions.dropped = None;
+            versions.problem.iter_mut().for_each(hide_details);
+        }
     }
+}
+
+/// Replace the text of a problem, because it can name any file.
+pub(super) fn hide_details(problem: &mut String) {
+    "it has a problem, which its owner can see".clone_into(problem);
 }
 
 /// Name only the bucket of a file that is still being written or hashed, unless the caller may read all files there.

@@ -151,13 +151,14 @@ fn rpcs(bucket: &str) -> Vec<(&'static str, Vec<u8>)> {
     declarations.map(with_message).collect()
 }
 
-/// The head of the reply to an rpc.
+/// The head of the reply to an rpc. curl loses a refusal that comes before it has sent the message, and then asks without one.
 fn call(rest: &Service, address: &Value, who: &str, (name, message): &(&str, Vec<u8>)) -> String {
     std::fs::write(rest.root.outside().join("message"), message).unwrap();
     let (who, address) = (who.trim_end(), address.as_str().unwrap());
     let script = format!(
-        "curl -sS --http2-prior-knowledge -D - -o /dev/null -H '{who}' -H 'content-type: application/grpc' \
-            --data-binary @message http://{address}/wizefsservice.WizeFsService/{name}"
+        "send() {{ curl -sS --http2-prior-knowledge -D - -o /dev/null -H '{who}' -H 'content-type: application/grpc' \"$@\"; }}
+        url=http://{address}/wizefsservice.WizeFsService/{name}
+        send --data-binary @message $url || send -X POST $url"
     );
     rest.root.shell(&script).stdout
 }
@@ -167,10 +168,9 @@ fn state(rest: &Service) -> String {
     let script = "
         wizefs sync > /dev/null
         wizefs log --json
-        wizefs list --json
+        wizefs list --json | grep -oE '.(origin|state).:[^,]*'
         wizefs user list --json
-        cat root/node.conf
-        find root/buckets/*/data -type f -exec sha256sum {} + | sort";
+        find root -type f '(' -path '*/data/*' -o -name '*.conf' ')' -exec sha256sum {} + | sort";
     rest.root.shell(script).stdout
 }
 
