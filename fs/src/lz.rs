@@ -28,6 +28,7 @@ mod plan;
 mod repair;
 mod reserved_space;
 mod stage;
+mod top_mode;
 mod unstaged;
 mod unsynced_dirs;
 mod view;

@@ -56,7 +56,7 @@ use crate::path::{BucketPath, PathError};
 use crate::stat::Id;
 use crate::stream::{Pending, Stream};
 use crate::table::{self, InodeRow, NameRow};
-use crate::vfs::{Durability, Ino, Kernel};
+use crate::vfs::{Caller, Durability, Ino, Kernel};
 use crate::writers::Writers;
 use actors::Authors;
 use ends::Ends;
@@ -166,6 +166,8 @@ pub(crate) struct OnDemand {
     pub(crate) has_changed: Answer<(), bool>,
     /// Whether other programs may change the archive.
     pub(crate) is_adopted: bool,
+    /// The user and group of every entry, if the node can give files away.
+    pub(crate) owner: Option<(u32, u32)>,
     /// These changes were reported. Called under the namespace lock.
     pub(crate) reported: AnswerOf<[Op], ()>,
     /// Something was moved from or to this path, or a directory was removed there. Called under the namespace lock, even if
@@ -271,6 +273,11 @@ impl Recorder {
     /// Whether the content of a file is only in an archive that another program has changed.
     pub(crate) fn may_be_their_member(&self, inode: &Inode) -> bool {
         self.behind.get().is_some_and(|behind| (behind.has_changed)(()) && (behind.is_unfilled)(inode))
+    }
+
+    /// Who gets a new entry. An archive has one owner and one group, so its entries have those from the beginning.
+    pub(crate) fn owner_of_new(&self, creator: Caller) -> (u32, u32) {
+        self.behind.get().and_then(|behind| behind.owner).unwrap_or_else(|| creator.owner())
     }
 
     /// Whether people may edit the files without wizefs.

@@ -44,9 +44,8 @@ pub(crate) fn mode_in(dir: &OwnedFd, usual: u32) -> u32 {
     }
 }
 
-/// Give a new entry of `dir` to the account of the upload, if there is one. A set-gid folder decides the group.
-pub(crate) fn give_to_creator(dir: &OwnedFd, new: impl AsFd) -> FsResult<()> {
-    let (uid, gid) = creator().owner();
+/// Give a new entry of `dir` to its owner. A set-gid folder decides the group.
+pub(crate) fn give_to(dir: &OwnedFd, new: impl AsFd, (uid, gid): (u32, u32)) -> FsResult<()> {
     if (uid, gid) == NODE.owner() {
         return Ok(());
     }

@@ -211,3 +211,44 @@ fn access_control_lists_are_kept_inherited_and_obeyed_as_root() {
     assert_eq!(inside, listed(&mount));
     root.run("unmount docs").expect(0);
 }
+
+#[test]
+fn an_archive_refuses_the_owners_that_it_would_forget_as_root() {
+    let (root, mount) = or_skip!(root_for_all());
+    root.shell(
+        "echo 1 >old
+        zip shared.zip old
+        chown 4711:4712 shared.zip
+        wizefs create shared --kind lz --from shared.zip
+        wizefs put old shared/uploads/new
+        wizefs mount shared m --allow-other
+        wizefs put old shared/uploads/later/new
+        chmod 777 m",
+    );
+    for (id, script, expected) in [
+        (0, "echo 2 >roots && mkdir folder && ln -s roots link", "ok"),
+        (0, "chown 4711:4712 roots", "ok"),
+        (0, "chown nobody roots", "Operation not permitted"),
+        (0, "chgrp 0 folder", "Operation not permitted"),
+        (0, "chown nobody .", "Operation not permitted"),
+        (4711, "echo 3 >owners", "ok"),
+        (4711, "chgrp 4711 owners", "Operation not permitted"),
+        (NOBODY, "echo 4 >others", "Operation not permitted"),
+        (NOBODY, "mkdir others", "Operation not permitted"),
+    ] {
+        check(id, &mount, script, expected);
+    }
+
+    root.shell(
+        r"access() { find m -printf '%p %U:%G %m\n' | sort; }
+        chmod 750 m
+        chmod 2770 m/uploads
+        chmod 4750 m/roots
+        access >before
+        never 1 grep -v ' 4711:4712 ' before
+        wizefs unmount shared
+        wizefs mount shared m --allow-other
+        access | diff before -
+        wizefs unmount shared",
+    );
+}

@@ -203,7 +203,7 @@ impl LoopbackBucket {
                 let mode = if mode.is_none() { stat.mode & 0o777 } else { Stat::of_fd(&file)?.mode };
                 self.take_after(&file, inode, stat, mode)?;
             } else {
-                upload::give_to_creator(&fd, &file)?;
+                upload::give_to(&fd, &file, self.recorder.owner_of_new(upload::creator()))?;
             }
             let holes = match recorded {
                 Some(_) => Holes::Everywhere,

@@ -83,7 +83,7 @@ impl LoopbackFs {
             let open = || Ok(rustix::fs::openat(&*place.fd, place.name, flags, mode)?);
             let file = inodes.relieved(|| changing(&place.fd, open))?;
             let finished = || -> FsResult<_> {
-                give_to(place, who, mode)?;
+                give_to(place, self.recorder.owner_of_new(who), mode)?;
                 let stat = inodes.stat_of(&file)?;
                 Ok((stat, if through { None } else { Some(self.descriptor_to_keep(place, &file)?) }))
             };
@@ -131,7 +131,7 @@ impl LoopbackFs {
         let bits = Mode::from_raw_mode(mode & 0o7777);
         let open = || Ok(File::from(rustix::fs::openat(&*dir, ".", passed(flags) | OFlags::TMPFILE | kept, bits)?));
         let file = inodes.relieved(open)?;
-        let (uid, gid) = new_owner(&dir, &inodes.stat_of(&file)?, who)?;
+        let (uid, gid) = new_owner(&dir, &inodes.stat_of(&file)?, who.owner())?;
         if uid.is_some() || gid.is_some() {
             rustix::fs::fchown(&file, uid, gid)?;
         }
@@ -237,7 +237,7 @@ impl LoopbackFs {
         let (id, ()) = self.with_intent(intent, NODE, || changing(&fd, make))?;
         let inode = self.recorder.inodes.open_name(dir, name)?.0;
         inode.is_implied.store(true, std::sync::atomic::Ordering::Release);
-        upload::give_to_creator(&fd, &*inode.fd()?)?;
+        upload::give_to(&fd, &*inode.fd()?, self.recorder.owner_of_new(upload::creator()))?;
         Ok((id, inode))
     }
 
@@ -312,7 +312,8 @@ impl LoopbackFs {
 
     /// Give a new file at `place` to the caller, and look it up for the kernel. Remove it if that fails.
     fn made(&self, place: &Place<'_>, who: Caller, mode: Mode, removed_by: AtFlags) -> FsResult<Attr> {
-        let given = give_to(place, who, mode).and_then(|()| self.entry(&place.dir, place.name));
+        let given =
+            give_to(place, self.recorder.owner_of_new(who), mode).and_then(|()| self.entry(&place.dir, place.name));
         given.inspect_err(|_| take_back(place, removed_by))
     }
 }
@@ -330,13 +331,13 @@ fn give_name(from: &Place<'_>, to: &Place<'_>, expected: Expected<'_>) -> FsResu
     Ok(rustix::fs::renameat(&*from.fd, from.name, &*to.fd, to.name)?)
 }
 
-/// Change the owner of a new file at `place` to the caller. This clears the set-id bits, so they are set again.
-fn give_to(place: &Place<'_>, who: Caller, mode: Mode) -> FsResult<()> {
-    if who.owner() == NODE.owner() {
+/// Change the owner of a new file at `place`. This clears the set-id bits, so they are set again.
+fn give_to(place: &Place<'_>, owner: (u32, u32), mode: Mode) -> FsResult<()> {
+    if owner == NODE.owner() {
         return Ok(());
     }
     let stat = place.stat()?;
-    let (uid, gid) = new_owner(&place.fd, &stat, who)?;
+    let (uid, gid) = new_owner(&place.fd, &stat, owner)?;
     if uid.is_none() && gid.is_none() {
         return Ok(());
     }
@@ -348,10 +349,10 @@ fn give_to(place: &Place<'_>, who: Caller, mode: Mode) -> FsResult<()> {
     Ok(())
 }
 
-/// The user and group that a new file in `dir` must get for `who`. `None` if it has them already.
-fn new_owner(dir: &OwnedFd, stat: &Stat, who: Caller) -> FsResult<(Option<Uid>, Option<Gid>)> {
+/// The user and group that a new file in `dir` must get for its `owner`. `None` if it has them already.
+fn new_owner(dir: &OwnedFd, stat: &Stat, owner: (u32, u32)) -> FsResult<(Option<Uid>, Option<Gid>)> {
     let inherits_group = Stat::of_fd(dir)?.mode & libc::S_ISGID != 0;
-    let (uid, gid) = who.owner();
+    let (uid, gid) = owner;
     let uid = (stat.uid != uid).then(|| Uid::from_raw(uid));
     let gid = (stat.gid != gid && !inherits_group).then(|| Gid::from_raw(gid));
     Ok((uid, gid))

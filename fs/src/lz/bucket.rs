@@ -63,7 +63,7 @@ impl LzBucket {
         boot_id: &str,
     ) -> FsResult<(Arc<Self>, Recovery)> {
         let convention = recorded_convention::of(&*sink)?;
-        let stage = Arc::new(Stage::open(&options.backing, &options.state, convention)?);
+        let stage = Arc::new(Stage::open(&options.backing, &options.state, convention, super::top_mode::of(&*sink)?)?);
         let state = options.state.clone();
         let is_adopted = options.adopted;
         let outside = Arc::new(Outside::of(&stage, &state)?);
@@ -79,6 +79,7 @@ impl LzBucket {
             let behind = OnDemand {
                 has_changed: Box::new(move |()| changes.has_changed()),
                 is_adopted,
+                owner: rustix::process::geteuid().is_root().then_some(stage.owner),
                 unpack: Box::new(move |inode| {
                     let Some(stage) = packed.upgrade() else { return Ok(None) };
                     stage.hollow(inode).map(|hollow| stage.unpack(&hollow, &folder)).transpose()
@@ -479,6 +480,7 @@ impl LzBucket {
         }
         if synced.is_ok() && self.stage.is_committed() {
             self.stage.leave_unread()?;
+            self.stage.keep_top_mode()?;
         }
         self.bucket.close()?;
         match synced.and_then(|_| self.commit_rest()) {

@@ -13,7 +13,7 @@ use crate::loopback::{LoopbackFs, seek_in_data};
 use crate::stat::Kind;
 use crate::stream::now_us;
 use crate::vfs::{
-    Attr, Caller, CopyRange, Dirent, Fh, Ino, Opened, ReadFs, SetAttr, SetTime, StatFs, Vfs, open_existing,
+    Attr, Caller, CopyRange, Dirent, Fh, Ino, NODE, Opened, ReadFs, SetAttr, SetTime, StatFs, Vfs, open_existing,
 };
 use open_files::{Asking, Handle, OURS};
 use parking_lot::Mutex;
@@ -86,8 +86,12 @@ impl StageFs {
         inode.names().iter().try_for_each(|name| self.stage.keep_filled(&name.parent))
     }
 
-    /// Call this before something is created at `name`.
-    fn enter_new(&self, parent: Ino, name: &OsStr) -> FsResult<()> {
+    /// Call this before `who` creates something at `name`. Only root may create what belongs to another account.
+    fn enter_new(&self, parent: Ino, name: &OsStr, who: Caller) -> FsResult<()> {
+        let (owner, _) = self.stage.recorder()?.owner_of_new(NODE);
+        if ![0, owner].contains(&who.uid) {
+            return Err(other_owner());
+        }
         Reach::of_dir(&self.enter(parent, name)?).with(name).check()
     }
 
@@ -120,6 +124,10 @@ impl StageFs {
         }
         Ok(attr)
     }
+}
+
+fn other_owner() -> FsError {
+    FsError::os("everything in an archive has the same owner and group", Errno::PERM)
 }
 
 /// Call `read` until `buf` is full, or until the end of the file.
@@ -284,7 +292,7 @@ impl ReadFs for StageFs {
 
 impl Vfs for StageFs {
     fn create(&self, parent: Ino, name: &OsStr, mode: u32, flags: i32, who: Caller) -> FsResult<(Attr, Opened)> {
-        self.enter_new(parent, name)?;
+        self.enter_new(parent, name, who)?;
         // An existing file is opened in the normal way.
         let made = self.inner.create(parent, name, mode, flags | libc::O_EXCL, who);
         open_existing(self, (parent, name), flags, who, made)
@@ -297,7 +305,7 @@ impl Vfs for StageFs {
     }
 
     fn mknod(&self, parent: Ino, name: &OsStr, mode: u32, rdev: u64, who: Caller) -> FsResult<Attr> {
-        self.enter_new(parent, name)?;
+        self.enter_new(parent, name, who)?;
         match FileType::from_raw_mode(mode) {
             FileType::RegularFile | FileType::Unknown => self.inner.mknod(parent, name, mode, rdev, who),
             _ => Err(FsError::os("an archive can only contain files, directories and symbolic links", Errno::PERM)),
@@ -305,12 +313,12 @@ impl Vfs for StageFs {
     }
 
     fn mkdir(&self, parent: Ino, name: &OsStr, mode: u32, who: Caller) -> FsResult<Attr> {
-        self.enter_new(parent, name)?;
+        self.enter_new(parent, name, who)?;
         self.inner.mkdir(parent, name, mode, who)
     }
 
     fn symlink(&self, parent: Ino, name: &OsStr, target: &[u8], who: Caller) -> FsResult<Attr> {
-        self.enter_new(parent, name)?;
+        self.enter_new(parent, name, who)?;
         self.inner.symlink(parent, name, target, who)
     }
 
@@ -349,6 +357,12 @@ impl Vfs for StageFs {
     fn setattr(&self, ino: Ino, fh: Option<Fh>, set: SetAttr, who: Caller) -> FsResult<Attr> {
         self.stage.admit()?;
         let inode = self.inode(ino)?;
+        if set.uid.is_some() || set.gid.is_some() {
+            let stat = inode.stat()?;
+            if set.uid.is_some_and(|uid| uid != stat.uid) || set.gid.is_some_and(|gid| gid != stat.gid) {
+                return Err(other_owner());
+            }
+        }
         self.keep_way_to(&inode)?;
         let fh = fh.filter(|fh| fh.0 & OURS == 0);
         let set_all = || self.inner.setattr(ino, fh, set, who);

@@ -179,7 +179,7 @@ impl Stage {
     /// # Errors
     /// [`FsError::Busy`] if another process uses it; [`FsError::Archive`]; [`FsError::State`] if other users may have put
     /// something into its folder; `ENOSPC` on a full disk, if there is no older stage; the error of creating the folders.
-    pub(super) fn open(path: &Path, state: &Path, convention: Convention) -> FsResult<Self> {
+    pub(super) fn open(path: &Path, state: &Path, convention: Convention, top_mode: u32) -> FsResult<Self> {
         let found = std::fs::metadata(path).map_err(|e| cannot("open", path, e))?;
         let owner = (found.uid(), found.gid());
         let folder = side_folder::beside(path);
@@ -215,7 +215,7 @@ impl Stage {
             _ => {}
         }
         if !is_left {
-            make_tree(&tree, owner).inspect_err(|_| {
+            make_tree(&tree, owner, top_mode).inspect_err(|_| {
                 reserve.give_up();
                 leave_nothing();
             })?;
@@ -408,7 +408,7 @@ impl Stage {
         rustix::fs::open(&tree, flags, Mode::empty()).map_err(|e| FsError::os(tree.display().to_string(), e))
     }
 
-    /// Compare `inode` with the archive, because its times or owner have changed. No report says that.
+    /// Compare `inode` with the archive, because its times have changed. No report says that.
     pub(super) fn touch(&self, inode: &Arc<Inode>) {
         let Ok(recorder) = self.recorder() else { return };
         for name in inode.names() {
@@ -431,9 +431,9 @@ impl Stage {
 }
 
 /// Create an empty tree that belongs to `owner`.
-fn make_tree(tree: &Path, owner: (u32, u32)) -> FsResult<()> {
+fn make_tree(tree: &Path, owner: (u32, u32), mode: u32) -> FsResult<()> {
     std::fs::create_dir(tree).map_err(|e| cannot("make", tree, e))?;
-    let mode = std::fs::Permissions::from_mode(0o755);
+    let mode = std::fs::Permissions::from_mode(mode);
     std::fs::set_permissions(tree, mode).map_err(|e| cannot("make", tree, e))?;
     if rustix::process::geteuid().is_root() {
         std::os::unix::fs::chown(tree, Some(owner.0), Some(owner.1)).map_err(|e| cannot("make", tree, e))?;
