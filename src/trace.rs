@@ -4,6 +4,7 @@
 //! change while the node runs.
 
 use crate::error::{Error, Kind, Result};
+use crate::name::escape;
 use parking_lot::Mutex;
 use rustix::fs::{Mode, OFlags};
 use std::fs::File;
@@ -55,14 +56,14 @@ pub fn start(default: &str) {
     let (filter, handle) = reload::Layer::new(EnvFilter::new(&first));
     let journal = is_journal().then(tracing_journald::layer).and_then(|journal| journal.ok());
     let is_json = std::env::var("WIZEFS_TRACE_FORMAT").is_ok_and(|format| format == "json");
-    let lines = tracing_subscriber::fmt::layer().with_writer(|| Line).with_ansi(false);
+    let lines = tracing_subscriber::fmt::layer().with_ansi(false);
     let output: Box<dyn Layer<_> + Send + Sync> = match journal {
         Some(journal) => {
             *SINK.lock() = Sink::Journal;
             Box::new(journal.with_syslog_identifier("wizefs".to_owned()))
         }
-        None if is_json => Box::new(lines.json()),
-        None => Box::new(lines),
+        None if is_json => Box::new(lines.json().with_writer(|| Line)),
+        None => Box::new(lines.with_writer(|| Escaping(Line))),
     };
     // Drop openraft's messages by default, because it logs an error for each unreachable node twice a second.
     // `wizefs nodes` shows which nodes are away. Malachite logs several lines for each block.
@@ -192,6 +193,21 @@ pub fn step() -> String {
     let text = step.checked_sub(1).map_or(setting.first.as_str(), |at| LOUDER[at]);
     drop(setting.handle.reload(EnvFilter::new(text)));
     text.to_owned()
+}
+
+/// Keeps an event on one line, and free of control characters, whatever names it contains. It gets each event in one call.
+struct Escaping<W>(W);
+
+impl<W: Write> Write for Escaping<W> {
+    fn write(&mut self, event: &[u8]) -> io::Result<usize> {
+        let text = String::from_utf8_lossy(event.strip_suffix(b"\n").unwrap_or(event));
+        self.0.write_all(format!("{}\n", escape(&text)).as_bytes())?;
+        Ok(event.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush()
+    }
 }
 
 /// A line before it is written.

@@ -225,3 +225,18 @@ fn a_client_that_has_just_connected_learns_that_the_node_ends() {
     assert!(told.starts_with("HTTP/1.1 503") && told.contains("\"kind\":\"stopping\""), "{told}");
     root.expect_no_node();
 }
+
+#[test]
+fn a_file_name_cannot_forge_a_line_of_the_log() {
+    TestRoot::new().shell(
+        r#"name=$'a\e[2J\nforged'
+        wizefs create docs
+        wizefs node
+        echo text | wizefs put - "docs/$name"
+        wizefs sync
+        printf X | dd of="root/buckets/docs/data/$name" conv=notrunc
+        wizefs repair docs
+        grep -F 'a\u{1b}[2J\nforged' root/node.log
+        never 1 grep -e ^forged -e $'\e' root/node.log"#,
+    );
+}
