@@ -77,3 +77,25 @@ fn a_crash_during_a_hand_leaves_no_reader() {
         r#"wizefs node; has_none() { wizefs sync && test -z "$(wizefs bucket readers docs)"; }; eventually has_none"#,
     );
 }
+
+#[test]
+fn an_archive_with_a_passphrase_stays_on_its_home() {
+    let [office, lab] = &named(["office", "lab"]);
+    office.shell(
+        "echo 'several long words' >pass
+        echo diagnosis-4711 >scan
+        zip -0 -P 'several long words' scans.zip scan
+        never 1 wizefs create scans --kind zip --from scans.zip --passfile pass --copies 2
+        wizefs create scans --kind zip --from scans.zip --passfile pass",
+    );
+    assert_eq!(office.run_long("bucket copies scans --json").expect(0).json()["copies"], 1);
+    for line in ["bucket copies scans 2", "bucket readers scans lab", "hand scans lab --force"] {
+        assert!(office.run_long(line).expect(1).stderr.contains("with a passphrase"), "{line}");
+    }
+
+    // A mount asks for the files, whatever the number of copies is.
+    or_skip!(TestRoot::with_fuse());
+    lab.run_long("mount scans").expect(0);
+    assert_ne!(lab.run_long("get scan scans -").code, 0);
+    lab.shell("never 1 grep -r -D skip --exclude-dir mnt diagnosis-4711 root");
+}

@@ -171,8 +171,11 @@ impl Node {
         }
     }
 
-    /// Refuse to let another machine read or change the messages of this one.
+    /// Refuse to let another machine read or change the messages of this one, or the members of an archive with a passphrase.
     pub(crate) fn refuse_private(&self, name: &BucketName) -> Result<()> {
+        if self.with_confs(|confs| confs.get(name).is_some_and(|conf| conf.passfile.is_some())) {
+            return Err(archive_stays_home(name));
+        }
         if self.bucket_for(BucketRole::Messages).as_ref() != Some(name) {
             return Ok(());
         }
@@ -180,7 +183,7 @@ impl Node {
         Err(error.hint("other machines keep copies of it only if it is encrypted"))
     }
 
-    /// Refuse copies of the messages on other machines, unless they are encrypted.
+    /// Refuse copies of a private bucket on other machines, unless they are encrypted.
     pub(in crate::node) fn refuse_readable_copy(&self, name: &BucketName) -> Result<()> {
         let known = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
         match known {
@@ -188,6 +191,14 @@ impl Node {
             _ => self.refuse_private(name),
         }
     }
+}
+
+/// A copy of an archive is a folder, which would not have the passphrase.
+pub(super) fn archive_stays_home(name: &BucketName) -> Error {
+    let text = format!("{name} is an archive with a passphrase, so only its home has its files");
+    Error::new(Kind::Refused, text).hint(format!(
+        "a backup stores the archive as it is. If copies are expected, run on its home: wizefs bucket copies {name} 1"
+    ))
 }
 
 /// The bucket's id.

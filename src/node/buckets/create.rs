@@ -134,6 +134,11 @@ impl Node {
             .into_iter()
             .flatten()
             .try_for_each(|path| text_of(path).map(drop))?;
+        let copies = match (request.copies, &request.passfile) {
+            (Some(2..), Some(_)) => return Err(super::conf::archive_stays_home(name).without_hint()),
+            (None, Some(_)) => Some(1),
+            (copies, _) => copies,
+        };
         self.registry.lock().make_state_dir(name)?;
         if adopts {
             Guard::release_at(self, &backing);
@@ -148,7 +153,7 @@ impl Node {
         // Do not hold the registry's lock here. If the mempool is full, this waits for the sealer, which reads the registry.
         let id = Cluster::of(self).claim_name(name, || {
             let id = self.register_on_ledger(name, kind, key.is_some())?;
-            request.copies.map_or(Ok(id), |copies| Copies::of(self).state_copies(id, copies).map(|()| id))
+            copies.map_or(Ok(id), |copies| Copies::of(self).state_copies(id, copies).map(|()| id))
         })?;
         conf.id = id.to_string();
         Versions::of(self).create(&conf, request.versions)?;

@@ -40,7 +40,6 @@ impl Copies<'_> {
             self.node.refuse_private(&name)?;
         }
         self.expect_to_serve(&bucket)?;
-        self.expect_to_decrypt(&name, &bucket)?;
         if !Readers::of(self.node).may_have(id, reader, &tree_path(path)?, wanted)? {
             return Err(Error::new(Kind::FileMissing, "it had left the bucket before this machine became a reader")
                 .without_hint());
@@ -62,22 +61,6 @@ impl Copies<'_> {
             true => from_file().or_else(|error| from_packs().map_err(|_| error)),
             false => from_packs().or_else(|_| from_file()),
         }
-    }
-
-    /// A copy of an archive with a passphrase is not encrypted, so its owner must have asked for copies.
-    fn expect_to_decrypt(&self, name: &crate::name::BucketName, bucket: &wizefs_ledger::Bucket) -> Result<()> {
-        let is_protected =
-            bucket.record.kind == BucketKind::Zip && self.node.conf(name).is_ok_and(|conf| conf.passfile.is_some());
-        if !is_protected
-            || self.is_private(bucket)?
-            || self.node.ledger.copies(&bucket.id).map_err(errors::ledger)?.is_some()
-        {
-            return Ok(());
-        }
-
-        let text =
-            format!("a copy would not have the passphrase of {name}; to allow that: wizefs bucket copies {name} 3");
-        Err(Error::new(Kind::Refused, text).without_hint())
     }
 
     /// Refuse while the chain may name other readers than this machine has chosen.
