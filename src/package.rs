@@ -11,6 +11,7 @@ mod check;
 pub(crate) mod exceptions;
 pub(crate) mod excerpt;
 mod litter;
+pub(crate) mod moved;
 pub(crate) mod names;
 pub(crate) mod sink;
 mod source;

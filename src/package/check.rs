@@ -10,6 +10,8 @@ mod signers;
 mod statements;
 
 use super::exceptions::Exceptions;
+use super::excerpt::Line;
+use super::moved::UNLOGGED;
 use super::summary::Summary;
 use super::table::{self, AUDIT_HEAD};
 use super::times::Dated;
@@ -51,7 +53,7 @@ struct Package<'a> {
 /// What the excerpt says.
 struct History {
     facts: PackageFacts,
-    /// The index of the last change, or of the creation.
+    /// As [`Trail::last_index`].
     last_index: u64,
     statements: Statements,
     signers: Signers,
@@ -162,15 +164,29 @@ impl Package<'_> {
         let mut summary = Summary::new(&trusted);
         let mut signers = Signers::default();
         let mut audit = Sha256::new_with_prefix(AUDIT_HEAD);
-        self.entries(&mut |index, bytes, transaction| {
-            let row = trail.add(index, Transaction::id(bytes), transaction)?;
-            signers.add(index, transaction, row.is_some());
+        self.excerpt(&mut |index, line| {
+            let row = match line {
+                Line::Entry(bytes) => {
+                    let transaction = log::decode(index, &bytes)?;
+                    let row = trail.add(index, Transaction::id(&bytes), &transaction)?;
+                    signers.add(index, &transaction, row.is_some());
+                    row
+                }
+                Line::Moved(_) if !signed.record.part || !signed.is_logged => {
+                    return Err(invalid(format!("{LOG} states a move, which only the logged export of a part may do")));
+                }
+                Line::Moved(moved) => Some(trail.add_moved(&moved)?),
+                Line::Skip(..) | Line::Date(_) => None,
+            };
             if let Some(row) = row {
                 audit.update(trail.audit_line(&row));
                 summary.add_row(&row);
             }
             Ok(())
         })?;
+        if trail.has_moves {
+            signers.last_needed = UNLOGGED;
+        }
         self.files.compare_derived(AUDIT, &audit.finalize().into())?;
 
         let mut facts = trail.facts(&signed.record)?;

@@ -33,6 +33,8 @@ codes! {
     NotFinal "not-final" "Changes and notes that were not final yet, and are left out",
     Part "part" "This is a part of the folder, and only the exporter says that it is complete",
     AroundPart "around-part" "Other changes and notes about the paths of this part, or the folders above it, which the package does not show",
+    Moves "moves" "Moves into or out of this part, which only the exporter states",
+    MovedIn "moved-in" "Files that were moved into this part, so that only the exporter says what was recorded for them",
     Exclusions "exclusions" "Patterns of paths that are or were excluded, so that their contents are neither kept nor checked",
     Excluded "excluded" "Files left out because they are excluded",
     Trashed "trashed" "Files left out because they are in the trash",

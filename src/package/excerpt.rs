@@ -1,6 +1,7 @@
 //! Some entries of a log, and the hashes of all that is between them.
 
 use super::invalid;
+use super::moved::Moved;
 use crate::error::Result;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -54,6 +55,7 @@ pub(crate) enum Line {
     Entry(Vec<u8>),
     Skip(u64, Hash),
     Date(Date),
+    Moved(Box<Moved>),
 }
 
 impl Line {
@@ -62,6 +64,7 @@ impl Line {
             Line::Entry(bytes) => format!("entry {}\n", STANDARD.encode(bytes)),
             Line::Skip(count, hash) => format!("skip {count} {}\n", STANDARD.encode(hash.0)),
             Line::Date(Date { kind, second, line }) => format!("{} {second} {line}", kind.word()),
+            Line::Moved(moved) => format!("moved {}\n", STANDARD.encode(moved.to_bytes())),
         }
     }
 
@@ -69,6 +72,7 @@ impl Line {
         let (word, rest) = str::from_utf8(line).ok()?.strip_suffix('\n')?.split_once(' ')?;
         match word {
             "entry" => STANDARD.decode(rest).ok().map(Line::Entry),
+            "moved" => Moved::from_bytes(&STANDARD.decode(rest).ok()?).map(Box::new).map(Line::Moved),
             "skip" => {
                 let (digits, hash) = rest.split_once(' ')?;
                 let count = number(digits)?;

@@ -2,6 +2,7 @@
 
 use super::Format;
 use super::exceptions::{Code, Exceptions};
+use super::moved::UNLOGGED;
 use super::table::{self, unguarded};
 use super::times::Times;
 use super::trail::{Row, Trail};
@@ -39,8 +40,13 @@ impl<'a> Summary<'a> {
         }
     }
 
-    /// Take the creation, a change or a note.
+    /// Take the creation, a change, a move or a note.
     pub(crate) fn add_row(&mut self, row: &Row) {
+        self.gaps.extend(row.gaps.iter().cloned());
+        if row.index == UNLOGGED {
+            return self.exceptions.count(Code::Moves, 1);
+        }
+
         let item = || format!("{} {}: {}", row.operation, unguarded(&row.path), table::time(row.time_us));
         let second = row.time_us / 1_000_000;
         let is_note = row.operation == "note";
@@ -66,7 +72,6 @@ impl<'a> Summary<'a> {
         if row.actors.iter().all(String::is_empty) && (is_note || ["mount", "put"].contains(&row.cause)) {
             self.exceptions.count(Code::NoAuthor, 1);
         }
-        self.gaps.extend(row.gaps.iter().cloned());
     }
 
     /// Take a row of `files.csv`.
@@ -81,6 +86,9 @@ impl<'a> Summary<'a> {
 
         self.counted.foreign += u64::from(*cause == "foreign");
         self.counted.recovered += u64::from(*cause == "recovered");
+        if *index == UNLOGGED {
+            self.exceptions.list(Code::MovedIn, [trail.shown_path(path)]);
+        }
         if let Some(code) = mark {
             self.exceptions.list(*code, [trail.shown_path(path)]);
             self.outside.remove(index);

@@ -82,7 +82,7 @@ proptest! {
             let line = skipped.map_or(Line::Entry(index.to_be_bytes().into()), |count| Line::Skip(count, root(index, index + count)));
             match Line::parse(line.to_text().as_bytes()).unwrap() {
                 Line::Skip(count, hash) => log.append(count, hash).unwrap(),
-                Line::Date(_) => unreachable!(),
+                Line::Date(_) | Line::Moved(_) => unreachable!(),
                 Line::Entry(bytes) => {
                     shown.insert(log.size);
                     log.append(1, Hash::leaf(&bytes)).unwrap();

@@ -1,5 +1,6 @@
 //! Follows the entries of an excerpt, and derives the rows of both tables from them.
 
+use super::moved::{Moved, UNLOGGED};
 use super::table::{self, text};
 use super::times::Times;
 use super::tree::{Entry, Tree};
@@ -63,8 +64,9 @@ pub(crate) struct Trail<'a> {
     pub(crate) tree: Tree,
     /// Its name is empty until the bucket is created.
     facts: PackageFacts,
-    /// The index of the last change, or of the creation.
+    /// The index of the last change, or of the creation. It is [`UNLOGGED`] once something has been moved in.
     pub(crate) last_index: u64,
+    pub(super) has_moves: bool,
     /// Whether a change has named another entry than the tree had, or has used a number again.
     has_misfit: bool,
     notes: BTreeSet<u64>,
@@ -100,6 +102,7 @@ impl<'a> Trail<'a> {
             tree: Tree::default(),
             facts: PackageFacts { bucket_id: bucket.to_string(), ..PackageFacts::default() },
             last_index: 0,
+            has_moves: false,
             has_misfit: false,
             notes: BTreeSet::new(),
             actors: HashMap::new(),
@@ -118,6 +121,7 @@ impl<'a> Trail<'a> {
             }
             Some(Body::File(change)) if change.bucket == self.bucket => {
                 let operation = log_line::operation_name(&change.op);
+                self.last_index = self.last_index.max(index);
                 Some(Row { operation, ..self.change((index, txid, time_us), change) })
             }
             Some(Body::KeyValue(pair)) => {
@@ -138,9 +142,25 @@ impl<'a> Trail<'a> {
         Ok(Some(Row { index, txid, time_us, actors, ..row }))
     }
 
+    /// Take what the exporter states about a move.
+    pub(crate) fn add_moved(&mut self, moved: &Moved) -> Result<Row> {
+        let Moved { txid, author, mark, time_us, ref change } = *moved;
+        if change.bucket != self.bucket || self.facts.bucket.is_empty() {
+            return Err(invalid("the excerpt of the log states a move that is not in its bucket"));
+        }
+        self.has_moves = true;
+        if !moved.is_departure() {
+            self.last_index = UNLOGGED;
+        }
+
+        let operation = if moved.is_departure() { "move-out" } else { "move-in" };
+        let actors = self.actors.get(&(author, mark)).cloned().unwrap_or_default();
+        Ok(Row { index: UNLOGGED, time_us, actors, operation, ..self.change((UNLOGGED, txid, time_us), change) })
+    }
+
     /// The line of `audit.csv`. That of the creation is empty.
     pub(crate) fn audit_line(&self, row: &Row) -> String {
-        if row.txid == self.bucket {
+        if row.operation == "create" {
             return String::new();
         }
 
@@ -149,7 +169,7 @@ impl<'a> Trail<'a> {
         } = row;
         let change = if row.change == 0 { String::new() } else { row.change.to_string() };
         let [time, confirmed, witness] = self.time_cells(row.index, row.time_us);
-        let txid = row.txid.to_string();
+        let txid = if row.index == UNLOGGED { String::new() } else { row.txid.to_string() };
         let cells: [&str; _] = [
             &change, &time, &confirmed, &witness, user, uid, program, via, operation, path, from, size, sha256,
             previous, cause, note, &txid,
@@ -161,7 +181,7 @@ impl<'a> Trail<'a> {
         self.has_misfit |= !self.tree.fits(change) || change.change <= self.facts.change;
         self.facts.withheld += change.change.saturating_sub(self.facts.change).saturating_sub(1);
         self.facts.change = self.facts.change.max(change.change);
-        (self.facts.time, self.last_index) = (table::time(time_us), index);
+        self.facts.time = table::time(time_us);
         let (path, other) = change.op.paths();
         let gaps = self.tree.gaps(change).into_iter().map(|path| self.shown_path(path)).collect();
         let replaced =

@@ -193,8 +193,6 @@ catalogue! {
     package_without_trash() => ("the contents of the trash are left out: empty the trash, or add --trash");
     package_without_journal() =>
         ("this database has a journal beside it: export its folder, to include all transactions");
-    package_names_other_paths(items: Items<'_>) =>
-        ("the history names paths outside this part ({}): read audit.csv before you share it", listed(items));
     package_not_stamped() => ("no authority has stamped the package itself, so it has no export.tsr");
     package_not_logged() => ("the other machines have not recorded this export, so this machine alone signs it");
     package_undersigned() =>

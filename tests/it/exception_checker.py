@@ -2,13 +2,14 @@
 from collections.abc import Iterable
 
 from c2sp_log import need, number
+from excerpt_checker import UNLOGGED
 from table_checker import Tables, utc, visible
 from time_checker import DAY
 
 CODES = """
 old-format earlier-moment later-changes changed-later later-notes deleted namesakes other-path second-history differs
-not-compared not-final part around-part exclusions excluded trashed damaged not-kept unprovable left-out unlisted withheld gaps
-withheld-notes erasures
+not-compared not-final part around-part moves moved-in exclusions excluded trashed damaged not-kept unprovable left-out
+unlisted withheld gaps withheld-notes erasures
 foreign accepted recovered outside-changes unfinished not-snapshot encrypted no-author unconfirmed confirmed-late dated-ahead
 backwards
 """.split()
@@ -41,6 +42,9 @@ def of_rows(tables: Tables, rows: list[dict], trusted: list[tuple[int, int]]) ->
     """`trusted` has the sizes and times that the reader believes."""
     found, outside, last = Exceptions(), {}, 0
     for event in [tables.excerpt.created, *tables.excerpt.events]:
+        if event.index == UNLOGGED:
+            found.add("moves", 1)
+            continue
         own = event.entry.time
         item = f"{event.op} {visible(tables.plain(event.path))}: {utc(own)}"
         confirmed = min((time for size, time in trusted if size > event.index), default=None)
@@ -57,6 +61,8 @@ def of_rows(tables: Tables, rows: list[dict], trusted: list[tuple[int, int]]) ->
             found.add("no-author", 1)
 
     for row in rows:
+        if "entry" in row and row["entry"].put.index == UNLOGGED:
+            found.add("moved-in", 1, row["path"].removeprefix("'"))
         if "entry" in row and row["entry"].mark:
             found.add(row["entry"].mark, 1, row["path"].removeprefix("'"))
             outside.pop(row["entry"].put.index, None)

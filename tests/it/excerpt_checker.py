@@ -1,6 +1,7 @@
 """Reads the excerpt of a package with only docs/FORMAT.md, sections 2, 13 and 14. package_checker.py calls this."""
 import base64
 import json
+import math
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
@@ -12,6 +13,9 @@ from format_checker import Reader, change, check_signature, sha256
 CREATE, FILE, NODES, VALUE, ROTATE = 1, 3, 16, 21, 23
 BODIES = (1, 2, 3, 4, 5, 6, 16, 18, 21, 23)
 ENCRYPTED = 4
+UNLOGGED = math.inf
+"""The index of a `moved` line."""
+DEPARTURES = ("remove", "rmdir")
 ACTOR = {"via": str, "uid": int, "user": str, "login": int, "login_user": str, "program": str, "node": str}
 
 
@@ -203,6 +207,7 @@ class Excerpt:
         self.notes: set[int] = set()
         self.folder = Folder()
         self.priors_fit = True
+        self.has_moves = False
         first = re.fullmatch(rb"wizefs\.invalid/excerpt@v([12])\n", file.readline(100))
         need(first, "first line of the excerpt")
         self.format = int(first[1])
@@ -221,6 +226,8 @@ class Excerpt:
                 count = number(digits[:21])
                 need(count.bit_count() == 1 and self.size % count == 0 and self.size + count < 1 << 64, "count of a skip")
                 self.grow(count, digest(encoded))
+            case ["moved", encoded]:
+                self.take_move(Reader(b64(encoded)))
             case ["voters" | "anchor" as kind, digits, *line]:
                 self.dates.append((f"({kind})", number(digits[:21]), with_line(self.checkpoint(self.size), " ".join(line) + "\n")))
             case _:
@@ -279,10 +286,25 @@ class Excerpt:
         path, source = said["moves"][0] if said["moves"] else (said["path"], None)
         event = self.event(entry, said["op"], said["number"], path)
         event.source, event.cause = source, said["cause"]
+        self.apply(said, event, self.size)
+
+    def take_move(self, r: Reader) -> None:
+        txid, author, who, time = r.take(32), r.take(64), r.take(8), r.uint(8)
+        said = change(r)
+        r.end()
+        need(self.last and said["bucket"] == self.bucket and not said["moves"] and said["path"], "a moved line is malformed")
+        entry = Signed(txid, author, time // 1_000_000, b"", FILE, r)
+        event = Event(UNLOGGED, entry, self.who.get((author, who), []), said["op"], said["number"], said["path"], cause=said["cause"])
+        self.events.append(event)
+        self.has_moves = True
+        self.apply(said, event, 0 if event.op in DEPARTURES else UNLOGGED)
+
+    def apply(self, said: dict, event: Event, index: float) -> None:
+        """A witness must confirm the entry `index` to confirm the folder after this change."""
         self.priors_fit &= self.folder.apply(said, event) and event.number > self.highest
         self.passed_over += max(0, event.number - self.highest - 1)
         self.highest = max(self.highest, event.number)
-        self.last = self.size, entry
+        self.last = max(self.last[0], index), event.entry
 
     def wallet_of(self, key: bytes) -> bytes:
         return self.first_keys.get(key, key)

@@ -147,31 +147,6 @@ fn an_archive_with_a_second_member_of_one_name_or_one_beside_the_package_is_refu
 }
 
 #[test]
-fn a_part_has_the_changes_that_lead_to_it_and_no_other_names() {
-    let root = or_skip!(mounted(""));
-    root.shell(
-        "wizefs create secretbucket; wizefs put pass secretbucket/secretfile -m secretnote; top=$PWD; cd docs; step() { \"$@\"; wizefs sync; }
-        mkdir -p inbox old/ann old/roberta; step cp $top/pass inbox/scan; step mv inbox/scan old/roberta/secret; wizefs note docs/old/roberta/secret secret
-        step cp $top/keys inbox/scan; step chmod 600 inbox/scan; step mv inbox/scan old/ann/letter; wizefs note docs/old/ann/letter wanted
-        mkdir pile; step cp $top/keys pile/page; step mv pile old/ann/; step mv old clients; step cp $top/pass inbox/scan
-        cd $top; wizefs export docs/clients/ann part; wizefs export docs/clients/ann/letter one; wizefs export docs whole
-        text() { cat $1/*.* ; sed -n 's/^entry //p' $1/evidence/log.txt | while read -r line; do base64 -d <<<$line; done; }
-        text part >part.txt; text one >one.txt; text whole >whole.txt
-        never 1 grep -a -e secret -e roberta part.txt one.txt; never 1 grep -a -e secretbucket -e secretfile -e secretnote whole.txt",
-    );
-    assert_eq!(
-        column(&root, "part/files.csv", "path"),
-        "clients/ann clients/ann/letter clients/ann/pile clients/ann/pile/page"
-    );
-    assert_eq!(column(&root, "part/audit.csv", "operation"), "mkdir put put rename note mkdir put rename rename");
-    assert_eq!(column(&root, "one/audit.csv", "operation"), "put put rename note rename");
-    for part in ["part", "one"] {
-        assert_eq!(json!([verdict(&root, part, 0)["part"], verdict(&root, part, 0)["complete"]]), json!([true, false]));
-    }
-    root.run("export docs/never case").expect(11);
-}
-
-#[test]
 fn the_past_is_exported_with_its_contents_and_an_erased_last_change_is_counted() {
     let root = TestRoot::new();
     root.shell("wizefs create docs; wizefs witness list --policy >keys; wizefs export docs empty.zip; echo 1 >a; wizefs put a docs >first");
@@ -398,15 +373,4 @@ fn the_commands_in_the_report_accept_a_package_without_files() {
         "wizefs create docs; wizefs export docs case; cd case
         sed -n '/<pre>/,/<.pre>/p' report.html | sed 's/<[^>]*>//g' >../commands; bash -e ../commands | grep 'audit.csv: OK'",
     );
-}
-
-#[test]
-fn a_part_has_the_notes_about_its_folders_under_their_former_names_and_no_others() {
-    let root = or_skip!(mounted(""));
-    root.shell(
-        "mkdir docs/draft; echo 1 >docs/draft/a; wizefs sync; wizefs note docs/draft before; mv docs/draft docs/final
-        mkdir docs/draft; wizefs sync; wizefs note docs/draft other; wizefs note docs/final after; wizefs export docs/final case",
-    );
-    assert_eq!(column(&root, "case/audit.csv", "note").split_whitespace().collect::<Vec<_>>(), ["before", "after"]);
-    verdict(&root, "case", 0);
 }

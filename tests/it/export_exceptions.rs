@@ -123,8 +123,8 @@ fn a_part_has_nothing_of_a_stranger_that_was_overwritten_and_no_note_from_after_
         mv own/r legal; mv legal/r study; mv study/run legal; wizefs sync; wizefs note docs/legal/run/a SECRET
         wizefs note docs/study retracted; mv study final",
     );
-    assert_eq!(exceptions(&root, "docs/final/r", 0)["around-part"][0].as_u64().map(|count| count > 0), Some(true));
-    root.shell("wizefs export docs/final part 2>&1 | grep 'outside this part'; never 1 grep -r SECRET part case");
+    assert_eq!(exceptions(&root, "docs/final/r", 0)["moved-in"], json!([1, ["final/r"]]));
+    root.shell("wizefs export docs/final part; never 1 grep -r SECRET part case");
 }
 
 #[test]

@@ -46,6 +46,7 @@ mod exclusions;
 mod exit_codes;
 mod export;
 mod export_exceptions;
+mod export_parts;
 mod failing_disk;
 mod faulty_machines;
 mod fold;

@@ -122,7 +122,7 @@ def signers_of(excerpt: Excerpt, log: Checkpoint, author: bytes, is_logged: bool
     is_known = exporter in excerpt.authors or exporter in excerpt.members
     need(is_logged or is_known, "the history does not know the key of export.sig")
     having = lambda index: [earlier for earlier, _ in trusted if earlier.size > index]
-    trust = policy.judge_dated(log._replace(index=excerpt.last[0]), having(excerpt.last[0]), having(excerpt.last_needed) if is_known else [])
+    trust = policy.judge_dated(log._replace(index=excerpt.last[0]), having(excerpt.last[0]), having(excerpt.last_needed) if is_known and not excerpt.has_moves else [])
 
     named = lambda wallet: {"member": " / ".join(excerpt.members[wallet]) if trust.certified and excerpt.members.get(wallet) else None}
     fields = {"recorded_by": [named(wallet) for wallet in excerpt.authors], "exported_by": named(exporter), "unchecked_dates": sorted(unchecked)}
@@ -148,6 +148,7 @@ def check(package: str, policy: Policy, roots: list[bytes]) -> dict:
         judged_stamp(bag.take("export.tsr", record["stamp"]), manifest, roots)
     tags = tags_of(bag, manifest)
     excerpt = excerpt_of(bag, tags, log, key[-32:])
+    need(not excerpt.has_moves or (record.get("part") and is_logged), "only the logged export of a part may state moves")
     signers, trusted = signers_of(excerpt, log, exported.author, is_logged, policy)
     said = [(one, judged(one, policy, roots)) for one in excerpt.statements.values()]
     trusted += [(statement.about.size, one.time) for statement, one in said if one.trusted and not one.from_owner]

@@ -24,7 +24,7 @@ fn verify(root: &TestRoot, name: &str, flags: &str) -> Ran {
 }
 
 /// What a Python checker says. None if it cannot run.
-fn checked(root: &TestRoot, checker: &str, words: &str) -> Option<Value> {
+pub(crate) fn checked(root: &TestRoot, checker: &str, words: &str) -> Option<Value> {
     let checker = top().join("tests/it").join(checker);
     Some(root.shell(&format!("{} -B {} --json keys {words}", python()?, checker.display())).json())
 }

@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 from itertools import accumulate
 
 from c2sp_log import Refused, b64, need
-from excerpt_checker import Entry, Event, Excerpt, Statement
+from excerpt_checker import DEPARTURES, UNLOGGED, Entry, Event, Excerpt, Statement
 from format_checker import id_of, sha256
 from stamp_checker import claimed_time
 
@@ -111,7 +111,10 @@ class Tables:
         other = event.after.get("target") if event.op in ("put", "accept") else event.source
         row |= {"operation": event.op, "path": text(self.plain(event.path)), "from": text(self.plain(other)) if other else ""}
         row |= {"size": self.size(event.after), "sha256": self.digest(event.after), "previous_sha256": self.digest(before)}
-        return row | {"cause": event.cause, "note": text(event.text.encode()), "txid": event.entry.txid.hex()}
+        row |= {"cause": event.cause, "note": text(event.text.encode())}
+        if event.index == UNLOGGED:
+            return row | {"operation": "move-out" if event.op in DEPARTURES else "move-in"}
+        return row | {"txid": event.entry.txid.hex()}
 
     def entries(self) -> dict[str, tuple[bytes, Entry]]:
         """The entries that count, each with its plain path, under the cell of that path."""

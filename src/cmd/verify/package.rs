@@ -6,7 +6,7 @@ use crate::api::{InvalidPackage, PackageFacts, PackageSigner, PackageVerdict, Pa
 use crate::cmd::Context;
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::pasted;
-use crate::package::exceptions::shortened;
+use crate::package::exceptions::{Code, shortened};
 use crate::package::{self, Outcome, Source};
 use crate::proof_check::fingerprint;
 use crate::terminal::{Measure, Progress, Terminal, count};
@@ -104,10 +104,14 @@ fn show(out: &Terminal, verdict: &PackageVerdict) -> Result<()> {
     let (files, are) = (count(*files, "file"), if *files == 1 { "is" } else { "are" });
     // Anybody can make a package that is valid under a key of their own.
     let mark = if verdict.ok { out.mark(true) } else { "!" };
+    let has_moved_in = exceptions.iter().any(|exception| exception.code == Code::MovedIn.name());
     out.line(&match *complete && missing.is_empty() {
         true => format!(
             "{mark} {files} {are} exactly the folder {bucket} after change {change}; no earlier change is missing"
         ),
+        false if has_moved_in => {
+            format!("{mark} {files} {are} as the exporter has signed for the folder {bucket}, up to change {change}")
+        }
         false => format!("{mark} {files} {are} as recorded in the folder {bucket}, up to change {change}"),
     })?;
     if verdict.signer != "trusted" {

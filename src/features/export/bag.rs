@@ -15,7 +15,7 @@ use crate::package::sink::Sink;
 use crate::package::summary::Summary;
 use crate::package::table::{self, AUDIT_HEAD, FILES_HEAD};
 use crate::package::times::{Statement, Times};
-use crate::package::trail::{Payload, Stored, Trail};
+use crate::package::trail::{Payload, Row, Stored, Trail};
 use crate::package::{self, Format, manifest_line};
 use crate::warning::{self, Warning};
 use base64::Engine;
@@ -183,6 +183,7 @@ impl Bag<'_> {
                 let line = match skipped {
                     Some(count) => Line::Skip(count, expect_hash(ledger.subtree_root(index, count))?),
                     None => {
+                        bag.moves_before(index)?;
                         let (_, transaction) = bag.entry(index)?;
                         statements.extend(Statement::of(index, &transaction)?.map(|_| index));
                         Line::Entry(transaction.to_bytes())
@@ -193,7 +194,7 @@ impl Bag<'_> {
                     bag.write(Line::Date(date.clone()).to_text().as_bytes())?;
                 }
             }
-            Ok(())
+            bag.moves_before(u64::MAX)
         })?;
         let mut written = BTreeSet::new();
         for index in statements {
@@ -208,15 +209,31 @@ impl Bag<'_> {
         Ok(())
     }
 
+    fn moves_before(&mut self, index: u64) -> Result<()> {
+        let mut lines = self.choice.moves_before(index).map(|moved| Line::Moved(Box::new(moved.clone())));
+        lines.try_for_each(|line| self.write(line.to_text().as_bytes()))
+    }
+
     fn audit(&mut self, trail: &mut Trail<'_>, summary: &mut Summary<'_>, report: &mut Report<'_>) -> Result<()> {
         self.tag(package::AUDIT, &mut |bag| {
             bag.write(AUDIT_HEAD.as_bytes())?;
-            for index in &bag.choice.entries {
-                let (txid, transaction) = bag.entry(*index)?;
-                let Some(row) = trail.add(*index, txid, &transaction)? else { continue };
-                bag.write(trail.audit_line(&row).as_bytes())?;
+            let mut add = |bag: &mut Self, trail: &Trail<'_>, row: Row| {
+                let line = trail.audit_line(&row);
                 summary.add_row(&row);
                 report.add_row(row);
+                bag.write(line.as_bytes())
+            };
+            let choice = bag.choice;
+            for index in choice.entries.iter().copied().map(Some).chain([None]) {
+                for moved in choice.moves_before(index.unwrap_or(u64::MAX)) {
+                    let row = trail.add_moved(moved)?;
+                    add(bag, trail, row)?;
+                }
+                let Some(index) = index else { break };
+                let (txid, transaction) = bag.entry(index)?;
+                if let Some(row) = trail.add(index, txid, &transaction)? {
+                    add(bag, trail, row)?;
+                }
             }
             Ok(())
         })
@@ -303,6 +320,12 @@ impl Bag<'_> {
         record.sha256 = api::hex(&Sha256::digest(&manifest));
         record.stamp = stamp.as_ref().map(|stamp| api::hex(&Sha256::digest(stamp)));
         let signed = self.export.sign(record, self.choice.sizes.last().copied().unwrap_or_default())?;
+        if !self.choice.moves.is_empty() && signed.files.iter().any(|(name, _)| *name == package::SIGNATURE) {
+            let text = "files were moved into or out of this part, so the other machines must record its export";
+            return Err(
+                Error::new(Kind::NotFinal, text).hint("export it when they are back, or export the whole bucket")
+            );
+        }
         if evidence::has_second_history(&self.export.node)? && !self.stated.has(Code::SecondHistory) {
             let text = "another history of this log has just become known, and the package must say so";
             return Err(Error::new(Kind::Refused, text).hint("export it again; wizefs status has the details"));
@@ -324,7 +347,7 @@ impl Bag<'_> {
         let said = [warning::no_witness_here(), warning::too_few_signatures()];
         let of_witnesses = of_witnesses.filter(|warning| !said.contains(warning));
 
-        let all = of_witnesses.chain(unstamped).chain(self.export.advice(self.choice, &self.stated)?);
+        let all = of_witnesses.chain(unstamped).chain(self.export.advice(&self.stated)?);
         let by_message: BTreeMap<String, Warning> = all.map(|warning| (warning.message.clone(), warning)).collect();
         Ok((signed.txid, by_message.into_values().collect()))
     }

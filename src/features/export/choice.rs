@@ -1,8 +1,7 @@
 //! Chooses the entries of the log that a package shows. It names nothing of another bucket.
 
 use super::Export;
-use super::part::Part;
-use crate::api::NoteRecord;
+use super::part::{Part, Shown};
 use crate::error::{Error, Kind, Result};
 use crate::features::witnesses::Witnesses;
 use crate::node::chain::notes::{Note, Notes};
@@ -10,11 +9,12 @@ use crate::node::errors;
 use crate::node::snapshots::Snapshots;
 use crate::notary::Notary;
 use crate::package::excerpt::Date;
+use crate::package::moved::Moved;
 use crate::package::times::{Dated, Judged, Statement};
 use crate::proof_check::{self, Trusted};
 use crate::warning::Warning;
 use crate::who::Records;
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::ops::ControlFlow;
 use wizefs_ledger::{
     Checkpoint, FileBody, Hash, History, Ledger, LedgerError, Logged, Order, Policy, PublicKey, Standing, Transaction,
@@ -36,9 +36,8 @@ pub(super) struct Choice {
     pub(super) note: u64,
     /// The numbers of the changes that it has.
     pub(super) changes: HashSet<u64>,
-    /// Only of a part: each path that it has had, and the paths of its changes.
-    pub(super) places: HashSet<TreePath>,
-    pub(super) paths: HashMap<u64, Vec<TreePath>>,
+    /// Only of a part: what stands for each move across its boundary, by the index of that move.
+    pub(super) moves: BTreeMap<u64, Vec<Moved>>,
     pub(super) statements: Vec<Judged>,
     /// By the sizes of their logs.
     pub(super) dates: BTreeMap<u64, Vec<Date>>,
@@ -107,23 +106,14 @@ struct Reader<'a> {
     export: &'a Export,
     choice: Choice,
     part: Option<Part<'a>>,
-    /// Newest first, each with whether its path was in the part. That is known for the first `judged_notes`.
-    notes: Vec<(Note, bool)>,
-    judged_notes: usize,
+    /// The index of the oldest change that is shown.
+    first_index: Option<u64>,
     /// The number and the time of the last change that was read.
     later_change: Option<(u64, u64)>,
 }
 
 impl Reader<'_> {
     fn read(&mut self, logged: &Logged, transaction: &Transaction) -> Result<()> {
-        // A note names the path of its own time. So check it when the backward reading has reached that position.
-        while let Some((note, is_in_part)) = self.notes.get_mut(self.judged_notes)
-            && (note.record.is_none() || note.logged.index > logged.index)
-        {
-            let path = note.record.as_ref().and_then(|record| TreePath::new(record.path.bytes()).ok());
-            *is_in_part = path.is_some_and(|path| self.part.as_ref().is_none_or(|part| part.has(&path)));
-            self.judged_notes += 1;
-        }
         if logged.txid == self.export.then.id {
             return self.choice.add(self.export, logged);
         }
@@ -136,10 +126,13 @@ impl Reader<'_> {
         }
 
         self.choice.change = self.choice.change.max(change.change);
-        if self.part.as_mut().map_or(Ok(true), |part| part.needs(logged, change))? {
-            self.choice.changes.insert(change.change);
-            self.choice.add(self.export, logged)?;
+        match self.part.as_mut().map_or(Ok(Shown::Entry), |part| part.step_back(logged, transaction, change))? {
+            Shown::Nothing => return Ok(()),
+            Shown::Entry => self.choice.add(self.export, logged)?,
+            Shown::Moved(moved) => self.choice.add_move(self.export, logged, moved)?,
         }
+        self.choice.changes.insert(change.change);
+        self.first_index = logged.index;
         Ok(())
     }
 
@@ -162,17 +155,7 @@ impl Reader<'_> {
         while let Some(index) = self.part.as_mut().and_then(Part::next) {
             self.read_at(export.node.ledger().transaction_at(index).map_err(errors::ledger)?)?;
         }
-        self.read_at(export.node.logged(&export.then.id)?.filter(|creation| creation.index < Some(before)))?;
-
-        for index in self.part.as_ref().map(Part::later_steps).unwrap_or_default() {
-            let Some(logged) = export.node.ledger().transaction_at(index).map_err(errors::ledger)? else { continue };
-            if let Some(change) = logged.transaction.as_ref().and_then(Transaction::file)
-                && self.choice.changes.insert(change.change)
-            {
-                self.choice.add(export, &logged)?;
-            }
-        }
-        Ok(())
+        self.read_at(export.node.logged(&export.then.id)?.filter(|creation| creation.index < Some(before)))
     }
 
     fn read_at(&mut self, logged: Option<Logged>) -> Result<()> {
@@ -188,16 +171,13 @@ impl Choice {
     /// A witness that has not confirmed the last of these entries is asked now.
     pub(super) fn of(export: &Export) -> Result<Choice> {
         let part = export.is_part().then(|| Part::new(export)).transpose()?;
-        let notes =
-            Notes::of(&export.node).all(export.then.id).map(|note| Ok((note?, false))).collect::<Result<_>>()?;
-        let mut reader = Reader { export, choice: Choice::default(), part, notes, judged_notes: 0, later_change: None };
+        let mut reader = Reader { export, choice: Choice::default(), part, first_index: None, later_change: None };
         reader.read_all()?;
 
-        let Reader { mut choice, notes, part, .. } = reader;
+        let Reader { mut choice, first_index, .. } = reader;
         choice.last_change = choice.entries.last().copied().unwrap_or_default();
         let end = choice.count_erased(export)?;
-        choice.add_notes(export, part.as_ref(), notes, end)?;
-        choice.places = part.map(|part| part.places).unwrap_or_default();
+        choice.add_notes(export, first_index, end)?;
         choice.add_members(export)?;
         choice.add_dates(export)?;
         choice.add_statements(export)?;
@@ -213,20 +193,32 @@ impl Choice {
 
     /// Add an entry, and the record of its actors.
     fn add(&mut self, export: &Export, logged: &Logged) -> Result<()> {
+        self.entries.extend(logged.index);
+        self.authors.extend(logged.transaction.as_ref().and_then(Transaction::author));
+        self.bytes += logged.transaction.as_ref().map_or(0, |transaction| transaction.to_bytes().len() as u64);
+        self.add_actors(export, logged)
+    }
+
+    fn add_move(&mut self, export: &Export, logged: &Logged, moved: Vec<Moved>) -> Result<()> {
+        self.bytes += moved.iter().map(|one| one.to_bytes().len() as u64).sum::<u64>();
+        self.moves.insert(logged.index.unwrap_or_default(), moved);
+        self.add_actors(export, logged)
+    }
+
+    fn add_actors(&mut self, export: &Export, logged: &Logged) -> Result<()> {
         /// No record of actors has more bytes.
         const RECORD_BYTES: u64 = 16 * 1024;
         let record = self.records.of(export.node.attribution(), logged).map_err(errors::ledger)?;
         if record.and_then(|record| record.index).is_some_and(|index| self.entries.insert(index)) {
             self.bytes += RECORD_BYTES;
         }
-        if let Some(change) = logged.transaction.as_ref().and_then(Transaction::file).filter(|_| export.is_part()) {
-            let (path, other) = change.op.paths();
-            self.paths.insert(change.change, other.into_iter().chain([path]).cloned().collect());
-        }
-        self.entries.extend(logged.index);
-        self.authors.extend(logged.transaction.as_ref().and_then(Transaction::author));
-        self.bytes += logged.transaction.as_ref().map_or(0, |transaction| transaction.to_bytes().len() as u64);
         Ok(())
+    }
+
+    /// The stated moves between the entry at `index` and the one before it. With `u64::MAX`, those after the last entry.
+    pub(super) fn moves_before(&self, index: u64) -> impl Iterator<Item = &Moved> {
+        let previous = self.entries.range(..index).next_back().copied().unwrap_or_default();
+        self.moves.range(previous..index).flat_map(|(_, moved)| moved)
     }
 
     /// Count the erased changes after the last one, because a package must not hide them. Returns where the next change is.
@@ -255,26 +247,16 @@ impl Choice {
         Ok(end)
     }
 
-    /// Add the notes that were made before the folder changed again. Each comes with whether its path was in the part.
-    fn add_notes(
-        &mut self,
-        export: &Export,
-        part: Option<&Part<'_>>,
-        notes: Vec<(Note, bool)>,
-        end: u64,
-    ) -> Result<()> {
-        for (Note { number, logged, record }, is_in_part) in notes {
+    /// Add the notes that were made before the folder changed again. A part has those that were made in it, since its history began.
+    fn add_notes(&mut self, export: &Export, first_index: Option<u64>, end: u64) -> Result<()> {
+        for note in Notes::of(&export.node).all(export.then.id) {
+            let Note { number, logged, record } = note?;
             if logged.index.is_some_and(|index| index < end) {
                 self.note = self.note.max(number);
             }
-            // A note under a later path was made after the file had left the part.
-            let is_own = |record: NoteRecord| {
-                let mut paths = self.paths.get(&record.change).into_iter().flatten();
-                paths.any(|path| path.as_bytes() == record.path.bytes())
-                    && part.is_none_or(|part| !part.is_departure(record.change))
-            };
-            let is_wanted = is_in_part || record.is_some_and(is_own);
-            if is_wanted && number <= self.note {
+            let Some(path) = record.and_then(|record| TreePath::new(record.path.bytes()).ok()) else { continue };
+            let is_in_part = path.below(&export.top.stored_path).is_some() && logged.index > first_index;
+            if (is_in_part || !export.is_part()) && number <= self.note {
                 self.add(export, &logged)?;
             }
         }

@@ -1,36 +1,39 @@
-//! Finds the changes that lead to a part of a bucket. They are read from the newest to the oldest.
+//! Finds the history of a part of a bucket, from the newest change to the oldest. It has no path outside the part.
 //!
-//! What was moved into the part is followed back to its creation, and each document through its saves. Other files that had the same
-//! name stay out, and so does the earlier history of what has only passed through or was deleted.
+//! A move across the boundary names such a path, so the package states its effect instead: an entry's history begins when it arrives,
+//! and ends when it leaves. Whatever had the path of the part before the part itself arrived stays out.
 
 use super::Export;
 use crate::error::Result;
 use crate::node::errors;
-use std::collections::{BTreeMap, BTreeSet, HashSet};
-use wizefs_ledger::{EventKind, FileBody, FileOp, Logged, TreePath, TxId};
+use crate::package::moved::Moved;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
+use wizefs_ledger::{Cause, Entry, EntryNode, FileBody, FileOp, Leaf, Logged, Put, Transaction, TreePath, TxId};
+
+/// How a package shows a change.
+pub(super) enum Shown {
+    Nothing,
+    Entry,
+    Moved(Vec<Moved>),
+}
+
+/// What later happens to an entry, and to all that is below it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Fate {
+    Stays,
+    Leaves,
+}
 
 pub(super) struct Part<'a> {
     export: &'a Export,
-    /// Everything that happened here belongs to the history.
-    top: TreePath,
-    /// Each path that the part has had.
-    pub(super) places: HashSet<TreePath>,
-    /// Where the followed entries are, each with the change that set it or moved it there.
-    followed: BTreeMap<Vec<u8>, TxId>,
-    /// The paths in the part whose entries are deleted or moved out of it later.
-    passing: HashSet<TreePath>,
-    /// The numbers of those moves.
-    departures: HashSet<u64>,
-    /// Whether the reading has come to a time at which another folder may have had this name.
-    is_before_folder: bool,
-    /// The places of the older changes that may be needed, and the paths for which they were looked up.
+    top: &'a TreePath,
+    /// Only of a single file.
+    document: Option<u64>,
+    /// The indexes of the older changes that may be needed.
     candidates: BTreeSet<u64>,
-    searched: HashSet<TreePath>,
-    /// The documents that were in the part, and the places of their events until then.
-    documents: HashSet<u64>,
-    events: BTreeSet<u64>,
-    /// The places of the changes that end their last saves, which the reading has passed.
-    later_steps: Vec<u64>,
+    /// The entries that are moved later, by their paths at the position of the reading.
+    fates: BTreeMap<Vec<u8>, Fate>,
 }
 
 /// A path and the folders above it, the innermost first.
@@ -40,205 +43,157 @@ pub(super) fn above(path: &TreePath) -> impl Iterator<Item = TreePath> + use<> {
 
 impl<'a> Part<'a> {
     pub(super) fn new(export: &'a Export) -> Result<Part<'a>> {
-        let top = export.top.stored_path.clone();
-        let candidates = export.then.past.transactions_near(export.node.ledger(), &top).map_err(errors::ledger)?;
+        let (ledger, past, top) = (export.node.ledger(), &export.then.past, &export.top.stored_path);
         Ok(Part {
             export,
-            followed: BTreeMap::from([(top.as_bytes().to_vec(), export.top.entry.txid)]),
-            places: HashSet::from([top.clone()]),
             top,
-            passing: HashSet::new(),
-            departures: HashSet::new(),
-            is_before_folder: false,
-            candidates,
-            searched: HashSet::new(),
-            documents: HashSet::new(),
-            events: BTreeSet::new(),
-            later_steps: Vec::new(),
+            document: past.document(ledger, export.then.end, top).map_err(errors::ledger)?,
+            candidates: past.transactions_near(ledger, top).map_err(errors::ledger)?,
+            fates: BTreeMap::new(),
         })
     }
 
-    /// The changes from this place on are read already, or come after the moment.
+    /// The changes from this index on are read already, or come after the moment.
     pub(super) fn skip_from(&mut self, index: u64) {
         self.candidates.split_off(&index);
     }
 
-    /// The place of the next older change that may be needed.
+    /// The index of the next older change that may be needed.
     pub(super) fn next(&mut self) -> Option<u64> {
         self.candidates.pop_last()
     }
 
-    pub(super) fn later_steps(&self) -> Vec<u64> {
-        self.later_steps.clone()
+    fn has(&self, path: &TreePath) -> bool {
+        path.below(self.top).is_some()
     }
 
-    /// Whether `path` is in the part, or in something that is followed.
-    pub(super) fn has(&self, path: &TreePath) -> bool {
-        // Another file that has had the name of a single file does not belong to it.
-        let is_folder = self.export.top.entry.is_directory() && !self.is_before_folder;
-        is_folder && path.below(&self.top).is_some() || above(path).any(|above| self.is_followed(&above))
-    }
-
-    fn is_followed(&self, path: &TreePath) -> bool {
-        self.followed.contains_key(path.as_bytes())
-    }
-
-    /// As [`Part::has`], and what is there does not leave the part later.
-    fn keeps(&self, path: &TreePath) -> bool {
-        match above(path).find(|above| self.is_followed(above) || self.passing.contains(above)) {
-            Some(nearest) => self.is_followed(&nearest),
-            None => self.has(path),
-        }
-    }
-
-    /// Whether a change has moved something out of the part. A note about it was made elsewhere.
-    pub(super) fn is_departure(&self, change: u64) -> bool {
-        self.departures.contains(&change)
-    }
-
-    /// Note what a change takes out of the part. Call this before the followed entries step back over it.
-    fn note_departure(&mut self, change: &FileBody) -> Option<TreePath> {
-        let (from, to) = match &change.op {
-            FileOp::Rename { from, to } => (from, to),
-            FileOp::Remove { path } | FileOp::Rmdir { path } => return self.has(path).then(|| path.clone()),
-            FileOp::Exchange { a, b } if self.has(a) != self.has(b) => {
-                self.departures.insert(change.change);
-                return None;
-            }
-            _ => return None,
-        };
-        if self.top.below(from).is_some() && !self.top.rebased(from, to).is_some_and(|then| self.has(&then)) {
-            self.is_before_folder = true;
-        }
-
-        if self.has(from) && !self.has(to) {
-            self.departures.insert(change.change);
-        }
-        (self.has(from) && !self.keeps(to)).then(|| from.clone())
-    }
-
-    /// Stop following what is below a folder, and return it. Each path begins with its slash.
-    fn take_below(&mut self, folder: &TreePath) -> Vec<(Vec<u8>, TxId)> {
-        let folder = folder.as_bytes();
-        let below = self.followed.extract_if([folder, b"/"].concat()..[folder, b"0"].concat(), |_, _| true);
-        below.map(|(path, txid)| (path[folder.len()..].to_vec(), txid)).collect()
-    }
-
-    /// Take the next older change, and say whether the part needs it.
-    pub(super) fn needs(&mut self, logged: &Logged, change: &FileBody) -> Result<bool> {
+    /// Take the next older change.
+    pub(super) fn step_back(&mut self, logged: &Logged, signed: &Transaction, change: &FileBody) -> Result<Shown> {
         let index = logged.index.unwrap_or_default();
-        let target = change.op.paths().0;
-        let replaces_stranger = self.replaces_stranger(index, change)?;
-        if self.keeps(target) {
-            self.add_documents(index, replaces_stranger)?;
-        }
+        let (path, other) = change.op.paths();
+        let inside = other.into_iter().chain([path]).filter(|path| self.has(path)).count();
+        let moves = change.op.moves();
 
-        let leaving = self.note_departure(change);
-        let (is_needed, earlier) = self.step_back(&logged.txid, change, replaces_stranger);
-        self.add_places(change, &earlier);
-        self.step_passing_back(index, change)?;
-        self.passing.extend(leaving);
-
-        for path in earlier.iter().filter_map(|(path, _)| TreePath::new(&path[..]).ok()) {
-            if path.below(&self.top).is_none() && self.searched.insert(path.clone()) {
-                let near = self.export.then.past.transactions_near(self.export.node.ledger(), &path);
-                self.candidates.extend(near.map_err(errors::ledger)?.range(..index));
+        let mut effects = Vec::new();
+        if self.is_beginning(change) {
+            self.candidates.clear();
+            if moves.iter().any(|(to, _)| self.top.below(to).is_some()) {
+                effects = self.arrivals(index, self.top, change.cause)?;
             }
+        } else if inside > 0 && self.is_other_document(index)? {
+            self.candidates.clear();
+        } else if inside == 1 && other.is_some() {
+            for (_, from) in moves.iter().filter(|(_, from)| self.has(from)) {
+                effects.push((logged.txid, change.cause, FileOp::Remove { path: (*from).clone() }));
+            }
+            for (to, _) in moves.iter().filter(|(to, _)| self.has(to)) {
+                effects.extend(self.arrivals(index, to, change.cause)?);
+            }
+            self.move_fates_back(&moves);
+        } else if inside > 0 {
+            self.move_fates_back(&moves);
+            return Ok(Shown::Entry);
         }
-        self.followed.extend(earlier);
-        Ok(is_needed || self.events.contains(&index))
+
+        let Some((author, mark)) = signed.author().zip(signed.mark()).filter(|_| !effects.is_empty()) else {
+            return Ok(Shown::Nothing);
+        };
+        let moved = |(txid, cause, op)| Moved {
+            txid,
+            author: *author,
+            mark,
+            time_us: logged.time_us,
+            change: FileBody { bucket: change.bucket, change: change.change, cause, prior: None, source: None, op },
+        };
+        Ok(Shown::Moved(effects.into_iter().map(moved).collect()))
     }
 
-    /// Whether a rename outside the part has replaced another document or a folder, and was no save.
-    fn replaces_stranger(&self, index: u64, change: &FileBody) -> Result<bool> {
-        let FileOp::Rename { to, .. } = &change.op else { return Ok(false) };
-        if change.prior.is_none()
-            || above(to).any(|above| above == self.top || (above != *to && self.is_followed(&above)))
-        {
+    /// Whether the path of the part meant something else before a change. A single file keeps its meaning through a save by renaming.
+    fn is_beginning(&self, change: &FileBody) -> bool {
+        let (path, other) = change.op.paths();
+        let moves_folder = other.is_some() && self.export.top.entry.is_directory();
+        let replaces_part = |path: &TreePath| self.top.below(path).is_some_and(|rest| moves_folder || !rest.is_empty());
+        !matches!(change.op, FileOp::Mkdir { .. }) && other.into_iter().chain([path]).any(replaces_part)
+    }
+
+    /// Whether the part is a single file, and a change at its path is about another one.
+    fn is_other_document(&self, index: u64) -> Result<bool> {
+        if self.export.top.entry.is_directory() {
             return Ok(false);
         }
-        let events = self.export.then.past.events_at(self.export.node.ledger(), index).map_err(errors::ledger)?;
-        Ok(events.iter().all(|event| matches!(event.kind, EventKind::Moved | EventKind::Removed)))
+        let (ledger, past) = (self.export.node.ledger(), &self.export.then.past);
+        let document_at = |end| past.document(ledger, end, self.top).map_err(errors::ledger);
+        Ok(document_at(index + 1)?.or(document_at(index)?) != self.document)
     }
 
-    /// `earlier` is what is followed before this change.
-    fn add_places(&mut self, change: &FileBody, earlier: &[(Vec<u8>, TxId)]) {
-        for path in earlier.iter().filter_map(|(path, _)| TreePath::new(&path[..]).ok()) {
-            let mut later = change.op.moves().into_iter().filter_map(|(to, from)| path.rebased(from, to));
-            if later.any(|later| self.places.contains(&later)) {
-                self.places.insert(path);
+    /// The operations that create what a change has moved to `top`. The contents of a folder that only passes through stay out.
+    fn arrivals(&self, index: u64, top: &TreePath, cause: Cause) -> Result<Vec<(TxId, Cause, FileOp)>> {
+        let (ledger, past) = (self.export.node.ledger(), &self.export.then.past);
+        let first = past.entry(ledger, index + 1, top).map_err(errors::ledger)?;
+        let mut entries = Vec::from_iter(first.map(|entry| (top.clone(), entry)));
+        let walked = past.walk(ledger, index + 1, top, &mut |path, entry| {
+            if self.fates.contains_key(path.as_bytes()) || self.fate_of(path) == Fate::Stays {
+                entries.push((path.clone(), entry.clone()));
+            }
+            ControlFlow::Continue(())
+        });
+        walked.map_err(errors::ledger)?;
+
+        let arrival = |(path, entry): (TreePath, Entry)| {
+            let (cause, op) = match &entry.node {
+                EntryNode::Directory { mode, .. } => (cause, FileOp::Mkdir { path, mode: mode.unwrap_or_default() }),
+                EntryNode::Leaf(leaf) => self.put_of(path, leaf, entry.content_txid(), cause)?,
+            };
+            Ok((entry.txid, cause, op))
+        };
+        entries.into_iter().map(arrival).collect()
+    }
+
+    /// The put for a file that arrives. If its content came from outside wizefs or was recovered, it still says so.
+    fn put_of(&self, path: TreePath, leaf: &Leaf, last: TxId, cause: Cause) -> Result<(Cause, FileOp)> {
+        let Leaf { mode, uid, gid, mtime_ns, evidence, .. } = *leaf;
+        let put = Put { path, content: leaf.content.clone(), mode, uid, gid, mtime_ns, evidence };
+
+        let mut next = Some(last);
+        while let Some(txid) = next {
+            let signed = self.export.node.logged(&txid)?.and_then(|logged| logged.transaction);
+            let Some(change) = signed.as_ref().and_then(Transaction::file) else { break };
+            next = match &change.op {
+                FileOp::Accept(earlier) if earlier.content == put.content => return Ok((cause, FileOp::Accept(put))),
+                FileOp::Put(earlier) if earlier.content == put.content => match change.cause {
+                    Cause::Foreign | Cause::Recovered => return Ok((change.cause, FileOp::Put(put))),
+                    Cause::Mount | Cause::Put | Cause::Import => change.prior,
+                },
+                FileOp::Rename { .. } => change.source,
+                _ => None,
+            };
+        }
+        Ok((cause, FileOp::Put(put)))
+    }
+
+    fn fate_of(&self, path: &TreePath) -> Fate {
+        let nearest = above(path).find_map(|above| self.fates.get(above.as_bytes()).copied());
+        nearest.unwrap_or(if self.has(path) { Fate::Stays } else { Fate::Leaves })
+    }
+
+    /// Give the fates the paths from before some moves.
+    fn move_fates_back(&mut self, moves: &[(&TreePath, &TreePath)]) {
+        let taken: Vec<_> = moves.iter().map(|(to, from)| (*from, self.fate_of(to), self.take_fates(to))).collect();
+        for (from, fate, below) in taken {
+            if self.has(from) {
+                // What is there now has come after the move.
+                self.take_fates(from);
+                self.fates.insert(from.as_bytes().to_vec(), fate);
+                self.fates.extend(below.into_iter().map(|(rest, fate)| ([from.as_bytes(), &rest].concat(), fate)));
             }
         }
     }
 
-    /// Give the passing entries their paths from before a change.
-    fn step_passing_back(&mut self, index: u64, change: &FileBody) -> Result<()> {
-        if change.prior.is_none() {
-            self.passing.remove(change.op.paths().0);
-        }
-
-        for (to, from) in change.op.moves() {
-            self.is_before_folder |= self.top.below(to).is_some();
-            self.passing.remove(from);
-            let moved =
-                self.export.then.past.entry(self.export.node.ledger(), index + 1, to).map_err(errors::ledger)?;
-            if moved.is_some_and(|entry| entry.is_directory()) {
-                // What is below `from` now has come there after this move.
-                let earlier = self.passing.drain().filter(|path| path.below(from).is_none());
-                self.passing = earlier.map(|path| path.rebased(to, from).unwrap_or(path)).collect();
-            }
-        }
-        Ok(())
-    }
-
-    /// Add the earlier events of the documents that a change in the part is about.
-    fn add_documents(&mut self, index: u64, replaces_stranger: bool) -> Result<()> {
-        let (ledger, then) = (self.export.node.ledger(), &self.export.then);
-        for event in then.past.events_at(ledger, index).map_err(errors::ledger)? {
-            // A temporary file may belong to a document outside the part.
-            let is_outside =
-                event.kind == EventKind::Temporary || (event.kind == EventKind::Removed && replaces_stranger);
-            if is_outside || !self.documents.insert(event.document) {
-                continue;
-            }
-
-            let all = then.past.events(ledger, event.document, then.end, usize::MAX).map_err(errors::ledger)?;
-            let (later, earlier) = all.split_at(all.partition_point(|other| other.index >= index));
-            self.events.extend(earlier.iter().map(|earlier| earlier.index));
-            self.candidates.extend(earlier.iter().map(|earlier| earlier.index));
-
-            let rest_of_save = later.iter().rev().skip(1).take_while(|later| later.kind == EventKind::Temporary);
-            self.later_steps.extend(rest_of_save.map(|later| later.index));
-        }
-        Ok(())
-    }
-
-    /// Returns whether a change is about what is followed, and what is to be followed before it.
-    fn step_back(&mut self, txid: &TxId, change: &FileBody, replaces_stranger: bool) -> (bool, Vec<(Vec<u8>, TxId)>) {
-        let (path, other) = change.op.paths();
-        let mut is_needed = self.has(path) || other.is_some_and(|other| self.has(other));
-        let mut earlier = Vec::new();
-        // The entry that moved is `source`, and in an exchange also `prior`.
-        for ((to, from), moved) in change.op.moves().into_iter().zip([change.source, change.prior]) {
-            earlier.extend(moved.filter(|_| self.keeps(to)).map(|moved| (from.as_bytes().to_vec(), moved)));
-            for (rest, set_by) in self.take_below(to) {
-                earlier.push(([from.as_bytes(), &rest].concat(), set_by));
-                is_needed = true;
-            }
-        }
-        for path in [Some(path), other].into_iter().flatten() {
-            // This change has set the entry at its path, or has implied the folders above it.
-            for above in above(path) {
-                if self.followed.get(above.as_bytes()) != Some(txid) {
-                    continue;
-                }
-                self.followed.remove(above.as_bytes());
-                let replaced = change
-                    .prior
-                    .filter(|_| above == *path && !replaces_stranger && !matches!(change.op, FileOp::Exchange { .. }));
-                earlier.extend(replaced.map(|replaced| (path.as_bytes().to_vec(), replaced)));
-            }
-        }
-        (is_needed, earlier)
+    /// Remove the fates at and below a path, and return the latter. The rest of each path begins with its slash.
+    fn take_fates(&mut self, folder: &TreePath) -> Vec<(Vec<u8>, Fate)> {
+        let folder = folder.as_bytes();
+        self.fates.remove(folder);
+        let below = self.fates.extract_if([folder, b"/"].concat()..[folder, b"0"].concat(), |_, _| true);
+        below.map(|(path, fate)| (path[folder.len()..].to_vec(), fate)).collect()
     }
 }

@@ -28,9 +28,10 @@ openssl ts -verify -data tagmanifest-sha256.txt -in export.tsr -CAfile ../ROOT.p
 pub(super) struct Report<'a> {
     export: &'a Export,
     times: &'a Times,
-    /// The newest ones.
-    changes: VecDeque<Row>,
-    notes: VecDeque<Row>,
+    /// The newest ones, each with its place among all rows.
+    changes: VecDeque<(usize, Row)>,
+    notes: VecDeque<(usize, Row)>,
+    row_count: usize,
     is_history_cut: bool,
     /// The rows of the first files.
     files: Vec<String>,
@@ -87,6 +88,7 @@ impl<'a> Report<'a> {
             times,
             changes: VecDeque::new(),
             notes: VecDeque::new(),
+            row_count: 0,
             is_history_cut: false,
             files: Vec::new(),
         }
@@ -94,7 +96,8 @@ impl<'a> Report<'a> {
 
     pub(super) fn add_row(&mut self, row: Row) {
         let rows = if row.operation == "note" { &mut self.notes } else { &mut self.changes };
-        rows.push_back(row);
+        rows.push_back((self.row_count, row));
+        self.row_count += 1;
         if rows.len() > MAX_ROWS {
             rows.pop_front();
             self.is_history_cut = true;
@@ -119,11 +122,11 @@ impl<'a> Report<'a> {
     }
 
     fn history(&self) -> String {
-        let mut rows: Vec<&Row> = self.changes.iter().chain(&self.notes).collect();
-        rows.sort_by_key(|row| row.index);
+        let mut rows: Vec<&(usize, Row)> = self.changes.iter().chain(&self.notes).collect();
+        rows.sort_by_key(|(place, _)| place);
 
         let mut text = String::new();
-        for row in rows {
+        for (_, row) in rows {
             let [user, uid, program, via] = row.actors.each_ref().map(|cell| html(unguarded(cell)));
             let [path, from, note] = [&row.path, &row.from, &row.note].map(|cell| html(unguarded(cell)));
             let change = if row.change == 0 { String::new() } else { row.change.to_string() };

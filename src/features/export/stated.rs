@@ -106,20 +106,16 @@ impl Export {
     /// Count what a part leaves out: the changes and notes of other entries that had its path, and the notes on folders above it.
     fn around_part(&self, choice: &Choice) -> Result<u64> {
         let ledger = self.node.ledger();
-        let parents: HashSet<TreePath> = choice.places.iter().flat_map(|place| above(place).skip(1)).collect();
-
-        let mut near: BTreeSet<u64> = BTreeSet::new();
-        for place in &choice.places {
-            near.extend(self.then.past.transactions_near(ledger, place).map_err(errors::ledger)?);
-        }
+        let top = &self.top.stored_path;
+        let parents: HashSet<TreePath> = above(top).skip(1).collect();
+        let near = self.then.past.transactions_near(ledger, top).map_err(errors::ledger)?;
 
         let mut changes: HashSet<u64> = HashSet::new();
         for index in near.range(..self.then.end).filter(|index| !choice.entries.contains(index)) {
             let Some(logged) = ledger.transaction_at(*index).map_err(errors::ledger)? else { continue };
             let Some(change) = logged.transaction.as_ref().and_then(|transaction| transaction.file()) else { continue };
             let (path, other) = change.op.paths();
-            let is_near =
-                |path: &TreePath| is_within(&choice.places, path) || (other.is_some() && parents.contains(path));
+            let is_near = |path: &TreePath| path.below(top).is_some() || (other.is_some() && parents.contains(path));
             if other.into_iter().chain([path]).any(is_near) {
                 changes.insert(change.change);
             }
@@ -132,7 +128,7 @@ impl Export {
             let Some(record) = note.record.filter(|_| !is_shown) else { continue };
             let Ok(path) = TreePath::new(record.path.bytes()) else { continue };
 
-            let is_about_part = is_within(&choice.places, &path) || choice.changes.contains(&record.change);
+            let is_about_part = path.below(top).is_some() || choice.changes.contains(&record.change);
             count += u64::from(parents.contains(&path) || (is_about_part && note.number <= choice.note));
         }
         Ok(count)
@@ -203,7 +199,9 @@ impl Export {
         for (pattern, since_us, until_us) in self.exclusions.periods() {
             let until = until_us.map_or_else(String::new, |time_us| format!(" {}", table::time(time_us)));
             let pattern = table::shown(pattern.as_bytes());
-            stated.list(Code::Exclusions, [format!("{pattern}: {} \u{2013}{until}", table::time(since_us))]);
+            let item = format!("{pattern}: {} \u{2013}{until}", table::time(since_us));
+            // A pattern can name a path outside a part.
+            stated.add(Code::Exclusions, 1, (!self.is_part()).then_some(item));
         }
         stated.flag(Code::SecondHistory, evidence::has_second_history(&self.node)?);
 
@@ -249,7 +247,7 @@ impl Export {
     }
 
     /// What the owner can do about some exceptions. This may name paths and machines that the package does not.
-    pub(super) fn advice(&self, choice: &Choice, stated: &Exceptions) -> Result<Vec<Warning>> {
+    pub(super) fn advice(&self, stated: &Exceptions) -> Result<Vec<Warning>> {
         let name = &self.then.name;
         let differs = stated.items(Code::Differs).first().filter(|_| self.is_present);
         let advice = [
@@ -260,15 +258,6 @@ impl Export {
             self.other_path()?.map(|other| warning::other_entry_then(&format!("{name}/{other}"))),
             self.then.moment.is_earlier.then(|| warning::earlier_snapshot(&self.then.moment.time)),
         ];
-        let mut advice = Vec::from_iter(advice.into_iter().flatten());
-
-        let top = &self.top.stored_path;
-        let outside =
-            choice.paths.values().flatten().filter(|path| path.below(top).is_none() && top.below(path).is_none());
-        let outside: BTreeSet<String> = outside.map(|path| self.shown(path)).collect();
-        if !outside.is_empty() {
-            advice.push(warning::package_names_other_paths(&Vec::from_iter(outside)));
-        }
-        Ok(advice)
+        Ok(advice.into_iter().flatten().collect())
     }
 }

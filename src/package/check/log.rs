@@ -15,13 +15,13 @@ use wizefs_ledger::{Checkpoint, ConsistencyFile, Hash, Transaction};
 /// Gets the index of an entry, its bytes, and what they say.
 type EntryVisitor<'a> = dyn FnMut(u64, &[u8], &Transaction) -> Result<()> + 'a;
 
-fn decode(index: u64, bytes: &[u8]) -> Result<Transaction> {
+pub(super) fn decode(index: u64, bytes: &[u8]) -> Result<Transaction> {
     Transaction::from_bytes(bytes).map_err(|why| invalid(format!("entry {index} in {LOG} is {why}")))
 }
 
 impl Package<'_> {
     /// Pass each line to `each`, with the index at which it begins.
-    fn excerpt(&self, each: &mut dyn FnMut(u64, Line) -> Result<()>) -> Result<Format> {
+    pub(super) fn excerpt(&self, each: &mut dyn FnMut(u64, Line) -> Result<()>) -> Result<Format> {
         let malformed = || invalid(format!("{LOG} is malformed, or needs a newer wizefs"));
         let mut format: Option<Format> = None;
         let mut next: u64 = 0;
@@ -40,7 +40,7 @@ impl Package<'_> {
             let count = match line {
                 Line::Entry(_) => 1,
                 Line::Skip(count, _) => count,
-                Line::Date(_) => 0,
+                Line::Date(_) | Line::Moved(_) => 0,
             };
             next = index.checked_add(count).ok_or_else(malformed)?;
             each(index, line)
@@ -48,10 +48,10 @@ impl Package<'_> {
         format.ok_or_else(malformed)
     }
 
-    pub(super) fn entries(&self, each: &mut EntryVisitor<'_>) -> Result<()> {
+    fn entries(&self, each: &mut EntryVisitor<'_>) -> Result<()> {
         let read = self.excerpt(&mut |index, line| match line {
             Line::Entry(bytes) => each(index, &bytes, &decode(index, &bytes)?),
-            Line::Skip(..) | Line::Date(_) => Ok(()),
+            Line::Skip(..) | Line::Date(_) | Line::Moved(_) => Ok(()),
         });
         read.map(drop)
     }
@@ -70,6 +70,7 @@ impl Package<'_> {
             match line {
                 Line::Date(date) => statements.dates.push(self.judge_date(&date, at(log.size, log.root()))?),
                 Line::Skip(count, hash) => log.append(count, hash)?,
+                Line::Moved(_) => {}
                 Line::Entry(bytes) => {
                     if let Some(statement) = Statement::of(index, &decode(index, &bytes)?)? {
                         let is_new = seen.insert((statement.name.to_owned(), statement.size));

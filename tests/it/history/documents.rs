@@ -54,7 +54,7 @@ fn forget_of_a_folder_takes_the_versions_that_its_documents_had_elsewhere() {
 }
 
 #[test]
-fn a_package_of_a_folder_has_the_notes_and_saves_from_before_a_rename() {
+fn a_package_of_a_folder_has_no_notes_or_saves_from_before_a_file_arrived() {
     run(
         PLAIN,
         r#"mkdir m/drafts m/case; echo 1 > m/drafts/offer; echo other > m/drafts/unrelated; wizefs sync
@@ -62,7 +62,8 @@ fn a_package_of_a_folder_has_the_notes_and_saves_from_before_a_rename() {
         wizefs log s/case/contract | says 'Agreed by phone'
 
         wizefs export s/case package; wizefs key > key; wizefs verify package --export --policy key
-        grep -r "$(echo 1 | sha256sum | cut -c1-64)" package; grep -r 'Agreed by phone' package; never 1 grep -r unrelated package"#,
+        grep "move-in,case/contract,.*$(echo 2 | sha256sum | cut -c1-64)" package/audit.csv
+        never 1 grep -r -e "$(echo 1 | sha256sum | cut -c1-64)" -e 'Agreed by phone' -e drafts package"#,
     );
 }
 

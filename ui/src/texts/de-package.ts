@@ -46,7 +46,10 @@ export const de: PackageTexts = {
   exactly: (name, change, files) =>
     `Das ist genau der Ordner ${name} nach Änderung ${change}, mit ${files}. Keine frühere Änderung fehlt.`,
   recorded: (name, files) => `Das Paket enthält ${files}, genau wie im Ordner ${name} aufgezeichnet`,
+  asSigned: (name, files) => `Das Paket enthält ${files}, wie vom Absender für den Ordner ${name} signiert`,
   tables: 'files.csv und audit.csv sagen, was das Protokoll sagt',
+  tablesWithMoves:
+    'files.csv und audit.csv sagen, was das Protokoll sagt und was der Absender über Verschiebungen angibt',
   unmet: 'Die Teile dieses Pakets passen zusammen, aber es fehlen Signaturen, die Ihre Richtlinie verlangt',
   partial: 'In diesem Paket fehlen Dateien. Die Ausnahmen nennen sie',
   hash: 'Hash des Pakets:',
@@ -76,6 +79,8 @@ export const de: PackageTexts = {
     part: 'Das ist ein Teil des Ordners, und nur der Absender sagt, dass er vollständig ist',
     'around-part':
       'Weitere Änderungen und Notizen zu den Pfaden dieses Teils oder zu Ordnern darüber, die das Paket nicht zeigt',
+    moves: 'Verschiebungen in diesen Teil oder aus ihm heraus, die nur der Absender angibt',
+    'moved-in': 'Dateien, die in diesen Teil verschoben wurden. Nur der Absender sagt, was für sie aufgezeichnet wurde',
     exclusions:
       'Muster für Pfade, die ausgeschlossen sind oder waren. Ihre Inhalte werden weder aufbewahrt noch geprüft',
     excluded: 'Dateien, die fehlen, weil sie ausgeschlossen sind',

@@ -125,8 +125,6 @@ export const warnings: typeof en.warnings = {
   'package-without-trash': 'Die Inhalte des Papierkorbs fehlen.',
   'package-without-journal':
     'Neben dieser Datenbank liegt ein Journal. Exportieren Sie ihren Ordner, um alle Transaktionen aufzunehmen.',
-  'package-names-other-paths':
-    'Das Paket nennt auch diese Pfade außerhalb dieses Ordners, mit ihren Notizen. Lesen Sie audit.csv, bevor Sie es weitergeben.',
   'package-not-stamped': 'Kein Zeitstempeldienst hat das Paket selbst gestempelt.',
   'package-not-logged':
     'Die anderen Computer haben diesen Export nicht aufgezeichnet, daher signiert ihn dieser allein.',

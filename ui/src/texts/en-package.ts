@@ -45,7 +45,10 @@ export const en = {
   exactly: (name: string, change: string, files: string) =>
     `This is exactly the folder ${name} after change ${change}, with ${files}. No earlier change is missing.`,
   recorded: (name: string, files: string) => `The package has ${files}, exactly as recorded in the folder ${name}`,
+  asSigned: (name: string, files: string) =>
+    `The package has ${files}, as the exporter has signed for the folder ${name}`,
   tables: 'files.csv and audit.csv say what the ledger says',
+  tablesWithMoves: 'files.csv and audit.csv say what the ledger says, and what the exporter states about moves',
   unmet: 'The parts of this package fit together, but it lacks signatures that your policy requires',
   partial: 'This package leaves out files. The exceptions name them',
   hash: 'Package hash:',
@@ -73,6 +76,8 @@ export const en = {
     part: 'This is a part of the folder, and only the exporter says that it is complete',
     'around-part':
       'Other changes and notes about the paths of this part, or the folders above it, which the package does not show',
+    moves: 'Moves into or out of this part, which only the exporter states',
+    'moved-in': 'Files that were moved into this part, so that only the exporter says what was recorded for them',
     exclusions: 'Patterns of paths that are or were excluded, so that their contents are neither kept nor checked',
     excluded: 'Files left out because they are excluded',
     trashed: 'Files left out because they are in the trash',

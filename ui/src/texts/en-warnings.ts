@@ -107,8 +107,6 @@ export const warnings = {
   'package-not-from-home': 'This folder is changed on {home}. Export it there to include its newest changes.',
   'package-without-trash': 'The contents of the trash are left out.',
   'package-without-journal': 'This database has a journal beside it. Export its folder, to include all transactions.',
-  'package-names-other-paths':
-    'The package also names these paths outside this folder, with their notes. Read its audit.csv before you share it.',
   'package-not-stamped': 'No authority has stamped the package itself.',
   'package-not-logged': 'The other computers have not recorded this export, so this one alone signs it.',
   'package-undersigned': 'Too few witnesses or computers have signed this package. Export it again when they are back.',

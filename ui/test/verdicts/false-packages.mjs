@@ -185,6 +185,18 @@ const putOf = (state, size, digest) => (copy) => {
   copy.record.change = 5;
 };
 
+/** The owner states that a file whose content is "x" was moved in. */
+const moveIn = (copy) => {
+  const author = copy.entries()[0].subarray(34, 98);
+  const change = join(copy.bucket, uint(8, 5), 0, 0, 0, 1, counted('x'), stateOf('x'));
+  const moved = join(sha256('move'), author, Buffer.alloc(8), uint(8, Date.parse(ADDED) * 1000), change);
+  copy.add(LOG, `moved ${moved.toString('base64')}\n`);
+  copy.add('audit.csv', `5,${ADDED},,,,,,,move-in,x,,1,${hex('x')},,mount,,\r\n`);
+  copy.add('files.csv', `x,data/x,file,1,${hex('x')},,,5,${ADDED},,,mount\r\n`);
+  copy.write('data/x', 'x');
+  copy.record.change = 5;
+};
+
 const WITHHELD = { withheld: 1, isComplete: false };
 const OTHER_KEY = sha256('another key');
 const BOSS = [{ via: 'mount', uid: 0, user: 'boss', program: 'vi' }];
@@ -207,6 +219,11 @@ const ofEntries = () => ({
   'file without hashes': [
     putOf(stateOf('x', { evidence: 2 }), 1, ''),
     { verdict: 'partial', missing: ['x'], recovered: 1 },
+  ],
+  'move into a whole folder': [moveIn, /log.txt is cut off/],
+  'move into a part': [
+    recordWith({ part: true }, moveIn),
+    { files: 4, isPart: true, isComplete: false, codes: 'part moves moved-in unconfirmed' },
   ],
   'entry of another kind': [(c) => c.append(c.signed(join(6))), {}],
   'entry of another chain': [(c) => c.append(c.signed(join(6), { chain: hex('') })), /log.txt is cut off/],
@@ -336,6 +353,17 @@ export const ofOwners = (node, { plain, encrypted }) => [
     },
     signAgain,
   ),
+  ...casesOf(node, plain, {
+    'move that the owner signs alone': [
+      (c) => {
+        recordWith({ part: true }, moveIn)(c);
+        c.list();
+        c.record.sha256 = hex(c.read(TAGS));
+        c.signAlone();
+      },
+      /log.txt is cut off/,
+    ],
+  }),
   ...ofEncrypted(node, encrypted),
 ];
 

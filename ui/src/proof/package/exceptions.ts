@@ -3,7 +3,7 @@ import { en } from '../../texts/en-package.ts';
 import { decimal, need } from '../bytes.ts';
 import { secondsOf } from '../times.ts';
 import { timeCell } from './cells.ts';
-import { type Event, markOf } from './folder.ts';
+import { type Event, UNLOGGED, markOf } from './folder.ts';
 import type { Package } from './read.ts';
 import type { earliestOf } from './tables.ts';
 
@@ -61,6 +61,10 @@ const addRows = (
   let lastSecond = 0;
   for (const event of [creation, ...excerpt.events]) {
     const { op, index, origin = index, cause = op, actors } = event;
+    if (index === UNLOGGED) {
+      all.add('moves', 1);
+      continue;
+    }
     const second = secondsOf(event.time);
     const item = (): string => `${op} ${tables.shown(event.path)}: ${timeCell(second)}`;
 
@@ -86,6 +90,7 @@ export const exceptionsOf = (read: Package, trusted: ReturnType<typeof earliestO
   const missing: string[] = [];
   for (const { path, file, kind, entry } of read.listed) {
     if (kind === 'file' && !file) missing.push(path);
+    if (entry.leaf?.put.index === UNLOGGED) all.list('moved-in', [path]);
     if (!entry.leaf?.mark) continue;
     all.list(entry.leaf.mark, [path]);
     outside.delete(entry.leaf.put.index);

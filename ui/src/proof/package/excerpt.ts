@@ -1,11 +1,11 @@
 // Walks evidence/log.txt, and collects what it says about one bucket (docs/FORMAT.md, "The excerpt").
-import { base64, decimal, fromHex, hash, hex, need, unlessRefused } from '../bytes.ts';
+import { Reader, base64, decimal, fromHex, hash, hex, need, unlessRefused } from '../bytes.ts';
 import { type Head, hashOf, node } from '../log.ts';
 import { bytesOf, charsOf, readable } from '../path.ts';
 import { type TimeLine, withLine } from '../time-line.ts';
-import { changeOf } from '../transaction.ts';
+import { type Change, changeOf } from '../transaction.ts';
 import { claimedTime } from '../witnesses.ts';
-import { type Event, Folder } from './folder.ts';
+import { type Event, Folder, UNLOGGED, isDeparture } from './folder.ts';
 import { type Actor, type Signed, actorsOf, noteOf, signedOf } from './records.ts';
 import { Signers } from './signers.ts';
 
@@ -39,8 +39,9 @@ export class Excerpt {
   created = { index: 0, time: new Date(0) };
   readonly dates: Dated[] = [];
   readonly signers = new Signers();
-  /** The last change, or else the creation. */
+  /** The last change, or else the creation. Its index is `UNLOGGED` once something has been moved in. */
   last: { index: number; time: Date } | null = null;
+  hasMoves = false;
   readonly statements = new Map<string, Statement>();
   readonly events: Event[] = [];
   /** The highest number of a change, and how many were passed over on the way to it. */
@@ -66,6 +67,8 @@ export class Excerpt {
       });
       return;
     }
+
+    if (line.startsWith('moved ')) return this.#takeMove(new Reader(base64(line.slice('moved '.length))));
 
     const count = entry ? 1 : decimal(skipped ?? '');
     need(/^10*$/.test(count.toString(2)) && this.size % count === 0, 'malformed');
@@ -110,12 +113,7 @@ export class Excerpt {
       const change = changeOf(body);
       body.end();
       if (change.bucket !== this.#bucket) return;
-      const event = this.#event(signed, change);
-      this.folder.apply(change, event);
-      this.folder.priorsFit &&= change.number > this.highest;
-      this.passedOver += Math.max(0, change.number - this.highest - 1);
-      this.highest = Math.max(this.highest, change.number);
-      this.last = event;
+      this.#apply(change, this.#event(signed, change), this.size);
     } else if (isStatement) {
       const [, name] = /^\xfftime\/([a-z0-9._-]{1,64})\/$/.exec(kind) ?? [];
       need(name && !this.statements.has(key), 'badTime');
@@ -129,6 +127,26 @@ export class Excerpt {
       this.#event(signed, { op: 'note', ...note });
       this.notes.add(numberOf(end));
     }
+  }
+
+  #takeMove(reader: Reader): void {
+    const [txid, author, who, time] = [hex(reader.take(32)), reader.take(64), charsOf(reader.take(8)), reader.time()];
+    const change = changeOf(reader);
+    reader.end();
+    need(this.last && change.bucket === this.#bucket && change.path !== '' && change.from === null, 'malformed');
+    const event = { ...change, index: UNLOGGED, txid, time, actors: this.#who.get(hex(author) + who) ?? [] };
+    this.events.push(event);
+    this.hasMoves = true;
+    this.#apply(change, event, isDeparture(change.op) ? 0 : UNLOGGED);
+  }
+
+  /** A witness must confirm the entry `index` to confirm the folder after this change. */
+  #apply(change: Change, event: Event, index: number): void {
+    this.folder.apply(change, event);
+    this.folder.priorsFit &&= change.number > this.highest;
+    this.passedOver += Math.max(0, change.number - this.highest - 1);
+    this.highest = Math.max(this.highest, change.number);
+    this.last = { index: Math.max(this.last?.index ?? 0, index), time: event.time };
   }
 
   #event({ txid, time, author, who }: Signed, said: Pick<Event, 'op' | 'number' | 'path'>): Event {

@@ -24,6 +24,11 @@ export type Event = {
   origin?: number;
 };
 
+/** The index of a move that the exporter of a part states. It is in no log, so no witness confirms it. */
+export const UNLOGGED = Infinity;
+
+export const isDeparture = (op: string): boolean => op === 'remove' || op === 'rmdir';
+
 const MARKS = ['foreign', 'accepted', 'recovered'] as const;
 /** wizefs has not seen this content being written. That stays until the content changes. */
 export type Mark = (typeof MARKS)[number];

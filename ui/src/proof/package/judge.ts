@@ -39,7 +39,7 @@ const judgeChain = async (read: Package, evidence: Evidence, step: Step): Promis
   const ofLastChange = (one: Head): Head => ({ ...one, index: last.index });
   const headsWith = (index: number): Head[] =>
     trusted.flatMap(({ confirmed }) => (confirmed.size > index ? ofLastChange(confirmed) : []));
-  const substitutes = read.isExporterKnown ? headsWith(excerpt.signers.lastNeeded) : [];
+  const substitutes = read.isExporterKnown && !excerpt.hasMoves ? headsWith(excerpt.signers.lastNeeded) : [];
   const trust = await blaming(PROOF, 'badSignature', () =>
     evidence.datedTrustOf(ofLastChange(head), headsWith(last.index), substitutes),
   );

@@ -245,6 +245,7 @@ const readHistory = async (
   const excerpt = await parsed(LOG, (file) => excerptIn(file, head.origin, bucket, step));
   const { last, signers } = excerpt;
   demand(last, 'malformed', LOG);
+  demand(!excerpt.hasMoves || (record.part && signed.isLogged), 'malformed', LOG);
   await files.attempt(async () =>
     demand(await parsed(GROWTH, (file) => isBeginning(excerpt, file, head)), 'notInLog', LOG),
   );

@@ -4,7 +4,7 @@ import { type Content, commitmentOf } from '../content.ts';
 import { Flaw, type Step, demand, linesIn } from './bag.ts';
 import { cellsOf, isNameOf, pathCell, rowOf, shownPath, textCell, timeCell } from './cells.ts';
 import type { Excerpt, Statement } from './excerpt.ts';
-import type { Entry, Event } from './folder.ts';
+import { type Entry, type Event, UNLOGGED, isDeparture } from './folder.ts';
 import type { Actor } from './records.ts';
 
 const AUDIT =
@@ -88,6 +88,8 @@ export class Tables {
   #auditRow(event: Event): string {
     const { op, path, from, before, after, actors } = event;
     const joined = (cell: (actor: Actor) => string): string => (actors.some(cell) ? actors.map(cell).join('; ') : '');
+    const isMove = event.index === UNLOGGED;
+    const move = isDeparture(op) ? 'move-out' : 'move-in';
     const other = from ?? (after?.kind === 'link' ? after.target : '');
     return rowOf(
       [
@@ -96,7 +98,7 @@ export class Tables {
         joined(({ uid }) => String(uid ?? '')),
         textCell(joined(({ program }) => program ?? '')),
         textCell(joined(({ via }) => via)),
-        op,
+        isMove ? move : op,
         pathCell(this.#plain(path)),
         other && pathCell(this.#plain(other)),
         this.#size(after),
@@ -104,7 +106,7 @@ export class Tables {
         this.#excerpt.isOld || event.priorFits ? this.#sha256(before) : '',
         event.cause ?? '',
         textCell(event.note ?? ''),
-        event.txid,
+        isMove ? '' : event.txid,
       ],
       this.#excerpt.isOld,
     );

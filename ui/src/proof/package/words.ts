@@ -34,17 +34,18 @@ const timeOf = (date: Date): string => utc(secondsOf(date));
 
 const ofContents = (
   { excerpt, listed, record, isComplete }: Package,
-  { verdict, trust }: Judged,
+  { verdict, trust, exceptions }: Judged,
   { p, language }: All,
 ): HTMLElement[] => {
   const name = safe(excerpt.name);
   const files = p.files(listed.filter(({ file }) => file).length);
   if (verdict === 'untrusted')
     return [warn(trust.signer === 'unchecked' ? p.untrusted : p.unmet), plain(p.claims(name, files))];
-  if (verdict === 'partial') return [warn(p.partial), plain(p.recorded(name, files))];
+  const contents = exceptions.some(({ code }) => code === 'moved-in') ? p.asSigned : p.recorded;
+  if (verdict === 'partial') return [warn(p.partial), plain(contents(name, files))];
   return [
-    ok(isComplete ? p.exactly(name, record.change.toLocaleString(language), files) : p.recorded(name, files)),
-    ok(p.tables),
+    ok(isComplete ? p.exactly(name, record.change.toLocaleString(language), files) : contents(name, files)),
+    ok(excerpt.hasMoves ? p.tablesWithMoves : p.tables),
   ];
 };
 
