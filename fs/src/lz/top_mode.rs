@@ -5,7 +5,7 @@ use crate::change::{ChangeSink, Row};
 use crate::error::FsResult;
 use crate::stat::Stat;
 
-const KEY: &[u8] = b"lz-top-mode";
+const KEY: &[u8] = b"zip-top-mode";
 const DEFAULT: u32 = 0o755;
 
 /// The mode for a new stage. The node must be able to fill it, so its owner keeps all permissions.
