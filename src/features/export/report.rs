@@ -123,7 +123,7 @@ impl<'a> Report<'a> {
 
     fn history(&self) -> String {
         let mut rows: Vec<&(usize, Row)> = self.changes.iter().chain(&self.notes).collect();
-        rows.sort_by_key(|(place, _)| place);
+        rows.sort_by_key(|(place, _)| *place);
 
         let mut text = String::new();
         for (_, row) in rows {

@@ -183,7 +183,7 @@ impl Node {
         Err(error.hint("other machines keep copies of it only if it is encrypted"))
     }
 
-    /// Refuse copies of a private bucket on other machines, unless they are encrypted.
+    /// Refuse copies of the messages or of such an archive on other machines, unless they are encrypted.
     pub(in crate::node) fn refuse_readable_copy(&self, name: &BucketName) -> Result<()> {
         let known = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
         match known {

@@ -22,7 +22,7 @@ impl Copies<'_> {
         for bucket in self.node.ledger.buckets().map_err(errors::ledger)? {
             if bucket.record.owner == *self.node.wallet.public() {
                 Versions::of(self.node).complete_tombstones(&bucket.id)?;
-                // A private bucket never gets another home, and a new home first adopts the settings of the last one.
+                // Some buckets never get another home, and a new home first adopts the settings of the last one.
                 let may_move = self.node.refuse_private(&BucketName::new(bucket.record.name.as_str())?).is_ok();
                 if may_move && !self.is_behind(&bucket.id)? {
                     Versions::of(self.node).state_settings(&bucket.id)?;
