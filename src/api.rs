@@ -7,6 +7,7 @@ mod batch;
 mod calls;
 mod coins;
 mod create;
+mod deleted;
 mod encryption;
 mod erasures;
 mod events;
@@ -49,6 +50,7 @@ pub(crate) use batch::*;
 pub(crate) use calls::*;
 pub use coins::*;
 pub use create::*;
+pub(crate) use deleted::*;
 pub use encryption::*;
 pub(crate) use erasures::*;
 pub use events::*;
@@ -310,10 +312,10 @@ pub(crate) enum WantedBy {
 #[derive(Debug, Clone, Default, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(default)]
 pub struct MountRequest {
-    /// Absolute; the default is `<root>/mnt/ORIGIN`.
+    /// Absolute. The default is the bucket's adopted folder. For other buckets and read-only mounts, it is `ROOT/mnt/BUCKET`.
     #[schema(value_type = Option<String>)]
     pub mountpoint: Option<PathBuf>,
-    /// Mount an adopted folder over itself, so that programs find the bucket at the folder's own path.
+    /// Mount an adopted folder over itself even if it has another place, or other accounts lose their access to it.
     pub in_place: bool,
     /// Refuse all writes.
     pub read_only: bool,
@@ -335,6 +337,11 @@ pub struct MountRequest {
 }
 
 impl MountRequest {
+    /// Whether it says where the bucket is to be mounted.
+    pub(crate) fn has_place(&self) -> bool {
+        self.mountpoint.is_some() || self.in_place
+    }
+
     /// Whether it has failed because its backing or its passfile is not there yet.
     pub(crate) fn awaits_disk(&self, error: &Error) -> bool {
         match error.kind {
@@ -456,6 +463,10 @@ pub struct Deleted {
     pub bucket: BucketName,
     /// The transaction.
     pub txid: String,
+    /// The id of the bucket, which names it among the deleted ones.
+    pub id: String,
+    /// For how many days this machine keeps it. A dropped copy has 0.
+    pub days: u32,
     /// The adopted folder or archive, which was left alone.
     #[schema(value_type = Option<String>)]
     pub released: Option<PathBuf>,

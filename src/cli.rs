@@ -39,7 +39,10 @@ pub(crate) const FILES: [(&str, &str); 6] = [
         "Optional settings as JSON: where the node listens, and the stamp of a new chain. Flags and variables override them.",
     ),
     ("ROOT/wizedb.conf, ROOT/buckets/BUCKET/wizefs.conf", "Which buckets exist, and what each one is."),
-    ("ROOT/mnt/BUCKET", "The default mountpoint of a bucket. It exists only while the bucket is mounted."),
+    (
+        "ROOT/mnt/BUCKET",
+        "The default mountpoint of a bucket, or a link to its adopted folder. It exists only while the bucket is mounted.",
+    ),
     ("ROOT/wallets", "Keys, which only their owner can read. A person who has them can sign in your name."),
     ("ROOT/node.log", "Messages of a node in the background."),
 ];
@@ -129,7 +132,7 @@ pub enum Command {
     /// Create a bucket, or adopt a folder as one
     #[command(visible_alias = "c")]
     Create(cmd::create::Args),
-    /// Delete a bucket; an adopted folder is released, not erased
+    /// Delete a bucket, which can be undone for its days
     #[command(visible_alias = "d")]
     Delete(cmd::delete::Args),
     /// Mount a bucket as an ordinary folder
@@ -154,7 +157,7 @@ pub enum Command {
     Search(cmd::search::Args),
     /// Export a folder with its history and proofs, for an auditor
     Export(cmd::export::Args),
-    /// Set a bucket's versions, copies, readers, hold or passphrase
+    /// Set a bucket's versions, copies, readers, hold or passphrase; undelete or erase it
     Bucket(cmd::bucket::Args),
     /// Check the structure and mount state of a bucket
     Check(cmd::check::Args),
@@ -236,7 +239,7 @@ pub enum Command {
     Diff(cmd::diff::Args),
     /// Restore a file or folder to an earlier state
     Restore(cmd::restore::Args),
-    /// Restore deleted files; the same as restore --deleted
+    /// Restore deleted files, or a deleted bucket
     Undelete(cmd::restore::undelete::Args),
     /// Add a signed note to a change
     Note(cmd::note::Args),
@@ -272,25 +275,24 @@ impl Command {
         }
     }
 
-    /// How the command fails if its root folder is missing. `None` for commands that create a root or need none.
-    pub(crate) fn needs_root(&self) -> Option<Kind> {
+    /// How the command fails when it asks for a data directory that is missing. `None` if it goes on without one.
+    pub fn needs_root(&self) -> Option<Kind> {
         match self {
-            Command::Create(_) | Command::Node(_) | Command::Mine(_) | Command::Stop(_) | Command::Doctor(_) => None,
-            Command::Completions(_) | Command::Man(_) | Command::Bucket(_) => None,
-            Command::Export(_) => Some(Kind::BucketUnknown),
-            Command::Invite(_) | Command::Join(_) => None,
-            Command::Open(_) => None,
+            // These create something, and the directory with it.
+            Command::Create(_) | Command::Node(_) | Command::Ui(_) | Command::Login(_) | Command::Mine(_) => None,
+            Command::Invite(_) | Command::Join(_) | Command::Publish(_) => None,
             Command::Contact(args) if args.makes_root() => None,
             Command::Box(args) if args.makes_root() => None,
             Command::Witness(args) if args.makes_root() => None,
-            Command::Ui(_) | Command::Login(_) | Command::Publish(_) => None,
             Command::Follow(args) if !args.is_of_all() => None,
             Command::Wallet(args) if args.makes_key() => None,
             Command::Token(args) if args.is_mint() => None,
-            Command::Verify(args) if args.is_offline() => None,
-            Command::List(args) if args.is_of_all() => None,
-            Command::Key(args) if args.file.is_some() => None,
             Command::Offsite(args) if args.makes_root() => None,
+
+            // These only look for it.
+            Command::Stop(_) | Command::Doctor(_) | Command::Open(_) => None,
+            Command::List(args) if args.is_of_all() => None,
+
             Command::Delete(_) | Command::Mount(_) | Command::Unmount(_) | Command::Check(_) | Command::Compact(_) => {
                 Some(Kind::BucketUnknown)
             }
@@ -300,12 +302,7 @@ impl Command {
             Command::Versions(_) | Command::Diff(_) | Command::Restore(_) | Command::Undelete(_) | Command::Note(_) => {
                 Some(Kind::BucketUnknown)
             }
-            Command::User(_) | Command::Stake(_) | Command::Agree(_) | Command::Shards(_) | Command::Offsite(_) => {
-                Some(Kind::BucketUnknown)
-            }
-            Command::Key(_) | Command::Problems(_) | Command::Notify(_) | Command::Heartbeat(_) => {
-                Some(Kind::BucketUnknown)
-            }
+            Command::Bucket(_) | Command::Export(_) => Some(Kind::BucketUnknown),
             _ => Some(Kind::Root),
         }
     }

@@ -6,7 +6,6 @@ pub(crate) mod access;
 pub(crate) mod auth;
 pub(crate) mod behind;
 pub(crate) mod body;
-pub(crate) mod caller;
 pub(crate) mod connections;
 pub(crate) mod content;
 pub(crate) mod content_stream;
@@ -22,11 +21,12 @@ pub(crate) mod openapi;
 pub(crate) mod places;
 mod proxies;
 pub(crate) mod ranges;
+pub(crate) mod remote;
+mod strict;
 pub(crate) mod v0_failure;
 
 use crate::api;
 use crate::error::{Error, Kind, Result};
-use axum::body::Bytes;
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use percent_encoding::percent_decode_str;
@@ -68,12 +68,12 @@ async fn unboxed<T: 'static>(work: Work<Box<dyn Any + Send>>) -> Result<T> {
 
 /// This is not generic, because tokio's code for a task is compiled again for each type that it runs.
 async fn on_worker(work: Work<Box<dyn Any + Send>>) -> Result<Box<dyn Any + Send>> {
-    let done = tokio::task::spawn_blocking(crate::acting::carry(work)).await;
+    let done = tokio::task::spawn_blocking(wizefs_fs::Actors::carry(work)).await;
     done.map_err(|e| Error::new(Kind::Internal, format!("a request failed: {e}")))?
 }
 
 /// Parse the JSON body of a request. The content type is ignored, because curl sends that of a form.
-fn parse<T: for<'a> Deserialize<'a>>(body: &Bytes) -> Result<T> {
+fn parse<T: for<'a> Deserialize<'a>>(body: &[u8]) -> Result<T> {
     crate::text_file::json(body)
         .map_err(|e| Error::new(Kind::Usage, format!("the body is not the JSON that is expected: {e}")))
 }

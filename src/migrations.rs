@@ -15,10 +15,13 @@
 mod access_tokens;
 mod backup_index;
 mod backup_position;
+pub(crate) mod backup_progress;
 mod backup_settings;
 mod ledger_mode;
 mod mount_guards;
+pub(crate) mod news;
 mod past_index;
+mod safe_defaults;
 mod second_history;
 mod small_file;
 mod tables;
@@ -43,17 +46,24 @@ type BucketStep = fn(&Node, &BucketId) -> Result<()>;
 /// Settings that people repair or put back by hand, also after the migration. They show their own form, so each start converts them.
 const CONVERSIONS: &[FileStep] = &[access_tokens::flatten, backup_settings::add_name];
 
-const FILE_STEPS: Steps<FileStep> = &[(1, mount_guards::make_list)];
+const FILE_STEPS: Steps<FileStep> = &[
+    (1, mount_guards::make_list),
+    (1, safe_defaults::give_roles),
+    (1, safe_defaults::keep_authors_off),
+    (1, safe_defaults::announce_settings),
+];
 
 const LEDGER_STEPS: Steps<LedgerStep> = &[
     (1, ledger_mode::make_private),
     (1, second_history::note_forks),
     (1, backup_position::move_lost_packs),
+    (1, backup_progress::drop_replaced),
     (1, past_index::discard),
 ];
 
 const BUCKET_STEPS: Steps<BucketStep> = &[
     (1, backup_index::split),
+    (1, versions::turn_on_for_sites),
     (1, versions::move_automatic_space),
     (1, versions::convert_rows),
     (1, versions::recount_under_stake),

@@ -3,6 +3,7 @@
 //! It owns the lock of the root folder, the ledger, the open buckets, their mounts and the sealer. Every method blocks, so async
 //! callers use a worker thread.
 
+pub(crate) mod access;
 pub(crate) mod buckets;
 pub(crate) mod chain;
 pub(crate) mod cluster;
@@ -256,7 +257,7 @@ impl Node {
         let ledger = Arc::new(keys::open_ledger(&root, &registry, config.stamp_bits)?);
         migrations::migrate_ledger(&root, &ledger)?;
         let attribution = Attribution::new(Arc::clone(&ledger), crate::config::file::records_who(root.path())?);
-        let chosen = settings::Chosen::of(config)?;
+        let chosen = settings::Chosen::of(config);
         let node = Arc::new_cyclic(|node| Node {
             users: Arc::new(Users::open(&root)),
             attribution: Arc::new(attribution),
@@ -307,6 +308,7 @@ impl Node {
         PastMounts::of(&node).clear_dead();
         node.finish_rotations();
         node.sealer.start()?;
+        node.settle_folders();
         if role != Role::Command {
             wizefs_fs::threads::fix_priority().map_err(|e| Error::io(Kind::Failed, "cannot start a thread", &e))?;
             WantedMounts::of(&node).plan_all();

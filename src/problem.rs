@@ -55,10 +55,9 @@ impl Code {
     pub(crate) const DISK_FAILING: Code = error("disk-failing", "ledger");
     pub(crate) const DISK_SPACE: Code = acceptable(warning("disk-space", "disk"));
     pub(crate) const CLOCK_WRONG: Code = acceptable(error("clock-wrong", "clock"));
+    pub(crate) const TOKEN_CANNOT_WRITE: Code = acceptable(warning("token-cannot-write", "users"));
     pub(crate) const KEYS_EXPOSED: Code = error("keys-exposed", "keys");
     pub(crate) const KEYS_DAMAGED: Code = error("keys-damaged", "keys");
-    pub(crate) const PORTS_OPEN: Code = acceptable(warning("ports-open", "users"));
-    pub(crate) const TOKEN_WITHOUT_ROLE: Code = acceptable(warning("token-without-role", "users"));
 
     pub(crate) const UNREADABLE: Code = error("unreadable", "node");
     pub(crate) const TASK_FAILED: Code = warning("task-failed", "node");
@@ -89,6 +88,7 @@ impl Code {
     pub(crate) const BACKUP_INCOMPLETE: Code = acceptable(warning("backup-incomplete", "offsite"));
     pub(crate) const BACKUP_LOCKED: Code = acceptable(warning("backup-locked", "offsite"));
     pub(crate) const BACKUP_ERASING: Code = acceptable(warning("backup-erasing", "offsite"));
+    pub(crate) const BACKUP_WITHOUT_RECOVERY: Code = warning("backup-without-recovery", "offsite");
     pub(crate) const BACKUP_UNCHECKED: Code = warning("backup-unchecked", "offsite");
 
     pub(crate) const WITNESS_FAILED: Code = warning("witness-failed", "witness");

@@ -19,6 +19,7 @@ use crate::grpc;
 use crate::http::auth::Guard;
 use crate::http::connections::{PATIENCE, Protocol, accept, reached, send_at_once};
 use crate::name::BucketName;
+use crate::node::access::Caller;
 use crate::node::cluster::Cluster;
 use crate::node::{Node, PastMounts, Role, Sessions, Stop, WantedMounts, uncovered};
 use crate::port;
@@ -56,6 +57,8 @@ pub(crate) struct FirstMount {
     pub(crate) request: api::MountRequest,
     /// Only for a mount of the past.
     pub(crate) when: Option<When>,
+    /// Whether a unit or a line of fstab asks for it.
+    pub(crate) is_for_system: bool,
 }
 
 /// Run the node of a root until it is asked to stop, or until its last mount is gone. Returns the signal that ended it.
@@ -133,6 +136,7 @@ fn prepare(
         .build()
         .map_err(|e| Error::io(Kind::Internal, "cannot start", &e))?;
     let node = Node::open(config, lock, role, &|phase| reporter.phase(phase))?;
+    crate::migrations::news::tell(&root, |text| reporter.note(text));
     // For the bucket that is mounted first, the mount command reports it.
     for (name, folder) in node.uncovered().iter().filter(|(name, _)| first.is_none_or(|first| first.bucket != *name)) {
         reporter.note(&uncovered(name, folder));
@@ -268,12 +272,12 @@ async fn begin(node: &Arc<Node>, first: Option<FirstMount>, reporter: &Reporter)
     drop(tokio::time::timeout(MOUNT_TIMEOUT, mounting).await);
     match mounted {
         Some(mounted) => to_json(&api::Warned::of(mounted)),
-        None => to_json(&Health::of(node).status()?),
+        None => to_json(&Health::of(node).status(Caller::node())?),
     }
 }
 
 async fn mount_first(node: Arc<Node>, first: FirstMount, reporter: &Reporter) -> Result<api::Mounted> {
-    let FirstMount { bucket, request, when } = first;
+    let FirstMount { bucket, request, when, is_for_system } = first;
     reporter.phase(&format!("mounting {bucket}"));
     let working = match when {
         Some(_) => format!("reading the history of {bucket}"),
@@ -283,9 +287,14 @@ async fn mount_first(node: Arc<Node>, first: FirstMount, reporter: &Reporter) ->
         if let Some(when) = when {
             return PastMounts::of(&node).mount(&bucket, &when.to_string(), &request);
         }
-        let mounted = WantedMounts::of(&node).mount(&bucket, &request)?;
+        let mounts = WantedMounts::of(&node);
+        let mounted = if is_for_system {
+            mounts.mount_for_system(&bucket, &request)?
+        } else {
+            mounts.mount(&bucket, &request)?
+        };
         verify::look_for_changes(&node, &bucket);
-        Ok(WantedMounts::of(&node).reply(mounted))
+        Ok(mounts.reply(mounted))
     });
     loop {
         match tokio::time::timeout(STILL, &mut mounting).await {
@@ -398,6 +407,7 @@ struct Protection {
     token: Option<String>,
     names: Vec<String>,
     users: Option<Vec<u32>>,
+    owners: Vec<u32>,
     sessions: Arc<Sessions>,
     named: Arc<crate::who::Users>,
     tls: Option<TlsAcceptor>,
@@ -419,6 +429,7 @@ impl Protection {
             token,
             names: config.names.clone(),
             users,
+            owners: config.owners.iter().map(|name| users::user_id(name.trim())).collect::<Result<_>>()?,
             sessions: Arc::clone(node.sessions()),
             named: Arc::clone(node.users()),
             tls,
@@ -429,7 +440,7 @@ impl Protection {
         let reachable = matches!(listen, Listen::On(address) if !address.ip().to_canonical().is_loopback());
         // The kernel knows no users of other machines. An address that these can reach has a token, or is open on purpose.
         let users = self.users.clone().filter(|_| !reachable);
-        let guard = Guard::new(self.token.as_deref(), self.names.clone(), reachable);
+        let guard = Guard::new(self.token.as_deref(), self.names.clone(), reachable).for_owners(self.owners.clone());
         Arc::new(guard.for_users(users, Arc::clone(&self.sessions)).for_named(Arc::clone(&self.named)))
     }
 }

@@ -59,7 +59,7 @@ const scripts = async () => {
 const hash = (text) => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 
 /** Each proof page contains the checker, so it is minified there. proof.js is the same code for reading. */
-const COMPACT = { minify: true, lineLimit: 200, charset: 'ascii' };
+const COMPACT = { minify: true, lineLimit: 500, charset: 'ascii' };
 
 /** One file that works from a disk. Its own policy lets it load nothing and send nothing. */
 const offline = async (folder, options = {}) => {
@@ -67,7 +67,7 @@ const offline = async (folder, options = {}) => {
     '</script',
     '<\\/script',
   );
-  const style = readFileSync(source('proof/page.css'), 'utf8');
+  const style = await bundle('src/proof/page.css', options);
   const policy = `default-src 'none'; script-src ${hash(script)}; style-src ${hash(style)}; form-action 'none'; base-uri 'none'`;
   const page = readFileSync(source(`${folder}/page.html`), 'utf8');
   const parts = { POLICY: policy, STYLE: style, SCRIPT: script };

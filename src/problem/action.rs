@@ -52,12 +52,11 @@ pub(crate) enum Action {
     SetVersions {
         bucket: BucketName,
     },
-    /// Close the ports and the key files to other users.
+    /// Close the key files to other users.
     Fix,
-    SetRole {
-        user: String,
-    },
     AddBackup,
+    /// Save the recovery file of the backups.
+    SaveRecovery,
     BackUp,
     /// Check the offsite stores; with `read`, every byte of them.
     CheckBackup {
@@ -98,8 +97,7 @@ impl fmt::Display for Action {
             Action::KeepVersions { bucket } => write!(f, "bucket versions {bucket} on"),
             Action::SetVersions { bucket } => write!(f, "bucket versions {bucket}"),
             Action::Fix => f.write_str("doctor --fix"),
-            Action::SetRole { user } => write!(f, "user set {user} --role write"),
-            Action::AddBackup => f.write_str("offsite add --help"),
+            Action::AddBackup | Action::SaveRecovery => f.write_str("offsite add --help"),
             Action::BackUp => f.write_str("sync --offsite"),
             Action::CheckBackup { read } => write!(f, "offsite check{}", if *read { " --read" } else { "" }),
             Action::AddWitness => f.write_str("witness --help"),
@@ -128,8 +126,8 @@ impl Action {
             Action::KeepVersions { bucket: bucket() },
             Action::SetVersions { bucket: bucket() },
             Action::Fix,
-            Action::SetRole { user: "ann".to_owned() },
             Action::AddBackup,
+            Action::SaveRecovery,
             Action::BackUp,
             Action::CheckBackup { read: true },
             Action::AddWitness,

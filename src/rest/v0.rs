@@ -6,7 +6,7 @@
 use crate::api;
 use crate::error::Result;
 use crate::features::offsite::Offsite;
-use crate::http::access::Need;
+use crate::http::access::{Caller, Need};
 use crate::http::body::{Sent, Upload};
 use crate::http::form::Form;
 use crate::http::openapi::{Changes, Routes, about};
@@ -15,7 +15,7 @@ use crate::http::v0_failure::failure;
 use crate::http::{blocking, bucket_at, content, json, rest_of};
 use crate::name::{BucketName, bucket_path};
 use crate::node::buckets::removal::Deletion;
-use crate::node::{Conditions, Node, PutOptions};
+use crate::node::{Conditions, Node, PutOptions, WantedMounts};
 use crate::rest::files;
 use crate::rest::v0_put::{Text, TextFile};
 use axum::body::Body;
@@ -58,30 +58,35 @@ pub(super) fn routes() -> Routes {
             unmount,
             about("Unmount a bucket").reply::<Success>(),
         )
-        .get("/buckets/{bucket}/state", Need::Read, state, about("Whether it exists and is mounted").reply::<State>())
+        .get(
+            "/buckets/{bucket}/state",
+            Need::ReadFiles,
+            state,
+            about("Whether it exists and is mounted").reply::<State>(),
+        )
         .post(
             "/buckets/{bucket}/putfile",
-            Need::Write,
+            Need::WriteFiles,
             Changes::Bucket,
             put_file,
-            about("Store the file in a form").upload("multipart/form-data").reply::<Success>(),
+            about("Store the only file of a form").upload("multipart/form-data").reply::<Success>(),
         )
         .post(
             "/buckets/{bucket}/put",
-            Need::Write,
+            Need::WriteFiles,
             Changes::Bucket,
             put,
-            about("Store a text; the body has at most 8 MiB").body::<Text>().reply::<Success>(),
+            about("Store a text; the body has at most 8 MiB").predecessor_body::<Text>().reply::<Success>(),
         )
         .get(
             "/buckets/{bucket}/files/{*path}",
-            Need::Read,
+            Need::ReadFiles,
             fetch,
             files::about_content("Fetch a file, compared with the ledger"),
         )
         .delete(
             "/buckets/{bucket}/files/{*path}",
-            Need::Write,
+            Need::WriteFiles,
             Changes::Bucket,
             remove_file,
             about("Remove a file").reply::<Success>(),
@@ -147,7 +152,10 @@ async fn remove(Extract(node): Extract<Arc<Node>>, uri: Uri) -> Response {
 }
 
 async fn mount(Extract(node): Extract<Arc<Node>>, uri: Uri) -> Response {
-    on_bucket(uri, "Bucket was mounted!", move |name| node.mount(name, &api::MountRequest::default()).map(drop)).await
+    on_bucket(uri, "Bucket was mounted!", move |name| {
+        WantedMounts::of(&node).mount(name, &api::MountRequest::default()).map(drop)
+    })
+    .await
 }
 
 async fn unmount(Extract(node): Extract<Arc<Node>>, uri: Uri) -> Response {
@@ -159,29 +167,47 @@ async fn state(Extract(node): Extract<Arc<Node>>, uri: Uri) -> Response {
     json(&State { success: true, created, mounted })
 }
 
-async fn put(Extract(node): Extract<Arc<Node>>, uri: Uri, headers: HeaderMap, content: Body) -> Response {
-    let _place = match place().await {
+async fn put(
+    Extract(node): Extract<Arc<Node>>,
+    caller: Caller,
+    uri: Uri,
+    headers: HeaderMap,
+    content: Body,
+) -> Response {
+    let _place = match place(&caller).await {
         Ok(place) => place,
         Err(error) => return failure(&error),
     };
     let mut upload = Upload::of_body(content).of_client(&headers);
     let put = blocking(move || {
-        let stored = put_text(&node, &uri, &headers, &mut upload);
+        let stored = put_text(&node, &caller, &uri, &headers, &mut upload);
         upload.settle(stored)
     });
     reply(put.await.map(|(name, file)| (StatusCode::OK, uploaded(&name, &file))))
 }
 
-fn put_text(node: &Node, uri: &Uri, headers: &HeaderMap, upload: &mut Upload) -> Result<(BucketName, String)> {
+fn put_text(
+    node: &Node,
+    caller: &Caller,
+    uri: &Uri,
+    headers: &HeaderMap,
+    upload: &mut Upload,
+) -> Result<(BucketName, String)> {
     let name = bucket_at(uri, 1)?;
     let file = TextFile::read(headers, upload)?;
     let path = bucket_path(file.name.as_bytes())?;
-    node.put(&Conditions::default(), &name, &path, PutOptions::default(), &mut file.content.as_bytes())?;
+    node.put(caller, &Conditions::default(), &name, &path, PutOptions::default(), &mut file.content.as_bytes())?;
     Ok((name, file.name))
 }
 
-async fn put_file(Extract(node): Extract<Arc<Node>>, uri: Uri, headers: HeaderMap, content: Body) -> Response {
-    let _place = match place().await {
+async fn put_file(
+    Extract(node): Extract<Arc<Node>>,
+    caller: Caller,
+    uri: Uri,
+    headers: HeaderMap,
+    content: Body,
+) -> Response {
+    let _place = match place(&caller).await {
         Ok(place) => place,
         Err(error) => return failure(&error),
     };
@@ -194,37 +220,36 @@ async fn put_file(Extract(node): Extract<Arc<Node>>, uri: Uri, headers: HeaderMa
         Err(error) => return failure(&error),
     };
     let file = form.name.clone();
-    let (mut upload, rest) = form.content();
+    let mut upload = form.only_content();
     let put = blocking(move || {
-        let stored = bucket_path(file.as_bytes())
-            .and_then(|path| node.put(&Conditions::default(), &name, &path, PutOptions::default(), &mut upload));
+        let stored = bucket_path(file.as_bytes()).and_then(|path| {
+            node.put(&caller, &Conditions::default(), &name, &path, PutOptions::default(), &mut upload)
+        });
         upload.settle(stored)?;
         Ok((name, file))
     });
-    let put = put.await;
-    rest.drain().await;
-    reply(put.map(|(name, file)| (StatusCode::OK, uploaded(&name, &file))))
+    reply(put.await.map(|(name, file)| (StatusCode::OK, uploaded(&name, &file))))
 }
 
 fn uploaded(name: &BucketName, file: &str) -> Success {
     success(&format!("File {file} was upload to Bucket!"), name)
 }
 
-async fn fetch(Extract(node): Extract<Arc<Node>>, uri: Uri, headers: HeaderMap) -> Response {
+async fn fetch(Extract(node): Extract<Arc<Node>>, caller: Caller, uri: Uri, headers: HeaderMap) -> Response {
     let target = bucket_at(&uri, 1).and_then(|name| Ok((name, bucket_path(&rest_of(&uri, 3))?)));
     match target {
         Ok((name, path)) => {
-            let reply = content::reply(node, name, path, &headers, false).await;
+            let reply = content::reply(node, &caller, name, path, &headers, false).await;
             reply.unwrap_or_else(|error| failure(&error))
         }
         Err(error) => failure(&error),
     }
 }
 
-async fn remove_file(Extract(node): Extract<Arc<Node>>, uri: Uri) -> Response {
+async fn remove_file(Extract(node): Extract<Arc<Node>>, caller: Caller, uri: Uri) -> Response {
     let removed = blocking(move || {
         let (name, path) = (bucket_at(&uri, 1)?, bucket_path(&rest_of(&uri, 3))?);
-        node.remove(&Conditions::default(), &name, &path)?;
+        node.remove(&caller, &Conditions::default(), &name, &path)?;
         Ok((name, path))
     });
     let reply_of = |(name, path)| (StatusCode::OK, success(&format!("File {path} was removed from Bucket!"), &name));

@@ -4,7 +4,8 @@ use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind};
 use crate::features::shards::Shards;
-use crate::http::access::Need;
+use crate::features::tokens::Tokens;
+use crate::http::access::{Caller, Need};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, segment};
@@ -87,8 +88,8 @@ async fn heads(State(node): State<Arc<Node>>, QueryParams(query): QueryParams<He
     answer(move || node.heads(query.before, query.n.unwrap_or(50).min(1000))).await
 }
 
-async fn transaction(State(node): State<Arc<Node>>, uri: Uri) -> Response {
-    answer(move || node.transaction(&name_in(&uri))).await
+async fn transaction(State(node): State<Arc<Node>>, caller: Caller, uri: Uri) -> Response {
+    answer(move || node.transaction(&caller, &name_in(&uri))).await
 }
 
 async fn create(State(node): State<Arc<Node>>, sent: Sent) -> Response {
@@ -104,6 +105,7 @@ async fn send(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     answer(move || {
         let api::SendRequest { to, amount, passphrase } = sent.json()?;
         let to: AddressHash = to.parse().map_err(|_| Error::new(Kind::Usage, "the address is not valid"))?;
+        Tokens::of(&node).check_payee(&to)?;
         node.send_from(&name_in(&uri), to, amount, passphrase.as_deref())
     })
     .await

@@ -126,6 +126,8 @@ catalogue! {
     stays_in_trash() => ("contents stay in the trash or in backup files; delete those, and repeat this command");
     stays_in_deleted_folder() =>
         ("versions of a deleted folder of the same name stay; to erase them, rename the present folder for a moment, and repeat this command");
+    stays_in_deleted_bucket(bucket: Text<'_>) =>
+        ("a deleted bucket {bucket} is still kept with its last files; to erase it: wizefs bucket erase {bucket}");
     stays_in_moved_file(path: Text<'_>) =>
         ("versions of files that were moved away stay; to erase those of one: wizefs forget --content {}", pasted(path.to_string()));
     stays_in_other_file(path: Text<'_>) => ("the content stays: {path} has it too");
@@ -154,6 +156,8 @@ catalogue! {
         ("this store does not refuse a second write of a name, so two machines that write at once may not notice it");
     store_on_same_disk() =>
         ("the store is on the same disk as your files, in memory, or inside a container, so it is no independent backup");
+    backup_needs_current(bucket: Text<'_>) =>
+        ("{bucket} still keeps its current files, because the backup needs them");
     store_moved() => ("earlier recovery files name the old address, so a rescue with them needs --from");
     store_copy_lacks(bytes: u64) =>
         ("this copy lacks {} of versions and deleted files that are not on this machine", size(bytes));
@@ -193,8 +197,6 @@ catalogue! {
     package_without_trash() => ("the contents of the trash are left out: empty the trash, or add --trash");
     package_without_journal() =>
         ("this database has a journal beside it: export its folder, to include all transactions");
-    package_names_other_paths(items: Items<'_>) =>
-        ("the history names paths outside this part ({}): read audit.csv before you share it", listed(items));
     package_not_stamped() => ("no authority has stamped the package itself, so it has no export.tsr");
     package_not_logged() => ("the other machines have not recorded this export, so this machine alone signs it");
     package_undersigned() =>

@@ -12,7 +12,7 @@ use std::net::Shutdown;
 use std::os::unix::net::UnixListener;
 
 /// The home of `docs`, and a second machine with a copy and all listeners. The bucket has the file `a`.
-fn home_and_lab() -> (Service, Service) {
+pub(crate) fn home_and_lab() -> (Service, Service) {
     let home = Service::start(TestRoot::new());
     let root = TestRoot::new();
     let listeners = "--listen 127.0.0.1:0 --grpc-listen 127.0.0.1:0 --site-listen 127.0.0.1:0";
@@ -94,7 +94,7 @@ fn a_change_whose_answer_is_lost_has_an_unknown_result() {
 #[test]
 fn a_change_whose_own_node_dies_has_an_unknown_result() {
     let root = TestRoot::new();
-    fs::create_dir(root.path("")).unwrap();
+    fs::create_dir_all(root.path("buckets")).unwrap();
     let socket = UnixListener::bind(root.path("node.sock")).unwrap();
     let command = root.start("remove sync docs");
 

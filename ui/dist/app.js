@@ -1,6 +1,7 @@
 import {
   $,
   Ask,
+  AskButton,
   ChangePassphrase,
   Checkpoint,
   Command,
@@ -54,6 +55,7 @@ import {
   link,
   loadBuckets,
   loadStatus,
+  local,
   may,
   maySee,
   notice,
@@ -425,6 +427,80 @@ var useLater = () => {
   return later;
 };
 
+// src/screens/deleted-folders.tsx
+var ROUTE = "/v1/deleted-buckets";
+var DeletedFolders = ({ current, onChanged }) => {
+  const { data, failure, reload } = useData(() => ask(ROUTE), [current.length]);
+  if (!failure && !data?.buckets.length) return null;
+  const changed = () => {
+    reload();
+    onChanged();
+  };
+  return /* @__PURE__ */ a("section", { "aria-label": t.removed.title, children: [
+    /* @__PURE__ */ a("h2", { children: t.removed.title }),
+    /* @__PURE__ */ a(Trouble, { failure, again: reload }),
+    /* @__PURE__ */ a("ul", { class: "cards", children: data?.buckets.toReversed().map((bucket) => /* @__PURE__ */ a(
+      Card,
+      {
+        bucket,
+        isNameTaken: current.some((one) => one.origin === bucket.origin),
+        onChanged: changed
+      },
+      bucket.id
+    )) })
+  ] });
+};
+var Card = ({ bucket, isNameTaken, onChanged }) => {
+  const { id, origin, home, released, until } = bucket;
+  const files = t.files(bucket.files, number(bucket.files));
+  const versions = size(bucket.versions_bytes);
+  const undelete = (field) => post(`${ROUTE}/${id}/undelete?as=${encodeURIComponent(field("name").trim())}`).then(onChanged);
+  const erase = () => ask(`${ROUTE}/${id}`, { method: "DELETE" }).then(onChanged);
+  return /* @__PURE__ */ a("li", { class: "card", children: [
+    /* @__PURE__ */ a("h3", { children: origin }),
+    /* @__PURE__ */ a("p", { children: [
+      files,
+      ", ",
+      size(bucket.bytes)
+    ] }),
+    /* @__PURE__ */ a("p", { children: [
+      t.removed.on(local(bucket.deleted)),
+      " ",
+      until && t.removed.until(local(until))
+    ] }),
+    home && /* @__PURE__ */ a("p", { children: t.removed.onlyAt(home) }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      !home && /* @__PURE__ */ a(
+        AskButton,
+        {
+          title: t.removed.restoreTitle(origin),
+          label: t.removed.restore,
+          action: t.removed.restore,
+          send: undelete,
+          children: [
+            /* @__PURE__ */ a("p", { children: isNameTaken ? t.removed.nameTaken : t.removed.comesBack }),
+            /* @__PURE__ */ a("label", { children: [
+              t.removed.name,
+              /* @__PURE__ */ a("input", { name: "name", required: true, defaultValue: isNameTaken ? `${origin}-old` : origin })
+            ] })
+          ]
+        }
+      ),
+      /* @__PURE__ */ a(
+        AskButton,
+        {
+          title: t.removed.eraseTitle(origin),
+          label: t.removed.erase,
+          action: t.removed.erase,
+          isFinal: true,
+          send: erase,
+          children: /* @__PURE__ */ a("p", { children: released ? t.removed.erasesVersions(versions, safe(released)) : t.removed.erases(files, versions) })
+        }
+      )
+    ] })
+  ] });
+};
+
 // src/screens/safety.tsx
 var titles = t.health.titles;
 var answers = t.safety.answers;
@@ -488,7 +564,8 @@ var Folders = () => {
     return /* @__PURE__ */ a($, { children: [
       /* @__PURE__ */ a(Overview, { folders: null, status, reload }),
       data?.buckets.length === 0 && !isAdding.value && !hasOthers.value && /* @__PURE__ */ a(FromBackup, {}),
-      /* @__PURE__ */ a(AddFolder, {})
+      /* @__PURE__ */ a(AddFolder, {}),
+      data && !isAdding.value && /* @__PURE__ */ a(DeletedFolders, { current: data.buckets, onChanged: reload })
     ] });
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("header", { class: "head", children: [
@@ -499,7 +576,7 @@ var Folders = () => {
     data && /* @__PURE__ */ a(FromOthers, {}),
     may("monitor") && /* @__PURE__ */ a(Overview, { folders: failure || goneSince.value ? null : data, status, reload }),
     /* @__PURE__ */ a("ul", { class: "cards", children: data?.buckets.map((bucket) => /* @__PURE__ */ a(
-      Card,
+      Card2,
       {
         bucket,
         stopped: data.not_recording?.find((one) => one.bucket === bucket.origin && one.reason !== "elsewhere"),
@@ -513,6 +590,7 @@ var Folders = () => {
       },
       bucket.origin
     )) }),
+    may("owner") && data && /* @__PURE__ */ a(DeletedFolders, { current: data.buckets, onChanged: reload }),
     may("owner") && data && /* @__PURE__ */ a(LoginQuestion, {})
   ] });
 };
@@ -563,7 +641,7 @@ var FolderState = ({ bucket, isRecording }) => {
     /* @__PURE__ */ a("small", { children: /* @__PURE__ */ a(Time, { of: time }) })
   ] });
 };
-var Card = ({ bucket, stopped, left, bypass, kept, reload }) => {
+var Card2 = ({ bucket, stopped, left, bypass, kept, reload }) => {
   const { busy, failure, run } = useWork();
   const [asks, setAsks] = s(null);
   const close = () => setAsks(null);
@@ -683,8 +761,8 @@ var Delete = ({ bucket, versions, close, done }) => {
     });
   };
   return /* @__PURE__ */ a(Dialog, { title: t.deleteTitle(labelOf(bucket.origin)), close, children: /* @__PURE__ */ a("form", { onSubmit: send, children: [
-    /* @__PURE__ */ a("p", { children: data?.adopted ? t.deleteKeeps(data.backing) : t.deleteErases(files) }),
-    !!versions?.bytes && /* @__PURE__ */ a("p", { children: t.keeping.goToo(size(versions.bytes)) }),
+    data?.adopted && /* @__PURE__ */ a("p", { children: t.deleteKeeps(data.backing) }),
+    versions && /* @__PURE__ */ a("p", { children: t.removed.keptFor(Math.max(versions.days, 1)) }),
     versions?.hold && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.keeping.heldStays }) }),
     /* @__PURE__ */ a("label", { children: [
       t.typeName(labelOf(bucket.origin)),

@@ -1057,7 +1057,9 @@ var de = {
   claims: (name, files) => `Es enthält angeblich ${files} des Ordners ${name}.`,
   exactly: (name, change, files) => `Das ist genau der Ordner ${name} nach Änderung ${change}, mit ${files}. Keine frühere Änderung fehlt.`,
   recorded: (name, files) => `Das Paket enthält ${files}, genau wie im Ordner ${name} aufgezeichnet`,
+  asSigned: (name, files) => `Das Paket enthält ${files}, wie vom Absender für den Ordner ${name} signiert`,
   tables: "files.csv und audit.csv sagen, was das Protokoll sagt",
+  tablesWithMoves: "files.csv und audit.csv sagen, was das Protokoll sagt und was der Absender über Verschiebungen angibt",
   unmet: "Die Teile dieses Pakets passen zusammen, aber es fehlen Signaturen, die Ihre Richtlinie verlangt",
   partial: "In diesem Paket fehlen Dateien. Die Ausnahmen nennen sie",
   hash: "Hash des Pakets:",
@@ -1082,6 +1084,8 @@ var de = {
     "not-final": "Änderungen und Notizen, die noch nicht endgültig waren und fehlen",
     part: "Das ist ein Teil des Ordners, und nur der Absender sagt, dass er vollständig ist",
     "around-part": "Weitere Änderungen und Notizen zu den Pfaden dieses Teils oder zu Ordnern darüber, die das Paket nicht zeigt",
+    moves: "Verschiebungen in diesen Teil oder aus ihm heraus, die nur der Absender angibt",
+    "moved-in": "Dateien, die in diesen Teil verschoben wurden. Nur der Absender sagt, was für sie aufgezeichnet wurde",
     exclusions: "Muster für Pfade, die ausgeschlossen sind oder waren. Ihre Inhalte werden weder aufbewahrt noch geprüft",
     excluded: "Dateien, die fehlen, weil sie ausgeschlossen sind",
     trashed: "Dateien, die fehlen, weil sie im Papierkorb sind",
@@ -1186,6 +1190,7 @@ var warnings = {
   "saves-not-recorded": "Die neuesten Stände sind noch nicht aufgezeichnet, daher bleiben ihre Versionen.",
   "stays-in-trash": "Inhalte bleiben im Papierkorb oder in Sicherungsdateien. Löschen Sie diese, und wiederholen Sie den Vorgang.",
   "stays-in-deleted-folder": "Versionen eines gelöschten Ordners gleichen Namens bleiben. Benennen Sie den jetzigen Ordner kurz um, und wiederholen Sie den Vorgang.",
+  "stays-in-deleted-bucket": "Ein entfernter Ordner {bucket} wird noch mit seinen Dateien aufbewahrt. Löschen Sie ihn unter Entfernte Ordner.",
   "stays-in-moved-file": "Versionen verschobener Dateien bleiben, etwa die von {path}.",
   "stays-in-other-file": "Der Inhalt bleibt, weil auch {path} ihn hat.",
   "stays-in-frozen-copy": "Diese Kopie von {bucket} folgt nicht mehr dem Original und behält entfernte Dateien, bis Sie sie löschen.",
@@ -1203,6 +1208,7 @@ var warnings = {
   "store-full": "Die Sicherung ist voll.",
   "store-unconditional": "Dieser Dienst lässt Überschreiben zu. Zwei Computer, die gleichzeitig schreiben, bemerken das vielleicht nicht.",
   "store-on-same-disk": "Die Sicherung liegt auf derselben Festplatte wie Ihre Dateien, im Arbeitsspeicher oder in einem Container. Sie ginge mit ihnen verloren.",
+  "backup-needs-current": "{bucket} bewahrt die aktuellen Versionen weiter auf, weil die Sicherung sie braucht.",
   "store-moved": "Frühere Wiederherstellungsdateien nennen die alte Adresse der Sicherung.",
   "store-copy-lacks": "Dieser Kopie der Sicherung fehlen {bytes} an Versionen und gelöschten Dateien, die nicht auf diesem Computer sind.",
   "store-of-other-root": "Wiederholen Sie alle Sperren, Löschungen und entzogenen Tokens, die nur der andere Computer hatte.",
@@ -1226,7 +1232,6 @@ var warnings = {
   "package-not-from-home": "Dieser Ordner wird auf {home} geändert. Exportieren Sie ihn dort, um die neuesten Änderungen aufzunehmen.",
   "package-without-trash": "Die Inhalte des Papierkorbs fehlen.",
   "package-without-journal": "Neben dieser Datenbank liegt ein Journal. Exportieren Sie ihren Ordner, um alle Transaktionen aufzunehmen.",
-  "package-names-other-paths": "Das Paket nennt auch diese Pfade außerhalb dieses Ordners, mit ihren Notizen. Lesen Sie audit.csv, bevor Sie es weitergeben.",
   "package-not-stamped": "Kein Zeitstempeldienst hat das Paket selbst gestempelt.",
   "package-not-logged": "Die anderen Computer haben diesen Export nicht aufgezeichnet, daher signiert ihn dieser allein.",
   "package-undersigned": "Zu wenige Zeugen oder Computer haben dieses Paket signiert. Exportieren Sie es neu, wenn sie zurück sind.",
@@ -1336,7 +1341,9 @@ var en = {
   claims: (name, files) => `It claims to have ${files} of the folder ${name}.`,
   exactly: (name, change, files) => `This is exactly the folder ${name} after change ${change}, with ${files}. No earlier change is missing.`,
   recorded: (name, files) => `The package has ${files}, exactly as recorded in the folder ${name}`,
+  asSigned: (name, files) => `The package has ${files}, as the exporter has signed for the folder ${name}`,
   tables: "files.csv and audit.csv say what the ledger says",
+  tablesWithMoves: "files.csv and audit.csv say what the ledger says, and what the exporter states about moves",
   unmet: "The parts of this package fit together, but it lacks signatures that your policy requires",
   partial: "This package leaves out files. The exceptions name them",
   hash: "Package hash:",
@@ -1361,6 +1368,8 @@ var en = {
     "not-final": "Changes and notes that were not final yet, and are left out",
     part: "This is a part of the folder, and only the exporter says that it is complete",
     "around-part": "Other changes and notes about the paths of this part, or the folders above it, which the package does not show",
+    moves: "Moves into or out of this part, which only the exporter states",
+    "moved-in": "Files that were moved into this part, so that only the exporter says what was recorded for them",
     exclusions: "Patterns of paths that are or were excluded, so that their contents are neither kept nor checked",
     excluded: "Files left out because they are excluded",
     trashed: "Files left out because they are in the trash",
@@ -1465,6 +1474,7 @@ var warnings2 = {
   "saves-not-recorded": "The newest saves are not recorded yet, so their versions stay.",
   "stays-in-trash": "Contents stay in the trash or in backup files. Delete those, and erase again.",
   "stays-in-deleted-folder": "Versions of a deleted folder of the same name stay. To erase them, rename the present folder for a moment, and erase again.",
+  "stays-in-deleted-bucket": "A removed folder {bucket} is still kept with its files. Erase it under Removed folders.",
   "stays-in-moved-file": "Versions of files that were moved away stay, such as those of {path}.",
   "stays-in-other-file": "The content stays, because {path} has it too.",
   "stays-in-frozen-copy": "This copy of {bucket} no longer follows its home, so it keeps removed files until you delete it.",
@@ -1482,6 +1492,7 @@ var warnings2 = {
   "store-full": "The backup is full.",
   "store-unconditional": "This service lets objects be overwritten, so two computers that write at once may not notice it.",
   "store-on-same-disk": "The backup is on the same disk as your files, in memory, or inside a container. It would be lost with them.",
+  "backup-needs-current": "{bucket} still keeps its current versions, because the backup needs them.",
   "store-moved": "Earlier recovery files name the old address of the backup.",
   "store-copy-lacks": "This copy of the backup lacks {bytes} of versions and deleted files that are not on this computer.",
   "store-of-other-root": "Repeat all holds, erasures and removals of tokens that only the other computer had.",
@@ -1505,7 +1516,6 @@ var warnings2 = {
   "package-not-from-home": "This folder is changed on {home}. Export it there to include its newest changes.",
   "package-without-trash": "The contents of the trash are left out.",
   "package-without-journal": "This database has a journal beside it. Export its folder, to include all transactions.",
-  "package-names-other-paths": "The package also names these paths outside this folder, with their notes. Read its audit.csv before you share it.",
   "package-not-stamped": "No authority has stamped the package itself.",
   "package-not-logged": "The other computers have not recorded this export, so this one alone signs it.",
   "package-undersigned": "Too few witnesses or computers have signed this package. Export it again when they are back.",
@@ -1625,7 +1635,7 @@ var LACKING = /* @__PURE__ */ new Set(["not-kept", "busy", "damaged"]);
 var MoreOfFolder = (place) => {
   const { folder } = useFolder(place.bucket);
   const [exports, setExports] = s(false);
-  if (!folder || folder.locked) return null;
+  if (!folder || folder.locked || !may("whole")) return null;
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a(More, { label: t.moreOf(nameOf2(place)), isSmall: true, children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setExports(true), children: t.evidence.title }) }),
     exports && /* @__PURE__ */ a(Export, { ...place, isEncrypted: folder.locked === false, close: () => setExports(false) })
@@ -1964,7 +1974,7 @@ var Cells = ({ entry, name = nameOf3(pathOf(entry)), href, time }) => {
   ] });
 };
 
-// node_modules/diff/libesm/util/yield.js
+// ../../../../work/main/ui/node_modules/diff/libesm/util/yield.js
 var enqueueTaskCalls = 0;
 var lastSetTimeoutTime = 0;
 function enqueueTask(callback) {
@@ -1981,7 +1991,7 @@ function enqueueTask(callback) {
   port2.postMessage(void 0);
 }
 
-// node_modules/diff/libesm/diff/base.js
+// ../../../../work/main/ui/node_modules/diff/libesm/diff/base.js
 var Diff = class _Diff {
   diff(oldStr, newStr, options = {}) {
     let callback;
@@ -2329,7 +2339,7 @@ var Diff = class _Diff {
   }
 };
 
-// node_modules/diff/libesm/diff/array.js
+// ../../../../work/main/ui/node_modules/diff/libesm/diff/array.js
 var ArrayDiff = class extends Diff {
   tokenize(value) {
     return value.slice();
@@ -4300,8 +4310,7 @@ var advice = {
   "clock-wrong": "Stellen Sie die Uhr richtig, am besten mit automatischer Zeitsynchronisation.",
   "keys-exposed": "Schließen Sie die Schlüssel für andere Benutzer.",
   "keys-damaged": "Stellen Sie den Schlüssel aus einer Sicherung wieder her, bevor Sie wizefs neu starten.",
-  "token-without-role": "Geben Sie dem Token eine Rolle.",
-  "ports-open": "Schließen Sie die Ports für andere Benutzer.",
+  "token-cannot-write": "Erlauben Sie seinem Konto das Schreiben im Ordner, oder geben Sie dem Token ein anderes Konto.",
   unreadable: "Weitere Probleme bleiben dadurch unerkannt. Prüfen Sie die Datei, die in den Details steht.",
   "task-failed": "wizefs versucht es weiter. Die Ursache steht in den Details.",
   "unclean-stop": "Prüfen Sie Ihre Ordner. Die Meldung endet nach einem Tag.",
@@ -4332,6 +4341,7 @@ var advice = {
   "backup-incomplete": "Unter Sicherung steht, welche Dateien fehlen.",
   "backup-locked": "Prüfen Sie die Löschrechte und die Aufbewahrungssperre des Sicherungsziels.",
   "backup-erasing": "Wenn niemand diese Löschung angeordnet hat, sperren Sie den Ordner unter Versionen gegen Löschen, und holen Sie die Dateien zurück.",
+  "backup-without-recovery": "Speichern Sie sie jetzt. Ohne sie lässt sich nichts aus der Sicherung wiederherstellen.",
   "backup-unchecked": "Schließen Sie die Sicherung an, und testen Sie sie.",
   "witness-failed": "Prüfen Sie die Verbindung, und fragen Sie den Zeugen erneut.",
   "witness-conflict": "Bewahren Sie den Beleg auf, und fragen Sie den Besitzer des anderen Computers.",
@@ -4368,15 +4378,12 @@ var actions = {
     "Ab jetzt bewahrt wizefs die alten Inhalte von {} auf. Das braucht Platz."
   ],
   "set-versions": ["Versionierung einstellen"],
-  fix: [
-    "Schließen für andere",
-    "Andere Benutzer dieses Computers können die Schlüssel nicht mehr lesen. Ab dem nächsten Start von wizefs können sie auch die Ports nicht mehr benutzen."
-  ],
-  "set-role": [
-    "Auf Schreiben beschränken",
-    "Das Token von {} kann dann Dateien lesen und ändern, aber keine Versionen mehr löschen und keine Einstellungen ändern."
-  ],
+  fix: ["Schließen für andere", "Andere Benutzer dieses Computers können die Schlüssel nicht mehr lesen."],
   "add-backup": ["Sicherung einrichten"],
+  "save-recovery": [
+    "Wiederherstellungsdatei speichern",
+    "Sie öffnet alle Ihre Sicherungen. Bewahren Sie sie getrennt von diesem Computer und von den Sicherungen auf."
+  ],
   "back-up": ["Jetzt sichern", "wizefs sendet alles, was den angeschlossenen Sicherungen fehlt."],
   "check-backup": [
     "Sicherung testen",
@@ -4467,8 +4474,7 @@ var advice2 = {
   "clock-wrong": "Set the clock, best by turning on automatic time.",
   "keys-exposed": "Close the keys to other users.",
   "keys-damaged": "Restore the key from a backup before wizefs is restarted.",
-  "token-without-role": "Give the token a role.",
-  "ports-open": "Close the ports to other users.",
+  "token-cannot-write": "Let its account write to the folder, or give the token another account.",
   unreadable: "Other problems may stay unnoticed. Check the file that is named above.",
   "task-failed": "wizefs keeps trying. Remove the cause that is named above.",
   "unclean-stop": "Check your folders. This ends after a day.",
@@ -4499,6 +4505,7 @@ var advice2 = {
   "backup-incomplete": "The backup screen lists what is missing.",
   "backup-locked": "Check the permission to delete, and the retention lock of the destination.",
   "backup-erasing": "If nobody has ordered this erasure, put the folder under a hold, and get the files back from that backup.",
+  "backup-without-recovery": "Save it now. Nobody can restore from the backup without it.",
   "backup-unchecked": "Connect the backup, and test it.",
   "witness-failed": "Check the network, and ask the witness again.",
   "witness-conflict": "Keep the evidence, and ask the owner of the other computer whether it was restored.",
@@ -4532,15 +4539,9 @@ var actions2 = {
   sync: ["Take a snapshot", "wizefs records all changes of {}, and takes a new snapshot."],
   "keep-versions": ["Keep versions", "From now on, wizefs keeps the old contents of {}. That takes space."],
   "set-versions": ["Version settings"],
-  fix: [
-    "Close them",
-    "Other users of this computer can no longer read the keys. From the next start of wizefs on, they cannot use its ports either."
-  ],
-  "set-role": [
-    "Limit it to writing",
-    "The token of {} can then read and change files, and can no longer erase history or change settings."
-  ],
+  fix: ["Close them", "Other users of this computer can no longer read the keys."],
   "add-backup": ["Set up backup"],
+  "save-recovery": ["Save recovery file", "It opens all your backups. Keep it away from this computer and from them."],
   "back-up": ["Back up now", "wizefs sends everything that the connected backups lack."],
   "check-backup": [
     "Test backup",
@@ -4678,6 +4679,7 @@ var problemOf = (failure, store4) => {
   if (kind === "unauthorised" && !isS3(store4)) return words3.add.notWritable;
   return words3.problems[kind] ?? words3.problems.failed;
 };
+var saveRecovery = async () => saveAs(FILE, (await post("/v1/offsite/recovery")).recovery);
 var MOST_BYTES3 = 64 << 10;
 var recoveryIn = async (form) => {
   const file = form.get("file");
@@ -4769,7 +4771,7 @@ var StoreForm = ({ of, names, done, close: close3 }) => {
   const [continues, setContinues] = s(false);
   const [takesOver, setTakesOver] = s(false);
   const [added, setAdded] = s(null);
-  if (added) return /* @__PURE__ */ a(Recovery, { added, close: close3 });
+  if (added) return /* @__PURE__ */ a(Recovery, { added, done, close: close3 });
   const send2 = (event) => {
     event.preventDefault();
     const form = new FormData(event.currentTarget);
@@ -4805,12 +4807,14 @@ var StoreForm = ({ of, names, done, close: close3 }) => {
     ] })
   ] }) });
 };
-var Recovery = ({ added, close: close3 }) => {
+var Recovery = ({ added, done, close: close3 }) => {
   const [isSaved, setSaved] = s(!added.new);
-  const save = () => {
-    saveAs(FILE, added.recovery ?? "");
+  const { failure, run } = useWork();
+  const save = () => run(async () => {
+    await saveRecovery();
     setSaved(true);
-  };
+    done();
+  });
   const leave3 = () => {
     if (!isSaved) save();
     close3();
@@ -4824,6 +4828,7 @@ var Recovery = ({ added, close: close3 }) => {
     added.present.length > 0 && /* @__PURE__ */ a("p", { children: words3.add.present(added.present.join(", ")) }),
     /* @__PURE__ */ a(Warnings, { of: added.warning_list }),
     /* @__PURE__ */ a("p", { children: words3.add.rescue }),
+    /* @__PURE__ */ a(Trouble, { failure }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: save, children: words3.add.keep }),
       /* @__PURE__ */ a("button", { type: "button", disabled: !isSaved, onClick: close3, children: t.close })
@@ -8306,9 +8311,9 @@ var Commands = () => /* @__PURE__ */ a("details", { class: "card", children: [
 ] });
 
 // src/screens/permissions.tsx
-var summaryOf = ({ role, buckets = [], until, account: account2 }) => {
+var summaryOf = ({ role = "write", buckets = [], until, account: account2 }) => {
   const words9 = t.people;
-  const parts = [role ? words9.roles[role] : words9.noRole, buckets.map(labelOf).join(", ")];
+  const parts = [words9.roles[role], buckets.map(labelOf).join(", ")];
   if (until) parts.push(`${words9.until}: ${until}`);
   if (account2) parts.push(`${words9.account}: ${account2}`);
   return parts.filter(Boolean).join(" · ");
@@ -8359,7 +8364,7 @@ var PermissionFields = ({ before }) => {
       " (optional)",
       /* @__PURE__ */ a("input", { name: "until", type: "date", defaultValue: before.until ?? "" })
     ] }),
-    (role === "write" || role === "owner") && /* @__PURE__ */ a("label", { children: [
+    (role === "read" || role === "write") && /* @__PURE__ */ a("label", { children: [
       words9.account,
       " (optional)",
       /* @__PURE__ */ a("input", { name: "account", autocapitalize: "off", defaultValue: before.account ?? "" })
@@ -9013,11 +9018,8 @@ var carryOut = (action) => {
       return all(`${folder}/versions`, { method: "PUT", json: { mode: "on" } });
     case "fix":
       return post("/v1/doctor/fix");
-    case "set-role":
-      return ask(`/v1/users/${encodeURIComponent(action.user)}/permissions`, {
-        method: "PUT",
-        json: { role: "write" }
-      });
+    case "save-recovery":
+      return saveRecovery();
     case "back-up":
       return all("/v1/offsite/sync?list=true", { method: "POST" });
     case "check-backup":
@@ -9054,7 +9056,6 @@ var restore = async ({ bucket, at, by }) => {
 };
 var subjectOf = (action) => {
   if ("bucket" in action) return labelOf(action.bucket);
-  if ("user" in action) return safe(action.user);
   return "days" in action ? number(action.days) : "";
 };
 var Remedy = ({ action, isMain, changed }) => {
@@ -9084,9 +9085,9 @@ var placeOf3 = ({ code, area, subject }) => {
   if (area === "versions" || code === "files-excluded") return link("versions", subject);
   if (area === "buckets") return link("folders");
   if (area === "witness") return WITNESSES;
-  if (code === "token-without-role") return link("settings");
   if (area === "mail") return link("messages");
   if (area === "offsite") return link("backup");
+  if (code === "token-cannot-write") return link("settings");
   return ["cluster", "shard"].includes(area) ? link("computers") : null;
 };
 var Item = ({ problem: problem2, reload }) => {

@@ -1,4 +1,4 @@
-// node_modules/@noble/hashes/_u64.js
+// ../../../../work/main/ui/node_modules/@noble/hashes/_u64.js
 var fromNumH = (n) => n / 2 ** 32 | 0;
 var fromNumL = (n) => n >>> 0;
 function setU64FromNum(view, byteOffset, n, isLE2) {
@@ -8,7 +8,7 @@ function setU64FromNum(view, byteOffset, n, isLE2) {
   view.setUint32(byteOffset + 4, isLE2 ? h : l, isLE2);
 }
 
-// node_modules/@noble/hashes/utils.js
+// ../../../../work/main/ui/node_modules/@noble/hashes/utils.js
 function isBytes(a) {
   return a instanceof Uint8Array || ArrayBuffer.isView(a) && a.constructor.name === "Uint8Array" && "BYTES_PER_ELEMENT" in a && a.BYTES_PER_ELEMENT === 1;
 }
@@ -279,7 +279,7 @@ var oidNist = (suffix) => ({
   oid: Uint8Array.from([6, 9, 96, 134, 72, 1, 101, 3, 4, 2, suffix])
 });
 
-// node_modules/@noble/hashes/_md.js
+// ../../../../work/main/ui/node_modules/@noble/hashes/_md.js
 var HashMD = class {
   blockLen;
   outputLen;
@@ -456,7 +456,7 @@ var SHA512_IV = /* @__PURE__ */ Uint32Array.from([
   327033209
 ]);
 
-// node_modules/@noble/hashes/sha2.js
+// ../../../../work/main/ui/node_modules/@noble/hashes/sha2.js
 var SHA256_K = /* @__PURE__ */ _primeRoots(
   /* @__PURE__ */ new Int32Array(64),
   Math.cbrt,
@@ -818,7 +818,7 @@ var sha384 = /* @__PURE__ */ sha512Wrap(
   SHA384_IV
 );
 
-// node_modules/@noble/curves/utils.js
+// ../../../../work/main/ui/node_modules/@noble/curves/utils.js
 function aarray(item, title, inner = () => {
 }) {
   if (!Array.isArray(item))
@@ -1022,7 +1022,7 @@ function validateObject(object, fields2 = {}, optFields = {}, title = "object") 
   iter(optFields, true);
 }
 
-// node_modules/@noble/curves/abstract/modular.js
+// ../../../../work/main/ui/node_modules/@noble/curves/abstract/modular.js
 var _0n2 = /* @__PURE__ */ BigInt(0);
 var _1n2 = /* @__PURE__ */ BigInt(1);
 var _2n = /* @__PURE__ */ BigInt(2);
@@ -1497,7 +1497,7 @@ function mapHashToField(key, fieldOrder, isLE2 = false) {
   return isLE2 ? numberToBytesLE(reduced, fieldLen) : numberToBytesBE(reduced, fieldLen);
 }
 
-// node_modules/@noble/curves/abstract/curve.js
+// ../../../../work/main/ui/node_modules/@noble/curves/abstract/curve.js
 var _0n3 = /* @__PURE__ */ BigInt(0);
 var _1n3 = /* @__PURE__ */ BigInt(1);
 var _4n2 = /* @__PURE__ */ BigInt(4);
@@ -1890,7 +1890,7 @@ function createKeygen(randomSecretKey, getPublicKey) {
   };
 }
 
-// node_modules/@noble/curves/abstract/edwards.js
+// ../../../../work/main/ui/node_modules/@noble/curves/abstract/edwards.js
 var _0n4 = /* @__PURE__ */ BigInt(0);
 var _1n4 = /* @__PURE__ */ BigInt(1);
 var _2n2 = /* @__PURE__ */ BigInt(2);
@@ -2358,7 +2358,7 @@ function eddsa(Point, cHash, eddsaOpts = {}) {
   });
 }
 
-// node_modules/@noble/curves/ed25519.js
+// ../../../../work/main/ui/node_modules/@noble/curves/ed25519.js
 var _1n5 = /* @__PURE__ */ BigInt(1);
 var _2n3 = /* @__PURE__ */ BigInt(2);
 var _5n2 = /* @__PURE__ */ BigInt(5);
@@ -2433,7 +2433,7 @@ function ed(opts) {
 }
 var ed25519 = /* @__PURE__ */ ed({});
 
-// node_modules/@noble/hashes/legacy.js
+// ../../../../work/main/ui/node_modules/@noble/hashes/legacy.js
 var SHA1_IV = /* @__PURE__ */ Uint32Array.from([
   1732584193,
   4023233417,
@@ -4332,7 +4332,9 @@ var de = {
   claims: (name, files) => `Es enthält angeblich ${files} des Ordners ${name}.`,
   exactly: (name, change, files) => `Das ist genau der Ordner ${name} nach Änderung ${change}, mit ${files}. Keine frühere Änderung fehlt.`,
   recorded: (name, files) => `Das Paket enthält ${files}, genau wie im Ordner ${name} aufgezeichnet`,
+  asSigned: (name, files) => `Das Paket enthält ${files}, wie vom Absender für den Ordner ${name} signiert`,
   tables: "files.csv und audit.csv sagen, was das Protokoll sagt",
+  tablesWithMoves: "files.csv und audit.csv sagen, was das Protokoll sagt und was der Absender über Verschiebungen angibt",
   unmet: "Die Teile dieses Pakets passen zusammen, aber es fehlen Signaturen, die Ihre Richtlinie verlangt",
   partial: "In diesem Paket fehlen Dateien. Die Ausnahmen nennen sie",
   hash: "Hash des Pakets:",
@@ -4357,6 +4359,8 @@ var de = {
     "not-final": "Änderungen und Notizen, die noch nicht endgültig waren und fehlen",
     part: "Das ist ein Teil des Ordners, und nur der Absender sagt, dass er vollständig ist",
     "around-part": "Weitere Änderungen und Notizen zu den Pfaden dieses Teils oder zu Ordnern darüber, die das Paket nicht zeigt",
+    moves: "Verschiebungen in diesen Teil oder aus ihm heraus, die nur der Absender angibt",
+    "moved-in": "Dateien, die in diesen Teil verschoben wurden. Nur der Absender sagt, was für sie aufgezeichnet wurde",
     exclusions: "Muster für Pfade, die ausgeschlossen sind oder waren. Ihre Inhalte werden weder aufbewahrt noch geprüft",
     excluded: "Dateien, die fehlen, weil sie ausgeschlossen sind",
     trashed: "Dateien, die fehlen, weil sie im Papierkorb sind",
@@ -4440,7 +4444,9 @@ var en = {
   claims: (name, files) => `It claims to have ${files} of the folder ${name}.`,
   exactly: (name, change, files) => `This is exactly the folder ${name} after change ${change}, with ${files}. No earlier change is missing.`,
   recorded: (name, files) => `The package has ${files}, exactly as recorded in the folder ${name}`,
+  asSigned: (name, files) => `The package has ${files}, as the exporter has signed for the folder ${name}`,
   tables: "files.csv and audit.csv say what the ledger says",
+  tablesWithMoves: "files.csv and audit.csv say what the ledger says, and what the exporter states about moves",
   unmet: "The parts of this package fit together, but it lacks signatures that your policy requires",
   partial: "This package leaves out files. The exceptions name them",
   hash: "Package hash:",
@@ -4465,6 +4471,8 @@ var en = {
     "not-final": "Changes and notes that were not final yet, and are left out",
     part: "This is a part of the folder, and only the exporter says that it is complete",
     "around-part": "Other changes and notes about the paths of this part, or the folders above it, which the package does not show",
+    moves: "Moves into or out of this part, which only the exporter states",
+    "moved-in": "Files that were moved into this part, so that only the exporter says what was recorded for them",
     exclusions: "Patterns of paths that are or were excluded, so that their contents are neither kept nor checked",
     excluded: "Files left out because they are excluded",
     trashed: "Files left out because they are in the trash",
@@ -4523,7 +4531,7 @@ var bytesOf = (path) => Uint8Array.from(path, (char) => char.charCodeAt(0));
 var readable = (path) => new TextDecoder().decode(bytesOf(path));
 var isBelow = (path, folder) => `${path}/`.startsWith(`${folder}/`);
 
-// node_modules/@noble/hashes/hmac.js
+// ../../../../work/main/ui/node_modules/@noble/hashes/hmac.js
 var _HMAC = class {
   oHash;
   iHash;
@@ -4620,7 +4628,7 @@ var hmac = /* @__PURE__ */ (() => {
   return hmac_;
 })();
 
-// node_modules/@noble/curves/abstract/der.js
+// ../../../../work/main/ui/node_modules/@noble/curves/abstract/der.js
 var _0n5 = /* @__PURE__ */ BigInt(0);
 var DERErr = class extends Error {
   constructor(m = "") {
@@ -4747,7 +4755,7 @@ var DER = /* @__PURE__ */ (() => {
   return Object.freeze(_DER);
 })();
 
-// node_modules/@noble/curves/abstract/weierstrass.js
+// ../../../../work/main/ui/node_modules/@noble/curves/abstract/weierstrass.js
 var divNearest = (num, den) => (num + (num >= 0 ? den : -den) / _2n4) / den;
 function _splitEndoScalar(k, basis, n) {
   aInRange("scalar", k, _0n6, n);
@@ -5706,7 +5714,7 @@ function ecdsa(Point, hash2, ecdsaOpts = {}) {
   });
 }
 
-// node_modules/@noble/curves/secp256k1.js
+// ../../../../work/main/ui/node_modules/@noble/curves/secp256k1.js
 var secp256k1_CURVE = {
   p: BigInt("0xfffffffffffffffffffffffffffffffffffffffffffffffffffffffefffffc2f"),
   n: BigInt("0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141"),
@@ -5753,7 +5761,7 @@ var Pointk1 = /* @__PURE__ */ weierstrass(secp256k1_CURVE, {
 });
 var secp256k1 = /* @__PURE__ */ ecdsa(Pointk1, sha256);
 
-// node_modules/@noble/hashes/blake2.js
+// ../../../../work/main/ui/node_modules/@noble/hashes/blake2.js
 var swapWordsIfBE = swap32IfBE;
 var _BLAKE2 = class {
   S;
@@ -5856,7 +5864,7 @@ var _BLAKE2 = class {
   }
 };
 
-// node_modules/@noble/hashes/blake3.js
+// ../../../../work/main/ui/node_modules/@noble/hashes/blake3.js
 var B3_Flags = {
   CHUNK_START: 1,
   CHUNK_END: 2,
@@ -6536,7 +6544,7 @@ var takesAway = (recorded, path) => {
 
 // src/proof/package/records.ts
 var VALUE = 21;
-var BODIES = /* @__PURE__ */ new Set([1, 2, 3, 4, 5, 6, 16, 18, VALUE, 23]);
+var BODIES = /* @__PURE__ */ new Set([1, 2, 3, 4, 5, 6, 8, 16, 18, VALUE, 23]);
 var signedOf = (bytes, origin, tags = BODIES) => {
   const body = new Reader(bytes.subarray(0, -64));
   need(bytes.length <= 65535 && body.u8() === 1 && isChainOf(body, origin), "otherLog");
@@ -8358,6 +8366,8 @@ var isNameOf = (file, path) => {
 var usualName = (path) => `data/${path.split("/").map(safeName).join("/")}`;
 
 // src/proof/package/folder.ts
+var UNLOGGED = Infinity;
+var isDeparture = (op) => op === "remove" || op === "rmdir";
 var MARKS = ["foreign", "accepted", "recovered"];
 var markOf = ({ op, cause }) => op === "accept" ? "accepted" : MARKS.find((mark) => mark === cause);
 var MOST_PATH2 = 16383;
@@ -8462,6 +8472,10 @@ var addRows = (all, { excerpt, tables }, trusted) => {
   let lastSecond = 0;
   for (const event of [creation, ...excerpt.events]) {
     const { op, index, origin = index, cause = op, actors } = event;
+    if (index === UNLOGGED) {
+      all.add("moves", 1);
+      continue;
+    }
     const second = secondsOf(event.time);
     const item = () => `${op} ${tables.shown(event.path)}: ${timeCell(second)}`;
     const confirmed = trusted(index)?.time;
@@ -8482,6 +8496,7 @@ var exceptionsOf = (read2, trusted) => {
   const missing = [];
   for (const { path, file, kind, entry } of read2.listed) {
     if (kind === "file" && !file) missing.push(path);
+    if (entry.leaf?.put.index === UNLOGGED) all.list("moved-in", [path]);
     if (!entry.leaf?.mark) continue;
     all.list(entry.leaf.mark, [path]);
     outside.delete(entry.leaf.put.index);
@@ -8574,8 +8589,9 @@ var Excerpt = class {
   created = { index: 0, time: /* @__PURE__ */ new Date(0) };
   dates = [];
   signers = new Signers();
-  /** The last change, or else the creation. */
+  /** The last change, or else the creation. Its index is `UNLOGGED` once something has been moved in. */
   last = null;
+  hasMoves = false;
   statements = /* @__PURE__ */ new Map();
   events = [];
   /** The highest number of a change, and how many were passed over on the way to it. */
@@ -8600,6 +8616,7 @@ var Excerpt = class {
       });
       return;
     }
+    if (line2.startsWith("moved ")) return this.#takeMove(new Reader(base64(line2.slice("moved ".length))));
     const count = entry ? 1 : decimal(skipped ?? "");
     need(/^10*$/.test(count.toString(2)) && this.size % count === 0, "malformed");
     const signed = entry ? signedOf(base64(entry), this.#origin) : null;
@@ -8643,12 +8660,7 @@ ${btoa(charsOf(root))}
       const change = changeOf(body);
       body.end();
       if (change.bucket !== this.#bucket) return;
-      const event = this.#event(signed, change);
-      this.folder.apply(change, event);
-      this.folder.priorsFit &&= change.number > this.highest;
-      this.passedOver += Math.max(0, change.number - this.highest - 1);
-      this.highest = Math.max(this.highest, change.number);
-      this.last = event;
+      this.#apply(change, this.#event(signed, change), this.size);
     } else if (isStatement) {
       const [, name] = /^\xfftime\/([a-z0-9._-]{1,64})\/$/.exec(kind) ?? [];
       need(name && !this.statements.has(key), "badTime");
@@ -8662,6 +8674,24 @@ ${btoa(charsOf(root))}
       this.#event(signed, { op: "note", ...note });
       this.notes.add(numberOf(end));
     }
+  }
+  #takeMove(reader) {
+    const [txid, author, who, time] = [hex(reader.take(32)), reader.take(64), charsOf(reader.take(8)), reader.time()];
+    const change = changeOf(reader);
+    reader.end();
+    need(this.last && change.bucket === this.#bucket && change.path !== "" && change.from === null, "malformed");
+    const event = { ...change, index: UNLOGGED, txid, time, actors: this.#who.get(hex(author) + who) ?? [] };
+    this.events.push(event);
+    this.hasMoves = true;
+    this.#apply(change, event, isDeparture(change.op) ? 0 : UNLOGGED);
+  }
+  /** A witness must confirm the entry `index` to confirm the folder after this change. */
+  #apply(change, event, index) {
+    this.folder.apply(change, event);
+    this.folder.priorsFit &&= change.number > this.highest;
+    this.passedOver += Math.max(0, change.number - this.highest - 1);
+    this.highest = Math.max(this.highest, change.number);
+    this.last = { index: Math.max(this.last?.index ?? 0, index), time: event.time };
   }
   #event({ txid, time, author, who }, said) {
     need(this.last, "malformed");
@@ -8864,6 +8894,8 @@ var Tables = class {
   #auditRow(event) {
     const { op, path, from, before, after, actors } = event;
     const joined = (cell) => actors.some(cell) ? actors.map(cell).join("; ") : "";
+    const isMove = event.index === UNLOGGED;
+    const move = isDeparture(op) ? "move-out" : "move-in";
     const other = from ?? (after?.kind === "link" ? after.target : "");
     return rowOf2(
       [
@@ -8872,7 +8904,7 @@ var Tables = class {
         joined(({ uid }) => String(uid ?? "")),
         textCell(joined(({ program }) => program ?? "")),
         textCell(joined(({ via }) => via)),
-        op,
+        isMove ? move : op,
         pathCell(this.#plain(path)),
         other && pathCell(this.#plain(other)),
         this.#size(after),
@@ -8880,7 +8912,7 @@ var Tables = class {
         this.#excerpt.isOld || event.priorFits ? this.#sha256(before) : "",
         event.cause ?? "",
         textCell(event.note ?? ""),
-        event.txid
+        isMove ? "" : event.txid
       ],
       this.#excerpt.isOld
     );
@@ -9087,6 +9119,7 @@ var readHistory = async (files, tags, contents, step) => {
   const excerpt = await parsed(LOG2, (file) => excerptIn(file, head.origin, bucket, step));
   const { last, signers } = excerpt;
   demand(last, "malformed", LOG2);
+  demand(!excerpt.hasMoves || record.part && signed.isLogged, "malformed", LOG2);
   await files.attempt(
     async () => demand(await parsed(GROWTH, (file) => isBeginning(excerpt, file, head)), "notInLog", LOG2)
   );
@@ -9136,7 +9169,7 @@ var judgeChain = async (read2, evidence, step) => {
   }
   const ofLastChange = (one) => ({ ...one, index: last.index });
   const headsWith = (index) => trusted.flatMap(({ confirmed }) => confirmed.size > index ? ofLastChange(confirmed) : []);
-  const substitutes = read2.isExporterKnown ? headsWith(excerpt.signers.lastNeeded) : [];
+  const substitutes = read2.isExporterKnown && !excerpt.hasMoves ? headsWith(excerpt.signers.lastNeeded) : [];
   const trust = await blaming(
     PROOF,
     "badSignature",
@@ -9185,15 +9218,16 @@ var list2 = (items) => {
   return made;
 };
 var timeOf2 = (date) => utc(secondsOf(date));
-var ofContents = ({ excerpt, listed, record, isComplete }, { verdict, trust }, { p, language }) => {
+var ofContents = ({ excerpt, listed, record, isComplete }, { verdict, trust, exceptions }, { p, language }) => {
   const name = safe(excerpt.name);
   const files = p.files(listed.filter(({ file }) => file).length);
   if (verdict === "untrusted")
     return [warn2(trust.signer === "unchecked" ? p.untrusted : p.unmet), plain(p.claims(name, files))];
-  if (verdict === "partial") return [warn2(p.partial), plain(p.recorded(name, files))];
+  const contents = exceptions.some(({ code }) => code === "moved-in") ? p.asSigned : p.recorded;
+  if (verdict === "partial") return [warn2(p.partial), plain(contents(name, files))];
   return [
-    ok(isComplete ? p.exactly(name, record.change.toLocaleString(language), files) : p.recorded(name, files)),
-    ok(p.tables)
+    ok(isComplete ? p.exactly(name, record.change.toLocaleString(language), files) : contents(name, files)),
+    ok(excerpt.hasMoves ? p.tablesWithMoves : p.tables)
   ];
 };
 var ofSigners2 = ({ excerpt: { signers }, exporter, isLogged }, { trust }, { p }) => {

@@ -311,7 +311,7 @@ test('a machine that is alone repairs a damaged and a missing file', async (t) =
   await page.locator('li', { hasText: 'b.txt' }).waitFor({ state: 'detached' });
   await page.getByRole('link', { name: 'a.txt' }).click();
   await button(page.locator('aside'), 'Repair').click();
-  await says(page, 'The bytes that were there before are saved');
+  await says(page, 'The recorded content is restored');
   await page.locator('pre', { hasText: 'right' }).waitFor();
   assert.equal(node.code('verify', 'case'), 0);
 });
@@ -362,7 +362,7 @@ test('an older folder is invited to keep versions, and its settings and hold are
   assert.deepEqual(await look(page, 'not-kept'), []);
   await page.locator('summary', { hasText: 'More' }).click();
   await button(page, 'Remove from wizefs').click();
-  await says(dialog, /Its versions .* are erased, too/);
+  await says(dialog, /You can restore it with its versions/);
   await says(dialog, 'until its hold is ended');
 
   await go(page, 'versions/case');
@@ -504,7 +504,7 @@ test('one click restores what one program has deleted, and its undo leaves later
 
 test('the settings say what was dropped for room', async (t) => {
   const node = withCase(t);
-  node.run('bucket', 'versions', 'case', '--space', '2M', '--days', '0');
+  node.run('bucket', 'versions', 'case', '--space', '2M', '--days', '0', '--yes');
   for (let save = 0; save < 12; save++) write(node, { 'a.bin': noise(200_000 + save) });
   await says(await visit(node, 'versions/case'), /Old versions dropped: [1-9]/);
 });

@@ -47,6 +47,9 @@ impl Node {
     ) -> Result<api::Created> {
         let kind = request.kind.unwrap_or_else(|| BucketKind::of_name(&request.origin));
         Excluder::of(self, &request.origin).expect_possible(kind, &request.exclude)?;
+        if let Some(file) = request.recovery.as_deref().filter(|_| Rescue::of_request(request).is_none()) {
+            crate::offsite::apart::check_recovery_place(&self.root, file, None)?;
+        }
         let _running = self.imports.begin(&request.origin);
         let is_new_copy = request.passphrase.is_some() && !self.registry.lock().contains(&request.origin);
         // This reads every folder, so it comes before the lock.
@@ -112,7 +115,7 @@ impl Node {
         let error = Error::new(Kind::BucketExists, format!("the bucket {} exists already", request.origin));
         Err(error.hint(match in_place::is_possible(&conf) && !conf.originpath.exists() {
             true => format!("choose another name{}", super::identity::if_moved(&conf)),
-            false => format!("choose another name, or delete it first: wizefs delete {}", request.origin),
+            false => "choose another name".to_owned(),
         }))
     }
 
@@ -134,6 +137,11 @@ impl Node {
             .into_iter()
             .flatten()
             .try_for_each(|path| text_of(path).map(drop))?;
+        let copies = match (request.copies, &request.passfile) {
+            (Some(2..), Some(_)) => return Err(super::conf::archive_stays_home(name).without_hint()),
+            (None, Some(_)) => Some(1),
+            (copies, _) => copies,
+        };
         self.registry.lock().make_state_dir(name)?;
         if adopts {
             Guard::release_at(self, &backing);
@@ -148,7 +156,7 @@ impl Node {
         // Do not hold the registry's lock here. If the mempool is full, this waits for the sealer, which reads the registry.
         let id = Cluster::of(self).claim_name(name, || {
             let id = self.register_on_ledger(name, kind, key.is_some())?;
-            request.copies.map_or(Ok(id), |copies| Copies::of(self).state_copies(id, copies).map(|()| id))
+            copies.map_or(Ok(id), |copies| Copies::of(self).state_copies(id, copies).map(|()| id))
         })?;
         conf.id = id.to_string();
         Versions::of(self).create(&conf, request.versions)?;
@@ -171,6 +179,10 @@ impl Node {
         if let Some(known) = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? {
             if let Some(other) = Cluster::of(self).other_node(&known.record.owner) {
                 return Err(membership::taken(name, &other));
+            }
+            if self.uses_folder_of(&known) {
+                let error = Error::new(Kind::BucketExists, format!("the bucket {name} is being undeleted"));
+                return Err(error.hint("see node.log, and restart the node"));
             }
             if (known.record.kind == wizefs_ledger::BucketKind::Sealed) == is_encrypted {
                 return Ok(known.id);

@@ -141,6 +141,7 @@ impl<'a> Job<'a> {
     }
 
     fn tend_in_order(&self, effort: Effort) -> Result<()> {
+        self.keep_for_backup()?;
         if self.repository.settings().mode != VersionsMode::Off {
             // The next job notes it again, and an erasure must also work on a full disk.
             drop(self.repository.note_date());
@@ -158,8 +159,8 @@ impl<'a> Job<'a> {
         if settings.mode == VersionsMode::Present && effort != Effort::Background && self.has_droppable()? {
             self.erase_replaced()?;
         }
+        self.repository.is_closed.store(self.bucket.record.closed, Ordering::Release);
         if self.bucket.record.closed {
-            self.repository.is_closed.store(true, Ordering::Release);
             return Ok(());
         }
         self.make_room(effort)?;

@@ -6,9 +6,8 @@ use super::outflow::Outflow;
 use super::replica::{self, Content, Leaving, Replica, Sent};
 use super::rows::{self, Index};
 use super::sender::{Intake, Sender};
-use super::settings::{Settings, Source};
+use super::settings::Source;
 use super::store_sweep::{Consent, Course, course, notice_of};
-use super::tally::Tally;
 use super::{Archives, Protection, Versions};
 use crate::api::{self, VersionsMode, now_us};
 use crate::clock::{DAY, age};
@@ -43,9 +42,15 @@ impl<'n> Versions<'n> {
 
     /// Whether this machine has the versions of a bucket. Otherwise a store may have their only copy.
     pub(crate) fn has_versions(&self, id: &BucketId) -> bool {
+        let id = self.bucket_of_packs(id);
+        let has_folder = !matches!(self.folder().join(id.to_string()).try_exists(), Ok(false));
+        !self.is_erased(&id) && (has_folder || self.all().contains(&id))
+    }
+
+    /// The bucket to which the packs with this id belong. Those of its archive have another id.
+    pub(super) fn bucket_of_packs(&self, id: &BucketId) -> BucketId {
         let is_archive = self.node.ledger.bucket(id).is_ok_and(|bucket| bucket.is_none());
-        let id = if is_archive { Archives::packs_id(id) } else { *id };
-        !matches!(self.folder().join(id.to_string()).try_exists(), Ok(false)) || self.all().contains(&id)
+        if is_archive { Archives::packs_id(id) } else { *id }
     }
 
     /// Whether contents should be sent early, because a bucket may soon have to drop them.
@@ -65,8 +70,7 @@ impl<'n> Versions<'n> {
             let (_turn, old) = (repository.turn(), repository.settings());
             let is_off = old.mode == VersionsMode::Off && !matches!(old.source, Source::Damaged(_));
             if is_off && Archives::of(self.node).protected(&name).is_none() {
-                repository.reset_tally(&Tally::beginning_at(self.node.ledger.size()))?;
-                repository.save_settings(Settings { mode: VersionsMode::Present, ..old })?;
+                repository.keep_present()?;
                 self.changed(&repository.id);
                 changed.push(name);
             }
@@ -243,7 +247,7 @@ impl Remote<'_> {
                         counting.count()?;
                     }
                 }
-                replica.packs.set_short_packs(job.repository.settings().mode == VersionsMode::Present);
+                replica.packs.set_short_packs(job.has_letters());
                 replica.mark_as_begun()?;
                 Sender::run(Intake::new(job, replica, outflow), keep)
             });
@@ -349,18 +353,16 @@ impl Remote<'_> {
         }
     }
 
-    /// For each bucket: the erased contents under a notice, or else the replaced ones of the mode `present`.
-    pub(crate) fn leaving(&self, are_erased: bool) -> Result<Vec<(BucketId, Leaving)>> {
+    /// For each bucket: the erased contents under a notice.
+    pub(crate) fn leaving(&self) -> Result<Vec<(BucketId, Leaving)>> {
         let mut found = Vec::new();
         for id in self.all()?.into_keys() {
             let sent = self.replica(&id)?.sent();
-            // The days of a deleted bucket begin when its notice is over.
-            let days = if self.versions.has_versions(&id) { 0 } else { DAYS };
+            // The wait of versions that this machine has lost begins when their notice is over.
+            let days = if self.versions.has_versions(&id) || self.versions.is_erased(&id) { 0 } else { DAYS };
             let erased = sent.notice.filter(|notice| notice.bytes > 0);
             let erased = erased.map(|notice| Leaving { until_us: days_after(notice.until_us, days), ..notice });
-
-            let leaving = if are_erased { erased } else { sent.replaced };
-            found.extend(leaving.map(|leaving| (id, leaving)));
+            found.extend(erased.map(|leaving| (id, leaving)));
         }
         Ok(found)
     }
@@ -425,16 +427,15 @@ impl Remote<'_> {
         self.with_job(id, &stop, |job, replica| job.retrieve_last_manifest(replica)).map(drop)
     }
 
-    /// Bring all versions to this machine that only the store has. None of them is dropped while the result lives.
+    /// Bring the versions to this machine that only the store has, in all buckets that keep versions here. None of them is dropped while
+    /// the result lives.
     pub(crate) fn retrieve_all(&self, stop: &Stop) -> Result<Vec<Protection>> {
         let mut protections = Vec::new();
-        for id in self.versions.all() {
+        for id in self.versions.all().into_iter().filter(|id| self.versions.mode(id) == VersionsMode::On) {
             self.with_job(&id, stop, |job, replica| {
                 protections.push(self.versions.protect(&id));
                 job.retrieve(replica, &job.versions_only_in(replica)?)?;
-                if job.repository.settings().mode == VersionsMode::On {
-                    job.retrieve_only_manifests(replica)?;
-                }
+                job.retrieve_only_manifests(replica)?;
                 match job.versions_only_in(replica)?.is_empty() {
                     true => Ok(()),
                     false => Err(Error::new(Kind::Busy, "some were dropped again meanwhile")),

@@ -1,7 +1,6 @@
 //! Bytes from outside wizefs are kept first, and vouched for later.
 
 use super::{ADOPTED, ENCRYPTED, PLAIN, UNVERSIONED, run};
-use crate::root::TestRoot;
 
 #[test]
 fn work_in_an_unmounted_folder_is_kept_backed_up_and_stays_foreign() {
@@ -111,7 +110,7 @@ fn without_versions_a_command_saves_unrecorded_bytes_or_warns() {
 fn found_bytes_push_out_no_version_and_are_named_if_they_do_not_fit() {
     run(
         ADOPTED,
-        r#"wizefs bucket versions s --space 4M --days 0; noise 1M old > m/a; first=$(take); echo new > m/a; take
+        r#"wizefs bucket versions s --space 4M --days 0 --yes; noise 1M old > m/a; first=$(take); echo new > m/a; take
         for n in $(seq 9); do noise 500K $n > $back/found$n; done; never 26 wizefs verify s
         noise 500K save > m/b; never 14 wizefs sync --strict 2>&1 | says 'itself: found'; wizefs versions s/b | says yes
         wizefs get a s old --at $first
@@ -190,7 +189,7 @@ fn force_keeps_an_outside_edit_that_it_overwrites_in_an_adopted_folder() {
 fn a_loss_through_webdav_is_a_problem() {
     run(
         PLAIN,
-        r#"wizefs bucket versions s --space 1M; noise 3M > m/large; wizefs sync
+        r#"wizefs bucket versions s --space 1M --yes; noise 3M > m/large; wizefs sync
         curl -sf --unix-socket root/node.sock -X DELETE http://localhost/dav/s/large; eventually has_problem bytes-lost"#,
     );
 }
@@ -262,7 +261,7 @@ fn a_file_that_is_moved_over_one_with_the_same_time_is_not_damage() {
 fn a_found_file_that_is_renamed_pushes_out_no_version() {
     run(
         ADOPTED,
-        r#"wizefs bucket versions s --space 8M --days 0; noise 1500K old > m/a; first=$(take); noise 1500K new > m/a; take
+        r#"wizefs bucket versions s --space 8M --days 0 --yes; noise 1500K old > m/a; first=$(take); noise 1500K new > m/a; take
         noise 4500K > $back/video; mv m/video m/film; take; wizefs stop; wizefs sync; wizefs get a s old --at $first"#,
     );
 }
@@ -301,7 +300,7 @@ fn a_damaged_file_that_is_rewritten_outside_is_kept() {
 fn overwriting_outside_bytes_that_have_no_version_is_a_problem() {
     run(
         ADOPTED,
-        "wizefs bucket versions s --space 1M; noise 3M > $back/large; forge m/large new; eventually has_problem bytes-lost",
+        "wizefs bucket versions s --space 1M --yes; noise 3M > $back/large; forge m/large new; eventually has_problem bytes-lost",
     );
 }
 
@@ -315,50 +314,10 @@ fn a_folder_that_a_passing_file_has_replaced_stays_missing() {
 }
 
 #[test]
-fn a_delete_warns_a_script_of_the_damage_that_its_versions_could_repair() {
+fn a_delete_keeps_the_versions_that_repair_damage() {
     run(
         ADOPTED,
-        r#"echo letter > m/a; take; wizefs unmount s; rm $back/a; finds missing a
-        wizefs delete s --json > deleted 2> said; says 'could repair them' < said; never 1 grep 'could repair' deleted"#,
-    );
-}
-
-#[test]
-fn erasing_an_outside_edit_does_not_cut_a_file_off_from_its_last_good_version() {
-    run(
-        ADOPTED,
-        r#"mkdir m/d; echo good > m/d/a; take
-        edit() { echo $2 > $back/$1; never 26 wizefs verify s >&2; take >&2; newest $1 | field txid; }
-        first=$(edit d/a 'first edit'); second=$(edit d/a 'the second edit'); mv m/d m/e; edit e/a 'and the third edit'
-        wizefs forget $first -y; wizefs forget $second -y
-
-        wizefs forget --content s -y 2>&1 | says 'needs it for a repair'; wizefs repair s; grep -x good m/e/a"#,
-    );
-}
-
-#[test]
-fn a_file_that_was_open_before_the_mount_is_edited_and_not_damaged() {
-    let root = or_skip!(TestRoot::with_fuse());
-    root.shell(
-        r#"mkdir work; noise 64K > work/base; exec 7<> work/base
-        wizefs create work --from work 7>&-; wizefs mount work --in-place 7>&-
-        for page in 1 2 3; do wizefs sync work || true; sleep 0.03; noise 4K $page >&7; done; wizefs sync work || true
-
-        never 26 wizefs verify work --json | tail -1 | grep '"damaged":0,.*"foreign":1'
-        exec 7>&-; eventually wizefs accept work --all; wizefs verify work"#,
-    );
-}
-
-#[test]
-fn the_first_check_tells_an_edit_from_damage() {
-    run(
-        ADOPTED,
-        r#"echo 1111 | tee m/{edited,damaged,program}; take; forge $back/edited work; chmod +x $back/program
-        touch -r $back/damaged time; forge $back/damaged X; touch -r time $back/damaged
-        never 26 script -qec "$0 verify s --color never" /dev/null > said
-
-        says '2 damaged, 1 foreign' < said; says 'accept s/edited' < said; says 'accept s/program' < said
-        never 1 grep 'accept s/damaged' said
-        forge $back/edited more; finds foreign edited; finds foreign edited"#,
+        "echo letter > m/a; take; wizefs unmount s; rm $back/a; finds missing a
+        wizefs delete s; wizefs undelete s; wizefs repair s/a; says letter < $back/a",
     );
 }

@@ -142,7 +142,7 @@ fn tokens_that_are_repaired_after_the_migration_are_converted() {
 #[test]
 fn the_old_releases_refuse_a_new_directory_also_after_its_list_of_buckets_was_removed() {
     let root = TestRoot::new();
-    root.run("status").expect(0);
+    root.run("create docs").expect(0);
     assert!(bars_old_releases(&root));
 
     fs::remove_file(root.path("wizedb.conf")).unwrap();

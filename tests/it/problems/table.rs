@@ -187,16 +187,16 @@ rows! {
         },
         repair: "advises 'continues by itself'; rm failing",
     }
-    old_token {
-        code: "token-without-role",
+    token_of_an_account_without_permission {
+        code: "token-cannot-write",
         subject: "scanner",
-        cause: "wizefs user add scanner",
-        repair: "follow 'wizefs user set [^(]*'",
-    }
-    old_root_without_users {
-        code: "ports-open",
-        cause: "rm root/users",
-        repair: "follow 'wizefs doctor --fix'",
+        cause: "
+            account=$(id -un | sed s/^root$/nobody/)
+            wizefs create scans
+            chmod 555 root/buckets/scans/data
+            wizefs user add scanner --role write --bucket scans --as $account 2> said
+            grep 'cannot write to scans' said",
+        repair: "advises setfacl; chmod 777 root/buckets/scans/data",
     }
     damaged_offsite_settings {
         code: "unreadable",
@@ -260,7 +260,7 @@ rows! {
         code: "not-recording",
         subject: "usb",
         prepare: needs_fuse,
-        cause: "adopt",
+        cause: "adopt; chmod go= disk/usb",
         repair: "follow 'wizefs mount [^(]*'",
     }
     unreadable_new_file {
@@ -337,20 +337,20 @@ rows! {
     no_space_for_versions {
         code: "versions-missing",
         subject: "docs",
-        cause: "wizefs bucket versions docs --space 1M; noise 3M > big; wizefs put big docs",
+        cause: "wizefs bucket versions docs --space 1M --yes; noise 3M > big; wizefs put big docs",
         repair: "follow 'wizefs bucket versions docs --space auto'",
     }
     old_versions_dropped {
         code: "versions-dropped",
         subject: "docs",
-        cause: "wizefs bucket versions docs --space 2M --days 0; for n in $(seq 12); do noise 200K $n > f; wizefs put f docs; done",
+        cause: "wizefs bucket versions docs --space 2M --days 0 --yes; for n in $(seq 12); do noise 200K $n > f; wizefs put f docs; done",
         repair: "acknowledge",
     }
     outside_file_without_room_for_a_version {
         code: "bytes-lost",
         subject: "docs",
         prepare: needs_fuse,
-        cause: "wizefs bucket versions docs --space 1M; noise 3M > root/buckets/docs/data/big; wizefs mount docs; rm root/mnt/docs/big",
+        cause: "wizefs bucket versions docs --space 1M --yes; noise 3M > root/buckets/docs/data/big; wizefs mount docs; rm root/mnt/docs/big",
         repair: "advises 'check these files'; acknowledge",
     }
     rotten_old_version {
@@ -361,9 +361,9 @@ rows! {
             rot $pack 500000; pass_days 31; wizefs node",
         repair: "advises 'check the disk'; acknowledge",
     }
-    old_root_without_checks {
+    checks_turned_off {
         code: "checks-off",
-        cause: "wizefs stop; rm root/node.conf; wizefs node",
+        cause: "wizefs verify --every 0",
         repair: "follow 'wizefs verify --every 30'",
     }
     bucket_that_stays_locked {
@@ -412,10 +412,17 @@ rows! {
             echo write 0 > failing; wizefs put a docs/b; pass_days 1",
         repair: "rm failing; follow 'wizefs sync --offsite'",
     }
-    bucket_without_versions {
+    file_that_is_gone_before_its_upload {
         code: "backup-incomplete",
-        cause: "add_store; wizefs create scratch --versions off; wizefs put a scratch",
-        repair: "wizefs bucket versions scratch on; follow 'wizefs sync --offsite'",
+        cause: "wizefs create scratch --versions off; echo lost > b; wizefs put b scratch; rm root/buckets/scratch/data/b
+            wizefs offsite add store --recovery rescue; never 14 wizefs sync --offsite",
+        repair: "wizefs repair scratch/b --from b; follow 'wizefs sync --offsite'",
+    }
+    recovery_file_that_was_never_saved {
+        code: "backup-without-recovery",
+        cause: r#"curl -fsS --unix-socket root/node.sock -X PUT --json "{\"store\":\"$PWD/store\"}" http://localhost/v1/offsite > /dev/null
+            wizefs sync --offsite; wizefs stop; wizefs node; pass_seconds 601"#,
+        repair: "follow 'wizefs offsite add .*'; grep AGE-SECRET-KEY FILE",
     }
     erasure_that_a_disk_has_missed {
         code: "backup-erasing",

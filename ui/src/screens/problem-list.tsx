@@ -20,9 +20,9 @@ const placeOf = ({ code, area, subject }: NodeProblem): string | null => {
   if (area === 'versions' || code === 'files-excluded') return link('versions', subject);
   if (area === 'buckets') return link('folders');
   if (area === 'witness') return WITNESSES;
-  if (code === 'token-without-role') return link('settings');
   if (area === 'mail') return link('messages');
   if (area === 'offsite') return link('backup');
+  if (code === 'token-cannot-write') return link('settings');
   return ['cluster', 'shard'].includes(area) ? link('computers') : null;
 };
 

@@ -12,6 +12,7 @@ import { wanted, work } from '../past.ts';
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
 import { care } from '../texts/care.ts';
+import { saveRecovery } from './offsite-add.tsx';
 import { connect } from './recording.tsx';
 import { WITNESSES } from './witnesses.tsx';
 
@@ -65,11 +66,8 @@ const carryOut = (action: RemedyAction): Promise<unknown> => {
       return all(`${folder}/versions`, { method: 'PUT', json: { mode: 'on' } });
     case 'fix':
       return post('/v1/doctor/fix');
-    case 'set-role':
-      return ask(`/v1/users/${encodeURIComponent(action.user)}/permissions`, {
-        method: 'PUT',
-        json: { role: 'write' },
-      });
+    case 'save-recovery':
+      return saveRecovery();
     case 'back-up':
       return all('/v1/offsite/sync?list=true', { method: 'POST' });
     case 'check-backup':
@@ -120,7 +118,6 @@ const restore = async ({ bucket, at, by }: Of<'restore'>): Promise<void> => {
 
 const subjectOf = (action: RemedyAction): string => {
   if ('bucket' in action) return labelOf(action.bucket);
-  if ('user' in action) return safe(action.user);
   return 'days' in action ? number(action.days) : '';
 };
 

@@ -9,8 +9,8 @@ export const advice: typeof en.advice = {
   'clock-wrong': 'Stellen Sie die Uhr richtig, am besten mit automatischer Zeitsynchronisation.',
   'keys-exposed': 'Schließen Sie die Schlüssel für andere Benutzer.',
   'keys-damaged': 'Stellen Sie den Schlüssel aus einer Sicherung wieder her, bevor Sie wizefs neu starten.',
-  'token-without-role': 'Geben Sie dem Token eine Rolle.',
-  'ports-open': 'Schließen Sie die Ports für andere Benutzer.',
+  'token-cannot-write':
+    'Erlauben Sie seinem Konto das Schreiben im Ordner, oder geben Sie dem Token ein anderes Konto.',
   unreadable: 'Weitere Probleme bleiben dadurch unerkannt. Prüfen Sie die Datei, die in den Details steht.',
   'task-failed': 'wizefs versucht es weiter. Die Ursache steht in den Details.',
   'unclean-stop': 'Prüfen Sie Ihre Ordner. Die Meldung endet nach einem Tag.',
@@ -46,6 +46,7 @@ export const advice: typeof en.advice = {
   'backup-locked': 'Prüfen Sie die Löschrechte und die Aufbewahrungssperre des Sicherungsziels.',
   'backup-erasing':
     'Wenn niemand diese Löschung angeordnet hat, sperren Sie den Ordner unter Versionen gegen Löschen, und holen Sie die Dateien zurück.',
+  'backup-without-recovery': 'Speichern Sie sie jetzt. Ohne sie lässt sich nichts aus der Sicherung wiederherstellen.',
   'backup-unchecked': 'Schließen Sie die Sicherung an, und testen Sie sie.',
   'witness-failed': 'Prüfen Sie die Verbindung, und fragen Sie den Zeugen erneut.',
   'witness-conflict': 'Bewahren Sie den Beleg auf, und fragen Sie den Besitzer des anderen Computers.',
@@ -83,15 +84,12 @@ export const actions: typeof en.actions = {
     'Ab jetzt bewahrt wizefs die alten Inhalte von {} auf. Das braucht Platz.',
   ],
   'set-versions': ['Versionierung einstellen'],
-  fix: [
-    'Schließen für andere',
-    'Andere Benutzer dieses Computers können die Schlüssel nicht mehr lesen. Ab dem nächsten Start von wizefs können sie auch die Ports nicht mehr benutzen.',
-  ],
-  'set-role': [
-    'Auf Schreiben beschränken',
-    'Das Token von {} kann dann Dateien lesen und ändern, aber keine Versionen mehr löschen und keine Einstellungen ändern.',
-  ],
+  fix: ['Schließen für andere', 'Andere Benutzer dieses Computers können die Schlüssel nicht mehr lesen.'],
   'add-backup': ['Sicherung einrichten'],
+  'save-recovery': [
+    'Wiederherstellungsdatei speichern',
+    'Sie öffnet alle Ihre Sicherungen. Bewahren Sie sie getrennt von diesem Computer und von den Sicherungen auf.',
+  ],
   'back-up': ['Jetzt sichern', 'wizefs sendet alles, was den angeschlossenen Sicherungen fehlt.'],
   'check-backup': [
     'Sicherung testen',

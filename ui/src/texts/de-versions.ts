@@ -152,7 +152,8 @@ export const keeping: typeof en.keeping = {
     present: 'Das löscht alle früheren Inhalte des Ordners auf diesem Computer, auch die von gelöschten Dateien.',
     off: 'Das löscht alle Versionen des Ordners auf diesem Computer. Beschädigte Dateien lassen sich dann nicht mehr daraus reparieren.',
   },
-  eraseText: 'Das lässt sich nicht rückgängig machen. Ihre aktuellen Dateien und der Verlauf bleiben.',
+  eraseText:
+    'Das lässt sich nicht rückgängig machen. Ihre aktuellen Dateien, der Verlauf und Ihre Sicherungen bleiben, wie sie sind.',
   lower: 'Die Grenzen senken',
   hold: 'Löschsperre',
   holdText:
@@ -166,8 +167,6 @@ export const keeping: typeof en.keeping = {
   endHold: 'Löschsperre beenden',
   endHoldText: 'Von da an können Versionen wieder verworfen und gelöscht werden.',
   heldStays: 'Der Ordner lässt sich erst entfernen, wenn seine Löschsperre unter Versionierung beendet ist.',
-  goToo: (size) =>
-    `Auch seine Versionen (${size}) werden gelöscht. Aus ihnen lässt sich dann nichts mehr wiederherstellen.`,
   fileStays: (days) =>
     `Unter Gelöschte Dateien können Sie sie mindestens ${days} ${one(days, 'Tag', 'Tage')} lang wiederherstellen.`,
   fileIsLost:

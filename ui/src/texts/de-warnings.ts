@@ -70,6 +70,8 @@ export const warnings: typeof en.warnings = {
     'Inhalte bleiben im Papierkorb oder in Sicherungsdateien. Löschen Sie diese, und wiederholen Sie den Vorgang.',
   'stays-in-deleted-folder':
     'Versionen eines gelöschten Ordners gleichen Namens bleiben. Benennen Sie den jetzigen Ordner kurz um, und wiederholen Sie den Vorgang.',
+  'stays-in-deleted-bucket':
+    'Ein entfernter Ordner {bucket} wird noch mit seinen Dateien aufbewahrt. Löschen Sie ihn unter Entfernte Ordner.',
   'stays-in-moved-file': 'Versionen verschobener Dateien bleiben, etwa die von {path}.',
   'stays-in-other-file': 'Der Inhalt bleibt, weil auch {path} ihn hat.',
   'stays-in-frozen-copy':
@@ -95,6 +97,7 @@ export const warnings: typeof en.warnings = {
     'Dieser Dienst lässt Überschreiben zu. Zwei Computer, die gleichzeitig schreiben, bemerken das vielleicht nicht.',
   'store-on-same-disk':
     'Die Sicherung liegt auf derselben Festplatte wie Ihre Dateien, im Arbeitsspeicher oder in einem Container. Sie ginge mit ihnen verloren.',
+  'backup-needs-current': '{bucket} bewahrt die aktuellen Versionen weiter auf, weil die Sicherung sie braucht.',
   'store-moved': 'Frühere Wiederherstellungsdateien nennen die alte Adresse der Sicherung.',
   'store-copy-lacks':
     'Dieser Kopie der Sicherung fehlen {bytes} an Versionen und gelöschten Dateien, die nicht auf diesem Computer sind.',
@@ -125,8 +128,6 @@ export const warnings: typeof en.warnings = {
   'package-without-trash': 'Die Inhalte des Papierkorbs fehlen.',
   'package-without-journal':
     'Neben dieser Datenbank liegt ein Journal. Exportieren Sie ihren Ordner, um alle Transaktionen aufzunehmen.',
-  'package-names-other-paths':
-    'Das Paket nennt auch diese Pfade außerhalb dieses Ordners, mit ihren Notizen. Lesen Sie audit.csv, bevor Sie es weitergeben.',
   'package-not-stamped': 'Kein Zeitstempeldienst hat das Paket selbst gestempelt.',
   'package-not-logged':
     'Die anderen Computer haben diesen Export nicht aufgezeichnet, daher signiert ihn dieser allein.',

@@ -10,8 +10,7 @@ export const advice = {
   'clock-wrong': 'Set the clock, best by turning on automatic time.',
   'keys-exposed': 'Close the keys to other users.',
   'keys-damaged': 'Restore the key from a backup before wizefs is restarted.',
-  'token-without-role': 'Give the token a role.',
-  'ports-open': 'Close the ports to other users.',
+  'token-cannot-write': 'Let its account write to the folder, or give the token another account.',
   unreadable: 'Other problems may stay unnoticed. Check the file that is named above.',
   'task-failed': 'wizefs keeps trying. Remove the cause that is named above.',
   'unclean-stop': 'Check your folders. This ends after a day.',
@@ -43,6 +42,7 @@ export const advice = {
   'backup-locked': 'Check the permission to delete, and the retention lock of the destination.',
   'backup-erasing':
     'If nobody has ordered this erasure, put the folder under a hold, and get the files back from that backup.',
+  'backup-without-recovery': 'Save it now. Nobody can restore from the backup without it.',
   'backup-unchecked': 'Connect the backup, and test it.',
   'witness-failed': 'Check the network, and ask the witness again.',
   'witness-conflict': 'Keep the evidence, and ask the owner of the other computer whether it was restored.',
@@ -78,15 +78,9 @@ export const actions: Record<RemedyAction['do'], [string, string?]> = {
   sync: ['Take a snapshot', 'wizefs records all changes of {}, and takes a new snapshot.'],
   'keep-versions': ['Keep versions', 'From now on, wizefs keeps the old contents of {}. That takes space.'],
   'set-versions': ['Version settings'],
-  fix: [
-    'Close them',
-    'Other users of this computer can no longer read the keys. From the next start of wizefs on, they cannot use its ports either.',
-  ],
-  'set-role': [
-    'Limit it to writing',
-    'The token of {} can then read and change files, and can no longer erase history or change settings.',
-  ],
+  fix: ['Close them', 'Other users of this computer can no longer read the keys.'],
   'add-backup': ['Set up backup'],
+  'save-recovery': ['Save recovery file', 'It opens all your backups. Keep it away from this computer and from them.'],
   'back-up': ['Back up now', 'wizefs sends everything that the connected backups lack.'],
   'check-backup': [
     'Test backup',

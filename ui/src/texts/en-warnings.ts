@@ -60,6 +60,7 @@ export const warnings = {
   'stays-in-trash': 'Contents stay in the trash or in backup files. Delete those, and erase again.',
   'stays-in-deleted-folder':
     'Versions of a deleted folder of the same name stay. To erase them, rename the present folder for a moment, and erase again.',
+  'stays-in-deleted-bucket': 'A removed folder {bucket} is still kept with its files. Erase it under Removed folders.',
   'stays-in-moved-file': 'Versions of files that were moved away stay, such as those of {path}.',
   'stays-in-other-file': 'The content stays, because {path} has it too.',
   'stays-in-frozen-copy':
@@ -83,6 +84,7 @@ export const warnings = {
     'This service lets objects be overwritten, so two computers that write at once may not notice it.',
   'store-on-same-disk':
     'The backup is on the same disk as your files, in memory, or inside a container. It would be lost with them.',
+  'backup-needs-current': '{bucket} still keeps its current versions, because the backup needs them.',
   'store-moved': 'Earlier recovery files name the old address of the backup.',
   'store-copy-lacks':
     'This copy of the backup lacks {bytes} of versions and deleted files that are not on this computer.',
@@ -107,8 +109,6 @@ export const warnings = {
   'package-not-from-home': 'This folder is changed on {home}. Export it there to include its newest changes.',
   'package-without-trash': 'The contents of the trash are left out.',
   'package-without-journal': 'This database has a journal beside it. Export its folder, to include all transactions.',
-  'package-names-other-paths':
-    'The package also names these paths outside this folder, with their notes. Read its audit.csv before you share it.',
   'package-not-stamped': 'No authority has stamped the package itself.',
   'package-not-logged': 'The other computers have not recorded this export, so this one alone signs it.',
   'package-undersigned': 'Too few witnesses or computers have signed this package. Export it again when they are back.',
