@@ -65,8 +65,9 @@ fn a_missing_file_comes_back_and_a_check_stores_no_damaged_byte() {
     let damage = random(3, 100_000);
     fs::write(root.path("buckets/docs/data/a"), &damage).unwrap();
     root.run("verify docs --versions").expect(26);
-    root.run("repair docs").expect(0);
     assert_eq!(files_with(&root, "versions", &damage), "");
+    root.run("repair docs").expect(0);
+    assert_ne!(files_with(&root, "versions", &damage), "", "what a repair replaces is a version");
     for (path, version) in ["a", "d/b"].into_iter().zip(versions) {
         assert!(fs::read(root.path("buckets/docs/data").join(path)).unwrap() == version.content);
     }
