@@ -85,6 +85,10 @@ fn campaign_an_erasure_that_is_killed_at_any_step_has_not_begun_or_is_finished_b
                     ran.code == 137 && finished_later == 0 && secret.get(&root) == 0,
                     "{line}, step {step}: {ran:?}"
                 );
+                if line == ERASE_BUCKET {
+                    // Each bucket that is still kept would add steps.
+                    root.run(&filled(line, &bucket, &secret)).expect(0);
+                }
             }
             if was_erased {
                 break;
