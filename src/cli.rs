@@ -157,7 +157,7 @@ pub enum Command {
     Search(cmd::search::Args),
     /// Export a folder with its history and proofs, for an auditor
     Export(cmd::export::Args),
-    /// Set a bucket's versions, copies, readers, hold or passphrase; undelete or erase it
+    /// Change a bucket's settings, or undelete or erase it
     Bucket(cmd::bucket::Args),
     /// Check the structure and mount state of a bucket
     Check(cmd::check::Args),

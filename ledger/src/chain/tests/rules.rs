@@ -267,19 +267,19 @@ fn an_undeletion_needs_rules_5_the_owner_and_a_free_name() {
         let statement = Statement::UndeleteBucket { bucket, name: Label::new(name).unwrap() };
         state(ledger, &wallet(author), statement).map_err(|error| error.to_string())
     };
-    assert!(undelete(1, "old").unwrap_err().contains("rules 5"));
+    assert!(undelete(1, "back").unwrap_err().contains("rules 5"));
 
     raise(&cluster);
     cluster.settle();
-    assert!(undelete(2, "old").unwrap_err().contains("another wallet"));
+    assert!(undelete(2, "back").unwrap_err().contains("another wallet"));
     assert!(undelete(1, "docs").unwrap_err().contains("already exists"));
     assert!(!ledger.has_undeletions().unwrap());
-    undelete(1, "old").unwrap();
+    undelete(1, "back").unwrap();
     assert!(undelete(1, "again").unwrap_err().contains("no deleted bucket"));
     cluster.settle();
 
     let follower = cluster.ledger(2);
-    let [lifetime] = follower.buckets_ever_named("old").unwrap()[..] else { panic!("one bucket is called old") };
+    let [lifetime] = follower.buckets_ever_named("back").unwrap()[..] else { panic!("one bucket is called back") };
     let [absence] = &follower.absences(&bucket).unwrap()[..] else { panic!("it was deleted once") };
     assert_eq!((lifetime.id, lifetime.deleted, lifetime.opened), (bucket, None, absence.end));
     assert!(lifetime.created < absence.start && absence.start < absence.end);
