@@ -103,13 +103,13 @@ fn uploads_belong_to_their_account_and_follow_the_default_acl_as_root() {
     }
     let root = or_skip!(TestRoot::with_fuse());
     let rest = Service::start(root);
-    let scanner = user(&rest.root, "scanner --role write --as daemon");
 
     for (bucket, flags) in [("plain", ""), ("safe", "--encrypt --passfile pass")] {
         rest.root.shell(&format!(
             "echo 'a long passphrase' > pass; wizefs create {bucket} {flags} --mount; cd root/mnt/{bucket}
             chown daemon .; install -d -o daemon -g 61001 -m 2770 inbox; setfacl -d -m g::rwx,o::- inbox"
         ));
+        let scanner = user(&rest.root, &format!("{bucket}-scanner --role write --bucket {bucket} --as daemon"));
         assert_eq!(rest.ask("PUT", &format!("/dav/{bucket}/top"), &scanner, "x").0, 201);
         assert_eq!(rest.ask("MKCOL", &format!("/dav/{bucket}/inbox/made"), &scanner, "").0, 201);
         assert_eq!(rest.ask("PUT", &format!("/v1/buckets/{bucket}/files/inbox/implied/scan"), &scanner, "x").0, 200);

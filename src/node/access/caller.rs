@@ -1,5 +1,6 @@
 //! [`Caller`]: the client of a request, or the node itself. There is none by default.
 
+use super::reach::can_reach;
 use crate::api::{Actor, BucketIds, Permissions, User, UserRole};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -207,7 +208,8 @@ impl Caller {
     fn covers(&self, node: &Node, bucket: Option<&BucketName>) -> bool {
         let Some(name) = bucket else { return self.buckets().is_empty() };
         if self.buckets().is_empty() {
-            return !node.is_mail(name);
+            let is_reachable = |who: Option<&Credentials>| who.is_none_or(|who| can_reach(node, who, name));
+            return !node.is_mail(name) && self.credentials().is_ok_and(is_reachable);
         }
         let id = self.token().and_then(|token| token.bucket_ids.get(name));
         self.buckets().contains(name) && id.is_none_or(|id| is_named(node, id, name))
@@ -259,7 +261,11 @@ impl Caller {
             (_, Some(_)) => " for this bucket",
             (_, None) => " for all buckets",
         };
+        let depends_on_place = self.has_account() && self.buckets().is_empty() && bucket.is_some();
         let hint = match self.token() {
+            _ if depends_on_place && self.has_role_for(node, need, None) => {
+                "an account gets only the buckets whose folder or mount it can reach, and those that its access token names with --bucket"
+            }
             Some(_) => "the owner of the node can change that with wizefs user set",
             None => "the owner of the node can make an access token with wizefs user add",
         };

@@ -195,3 +195,39 @@ fn an_admitted_account_has_its_own_permissions_and_no_link_of_the_owner_as_root(
         [ $(status $docs/files/salary) = 200 ]"#,
     );
 }
+
+#[test]
+fn an_account_gets_only_the_buckets_that_it_can_reach_or_that_its_token_names_as_root() {
+    in_office(
+        "",
+        r#"
+        mkdir -m 700 home
+        mkdir -m 755 home/work vault
+        echo hidden > home/work/plan
+        chmod 644 home/work/plan
+        wizefs create work --from home/work
+        wizefs create safe --encrypt --passfile pass
+        wizefs mount safe vault --passfile pass
+        echo hidden > vault/plan
+        chmod 644 vault/plan
+        wizefs sync
+
+        token=$(wizefs user add web --role read --as nobody)
+        gives 200 $docs/files/own
+        for path in /v1/buckets/work/files /v1/buckets/safe/files /dav/work /dav/safe; do
+            gives 403 $path/plan
+            [ $(as nobody "curl -s -o /dev/null -w '%{http_code}' $url$path/plan") = 403 ]
+        done
+        gives 200 '/v1/search?pattern=*'
+        never 1 grep plan reply
+        wizefs mount work
+        gives 403 /dav/work/plan
+
+        chmod 711 home
+        curl -sf -u ":$token" $url/dav/work/plan
+        wizefs unmount work
+        curl -sf -u ":$token" $url/dav/work/plan
+        wizefs user set web --bucket safe
+        curl -sf -u ":$token" $url/dav/safe/plan"#,
+    );
+}
