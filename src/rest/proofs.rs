@@ -108,6 +108,7 @@ async fn prove(
             }
             None => request.answer(&node, &name, &path),
         }?;
+        node.check_proof_shown(&caller, &path, &dated)?;
         let api::Proof { proof, state, .. } = &mut dated;
         let anchor = if anchor == Some(false) { Anchor::None } else { Anchor::usual(&node)? };
         let confirmed = evidence::finish(&node, &mut Vec::from_iter(proof.iter_mut().chain(&mut *state)), anchor)?;

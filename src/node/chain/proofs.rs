@@ -4,7 +4,9 @@ use super::first_put::first_put;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
+use crate::node::access::Caller;
 use crate::node::cluster::Cluster;
+use crate::node::past::Visibility;
 use crate::node::{Foreign, Node, errors};
 use crate::proof_check;
 use crate::proof_check::slice;
@@ -324,6 +326,23 @@ impl Node {
     pub(crate) fn prove(&self, name: &BucketName, path: &BucketPath, state: bool) -> Result<api::Proof> {
         let request = ProofRequest { state, ..ProofRequest::default() };
         request.prove(self, name, path, request.subject(self, name, path)?)
+    }
+
+    /// Refuse the proof of a path if its transaction names another path, and the log hides that transaction from the caller.
+    pub(crate) fn check_proof_shown(&self, caller: &Caller, path: &BucketPath, proof: &api::Proof) -> Result<()> {
+        let Some(index) = proof.index.filter(|_| caller.has_account()) else { return Ok(()) };
+        let name = &proof.bucket;
+        let asked = self.bucket(name)?.tree_path(path)?;
+
+        if let Some(logged) = self.ledger.transaction_at(index).map_err(errors::ledger)? {
+            let change = logged.transaction.as_ref().and_then(Transaction::file);
+            let names_no_other = change.is_some_and(|change| change.op.paths() == (&asked, None));
+            if names_no_other || Visibility::of(caller).shows(self, &logged)? {
+                return Ok(());
+            }
+        }
+        let text = format!("the proof of {name}/{path} names another path, which the account may not see");
+        Err(Error::new(Kind::Unauthorised, text).hint("it needs an access token without --as"))
     }
 
     /// Both have one checkpoint: the other nodes of the chain sign it, too.

@@ -231,3 +231,21 @@ fn an_account_gets_only_the_buckets_that_it_can_reach_or_that_its_token_names_as
         curl -sf -u ":$token" $url/dav/safe/plan"#,
     );
 }
+
+#[test]
+fn a_proof_names_no_path_in_a_closed_folder_as_root() {
+    in_office(
+        "",
+        r#"
+        chmod 644 m/private/hidden
+        wizefs sync
+        mv m/private/hidden m/notice
+        mv m/own m/renamed
+        wizefs sync
+        curl -sf -u ":$token" $url$docs/files/notice
+        gives 403 $docs/proof/notice
+        gives 403 "$docs/proof/notice?first=true"
+        gives 403 "$docs/proof/notice?at=$(block)"
+        gives 200 $docs/proof/renamed"#,
+    );
+}
