@@ -105,7 +105,7 @@ impl Caller {
         Caller(Arc::new(Details { presence, ..Details::new(actor, Some(UserRole::Owner)) }))
     }
 
-    /// An account of this machine that is admitted without a token. It can do what the role `write` can do for that account.
+    /// An account of this machine that is admitted without a token. It has at most the role `write`, for that account.
     pub(crate) fn of_account(uid: u32, actor: Actor) -> Caller {
         let account = Some(AccountId::Number(uid));
         Caller(Arc::new(Details { account, ..Details::new(actor, Some(UserRole::Write)) }))
@@ -180,13 +180,26 @@ impl Caller {
         Ok(self.account()?.map(|account| &account.credentials))
     }
 
+    /// Whether the role `write` only lets it read. Its uploads would belong to the node, so it could not change them again.
+    pub(in crate::node) fn cannot_own_uploads(&self) -> bool {
+        // A node of root need not look up the account.
+        self.0.role == Some(UserRole::Write)
+            && !rustix::process::geteuid().is_root()
+            && matches!(self.account(), Ok(Some(account)) if !account.can_own_uploads())
+    }
+
+    /// The role that applies to its requests.
+    fn role(&self) -> Option<UserRole> {
+        if self.cannot_own_uploads() { Some(UserRole::Read) } else { self.0.role }
+    }
+
     /// Its limits, as a token states them. `None` for an owner without a named token.
     pub(crate) fn limits(&self) -> Result<Option<Permissions>> {
+        let role = self.role().ok_or_else(|| self.refusal("it has not logged in"))?;
         if let Some(token) = self.token() {
-            return Ok(Some(token.permissions.clone()));
+            return Ok(Some(Permissions { role, ..token.permissions.clone() }));
         }
         let account = self.account()?.map(|account| account.name.clone());
-        let role = self.0.role.ok_or_else(|| self.refusal("it has not logged in"))?;
         Ok((!self.is_owner()).then(|| Permissions { role, account, ..Permissions::default() }))
     }
 
@@ -216,7 +229,7 @@ impl Caller {
     }
 
     fn has_role_for(&self, node: &Node, need: Need, bucket: Option<&BucketName>) -> bool {
-        match (self.0.role, need) {
+        match (self.role(), need) {
             (_, Need::Any) => true,
             (None, _) => false,
             (Some(UserRole::Owner), _) => true,
@@ -253,6 +266,11 @@ impl Caller {
         if self.has_role_for(node, need, bucket) {
             let error = self.refusal("the request does not check the permissions of an account");
             return Err(error.hint("it needs an access token without --as"));
+        }
+        if need == Need::WriteFiles && self.cannot_own_uploads() {
+            let error =
+                self.refusal("its account can only read, because only a node that runs as root can give files to it");
+            return Err(error.hint("the owner of the node can make an access token without --as, or trust the account with wizefs node --owner NAME"));
         }
 
         let scope = match (need, bucket) {
@@ -295,9 +313,9 @@ impl Caller {
         .await
     }
 
-    /// Create files or folders, which belong to its account if the node can give them away.
+    /// Create files or folders, which belong to its account if it has one.
     pub(in crate::node) fn uploading<T>(&self, create: impl FnOnce() -> T) -> Result<T> {
-        let owner = self.account()?.filter(|account| account.can_own_uploads());
+        let owner = self.account()?;
         Ok(wizefs_fs::uploading(owner.map(|owner| (owner.credentials.uid, owner.gid)), create))
     }
 }

@@ -249,3 +249,30 @@ fn a_proof_names_no_path_in_a_closed_folder_as_root() {
         gives 200 $docs/proof/renamed"#,
     );
 }
+
+#[test]
+fn an_account_that_cannot_own_uploads_only_reads_and_is_told_why_as_root() {
+    if !rustix::process::geteuid().is_root() {
+        return skipped!("only root can become other accounts");
+    }
+    TestRoot::new().shell(
+        r#"
+        chmod 755 .
+        chown daemon .
+        install -d -o daemon -m 777 team
+        install -o daemon -m 666 /dev/null team/list
+        cp "$(command -v wizefs)" program
+        by_daemon() { setpriv --reuid daemon --regid daemon --clear-groups ./program "$@"; }
+        as_nobody() { setpriv --reuid 65534 --regid 65534 --clear-groups curl -s "$@"; }
+        trap 'by_daemon stop' EXIT
+
+        by_daemon create team --from team
+        by_daemon node --listen 127.0.0.1:0 --user 65534
+        url=http://$(by_daemon status --json | grep -o '"rest":"[^"]*' | cut -c9-)
+        as_nobody -f $url/dav/team/list
+        as_nobody $url/v1/me | grep '"role":"read"'
+        as_nobody -X PUT -d new $url/dav/team/new | grep -e --owner
+        as_nobody -X MKCOL $url/dav/team/folder | grep -e --owner
+        [ "$(ls team)" = list ]"#,
+    );
+}
