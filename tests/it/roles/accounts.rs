@@ -276,3 +276,29 @@ fn an_account_that_cannot_own_uploads_only_reads_and_is_told_why_as_root() {
         [ "$(ls team)" = list ]"#,
     );
 }
+
+#[test]
+fn colleagues_can_work_on_the_uploads_in_the_folder_of_their_group_as_root() {
+    in_office(
+        "",
+        r#"
+        install -d -o daemon -g $(id -g nobody) -m 2770 m/team
+        install -d -o root -g $(id -g nobody) -m 2750 m/read-only
+        setfacl -m u:daemon:rwx m/read-only
+        clerk=$token
+        token=$(wizefs user add scanner --bucket docs --as daemon)
+        gives 201 /dav/docs/team/made -X MKCOL
+        gives 201 /dav/docs/team/made/scan -X PUT -d scan
+        gives 200 $docs/files/team/implied/scan -X PUT -d scan
+        gives 201 /dav/docs/read-only/scan -X PUT -d scan
+
+        token=$clerk
+        for folder in team/made team/implied; do
+            gives 200 $docs/files/$folder/scan -X PUT -d changed
+            gives 201 /dav/docs/$folder/new -X PUT -d new
+            gives 201 /dav/docs/$folder/scan -X MOVE -H "Destination: /dav/docs/$folder/moved"
+            gives 204 /dav/docs/$folder/moved -X DELETE
+        done
+        gives 403 $docs/files/read-only/scan -X PUT -d changed"#,
+    );
+}
