@@ -6,6 +6,7 @@ use crate::name::BucketName;
 use crate::node::copies::distrust::own_user;
 use crate::node::{Node, OpenBucket, errors};
 use rustix::io::Errno;
+use std::ffi::OsString;
 use std::os::unix::ffi::OsStrExt;
 use wizefs_fs::cipher::is_carrier;
 use wizefs_fs::{AnyBucket, BucketPath, FoundKind, Metadata, Restoring};
@@ -50,6 +51,12 @@ impl Disk {
             way.folders.push(metadata);
         }
         Ok(way)
+    }
+
+    /// The names in a stored folder, each with whether it is a folder. Empty for an archive, whose folders all have one owner.
+    pub(in crate::node) fn names(&self, folder: &BucketPath) -> Result<Vec<(OsString, bool)>> {
+        let AnyBucket::Loopback(bucket) = &self.stored else { return Ok(Vec::new()) };
+        bucket.names(folder).map_err(errors::fs)
     }
 
     /// The metadata of what is at a stored path, and whether it is a folder.

@@ -1,11 +1,20 @@
 //! Finds the access tokens with the role `write` whose account cannot write to their buckets.
 
-use crate::api::{Actor, Status, User};
-use crate::name::{BucketName, pasted};
+use crate::api::{Actor, Status, User, UserRole};
+use crate::name::{BucketName, bucket_path, pasted};
 use crate::node::Node;
-use crate::node::access::{Action, Caller, Disk, Need, Way};
+use crate::node::access::{Action, Caller, Disk, Way};
 use crate::problem::{Code, Problem};
-use wizefs_fs::{BucketPath, Metadata};
+use std::collections::VecDeque;
+use std::ffi::OsString;
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
+use wizefs_fs::{Credentials, Metadata};
+
+/// The search for a writable folder looks at this many, from the top folder down, because the disk must answer at once.
+const MOST_FOLDERS: usize = 200;
+/// It lists no further folder once it has read this many names.
+const MOST_NAMES: usize = 10_000;
 
 pub(super) fn inspect(node: &Node, status: &Status) -> Vec<Problem> {
     // `Users::problems` reports a list that cannot be read.
@@ -29,32 +38,121 @@ fn problem_of(node: &Node, status: &Status, token: &User) -> Option<Problem> {
         }
     };
 
-    let covered = status.buckets.iter().filter(|bucket| caller.allows(node, Need::WriteFiles, Some(&bucket.origin)));
-    let known = covered.filter_map(|bucket| Some((bucket, top_folder(node, &bucket.origin)?)));
-    let (writable, closed): (Vec<_>, Vec<_>) = known.partition(|(_, top)| top.allows(who, Action::Write));
-    let (bucket, _) = closed.first().filter(|_| writable.is_empty() || !token.permissions.buckets.is_empty())?;
+    if !matches!(token.permissions.role, UserRole::Write | UserRole::Owner) {
+        return None;
+    }
+    if caller.cannot_own_uploads() {
+        let message = format!(
+            "the token of {name} cannot write, because only a node that runs as root can give files to {account}"
+        );
+        return Some(Problem::new(Code::TOKEN_CANNOT_WRITE, name, message, other_account));
+    }
+
+    let names_buckets = !token.permissions.buckets.is_empty();
+    let covered: Vec<_> = status.buckets.iter().filter(|bucket| caller.can_read(node, &bucket.origin)).collect();
+    if covered.is_empty() && !names_buckets && status.buckets.iter().any(|bucket| !node.is_mail(&bucket.origin)) {
+        let message = format!("the token of {name} cannot write, because its account {account} can reach no bucket");
+        let remedy = format!("name its buckets: wizefs user set {name} --bucket BUCKET");
+        return Some(Problem::new(Code::TOKEN_CANNOT_WRITE, name, message, remedy));
+    }
+
+    let known = covered.into_iter().filter_map(|bucket| Some((bucket, can_write(node, who, &bucket.origin)?)));
+    let (writable, closed): (Vec<_>, Vec<_>) = known.partition(|(_, is_writable)| *is_writable);
+    let (bucket, _) = closed.first().filter(|_| writable.is_empty() || names_buckets)?;
 
     let message =
         format!("the token of {name} cannot write to {}, because its account {account} may not", bucket.origin);
-    let grant = format!("setfacl -m u:{account}:rwx");
+    let grant = format!("allow that in one of its folders, or at its top: setfacl -m u:{account}:rwx");
     let remedy = match &bucket.mountpoint {
-        Some(folder) => format!("allow that: {grant} {}. Or {other_account}", pasted(folder)),
-        None => format!("mount {}, and allow that: {grant} MOUNTPOINT. Or {other_account}", bucket.origin),
+        Some(folder) => format!("{grant} {}. Or {other_account}", pasted(folder)),
+        None => format!("mount {}, and {grant} MOUNTPOINT. Or {other_account}", bucket.origin),
     };
     Some(Problem::new(Code::TOKEN_CANNOT_WRITE, name, message, remedy))
 }
 
-/// The permissions of the top folder of a bucket, without opening it. `None` for a closed archive, and if its disk does not answer.
-fn top_folder(node: &Node, name: &BucketName) -> Option<Way> {
+/// Whether `who` can write to a folder near the top of a bucket, without opening it. `None` for a closed archive, and if its disk
+/// does not answer.
+fn can_write(node: &Node, who: &Credentials, name: &BucketName) -> Option<bool> {
     let open = node.open.lock().get(name).cloned();
-    let disk = match open {
-        Some(bucket) => Some(Disk::of(&*bucket.fs_at_once()?)),
-        None => None,
+    let folders = match open {
+        Some(bucket) => Folders::Open(Disk::of(&*bucket.fs_at_once()?)),
+        None => Folders::Closed(node.conf(name).ok()?.originpath),
     };
-    let folder = node.conf(name).ok()?.originpath;
-    let read = move || match disk {
-        Some(disk) => disk.way(&BucketPath::ROOT).ok(),
-        None => Some(Way { folders: Vec::new(), entry: Some(Metadata::of_folder(&folder).ok()?), is_folder: true }),
-    };
-    node.health.probes.ask(name, read).ok()??
+    let who = who.clone();
+    node.health.probes.ask(name, move || folders.has_writable(&who)).ok()??
+}
+
+/// The stored folders of a bucket. Their paths are relative to its top folder.
+enum Folders {
+    Open(Disk),
+    Closed(PathBuf),
+}
+
+impl Folders {
+    /// `None` if the top folder cannot be read.
+    fn has_writable(&self, who: &Credentials) -> Option<bool> {
+        let mut waiting = VecDeque::from([(PathBuf::new(), self.metadata(Path::new(""))?)]);
+        let (mut folders, mut names) = (0, 0);
+
+        while let Some((path, metadata)) = waiting.pop_front() {
+            let way_inside = Way { folders: vec![metadata], ..Way::default() };
+            if way_inside.allows(who, Action::Write) {
+                return Some(true);
+            }
+            if folders >= MOST_FOLDERS || names >= MOST_NAMES || !way_inside.allows(who, Action::Look) {
+                continue;
+            }
+
+            let entries = self.entries(&path).unwrap_or_default();
+            names += entries.len();
+            for (name, _) in entries.into_iter().filter(|(_, is_folder)| *is_folder).take(MOST_FOLDERS - folders) {
+                let below = path.join(name);
+                waiting.extend(self.metadata(&below).map(|metadata| (below, metadata)));
+                folders += 1;
+            }
+        }
+        Some(false)
+    }
+
+    fn metadata(&self, path: &Path) -> Option<Metadata> {
+        match self {
+            Folders::Open(disk) => Some(disk.entry(&bucket_path(path.as_os_str().as_bytes()).ok()?).ok()??.0),
+            Folders::Closed(top) => Metadata::of_folder(&top.join(path)).ok(),
+        }
+    }
+
+    /// The names in a folder, each with whether it is a folder.
+    fn entries(&self, path: &Path) -> Option<Vec<(OsString, bool)>> {
+        match self {
+            Folders::Open(disk) => disk.names(&bucket_path(path.as_os_str().as_bytes()).ok()?).ok(),
+            Folders::Closed(top) => {
+                let entries = std::fs::read_dir(top.join(path)).ok()?.flatten();
+                Some(entries.map(|it| (it.file_name(), it.file_type().is_ok_and(|kind| kind.is_dir()))).collect())
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::os::unix::fs::PermissionsExt;
+
+    #[test]
+    fn a_writable_folder_counts_if_the_account_can_get_to_it() {
+        let top = tempfile::tempdir().unwrap();
+        std::fs::create_dir_all(top.path().join("office/scans")).unwrap();
+        let can_write_with = |modes: [u32; 3]| {
+            for (folder, mode) in ["", "office", "office/scans"].into_iter().zip(modes) {
+                std::fs::set_permissions(top.path().join(folder), std::fs::Permissions::from_mode(mode)).unwrap();
+            }
+            let scanner = Credentials { uid: 3_999_999_999, groups: Vec::new() };
+            Folders::Closed(top.path().to_owned()).has_writable(&scanner)
+        };
+
+        assert_eq!(can_write_with([0o777, 0o755, 0o755]), Some(true));
+        assert_eq!(can_write_with([0o755, 0o755, 0o733]), Some(true));
+        assert_eq!(can_write_with([0o755, 0o755, 0o755]), Some(false));
+        assert_eq!(can_write_with([0o755, 0o700, 0o777]), Some(false));
+    }
 }

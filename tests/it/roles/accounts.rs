@@ -302,3 +302,22 @@ fn colleagues_can_work_on_the_uploads_in_the_folder_of_their_group_as_root() {
         gives 403 $docs/files/read-only/scan -X PUT -d changed"#,
     );
 }
+
+#[test]
+fn a_token_is_a_problem_only_if_its_account_can_write_nowhere_as_root() {
+    in_office(
+        "",
+        r#"
+        chmod 755 m m/sticky
+        wizefs user set clerk --as nobody 2> said
+        grep 'cannot write to docs' said
+
+        install -d -o nobody m/notices/inbox
+        wizefs user set clerk --as nobody 2> said
+        never 1 grep 'cannot write' said
+
+        wizefs unmount docs
+        wizefs user add anywhere --as nobody 2> said
+        grep 'can reach no bucket' said"#,
+    );
+}
