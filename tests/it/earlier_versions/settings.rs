@@ -139,10 +139,15 @@ fn what_was_missing_gets_the_safe_value_and_that_is_said_once() {
     assert_eq!(root.run("user list --json").expect(0).json()["record_who"], false);
 
     let said = root.run("node").expect(0).stderr;
-    for news in ["wizefs user set plain --role owner", "root/users", "wizefs verify --every 0"] {
+    for news in [
+        "wizefs user set plain --role owner",
+        "wizefs user set scanner --reset",
+        "root/users",
+        "wizefs verify --every 0",
+    ] {
         assert!(said.contains(news), "{news}: {said}");
     }
-    assert_eq!(said.matches("since this upgrade").count(), 3, "{said}");
+    assert_eq!(said.matches("since this upgrade").count(), 4, "{said}");
     root.shell(
         r#"curl -fsS --unix-socket root/node.sock http://localhost/v1/settings > settings
         grep '"verify_every":30' settings
@@ -153,11 +158,24 @@ fn what_was_missing_gets_the_safe_value_and_that_is_said_once() {
 }
 
 #[test]
+fn an_owner_with_an_account_and_the_admitted_accounts_are_announced() {
+    let root = office(TestRoot::new());
+    root.shell(
+        r#"echo daemon >> root/users
+        sed -i 's/"role": "write"/"role": "owner"/' root/user-tokens
+        wizefs list 2> said
+        grep 'since this upgrade.*wizefs user set scanner --role owner' said
+        grep 'since this upgrade.*wizefs node --owner NAME' said
+        wizefs user list | grep 'scanner.*write'"#,
+    );
+}
+
+#[test]
 fn settings_that_were_made_stay_and_are_not_announced() {
     let root = office(TestRoot::new());
     root.shell(r#"echo '{"Record_Who": true, "verify-every": 0}' | tee before > root/node.conf"#);
     let said = root.run("list").expect(0).stderr;
-    assert_eq!(said.matches("since this upgrade").count(), 1, "only the token: {said}");
+    assert_eq!(said.matches("since this upgrade").count(), 2, "only the tokens: {said}");
     root.shell("cmp before root/node.conf");
 }
 
