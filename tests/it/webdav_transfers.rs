@@ -295,3 +295,13 @@ fn a_copy_is_as_private_as_its_original() {
     assert_eq!(rest.transfer("COPY", "docs/own", "/dav/other/copy", ""), 201);
     rest.root.shell("diff <(getfacl -cn m/own m/own/f) <(getfacl -cn o/copy o/copy/f)");
 }
+
+#[test]
+fn a_change_with_a_query_does_nothing() {
+    let rest = with_files();
+    for method in ["DELETE", "PUT", "MOVE"] {
+        let reply = rest.ask(method, "/dav/docs/keep?dry_run=true", "Destination: /dav/docs/moved\r\n", "");
+        assert_eq!(reply.0, 400, "{method}");
+    }
+    assert_eq!(rest.ask("GET", "/dav/docs/keep?fresh=1", "", ""), (200, "docs/keep".to_owned()));
+}

@@ -79,7 +79,7 @@ pub(super) fn changed_bucket(request: &Request) -> Option<BucketName> {
     }
 }
 
-/// Refuse a request that its caller may not make. This comes before it is forwarded to a home.
+/// Refuse a request that its caller may not make, or a change with a query, which would be ignored. This comes before it is forwarded to a home.
 pub(super) fn expect_allowed(node: &Node, caller: &Caller, request: &Request) -> Result<()> {
     let method = request.method().as_str();
     let need = match method {
@@ -94,6 +94,10 @@ pub(super) fn expect_allowed(node: &Node, caller: &Caller, request: &Request) ->
     };
 
     expect(need, place(request.uri())?)?;
+    let has_query = request.uri().query().is_some_and(|query| !query.is_empty());
+    if has_query && changed_bucket(request).is_some() {
+        return Err(Error::new(Kind::Usage, "WebDAV takes no parameters, so nothing was done").without_hint());
+    }
     if matches!(method, "COPY" | "MOVE") { expect(Need::WriteFiles, destination(request.headers())?) } else { Ok(()) }
 }
 
