@@ -168,6 +168,7 @@ fn an_account_changes_only_what_it_could_change_in_the_mount_as_root() {
         gives 200 "$docs/restore?at=$then" -X POST
         grep 'nothing was restored' reply
         gives 200 "$docs/restore?at=$then&force=true" -X POST
+        grep '"not_undone":0' reply
         grep mine m/own
         grep later m/notices/first"#,
     );

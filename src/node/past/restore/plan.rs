@@ -165,7 +165,10 @@ impl Planner<'_> {
         if let Some(problem) = it.problem.take() {
             let stays = it.wanted.is_none() && !self.job.query.delete;
             self.plan.newer += u64::from(stays);
-            self.plan.unrecorded.insert(it.path);
+            // A path that the caller may not change is as the ledger has it.
+            if problem.kind != Kind::Unauthorised {
+                self.plan.unrecorded.insert(it.path);
+            }
             return if stays { Ok(()) } else { Err(problem) };
         }
         let is_in_removed = self.removed_folder.as_ref().is_some_and(|folder| is_below(&it.path, folder));
