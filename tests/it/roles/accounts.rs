@@ -262,10 +262,8 @@ fn an_account_that_cannot_own_uploads_only_reads_and_is_told_why_as_root() {
         chown daemon .
         install -d -o daemon -m 777 team
         install -o daemon -m 666 /dev/null team/list
-        cp "$(command -v wizefs)" program
-        by_daemon() { setpriv --reuid daemon --regid daemon --clear-groups ./program "$@"; }
+        by_daemon() { setpriv --reuid daemon --regid daemon --clear-groups "$0" "$@"; }
         as_nobody() { setpriv --reuid 65534 --regid 65534 --clear-groups curl -s "$@"; }
-        trap 'by_daemon stop' EXIT
 
         by_daemon create team --from team
         by_daemon node --listen 127.0.0.1:0 --user 65534
