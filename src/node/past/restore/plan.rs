@@ -165,7 +165,7 @@ impl Planner<'_> {
         if let Some(problem) = it.problem.take() {
             let stays = it.wanted.is_none() && !self.job.query.delete;
             self.plan.newer += u64::from(stays);
-            // A path that the caller may not change is as the ledger has it.
+            // A lack of permission is no sign of a change outside wizefs.
             if problem.kind != Kind::Unauthorised {
                 self.plan.unrecorded.insert(it.path);
             }
