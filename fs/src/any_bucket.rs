@@ -413,6 +413,14 @@ impl AnyBucket {
         self.inner().map_or(Ok(false), |bucket| bucket.recorder().is_free_of_acls())
     }
 
+    /// Whether an entry is known to have had an ACL, also since the last snapshot.
+    ///
+    /// # Errors
+    /// The error of the sink.
+    pub fn has_had_acls(&self) -> FsResult<bool> {
+        self.inner().map_or(Ok(false), |bucket| bucket.recorder().has_had_acls())
+    }
+
     /// As [`AnyBucket::request_snapshot`], even if nothing has changed. Its manifest reuses no part of the last one, which may be lost.
     pub fn request_full_snapshot(&self) {
         if let Some(bucket) = self.inner() {

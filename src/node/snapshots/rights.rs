@@ -56,6 +56,8 @@ pub(crate) struct RightsAt {
     is_exact: bool,
     is_archive: bool,
     may_have_acls: bool,
+    /// Whether an entry is known to have had an ACL.
+    uses_acls: bool,
     /// Whether commands have made all changes since the earlier source. They pass ACLs on.
     has_only_commands: bool,
 }
@@ -97,6 +99,12 @@ fn distrusted(node: &Node, mut signed: Metadata, entry: &Entry, present: Option<
 fn is_free_of_acls(node: &Node, id: &BucketId) -> Result<bool> {
     let Some(bucket) = node.open_bucket(id) else { return Ok(false) };
     bucket.fs_at_once().map_or(Ok(false), |fs| fs.is_free_of_acls().map_err(errors::fs))
+}
+
+/// The recorder knows of the first ACL of a bucket before a snapshot does.
+fn has_had_acls(node: &Node, id: &BucketId) -> Result<bool> {
+    let Some(bucket) = node.open_bucket(id) else { return Ok(false) };
+    bucket.fs_at_once().map_or(Ok(false), |fs| fs.has_had_acls().map_err(errors::fs))
 }
 
 /// The permissions of the group and of other accounts that a folder with this mode makes useless for everything below it.
@@ -190,7 +198,18 @@ impl RightsAt {
             _ if position.after.is_none() && !is_archive => !is_free_of_acls(node, &past.bucket())?,
             _ => !is_archive,
         };
-        Ok(RightsAt { bucket: past.bucket(), sources, is_exact, is_archive, may_have_acls, has_only_commands })
+        let is_after_snapshots = !is_exact && !is_archive && position.after.is_none();
+        let uses_acls = sources.iter().any(|source| source.manifest().has_had_acls())
+            || (is_after_snapshots && has_had_acls(node, &past.bucket())?);
+        Ok(RightsAt {
+            bucket: past.bucket(),
+            sources,
+            is_exact,
+            is_archive,
+            may_have_acls,
+            uses_acls,
+            has_only_commands,
+        })
     }
 
     /// The snapshot that has this very tree, if its manifest is kept.
@@ -321,7 +340,7 @@ impl RightsAt {
         let doubt = if !is_file || !self.may_have_acls {
             None
         } else if present.is_some_and(is_alike) {
-            self.uses_acls().then_some(PRESENT_KEPT)
+            self.uses_acls.then_some(PRESENT_KEPT)
         } else {
             metadata.mode = self.closed_mode(&metadata);
             (metadata.mode != stated.mode).then_some(CLOSED)
@@ -329,13 +348,9 @@ impl RightsAt {
         Ok(Rights { metadata, doubt, ..Rights::default() })
     }
 
-    fn uses_acls(&self) -> bool {
-        self.sources.iter().any(|source| source.manifest().has_had_acls())
-    }
-
     /// An ACL may have kept single accounts out of an entry that is open to all.
     fn closed_mode(&self, metadata: &Metadata) -> u32 {
-        if self.uses_acls() { metadata.mode & !0o077 } else { metadata.closed_mode() }
+        if self.uses_acls { metadata.mode & !0o077 } else { metadata.closed_mode() }
     }
 
     /// A folder that no snapshot has. The log has only its mode.

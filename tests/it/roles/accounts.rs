@@ -320,3 +320,23 @@ fn a_token_is_a_problem_only_if_its_account_can_write_nowhere_as_root() {
         grep 'can reach no bucket' said"#,
     );
 }
+
+#[test]
+fn the_first_acl_of_a_bucket_protects_a_deleted_file_before_the_next_snapshot_as_root() {
+    in_office(
+        "",
+        r#"
+        wizefs create fresh
+        mkdir f
+        wizefs mount fresh f --allow-other
+        wizefs sync
+        token=$(wizefs user add reader --role read --bucket fresh --as nobody)
+
+        touch f/pay
+        setfacl -m u:nobody:- f/pay
+        echo hidden > f/pay
+        put=$(curl -sf $url/v1/buckets/fresh/proof/pay | grep -o '"txid":"[^"]*' | cut -c9-)
+        rm f/pay
+        gives 403 "/v1/buckets/fresh/files/pay?at=$put""#,
+    );
+}

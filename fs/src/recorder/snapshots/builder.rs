@@ -50,7 +50,7 @@ fn key_in(row_key: &[u8]) -> Key {
 }
 
 impl Recorder {
-    pub(super) fn has_had_acls(&self) -> FsResult<bool> {
+    pub(crate) fn has_had_acls(&self) -> FsResult<bool> {
         Ok(self.stream.row(ACLS)?.is_some())
     }
 
