@@ -1,6 +1,7 @@
 //! The offsite store: a root is sent, burns, and is rescued.
 
 mod damage;
+mod deleted_buckets;
 mod deleting;
 mod evidence;
 mod keeping;

@@ -227,7 +227,7 @@ impl<'r, 'a> Round<'r, 'a> {
     fn send_rest(&mut self, epoch: [u8; 32]) -> Result<Option<Retry>> {
         let height = self.ledger.tip().header.height;
         self.add_contents()?;
-        let lacks = self.remote.shortfalls().into_iter().map(|(_, line)| line).collect();
+        let lacks = self.remote.shortfalls();
         let (files, inventory) = (self.files()?, inventory(self.remote)?);
         if !self.send_packs(&inventory)? {
             return Ok(Some(Retry::Packs));

@@ -24,6 +24,11 @@ impl Node {
         Ok(bucket.filter(|bucket| self.is_deleted_here(bucket) && Versions::of(self).has_versions(id)))
     }
 
+    /// As [`Node::kept_bucket`], if this machine is its home.
+    pub(in crate::node) fn undeletable_bucket(&self, id: &BucketId) -> Result<Option<Bucket>> {
+        Ok(self.kept_bucket(id)?.filter(|bucket| bucket.record.owner == *self.wallet.public()))
+    }
+
     /// As [`Node::kept_bucket`], for one that was listed a moment ago.
     fn still_kept(&self, listed: &api::DeletedBucket) -> Result<Bucket> {
         let bucket = listed.id.parse::<BucketId>().ok().map(|id| self.kept_bucket(&id)).transpose()?.flatten();
@@ -240,8 +245,7 @@ impl Node {
 
     /// Refuse to erase a transaction of a bucket that can still be undeleted. Its folder may have that file.
     pub(in crate::node) fn refuse_while_undeletable(&self, id: &BucketId) -> Result<()> {
-        let own = self.kept_bucket(id)?.filter(|bucket| bucket.record.owner == *self.wallet.public());
-        let Some(bucket) = own else { return Ok(()) };
+        let Some(bucket) = self.undeletable_bucket(id)? else { return Ok(()) };
         let error = Error::new(Kind::Refused, format!("the deleted {} is still kept whole", bucket.record.name));
         Err(error.hint(format!("undelete it first, or erase it: wizefs bucket erase {}", short(&id.to_string()))))
     }

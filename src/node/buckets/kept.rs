@@ -34,7 +34,7 @@ const ARCHIVE_ENDINGS: [&str; 2] = [".zip", ".zip.lzfs"];
 
 /// Where the folder of a bucket is while that is deleted. It need not exist.
 pub(in crate::node) struct KeptFolder {
-    pub(super) path: PathBuf,
+    pub(in crate::node) path: PathBuf,
     /// Its name while it is being erased.
     pub(super) erasing: PathBuf,
 }
@@ -104,6 +104,24 @@ impl KeptFolder {
 }
 
 impl Node {
+    /// The description in a kept folder, with the path that the backing has now.
+    pub(in crate::node) fn kept_conf(&self, id: &BucketId) -> Result<BucketConf> {
+        let folder = KeptFolder::of(&self.root, id);
+        let mut conf = folder.conf()?;
+        if !conf.adopted {
+            let former = self.registry.lock().own_backing(&conf.origin, conf.kind()?);
+            conf.originpath = folder.path.join(former.file_name().unwrap_or_default());
+        }
+        Ok(conf)
+    }
+
+    /// The description of a bucket whose folder is here, whether or not it is deleted. A damaged one is reported elsewhere.
+    pub(in crate::node) fn live_or_kept_conf(&self, id: &BucketId) -> Option<BucketConf> {
+        let hex = id.to_string();
+        let live = self.with_confs(|confs| confs.values().find(|conf| conf.id == hex).cloned());
+        live.or_else(|| self.kept_conf(id).ok())
+    }
+
     /// The name under which this machine has the folder of a bucket.
     fn name_here(&self, id: &BucketId) -> Option<BucketName> {
         let id = id.to_string();

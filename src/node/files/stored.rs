@@ -2,24 +2,24 @@
 
 use crate::error::Result;
 use crate::name::BucketName;
-use crate::node::{Node, OpenBucket};
+use crate::node::buckets::kept::KeptFolder;
+use crate::node::{Node, OpenBucket, errors};
+use crate::notary::Notary;
 use crate::peer::Wanted;
 use std::path::PathBuf;
 use std::sync::Arc;
 use wizefs_fs::sealed::open_stored;
-use wizefs_fs::{AnyBucket, BucketPath, FsError, Verified};
-use wizefs_ledger::{Bucket, BucketKind};
+use wizefs_fs::{AnyBucket, BucketPath, FsError, Verified, ZipBucket, ZipOptions};
+use wizefs_ledger::{Bucket, BucketId, BucketKind};
 
+#[derive(Clone)]
 pub(in crate::node) enum StoredFiles {
     /// The bucket stays open while this lives, but it can be mounted and unmounted.
-    Open {
-        fs: AnyBucket,
-        _bucket: Arc<OpenBucket>,
-    },
-    Locked {
-        backing: PathBuf,
-        state: PathBuf,
-    },
+    Open { fs: AnyBucket, _bucket: Arc<OpenBucket> },
+    /// The folder of a bucket that is locked or deleted.
+    Folder { backing: PathBuf, state: PathBuf },
+    /// The archive of a deleted bucket.
+    Archive(Arc<ZipBucket>),
 }
 
 impl StoredFiles {
@@ -33,17 +33,35 @@ impl StoredFiles {
         };
         let Some(open) = open else {
             let backing = node.conf(&name)?.originpath;
-            return Ok(StoredFiles::Locked { backing, state: node.registry.lock().state_dir(&name) });
+            return Ok(StoredFiles::Folder { backing, state: node.registry.lock().state_dir(&name) });
         };
         let fs = open.fs()?.stored();
         Ok(StoredFiles::Open { fs, _bucket: open })
+    }
+
+    /// The last files of a deleted bucket.
+    ///
+    /// # Errors
+    /// Its folder is not kept, or its archive cannot be opened.
+    pub(in crate::node) fn of_deleted(node: &Node, id: &BucketId) -> Result<StoredFiles> {
+        let (conf, state) = (node.kept_conf(id)?, KeptFolder::of(&node.root, id).path);
+        if conf.kind()? == crate::name::BucketKind::Loopback {
+            return Ok(StoredFiles::Folder { backing: conf.originpath, state });
+        }
+        let table = Notary::own(Arc::clone(&node.ledger), *id).map_err(errors::ledger)?;
+        let options = ZipOptions { archive: conf.originpath, state, passphrase: None };
+        let archive = ZipBucket::open(options, Arc::new(table)).map_err(errors::fs)?;
+        // That only ends the thread which records changes. The members can still be read.
+        archive.close().map_err(errors::fs)?;
+        Ok(StoredFiles::Archive(archive))
     }
 
     /// Open the wanted content at a path. The file may have grown since it had that content.
     pub(in crate::node) fn open(&self, path: &BucketPath, wanted: Wanted) -> Result<Verified, FsError> {
         match self {
             StoredFiles::Open { fs, .. } => fs.open_beginning(path, wanted.size, &wanted.blake3),
-            StoredFiles::Locked { backing, state } => open_stored(backing, state, path, wanted.size, &wanted.blake3),
+            StoredFiles::Folder { backing, state } => open_stored(backing, state, path, wanted.size, &wanted.blake3),
+            StoredFiles::Archive(archive) => archive.open_for_parts(path, wanted.size, &wanted.blake3),
         }
     }
 

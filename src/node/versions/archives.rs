@@ -11,7 +11,6 @@ use super::{Versions, rows};
 use crate::api::VersionsMode;
 use crate::atomic_file::Replacement;
 use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::copies::Copies;
 use crate::node::{Node, errors};
@@ -57,9 +56,9 @@ impl<'n> Archives<'n> {
         wizefs_ledger::Hash(bucket.0.map(|byte| !byte))
     }
 
-    /// The description of a bucket, if it is such an archive. A damaged description is reported elsewhere.
-    pub(super) fn protected(&self, name: &BucketName) -> Option<BucketConf> {
-        self.node.with_confs(|confs| confs.get(name).filter(|conf| conf.passfile.is_some()).cloned())
+    /// The description of a bucket, if it is such an archive. It may be deleted.
+    pub(super) fn protected(&self, bucket: &BucketId) -> Option<BucketConf> {
+        self.node.live_or_kept_conf(bucket).filter(|conf| conf.passfile.is_some())
     }
 
     fn kept(&self, bucket: &BucketId) -> Result<Option<Kept>> {
@@ -137,11 +136,11 @@ impl Archives<'_> {
     /// Add the archive of a bucket to a store, if it is protected. A failure shows in what the store lacks.
     pub(super) fn send(&self, job: &Job<'_>, slot: Slot, outflow: &mut Outflow<'_>) -> Result<()> {
         let id = &job.bucket.id;
-        let Some(conf) = self.protected(&job.name) else { return Ok(()) };
+        let Some(conf) = self.protected(id) else { return Ok(()) };
         let replica = job.versions.replica(slot, &Archives::packs_id(id))?;
         // An archive that has changed is not read again in each round.
         let has_failed = replica.sent().is_surveyed && replica.failure.lock().is_some();
-        if conf.importing || bucket_id(&conf)? != *id || has_failed || self.is_in(&replica, id)? {
+        if conf.importing || has_failed || self.is_in(&replica, id)? {
             return Ok(());
         }
 

@@ -13,6 +13,7 @@ use crate::api::{self, VersionsMode, now_us};
 use crate::clock::{DAY, age};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::buckets::kept::KeptFolder;
 use crate::node::copies::Copies;
 use crate::node::errors;
 use crate::offsite::format::{Changes, PackName, StoredPack};
@@ -62,18 +63,22 @@ impl<'n> Versions<'n> {
         })
     }
 
-    /// Let the buckets that keep nothing keep their present contents. Returns their names.
+    /// Let the buckets that keep nothing keep their present contents. Returns the names of those that are not deleted.
     pub(crate) fn keep_present(&self) -> Result<Vec<BucketName>> {
         let mut changed = Vec::new();
         for name in self.node.bucket_names() {
             let repository = self.repository(&self.named(&name)?)?;
             let (_turn, old) = (repository.turn(), repository.settings());
             let is_off = old.mode == VersionsMode::Off && !matches!(old.source, Source::Damaged(_));
-            if is_off && Archives::of(self.node).protected(&name).is_none() {
+            if is_off && Archives::of(self.node).protected(&repository.id).is_none() {
                 repository.keep_present()?;
                 self.changed(&repository.id);
                 changed.push(name);
             }
+        }
+        for id in KeptFolder::all(&self.node.root) {
+            // A failure shows in what the store lacks.
+            drop(self.tend(&id, Effort::Changes));
         }
         Ok(changed)
     }

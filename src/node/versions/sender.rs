@@ -10,6 +10,7 @@ use super::outflow::Outflow;
 use super::replica::{Content, Replica, Sent};
 use super::tally::content_put;
 use crate::error::{Error, Kind, Result};
+use crate::node::buckets::kept::KeptFolder;
 use crate::node::copies::Copies;
 use crate::node::errors;
 use crate::node::files::stored::StoredFiles;
@@ -35,11 +36,13 @@ pub(super) struct Intake<'a, 'o> {
     outflow: &'a mut Outflow<'o>,
     /// The other stores that have not answered.
     absent: Vec<Slot>,
+    /// The files of a deleted bucket, so that its archive is opened only once.
+    deleted_files: Option<StoredFiles>,
 }
 
 impl<'a, 'o> Intake<'a, 'o> {
     pub(super) fn new(job: &'a Job<'a>, replica: &'a Replica, outflow: &'a mut Outflow<'o>) -> Self {
-        Intake { job, replica, outflow, absent: Vec::new() }
+        Intake { job, replica, outflow, absent: Vec::new(), deleted_files: None }
     }
 
     /// The inner error is that of the source.
@@ -63,12 +66,23 @@ impl<'a, 'o> Intake<'a, 'o> {
             && self.attempt(|packs, pace| packs.copy_from(local, size, &blake3, pace))?.is_ok())
     }
 
+    fn files(&mut self) -> Result<StoredFiles> {
+        let (node, bucket) = (self.job.node, &self.job.bucket);
+        if !KeptFolder::of(&node.root, &bucket.id).exists() {
+            return StoredFiles::of(node, bucket);
+        }
+        match &self.deleted_files {
+            Some(files) => Ok(files.clone()),
+            None => Ok(self.deleted_files.insert(StoredFiles::of_deleted(node, &bucket.id)?).clone()),
+        }
+    }
+
     fn take_file(&mut self, (size, blake3): Content, path: &TreePath) -> Result<bool> {
         let job = self.job;
         self.outflow.connect()?;
         let gives_up = || is_hanging(job.node, &job.name) || job.advance(0, 0).is_err();
         // The contents count as unreadable, and the bucket has a problem that says why.
-        let Some(Ok(files)) = (!gives_up()).then(|| StoredFiles::of(job.node, &job.bucket)) else { return Ok(false) };
+        let Some(Ok(files)) = (!gives_up()).then(|| self.files()) else { return Ok(false) };
 
         let path = crate::name::bucket_path(path.as_bytes())?;
         let copied = self.attempt(|packs, pace| {

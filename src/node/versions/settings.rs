@@ -182,9 +182,9 @@ fn refuse_for_letters(conf: &BucketConf, mode: VersionsMode, least: VersionsMode
 }
 
 impl Job<'_> {
-    /// The mode that `off` gives this bucket. It may be deleted, and another one may have its name.
+    /// The mode that `off` gives this bucket. A deleted one is backed up for as long as its folder is kept.
     fn least_mode(&self) -> VersionsMode {
-        let conf = self.node.conf(&self.name).ok().filter(|conf| bucket_id(conf).is_ok_and(|id| id == self.bucket.id));
+        let conf = self.node.live_or_kept_conf(&self.bucket.id);
         conf.map_or(VersionsMode::Off, |conf| self.versions.least_mode_of(&conf))
     }
 

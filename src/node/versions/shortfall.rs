@@ -1,4 +1,4 @@
-//! Says what a store lacks of the buckets on this machine.
+//! Says what a store lacks of the buckets on this machine, and of the deleted ones that it can undelete.
 
 use super::remote::Remote;
 use super::repository::Repository;
@@ -7,39 +7,68 @@ use super::{Archives, Versions};
 use crate::api::VersionsMode;
 use crate::error::Result;
 use crate::name::BucketName;
+use crate::node::buckets::kept::KeptFolder;
 use crate::node::copies::Copies;
 use crate::node::health::is_hanging;
 use crate::node::snapshots::Snapshots;
 use crate::node::{Foreign, errors};
-use crate::terminal::count;
-use wizefs_ledger::BucketId;
+use crate::terminal::{count, short};
+use wizefs_ledger::{Bucket, BucketId};
 
 /// Ends a shortfall that a copy of a busy bucket often has for a moment.
 pub(crate) const COPY_IS_BEHIND: &str = "its copy on this machine is not up to date";
 pub(super) const STILL_STORING: &str = "its contents are still being stored";
+const VERSIONS_OFF: &str = "its versions are off, so none of its contents is sent";
+const PACK_DAMAGED: &str = "one of its packs is damaged in the store, and wizefs offsite check repairs what it can";
 
 /// The most paths that are looked at for files that are still being written.
 const MOST_OPEN: usize = 100;
 
 impl Remote<'_> {
     /// The final contents of the buckets here that are in none of its packs, each with the reason.
-    pub(crate) fn shortfalls(&self) -> Vec<(BucketName, String)> {
+    pub(crate) fn shortfalls(&self) -> Vec<String> {
         let versions = self.versions;
         let of_bucket = |name: BucketName| {
             let found = versions.named(&name).and_then(|id| self.shortfall(&name, &*versions.repository(&id)?));
-            let found = found.unwrap_or_else(|error| vec![format!("{name}: {error}")]);
-            found.into_iter().map(move |line| (name.clone(), line))
+            found.unwrap_or_else(|error| vec![format!("{name}: {error}")])
         };
-        versions.node.bucket_names().into_iter().flat_map(of_bucket).collect()
+        let of_deleted = |id: BucketId| {
+            // A ledger that cannot be read fails the round.
+            let bucket = versions.node.undeletable_bucket(&id).ok().flatten()?;
+            let why = self.shortfall_of_deleted(&bucket).unwrap_or_else(|error| Some(error.message))?;
+            let (name, id) = (&bucket.record.name, id.to_string());
+            Some(format!("the deleted {name}: {why} (if you do not need it: wizefs bucket erase {})", short(&id)))
+        };
+        let live = versions.node.bucket_names().into_iter().flat_map(of_bucket);
+        live.chain(versions.all().into_iter().filter_map(of_deleted)).collect()
+    }
+
+    fn shortfall_of_deleted(&self, bucket: &Bucket) -> Result<Option<String>> {
+        let (versions, id) = (self.versions, &bucket.id);
+        let archives = Archives::of(versions.node);
+        if archives.protected(id).is_some() {
+            return archives.shortfall(self.slot, id);
+        }
+        if versions.mode(id) == VersionsMode::Off {
+            return Ok(KeptFolder::of(&versions.node.root, id).exists().then(|| VERSIONS_OFF.to_owned()));
+        }
+        if self.has_suspects(Some(id))? {
+            return Ok(Some(PACK_DAMAGED.to_owned()));
+        }
+
+        let replica = versions.replica(self.slot, id)?;
+        let (failure, lacking) = (replica.failure.lock().clone(), replica.sent().lacking);
+        let unread = || format!("{}, which cannot be read on this machine", count(lacking, "file"));
+        Ok(failure.or_else(|| (lacking > 0).then(unread)))
     }
 
     /// Why it is not even known what the store lacks of a bucket.
     fn uncertainty(&self, name: &BucketName, id: &BucketId) -> Result<Option<String>> {
         let node = self.versions.node;
         let why = if self.versions.mode(id) == VersionsMode::Off {
-            "its versions are off, so none of its contents is sent"
+            VERSIONS_OFF
         } else if self.has_suspects(Some(id))? {
-            "one of its packs is damaged in the store, and wizefs offsite check repairs what it can"
+            PACK_DAMAGED
         } else if is_hanging(node, name) {
             "its disk does not answer"
         } else if Copies::of(node).awaits_newer_files(id)? {
@@ -57,7 +86,7 @@ impl Remote<'_> {
     fn shortfall(&self, name: &BucketName, repository: &Repository) -> Result<Vec<String>> {
         let (versions, id) = (self.versions, &repository.id);
         let one = |why: &str| Ok(vec![format!("{name}: {why}")]);
-        if Archives::of(versions.node).protected(name).is_some() {
+        if Archives::of(versions.node).protected(id).is_some() {
             return Archives::of(versions.node).shortfall(self.slot, id)?.map_or(Ok(Vec::new()), |why| one(&why));
         }
         if let Some(why) = self.uncertainty(name, id)? {

@@ -80,7 +80,7 @@ impl Job<'_> {
         mut inodes: HashSet<u64>,
     ) -> Result<()> {
         let is_archive_only = self.repository.settings().mode == VersionsMode::Off
-            && Archives::of(self.node).protected(&self.name).is_some();
+            && Archives::of(self.node).protected(&self.bucket.id).is_some();
         if is_archive_only {
             return Ok(());
         }
