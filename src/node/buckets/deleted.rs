@@ -10,10 +10,11 @@ use crate::node::cluster::roles::{Roles, Step};
 use crate::node::cluster::{Cluster, membership};
 use crate::node::copies::Copies;
 use crate::node::exclusions::Exclusions;
-use crate::node::versions::{Holds, Versions};
+use crate::node::versions::{Archives, Holds, Versions};
 use crate::node::{Node, PastMounts, Role, errors};
 use crate::quantity::{count, short};
 use crate::registry::BucketConf;
+use crate::when::When;
 use std::ops::ControlFlow;
 use wizefs_ledger::{Body, Bucket, BucketId, History, Label, Logged, Order, Statement, Transaction};
 
@@ -166,10 +167,14 @@ impl Node {
         }
     }
 
+    fn before_deletion(&self, id: &BucketId) -> Result<When> {
+        let deletion = self.last_deletion(id)?.map(|deletion| deletion.txid.to_string()).unwrap_or_default();
+        Ok(When::Before(short(&deletion).to_owned()))
+    }
+
     /// How to get the last files of a deleted bucket from its versions.
     fn restoring_hint(&self, bucket: &Bucket) -> Result<String> {
-        let deletion = self.last_deletion(&bucket.id)?.map(|deletion| deletion.txid.to_string()).unwrap_or_default();
-        let before = crate::when::When::Before(short(&deletion).to_owned());
+        let before = self.before_deletion(&bucket.id)?;
         Ok(format!(
             "to get the files that are stored here: wizefs restore {} --at {before} --to DIR",
             bucket.record.name
@@ -178,6 +183,16 @@ impl Node {
 
     /// Refuse unless the versions or a backup have all last files of a bucket. A restore from a backup brings no folder for it.
     fn check_files_are_kept(&self, bucket: &Bucket) -> Result<()> {
+        let name = &bucket.record.name;
+        if Archives::of(self).was_stored(&bucket.id)? {
+            let error =
+                Error::new(Kind::NotKept, format!("{name} has a passphrase, and only the backup has its archive"));
+            let before = self.before_deletion(&bucket.id)?;
+            return Err(
+                error.hint(format!("to get it: wizefs offsite rescue RECOVERY-FILE {name} --at {before} --to DIR"))
+            );
+        }
+
         let is_kept = |(size, blake3): (u64, [u8; 32])| {
             size == 0 || Versions::of(self).is_kept(&bucket.id, size, &blake3) == Ok(true)
         };
@@ -194,7 +209,7 @@ impl Node {
         if lacking.is_empty() {
             return Ok(());
         }
-        let (name, files) = (&bucket.record.name, count(lacking.len() as u64, "file"));
+        let files = count(lacking.len() as u64, "file");
         let error = Error::new(Kind::NotKept, format!("the folder of {name} is gone, and its versions lack {files}"));
         Err(error.hint(format!("{} --force", self.restoring_hint(bucket)?)))
     }

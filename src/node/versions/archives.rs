@@ -70,6 +70,11 @@ impl<'n> Archives<'n> {
         Ok(self.kept(bucket)?.is_some())
     }
 
+    /// Whether some store still has packs with the archive of a bucket.
+    pub(super) fn is_backed_up(&self, bucket: &BucketId) -> Result<bool> {
+        Ok(self.was_stored(bucket)? && Versions::of(self.node).bytes_offsite(&Archives::packs_id(bucket))? > 0)
+    }
+
     fn is_in(&self, replica: &Replica, bucket: &BucketId) -> Result<bool> {
         self.kept(bucket)?.map_or(Ok(false), |kept| replica.has((kept.size, kept.blake3)))
     }
@@ -136,7 +141,7 @@ impl Archives<'_> {
     /// Add the archive of a bucket to a store, if it is protected. A failure shows in what the store lacks.
     pub(super) fn send(&self, job: &Job<'_>, slot: Slot, outflow: &mut Outflow<'_>) -> Result<()> {
         let id = &job.bucket.id;
-        let Some(conf) = self.protected(id) else { return Ok(()) };
+        let Some(conf) = self.protected(id) else { return self.send_from_stores(job, slot, outflow) };
         let replica = job.versions.replica(slot, &Archives::packs_id(id))?;
         // An archive that has changed is not read again in each round.
         let has_failed = replica.sent().is_surveyed && replica.failure.lock().is_some();
@@ -153,6 +158,21 @@ impl Archives<'_> {
 
         let Ok(kept) = stored else { return Ok(()) };
         notes::write_backed_up(self.node.root(), job.ledger, rows::set(row_key(id), &kept)?).map_err(errors::ledger)
+    }
+
+    /// After a rescue, only the stores have the archive of a deleted bucket.
+    fn send_from_stores(&self, job: &Job<'_>, slot: Slot, outflow: &mut Outflow<'_>) -> Result<()> {
+        let Some(kept) = self.kept(&job.bucket.id)? else { return Ok(()) };
+        let replica = job.versions.replica(slot, &Archives::packs_id(&job.bucket.id))?;
+        let content = (kept.size, kept.blake3);
+        if replica.has(content)? {
+            return Ok(());
+        }
+
+        replica.mark_as_begun()?;
+        let is_sent = Intake::new(job, &replica, outflow).take_from_stores(content)?;
+        *replica.failure.lock() = (!is_sent).then(|| "its archive, which no other backup gives now".to_owned());
+        replica.packs.sync().map_err(errors::fs)
     }
 
     /// The mode `present` has kept the members in the clear. That ends before the archive itself is first stored.

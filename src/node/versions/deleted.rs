@@ -6,7 +6,7 @@ use super::erase::Erasure;
 use super::job::Job;
 use super::settings::{Settings, Source};
 use super::tally::Tally;
-use super::{Holds, Versions, rows, unwatched};
+use super::{Archives, Holds, Versions, rows, unwatched};
 use crate::api::{self, VersionsMode};
 use crate::clock::DAY;
 use crate::error::{Error, Kind, Result};
@@ -37,7 +37,10 @@ impl Job<'_> {
         if matches!(settings.source, Source::Damaged(_)) || Holds::of(self.node).get(id)?.is_some() {
             return Ok(());
         }
-        if settings.mode == VersionsMode::Off && !KeptFolder::of(&self.node.root, id).exists() {
+        let has_contents = settings.mode != VersionsMode::Off
+            || KeptFolder::of(&self.node.root, id).exists()
+            || Archives::of(self.node).is_backed_up(id)?;
+        if !has_contents {
             return self.remove_repository();
         }
         let Some(deleted_us) = settings.deleted_us else {

@@ -46,7 +46,7 @@ impl Remote<'_> {
     fn shortfall_of_deleted(&self, bucket: &Bucket) -> Result<Option<String>> {
         let (versions, id) = (self.versions, &bucket.id);
         let archives = Archives::of(versions.node);
-        if archives.protected(id).is_some() {
+        if archives.protected(id).is_some() || archives.is_backed_up(id)? {
             return archives.shortfall(self.slot, id);
         }
         if versions.mode(id) == VersionsMode::Off {

@@ -62,3 +62,28 @@ fn a_backup_that_lacks_last_files_is_incomplete_until_it_has_them() {
         wizefs sync --offsite"
     ));
 }
+
+#[test]
+fn after_a_rescue_a_deleted_archive_with_a_passphrase_stays_and_reaches_another_backup() {
+    with_store().shell(&format!(
+        "echo salary > pay
+        echo horse > pass
+        zip -qm -P horse pay.zip pay
+        wizefs create pay --kind zip --from pay.zip --passfile pass
+        wizefs delete pay
+        wizefs stop
+        rm -r root
+        wizefs offsite rescue rescue
+        wizefs sync --offsite
+        wizefs list --deleted | grep pay
+
+        never {NOT_KEPT} wizefs undelete pay 2> said
+        wizefs $(grep -o 'offsite rescue .* DIR' said | sed s/RECOVERY-FILE/rescue/)
+        cmp pay.zip DIR/pay.zip
+
+        wizefs offsite add second --as second
+        wizefs sync --offsite
+        wizefs offsite rescue rescue pay --from second --to back
+        cmp pay.zip back/pay.zip"
+    ));
+}
