@@ -9,11 +9,6 @@ use std::path::PathBuf;
 /// The least number of digits that mean an id.
 const ID_DIGITS: usize = 8;
 
-/// How long a bucket with these days is kept after its deletion. It is never 0, so that each delete can be undone.
-pub(crate) fn days_after_deletion(days: u32) -> u32 {
-    days.max(1)
-}
-
 /// A deleted bucket of which this machine still has files or versions.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct DeletedBucket {

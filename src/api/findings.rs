@@ -98,6 +98,8 @@ pub struct Checked {
     /// Whether that was there before, and stays if the bucket is deleted.
     #[serde(default)]
     pub adopted: bool,
+    /// For how many days it would be kept if it were deleted now.
+    pub days_after_deletion: u32,
     /// The problems, one sentence each.
     pub problems: Vec<String>,
 }

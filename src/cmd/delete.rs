@@ -3,7 +3,7 @@
 use super::confirm::{Effect, confirm};
 use super::meant::{self, ForPart};
 use super::{Context, complete, offsite};
-use crate::api::{self, Buckets, Checked, Deleted, HoldReply, MountState, Status, V};
+use crate::api::{Buckets, Checked, Deleted, HoldReply, MountState, V};
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
 use crate::root::Root;
@@ -62,7 +62,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     confirm(&context.out, Effect::Change, args.yes, || {
         // The root folder is not locked while a person thinks.
         let checked: Checked = context.with_node(|client| client.get(&check))?;
-        question(context, &checked).map(Some)
+        Ok(Some(question(&checked)))
     })?;
     let mut home = None;
     let deleted: Deleted = context.with_node(|client| {
@@ -106,19 +106,12 @@ fn in_days(days: u32) -> String {
     count(days.into(), "day")
 }
 
-/// For how long a bucket would be kept.
-fn days_kept(context: &Context, checked: &Checked) -> Result<u32> {
-    let status: Status = context.with_node(|client| client.get("/v1/status"))?;
-    let bucket = status.buckets.into_iter().find(|bucket| bucket.origin == checked.bucket.origin);
-    Ok(api::days_after_deletion(bucket.and_then(|bucket| bucket.versions).map_or(0, |versions| versions.days)))
-}
-
-fn question(context: &Context, checked: &Checked) -> Result<String> {
+fn question(checked: &Checked) -> String {
     let (origin, what) = (&checked.bucket.origin, contents(checked));
-    Ok(match checked.bucket.home {
+    match checked.bucket.home {
         Some(_) => format!("erase the copy of {origin} ({what}) on this machine, and its old versions?"),
-        None => format!("delete {origin} ({what})? That can be undone for {}.", in_days(days_kept(context, checked)?)),
-    })
+        None => format!("delete {origin} ({what})? That can be undone for {}.", in_days(checked.days_after_deletion)),
+    }
 }
 
 fn contents(checked: &Checked) -> String {
@@ -135,7 +128,7 @@ fn foretell(context: &Context, args: &Args, checked: &Checked) -> Result<()> {
         return Err(error.hint(format!("wizefs unmount {origin}, or wizefs delete {origin} --unmount")));
     }
     let own = checked.backing.starts_with(Root::new(&context.config()?.root).buckets());
-    let days = days_kept(context, checked)?;
+    let days = checked.days_after_deletion;
     if context.out.json {
         return context.out.document(&serde_json::json!({
             "v": V, "dry_run": true, "bucket": origin, "files": bucket.files, "bytes": bucket.bytes, "days": days,

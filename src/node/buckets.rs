@@ -80,8 +80,17 @@ impl Node {
             problems.push(problem.message);
         }
         problems.extend(super::health::blockers(self).into_iter().take(1).map(|problem| problem.message));
+        let days_after_deletion = super::versions::Versions::of(self).days_after_deletion(&bucket_id(&conf)?);
         let BucketConf { originpath: backing, adopted, .. } = conf;
-        Ok(api::Checked { v: api::V, ok: problems.is_empty(), bucket: status, backing, adopted, problems })
+        Ok(api::Checked {
+            v: api::V,
+            ok: problems.is_empty(),
+            bucket: status,
+            backing,
+            adopted,
+            days_after_deletion,
+            problems,
+        })
     }
 
     /// What is wrong with the description and the mount of a bucket, each with its remedy. A damaged description comes first.

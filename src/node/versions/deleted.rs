@@ -4,7 +4,7 @@
 use super::days::days_after;
 use super::erase::Erasure;
 use super::job::Job;
-use super::settings::{Settings, Source};
+use super::settings::{LEAST_DELETED_DAYS, Settings, Source};
 use super::tally::Tally;
 use super::{Archives, Holds, Versions, rows, unwatched};
 use crate::api::{self, VersionsMode};
@@ -43,9 +43,12 @@ impl Job<'_> {
         if !has_contents {
             return self.remove_repository();
         }
-        let Some(deleted_us) = settings.deleted_us else {
-            return self.repository.save_settings(Settings { deleted_us: Some(api::now_us()), ..settings });
-        };
+        let deleted_us = settings.deleted_us.unwrap_or_else(api::now_us);
+        let deleted_with_backup = settings.deleted_with_backup || self.versions.has_backup();
+        let noted = Settings { deleted_us: Some(deleted_us), deleted_with_backup, ..settings.clone() };
+        if noted != settings {
+            return self.repository.save_settings(noted);
+        }
         if self.is_frozen()? || !self.are_days_over(deleted_us)? { Ok(()) } else { self.erase_deleted() }
     }
 
@@ -65,7 +68,7 @@ impl Job<'_> {
         let counted = self.repository.tally().followed.saturating_sub(1);
         // A copy that was away may have missed an undelete and another delete.
         let age = self.repository.days().age(counted, deleted_us.max(time_us), api::now_us());
-        Ok(age > DAY * settings.days_after_deletion())
+        Ok(age > DAY * settings.days_after_deletion(self.versions.has_backup()))
     }
 
     /// Forget an earlier deletion, so that the next one gets all its days.
@@ -76,7 +79,9 @@ impl Job<'_> {
         }
         let settings = self.repository.settings();
         match settings.deleted_us {
-            Some(_) => self.repository.save_settings(Settings { deleted_us: None, ..settings }),
+            Some(_) => {
+                self.repository.save_settings(Settings { deleted_us: None, deleted_with_backup: false, ..settings })
+            }
             None => Ok(()),
         }
     }
@@ -134,18 +139,21 @@ impl Versions<'_> {
         change()
     }
 
+    /// For how long a bucket is kept after its deletion, or would be.
+    pub(in crate::node) fn days_after_deletion(&self, id: &BucketId) -> u32 {
+        self.repository(id).map_or(LEAST_DELETED_DAYS, |it| it.settings().days_after_deletion(self.has_backup()))
+    }
+
     /// Begin the days of a bucket that was just deleted on this machine, and return their number. It is 0 for a copy without versions.
     pub(in crate::node) fn begin_days(&self, id: &BucketId) -> u32 {
         self.changed(id);
-        let repository = self.repository(id).ok();
-        if let Some(repository) = &repository
-            && let Err(error) = Job::begin(*self, repository, &unwatched).and_then(|job| job.expire())
+        if let Ok(repository) = self.repository(id)
+            && let Err(error) = Job::begin(*self, &repository, &unwatched).and_then(|job| job.expire())
         {
             tracing::debug!(%error, "the days of the deleted bucket begin with the next job");
         }
-        let days = repository.map_or(api::days_after_deletion(0), |it| it.settings().days_after_deletion());
         let is_kept = self.has_versions(id) || KeptFolder::of(&self.node.root, id).exists();
-        if is_kept { days } else { 0 }
+        if is_kept { self.days_after_deletion(id) } else { 0 }
     }
 
     /// The time before which a deleted bucket is not erased. `None` while nothing of it is dropped.
@@ -154,7 +162,7 @@ impl Versions<'_> {
         let is_held = !matches!(Holds::of(self.node).get(id), Ok(None));
         let since_us = settings.deleted_us.unwrap_or_else(api::now_us).max(deletion.time_us);
         let has_end = !is_held && !matches!(settings.source, Source::Damaged(_));
-        has_end.then(|| days_after(since_us, settings.days_after_deletion()))
+        has_end.then(|| days_after(since_us, self.days_after_deletion(id)))
     }
 
     /// Count the versions of a bucket again, because its files have returned.

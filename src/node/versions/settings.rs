@@ -18,6 +18,7 @@ use crate::node::buckets::conf::bucket_id;
 use crate::node::cluster::roles::{Roles, Step};
 use crate::node::copies::Copies;
 use crate::node::{PastMounts, errors, past};
+use crate::offsite::waiting;
 use crate::registry::BucketConf;
 use serde::{Deserialize, Serialize};
 use std::fs::{DirBuilder, File};
@@ -28,6 +29,8 @@ use wizefs_ledger::BucketId;
 const FILE: &str = "settings";
 const FORMAT: u32 = 2;
 pub(super) const DEFAULT_DAYS: u32 = 30;
+/// A deleted bucket is kept at least this long, so that each delete can be undone.
+pub(super) const LEAST_DELETED_DAYS: u32 = 1;
 
 /// Where settings come from.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -63,6 +66,9 @@ pub(super) struct Settings {
     /// When this machine has followed the deletion of the bucket, in microseconds since 1970.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) deleted_us: Option<u64>,
+    /// Whether there has been a backup since then. Removing that must not end the days of the bucket.
+    #[serde(rename = "deleted-with-backup", default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) deleted_with_backup: bool,
     /// Whether established contents may exceed that quarter. A bucket from before 0.3.0 gets this only when its owner chooses it.
     #[serde(rename = "automatic-space")]
     pub(super) is_automatic: bool,
@@ -79,6 +85,7 @@ impl Settings {
             former_days: Vec::new(),
             space: None,
             deleted_us: None,
+            deleted_with_backup: false,
             is_automatic: true,
             source,
         }
@@ -128,10 +135,11 @@ impl Settings {
         }
     }
 
-    /// The days for which the bucket is kept after its deletion. The backups lose it then too, so lowering the days beside one does not
-    /// count.
-    pub(super) fn days_after_deletion(&self) -> u32 {
-        api::days_after_deletion(self.former_days.iter().map(|former| former.days).fold(self.days, u32::max))
+    /// The days for which the bucket is kept after its deletion. The backups lose it then too, so they are at least those for
+    /// which a backup keeps any only copy, and lowering the days beside one does not count.
+    pub(super) fn days_after_deletion(&self, has_backup: bool) -> u32 {
+        let least = if has_backup || self.deleted_with_backup { waiting::DAYS } else { LEAST_DELETED_DAYS };
+        self.former_days.iter().map(|former| former.days).fold(self.days.max(least), u32::max)
     }
 
     /// The days for which a backup with this `--keep` keeps a version. `None` is for ever. The bucket can only add days, and a version
@@ -205,9 +213,13 @@ impl Repository {
 }
 
 impl Versions<'_> {
+    pub(super) fn has_backup(&self) -> bool {
+        crate::offsite::settings::is_set(&self.node.root)
+    }
+
     /// The mode of a bucket that keeps no versions. A backup needs its snapshots, which the mode `off` does not have.
     pub(crate) fn least_mode(&self) -> VersionsMode {
-        if crate::offsite::settings::is_set(&self.node.root) { VersionsMode::Present } else { VersionsMode::Off }
+        if self.has_backup() { VersionsMode::Present } else { VersionsMode::Off }
     }
 
     /// As [`Versions::least_mode`], but an archive with a passphrase is backed up as it is.
@@ -327,9 +339,12 @@ mod tests {
     #[test]
     fn fewer_days_take_no_deleted_bucket_out_of_a_backup() {
         let request = VersionsRequest { days: Some(2), ..VersionsRequest::default() };
-        let lowered = |least| Settings::new(VersionsMode::On, Source::File).changed(&request, least, 100);
-        assert_eq!(lowered(VersionsMode::Present).days_after_deletion(), DEFAULT_DAYS);
-        assert_eq!(lowered(VersionsMode::Off).days_after_deletion(), 2);
+        let first = Settings { days: 90, ..Settings::new(VersionsMode::On, Source::File) };
+        assert_eq!(first.changed(&request, VersionsMode::Present, 100).days_after_deletion(true), 90);
+
+        let lowered_without_backup = first.changed(&request, VersionsMode::Off, 100);
+        assert_eq!(lowered_without_backup.days_after_deletion(false), 2);
+        assert_eq!(lowered_without_backup.days_after_deletion(true), 30);
     }
 
     #[test]

@@ -87,3 +87,23 @@ fn after_a_rescue_a_deleted_archive_with_a_passphrase_stays_and_reaches_another_
         cmp pay.zip back/pay.zip"
     ));
 }
+
+#[test]
+fn a_backup_gives_a_deleted_bucket_30_days_which_outlast_its_removal() {
+    TestRoot::new().with_clock().shell(
+        "wizefs node
+        wizefs create docs
+        wizefs bucket versions docs --days 1 --yes
+        wizefs delete docs --dry-run | grep 'for 1 day'
+        wizefs offsite add store --recovery rescue
+        wizefs delete docs --dry-run | grep 'for 30 days'
+        wizefs delete docs 2>&1 | grep 'for 30 days'
+        wizefs offsite remove
+        for _ in 1 2 3 4; do
+            advance 1 days
+            wizefs sync
+        done
+        wizefs undelete docs
+        wizefs delete docs 2>&1 | grep 'for 1 day'",
+    );
+}

@@ -366,7 +366,7 @@ const Delete = ({ bucket, versions, close, done }: DeleteProps): JSX.Element => 
     <Dialog title={t.deleteTitle(labelOf(bucket.origin))} close={close}>
       <form onSubmit={send}>
         {data?.adopted && <p>{t.deleteKeeps(data.backing)}</p>}
-        {versions && <p>{t.removed.keptFor(Math.max(versions.days, 1))}</p>}
+        {data && <p>{t.removed.keptFor(data.days_after_deletion)}</p>}
         {versions?.hold && (
           <p>
             <Mark state="warn">{t.keeping.heldStays}</Mark>
