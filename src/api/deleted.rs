@@ -54,6 +54,9 @@ pub(crate) struct Undeleted {
     /// Its folder or archive.
     #[schema(value_type = String)]
     pub(crate) backing: PathBuf,
+    /// Where it was mounted at each start, if that folder is missing or has another use now.
+    #[schema(value_type = Option<String>)]
+    pub(crate) former_mountpoint: Option<PathBuf>,
 }
 
 /// The reply to the erasure of a deleted bucket.

@@ -266,3 +266,41 @@ fn after_a_restore_from_a_backup_the_files_of_a_deleted_bucket_come_from_there()
     );
     expect_whole(&root, "docs", block);
 }
+
+#[test]
+fn the_mounts_at_the_start_come_back_to_their_places() {
+    or_skip!(TestRoot::with_fuse()).shell(
+        "mkdir Documents old
+        wizefs create docs
+        wizefs mount docs Documents --at-start
+        wizefs mount docs --history old --at-start
+        wizefs delete docs --unmount
+        wizefs bucket undelete docs --as papers
+        wizefs mount papers
+        is_mounted Documents
+        wizefs stop
+        wizefs node
+        eventually is_mounted Documents
+        eventually is_mounted old
+        wizefs stop",
+    );
+}
+
+#[test]
+fn a_mountpoint_with_another_use_is_named_and_left_alone() {
+    or_skip!(TestRoot::with_fuse()).shell(
+        "mkdir Documents
+        wizefs create docs
+        wizefs mount docs Documents --at-start
+        wizefs delete docs --unmount
+        echo mine > Documents/note
+        wizefs undelete docs 2> said
+        grep 'Documents is missing or in use' said
+        wizefs stop
+        wizefs node
+        mv Documents/note .
+        wizefs mount docs --at-start
+        is_mounted Documents
+        wizefs stop",
+    );
+}

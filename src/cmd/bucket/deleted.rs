@@ -91,8 +91,18 @@ pub(in crate::cmd) fn bring_back(context: &Context, wanted: &str, name: Option<&
     if context.out.json {
         return context.out.document(&undeleted);
     }
-    context.out.done(&format!("bucket {} is back, with its history", undeleted.bucket));
-    context.out.hint(&format!("wizefs mount {}", undeleted.bucket));
+    let (out, bucket) = (&context.out, &undeleted.bucket);
+    out.done(&format!("bucket {bucket} is back, with its history"));
+    match &undeleted.former_mountpoint {
+        Some(place) => {
+            out.warn(&format!(
+                "it is no longer mounted at the start, because {} is missing or in use",
+                place.display()
+            ));
+            out.hint(&format!("when that is an empty folder: wizefs mount {bucket} --at-start"));
+        }
+        None => out.hint(&format!("wizefs mount {bucket}")),
+    }
     Ok(())
 }
 

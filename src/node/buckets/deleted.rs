@@ -11,7 +11,7 @@ use crate::node::cluster::{Cluster, membership};
 use crate::node::copies::Copies;
 use crate::node::exclusions::Exclusions;
 use crate::node::versions::{Archives, Holds, Versions};
-use crate::node::{Node, PastMounts, Role, errors};
+use crate::node::{Node, PastMounts, Role, WantedMounts, errors};
 use crate::quantity::{count, short};
 use crate::registry::BucketConf;
 use crate::when::When;
@@ -100,7 +100,8 @@ impl Node {
             Copies::of(self).wait_until_writable(&name)?;
         }
         let conf = self.conf(&name)?;
-        Ok(api::Undeleted { v: api::V, bucket: name, id: conf.id, backing: conf.originpath })
+        let former_mountpoint = WantedMounts::of(self).former_place(&name);
+        Ok(api::Undeleted { v: api::V, bucket: name, id: conf.id, backing: conf.originpath, former_mountpoint })
     }
 
     /// Record the undeletion, and give the folder its name, which is returned.

@@ -14,7 +14,7 @@ use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
 use crate::node::mounts::guard::Guard;
 use crate::node::versions::Versions;
-use crate::node::{Node, errors};
+use crate::node::{Node, WantedMounts, errors};
 use crate::registry::{self, BucketConf};
 use crate::root::{Root, make_folder};
 use crate::text_file;
@@ -27,8 +27,6 @@ use wizefs_ledger::{Bucket, BucketId};
 const KEPT: &str = ".kept-";
 /// Prefix of those that are being erased.
 pub(super) const ERASING: &str = ".deleted-";
-/// The files that would mount a bucket at each start. Another bucket may have taken their mountpoints.
-const MOUNT_FILES: [&str; 2] = ["mount.json", "history.json"];
 /// How the names of a bucket's own archive, and of the folder beside it, end.
 const ARCHIVE_ENDINGS: [&str; 2] = [".zip", ".zip.lzfs"];
 
@@ -74,15 +72,13 @@ impl KeptFolder {
             .map_err(|e| Error::io(Kind::Root, format!("cannot make {}", self.path.display()), &e))
     }
 
-    /// Make its files fit a bucket with this backing, which is not mounted.
+    /// Give its archive the name that this backing has.
     fn prepare(&self, conf: &BucketConf) -> io::Result<()> {
         let archive = conf.originpath.file_name().and_then(|name| name.to_str()?.strip_suffix(".zip"));
         for entry in std::fs::read_dir(&self.path)?.collect::<io::Result<Vec<_>>>()? {
             let name = entry.file_name().to_string_lossy().into_owned();
             let ending = ARCHIVE_ENDINGS.iter().find(|ending| name.ends_with(**ending));
-            if MOUNT_FILES.contains(&name.as_str()) {
-                std::fs::remove_file(entry.path())?;
-            } else if let Some((archive, ending)) = archive.zip(ending).filter(|_| !conf.adopted) {
+            if let Some((archive, ending)) = archive.zip(ending).filter(|_| !conf.adopted) {
                 std::fs::rename(entry.path(), self.path.join(format!("{archive}{ending}")))?;
             }
         }
@@ -226,6 +222,9 @@ impl Node {
             .prepare(&conf)
             .map_err(|e| Error::io(Kind::Root, format!("cannot use {}", folder.path.display()), &e))?;
         self.registry.lock().put_back(&conf, &folder.path)?;
+        if let Err(error) = WantedMounts::of(self).resume(name) {
+            tracing::warn!(bucket = %name, %error, "it is not among the buckets to mount at the start");
+        }
         tracing::info!(bucket = %name, "undeleted");
         Ok(())
     }

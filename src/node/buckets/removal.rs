@@ -172,6 +172,11 @@ impl Node {
         let _opened_by_nobody = self.opening.lock();
         self.close_unopened(name)?;
         let recorded = record()?;
+        if fate == Fate::Kept
+            && let Err(error) = WantedMounts::of(self).note_in_folder(name)
+        {
+            tracing::warn!(bucket = %name, %error, "an undelete will not know whether it is mounted at the start");
+        }
         let mut registry = self.registry.lock();
         let folder = KeptFolder::of(&self.root, id);
         let place = if fate == Fate::Kept { &folder.path } else { &folder.erasing };

@@ -41,7 +41,14 @@ impl<'n> HistoryMounts<'n> {
 
     /// Make all of them due, when the node starts.
     pub(in crate::node) fn plan_all(&self) {
-        self.wanted.lock().extend(self.node.bucket_names().into_iter().filter(|name| self.file(name).exists()));
+        self.node.bucket_names().iter().for_each(|name| self.plan(name));
+    }
+
+    /// Make that of one bucket due, if it has one.
+    pub(super) fn plan(&self, name: &BucketName) {
+        if self.file(name).exists() {
+            self.wanted.lock().insert(name.clone());
+        }
     }
 
     /// Try each that is due once. [`HISTORY_MOUNTER`] repeats and reports a failure.

@@ -4,7 +4,8 @@
 //! units are in [`MountNotes`](super::notes::MountNotes), and take precedence.
 
 use super::guard::Guard;
-use super::mountpoint::real;
+use super::history::HistoryMounts;
+use super::mountpoint::{MountedThere, mounted_at, real};
 use super::{Mounted, in_place, other_accounts};
 use crate::api::{self, MountRequest, WantedBy};
 use crate::config::{self, unreadable};
@@ -200,6 +201,10 @@ impl<'n> WantedMounts<'n> {
     pub(in crate::node) fn remove(&self, name: &BucketName) -> Result<()> {
         self.forget_system(name);
         self.node.chosen.want_mount(&self.node.root, name, false)?;
+        self.remove_file(name)
+    }
+
+    fn remove_file(&self, name: &BucketName) -> Result<()> {
         let path = self.file(name);
         match std::fs::remove_file(&path) {
             Err(e) if e.kind() != std::io::ErrorKind::NotFound => {
@@ -207,6 +212,50 @@ impl<'n> WantedMounts<'n> {
             }
             _ => Ok(()),
         }
+    }
+
+    /// Before a delete: leave the bucket's folder a `mount.json` exactly if it is mounted at the start.
+    ///
+    /// # Errors
+    /// [`Kind::ConfigSave`].
+    pub(in crate::node) fn note_in_folder(&self, name: &BucketName) -> Result<()> {
+        if !self.node.chosen.mounts().contains(name) {
+            return self.remove_file(name);
+        }
+        if self.file(name).exists() { Ok(()) } else { self.save(name, &MountRequest::default()) }
+    }
+
+    /// After an undelete: want the mounts of a bucket again, and guard its mountpoint. One that has got another use is left alone.
+    ///
+    /// # Errors
+    /// [`Kind::ConfigParse`]; [`Kind::ConfigSave`].
+    pub(in crate::node) fn resume(&self, name: &BucketName) -> Result<()> {
+        HistoryMounts::of(self.node).plan(name);
+        let Some(MountRequest { mountpoint, .. }) = self.saved(name)? else { return Ok(()) };
+        let place = mountpoint.as_deref().map(real);
+        if place.as_deref().is_some_and(|place| !self.is_free(place)) {
+            return Ok(());
+        }
+        self.node.chosen.want_mount(&self.node.root, name, true)?;
+        if let Some(place) = place {
+            Guard::of(self.node, name).set_before_first_mount(&place);
+        }
+        Ok(())
+    }
+
+    /// Whether this is an empty folder that no bucket uses.
+    fn is_free(&self, place: &Path) -> bool {
+        let is_wanted = self.names().iter().any(|name| self.place(name).as_deref() == Some(place));
+        !is_wanted
+            && Guard::buckets_at(self.node, place).is_empty()
+            && matches!(mounted_at(place), Ok(MountedThere::Nothing))
+            && std::fs::read_dir(place).is_ok_and(|mut entries| entries.next().is_none())
+    }
+
+    /// The saved mountpoint of a bucket that is not mounted at the start. `--at-start` without a place means it.
+    pub(in crate::node) fn former_place(&self, name: &BucketName) -> Option<PathBuf> {
+        // The mount reports a damaged file.
+        self.saved(name).ok().flatten()?.mountpoint.filter(|_| !self.has(name))
     }
 
     /// Mount a bucket, unless its mount already fulfils what was `asked`. Also returns the request of the mount.
