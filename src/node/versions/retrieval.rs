@@ -5,6 +5,7 @@ use super::job::Job;
 use super::replica::{Content, Replica};
 use super::spooling::fetching_ahead;
 use crate::error::Result;
+use crate::node::buckets::kept::KeptFolder;
 use crate::node::errors;
 use std::cell::RefCell;
 use std::collections::HashSet;
@@ -30,9 +31,20 @@ impl Job<'_> {
         Ok(true)
     }
 
-    /// The versions that only this store has, oldest first.
+    /// The versions that only this store has, oldest first. The last files of a deleted bucket without a folder are versions too.
     pub(super) fn versions_only_in(&self, replica: &Replica) -> Result<Vec<Content>> {
-        self.versions_from(0, |row| self.is_only_in(replica, (row.size, row.blake3)))
+        let mut found = self.versions_from(0, |row| self.is_only_in(replica, (row.size, row.blake3)))?;
+        if self.node.is_deleted_here(&self.bucket) && !KeptFolder::of(&self.node.root, &self.bucket.id).exists() {
+            let (past, mut seen) = (self.past()?, found.iter().copied().collect::<HashSet<Content>>());
+            self.each_present(&past, past.end(), &mut |file| {
+                let content = (file.size, file.blake3);
+                if self.is_only_in(replica, content)? && seen.insert(content) {
+                    found.push(content);
+                }
+                Ok(())
+            })?;
+        }
+        Ok(found)
     }
 
     /// The wanted versions from a position on, oldest first.

@@ -107,3 +107,16 @@ fn a_backup_gives_a_deleted_bucket_30_days_which_outlast_its_removal() {
         wizefs delete docs 2>&1 | grep 'for 1 day'",
     );
 }
+
+#[test]
+fn the_removal_of_a_backup_fetches_the_last_files_that_only_it_has() {
+    with_store().shell(
+        "wizefs delete docs
+        wizefs stop
+        rm -r root
+        wizefs offsite rescue rescue
+        wizefs offsite remove
+        wizefs undelete docs
+        wizefs get a docs - | cmp - a",
+    );
+}
