@@ -118,6 +118,7 @@ fn a_bucket_whose_name_is_in_use_again_takes_its_history_and_proofs_to_a_new_nam
     root.kill_node();
 
     root.run("bucket undelete docs").expect(NAME_IN_USE);
+    assert!(root.run("undelete docs").expect(0).stderr.contains(&format!("bucket undelete {}", &id[..8])));
     root.run(&format!("bucket undelete {} --as old", &id[..12])).expect(0);
     root.run("put first old/later").expect(0);
     expect_whole(&root, "old", block);
@@ -226,7 +227,7 @@ fn a_copy_follows_an_undelete_also_one_that_it_has_missed() {
     office.run_long("sync --copies 2").expect(0);
     delete(office, "docs");
     eventually("the deletion on the copy", || deleted(lab).len() == 1);
-    assert!(lab.run_long("undelete docs").expect(REFUSED).stderr.contains("as its home"));
+    assert!(lab.run_long("undelete docs").expect(REFUSED).stderr.contains("at its home"));
 
     office.kill_node();
     office.run_long("node").expect(0);

@@ -4,6 +4,7 @@ use crate::api::{DeletedBucket, V};
 use crate::cmd::bucket::deleted;
 use crate::cmd::{Context, complete, restore};
 use crate::error::{Kind, Result};
+use crate::terminal::short;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
 
@@ -60,7 +61,14 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
             Some(bucket) => deleted::bring_back(context, &bucket.id, None),
             None => Err(error),
         },
-        restored => restored,
+        Ok(()) => {
+            if let Some(DeletedBucket { id, origin, .. }) = deleted_bucket(context, args) {
+                let command = format!("wizefs bucket undelete {} --as NAME", short(&id));
+                context.out.hint(&format!("to bring back the deleted bucket that was called {origin}: {command}"));
+            }
+            Ok(())
+        }
+        failed => failed,
     }
 }
 

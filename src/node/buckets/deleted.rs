@@ -107,7 +107,10 @@ impl Node {
     /// Record the undeletion, and give the folder its name, which is returned.
     fn reopen(&self, listed: &api::DeletedBucket, new_name: Option<BucketName>) -> Result<BucketName> {
         if let Some(home) = &listed.home {
-            let error = Error::new(Kind::Refused, format!("only {home} can undelete {}, as its home", listed.origin));
+            let error = Error::new(
+                Kind::Refused,
+                format!("{} can be undeleted only at its home, which is {home}", listed.origin),
+            );
             return Err(error.hint(self.restoring_hint(&self.still_kept(listed)?)?));
         }
         Cluster::of(self).prepare_undeletion()?;
