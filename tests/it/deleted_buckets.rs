@@ -118,6 +118,7 @@ fn a_bucket_whose_name_is_in_use_again_takes_its_history_and_proofs_to_a_new_nam
     root.kill_node();
 
     root.run("bucket undelete docs").expect(NAME_IN_USE);
+    assert!(root.run("undelete docs").expect(0).stderr.contains(&format!("bucket undelete {}", &id[..8])));
     root.run(&format!("bucket undelete {} --as old", &id[..12])).expect(0);
     root.run("put first old/later").expect(0);
     expect_whole(&root, "old", block);
@@ -226,7 +227,7 @@ fn a_copy_follows_an_undelete_also_one_that_it_has_missed() {
     office.run_long("sync --copies 2").expect(0);
     delete(office, "docs");
     eventually("the deletion on the copy", || deleted(lab).len() == 1);
-    assert!(lab.run_long("undelete docs").expect(REFUSED).stderr.contains("as its home"));
+    assert!(lab.run_long("undelete docs").expect(REFUSED).stderr.contains("at its home"));
 
     office.kill_node();
     office.run_long("node").expect(0);
@@ -265,4 +266,42 @@ fn after_a_restore_from_a_backup_the_files_of_a_deleted_bucket_come_from_there()
         wizefs offsite check --read",
     );
     expect_whole(&root, "docs", block);
+}
+
+#[test]
+fn the_mounts_at_the_start_come_back_to_their_places() {
+    or_skip!(TestRoot::with_fuse()).shell(
+        "mkdir Documents old
+        wizefs create docs
+        wizefs mount docs Documents --at-start
+        wizefs mount docs --history old --at-start
+        wizefs delete docs --unmount
+        wizefs bucket undelete docs --as papers
+        wizefs mount papers
+        is_mounted Documents
+        wizefs stop
+        wizefs node
+        eventually is_mounted Documents
+        eventually is_mounted old
+        wizefs stop",
+    );
+}
+
+#[test]
+fn a_mountpoint_with_another_use_is_named_and_left_alone() {
+    or_skip!(TestRoot::with_fuse()).shell(
+        "mkdir Documents
+        wizefs create docs
+        wizefs mount docs Documents --at-start
+        wizefs delete docs --unmount
+        echo mine > Documents/note
+        wizefs undelete docs 2> said
+        grep 'Documents is missing or in use' said
+        wizefs stop
+        wizefs node
+        mv Documents/note .
+        wizefs mount docs --at-start
+        is_mounted Documents
+        wizefs stop",
+    );
 }

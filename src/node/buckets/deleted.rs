@@ -10,10 +10,11 @@ use crate::node::cluster::roles::{Roles, Step};
 use crate::node::cluster::{Cluster, membership};
 use crate::node::copies::Copies;
 use crate::node::exclusions::Exclusions;
-use crate::node::versions::{Holds, Versions};
-use crate::node::{Node, PastMounts, Role, errors};
+use crate::node::versions::{Archives, Holds, Versions};
+use crate::node::{Node, PastMounts, Role, WantedMounts, errors};
 use crate::quantity::{count, short};
 use crate::registry::BucketConf;
+use crate::when::When;
 use std::ops::ControlFlow;
 use wizefs_ledger::{Body, Bucket, BucketId, History, Label, Logged, Order, Statement, Transaction};
 
@@ -22,6 +23,11 @@ impl Node {
     fn kept_bucket(&self, id: &BucketId) -> Result<Option<Bucket>> {
         let bucket = self.ledger.bucket(id).map_err(errors::ledger)?;
         Ok(bucket.filter(|bucket| self.is_deleted_here(bucket) && Versions::of(self).has_versions(id)))
+    }
+
+    /// As [`Node::kept_bucket`], if this machine is its home.
+    pub(in crate::node) fn undeletable_bucket(&self, id: &BucketId) -> Result<Option<Bucket>> {
+        Ok(self.kept_bucket(id)?.filter(|bucket| bucket.record.owner == *self.wallet.public()))
     }
 
     /// As [`Node::kept_bucket`], for one that was listed a moment ago.
@@ -94,13 +100,17 @@ impl Node {
             Copies::of(self).wait_until_writable(&name)?;
         }
         let conf = self.conf(&name)?;
-        Ok(api::Undeleted { v: api::V, bucket: name, id: conf.id, backing: conf.originpath })
+        let former_mountpoint = WantedMounts::of(self).former_place(&name);
+        Ok(api::Undeleted { v: api::V, bucket: name, id: conf.id, backing: conf.originpath, former_mountpoint })
     }
 
     /// Record the undeletion, and give the folder its name, which is returned.
     fn reopen(&self, listed: &api::DeletedBucket, new_name: Option<BucketName>) -> Result<BucketName> {
         if let Some(home) = &listed.home {
-            let error = Error::new(Kind::Refused, format!("only {home} can undelete {}, as its home", listed.origin));
+            let error = Error::new(
+                Kind::Refused,
+                format!("{} can be undeleted only at its home, which is {home}", listed.origin),
+            );
             return Err(error.hint(self.restoring_hint(&self.still_kept(listed)?)?));
         }
         Cluster::of(self).prepare_undeletion()?;
@@ -161,10 +171,14 @@ impl Node {
         }
     }
 
+    fn before_deletion(&self, id: &BucketId) -> Result<When> {
+        let deletion = self.last_deletion(id)?.map(|deletion| deletion.txid.to_string()).unwrap_or_default();
+        Ok(When::Before(short(&deletion).to_owned()))
+    }
+
     /// How to get the last files of a deleted bucket from its versions.
     fn restoring_hint(&self, bucket: &Bucket) -> Result<String> {
-        let deletion = self.last_deletion(&bucket.id)?.map(|deletion| deletion.txid.to_string()).unwrap_or_default();
-        let before = crate::when::When::Before(short(&deletion).to_owned());
+        let before = self.before_deletion(&bucket.id)?;
         Ok(format!(
             "to get the files that are stored here: wizefs restore {} --at {before} --to DIR",
             bucket.record.name
@@ -173,6 +187,16 @@ impl Node {
 
     /// Refuse unless the versions or a backup have all last files of a bucket. A restore from a backup brings no folder for it.
     fn check_files_are_kept(&self, bucket: &Bucket) -> Result<()> {
+        let name = &bucket.record.name;
+        if Archives::of(self).was_stored(&bucket.id)? {
+            let error =
+                Error::new(Kind::NotKept, format!("{name} has a passphrase, and only the backup has its archive"));
+            let before = self.before_deletion(&bucket.id)?;
+            return Err(
+                error.hint(format!("to get it: wizefs offsite rescue RECOVERY-FILE {name} --at {before} --to DIR"))
+            );
+        }
+
         let is_kept = |(size, blake3): (u64, [u8; 32])| {
             size == 0 || Versions::of(self).is_kept(&bucket.id, size, &blake3) == Ok(true)
         };
@@ -189,7 +213,7 @@ impl Node {
         if lacking.is_empty() {
             return Ok(());
         }
-        let (name, files) = (&bucket.record.name, count(lacking.len() as u64, "file"));
+        let files = count(lacking.len() as u64, "file");
         let error = Error::new(Kind::NotKept, format!("the folder of {name} is gone, and its versions lack {files}"));
         Err(error.hint(format!("{} --force", self.restoring_hint(bucket)?)))
     }
@@ -240,8 +264,7 @@ impl Node {
 
     /// Refuse to erase a transaction of a bucket that can still be undeleted. Its folder may have that file.
     pub(in crate::node) fn refuse_while_undeletable(&self, id: &BucketId) -> Result<()> {
-        let own = self.kept_bucket(id)?.filter(|bucket| bucket.record.owner == *self.wallet.public());
-        let Some(bucket) = own else { return Ok(()) };
+        let Some(bucket) = self.undeletable_bucket(id)? else { return Ok(()) };
         let error = Error::new(Kind::Refused, format!("the deleted {} is still kept whole", bucket.record.name));
         Err(error.hint(format!("undelete it first, or erase it: wizefs bucket erase {}", short(&id.to_string()))))
     }
