@@ -32,6 +32,7 @@ codes! {
     NotCompared "not-compared" "The exporting machine could not compare the folder with its history, so recent changes may be missing",
     NotFinal "not-final" "Changes and notes that were not final yet, and are left out",
     Part "part" "This is a part of the folder, and only the exporter says that it is complete",
+    HistoryBegins "history-begins" "Times at which the history of this part begins or resumes. What happened to it under another path, or to what had its path, is not shown",
     AroundPart "around-part" "Other changes and notes about the paths of this part, or the folders above it, which the package does not show",
     Moves "moves" "Moves into or out of this part, which only the exporter states",
     MovedIn "moved-in" "Files that were moved into this part, so that only the exporter says what was recorded for them",

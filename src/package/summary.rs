@@ -20,6 +20,8 @@ pub(crate) struct Summary<'a> {
     trusted: &'a Times,
     exceptions: Exceptions,
     gaps: BTreeSet<String>,
+    /// The paths at which files have arrived in a part, and those that their contents have now.
+    moved_in: BTreeSet<String>,
     /// The changes that did not come through wizefs, by their origin. The row of a file takes its own out.
     outside: BTreeMap<u64, String>,
     /// The time of the last change, in seconds.
@@ -34,6 +36,7 @@ impl<'a> Summary<'a> {
             trusted,
             exceptions: Exceptions::default(),
             gaps: BTreeSet::new(),
+            moved_in: BTreeSet::new(),
             outside: BTreeMap::new(),
             last_second: 0,
             counted: PackageFacts::default(),
@@ -44,6 +47,7 @@ impl<'a> Summary<'a> {
     pub(crate) fn add_row(&mut self, row: &Row) {
         self.gaps.extend(row.gaps.iter().cloned());
         if row.index == UNLOGGED {
+            self.moved_in.extend(row.origin.map(|_| unguarded(&row.path).to_owned()));
             return self.exceptions.count(Code::Moves, 1);
         }
 
@@ -87,7 +91,7 @@ impl<'a> Summary<'a> {
         self.counted.foreign += u64::from(*cause == "foreign");
         self.counted.recovered += u64::from(*cause == "recovered");
         if *index == UNLOGGED {
-            self.exceptions.list(Code::MovedIn, [trail.shown_path(path)]);
+            self.moved_in.insert(trail.shown_path(path));
         }
         if let Some(code) = mark {
             self.exceptions.list(*code, [trail.shown_path(path)]);
@@ -110,6 +114,7 @@ impl<'a> Summary<'a> {
         all.count(Code::Withheld, facts.withheld);
         all.count(Code::WithheldNotes, facts.withheld_notes);
         all.list(Code::Unlisted, facts.unlisted.iter().cloned());
+        all.list(Code::MovedIn, self.moved_in);
         all.list(Code::Gaps, self.gaps);
         all.list(Code::OutsideChanges, self.outside.into_values());
         all.append(stated);

@@ -8,8 +8,8 @@ from time_checker import DAY
 
 CODES = """
 old-format earlier-moment later-changes changed-later later-notes deleted namesakes other-path second-history differs
-not-compared not-final part around-part moves moved-in exclusions excluded trashed damaged not-kept unprovable left-out
-unlisted withheld gaps withheld-notes erasures
+not-compared not-final part history-begins around-part moves moved-in exclusions excluded trashed damaged not-kept unprovable
+left-out unlisted withheld gaps withheld-notes erasures
 foreign accepted recovered outside-changes unfinished not-snapshot encrypted no-author unconfirmed confirmed-late dated-ahead
 backwards
 """.split()
@@ -60,12 +60,14 @@ def of_rows(tables: Tables, rows: list[dict], trusted: list[tuple[int, int]]) ->
         if not event.actors and (event.op == "note" or event.cause in ("mount", "put")):
             found.add("no-author", 1)
 
+    moved_in = {visible(tables.plain(event.path)) for event in tables.excerpt.events if event.index == UNLOGGED and event.after}
     for row in rows:
         if "entry" in row and row["entry"].put.index == UNLOGGED:
-            found.add("moved-in", 1, row["path"].removeprefix("'"))
+            moved_in.add(row["path"].removeprefix("'"))
         if "entry" in row and row["entry"].mark:
             found.add(row["entry"].mark, 1, row["path"].removeprefix("'"))
             outside.pop(row["entry"].put.index, None)
+    found.each("moved-in", sorted(moved_in))
     found.each("outside-changes", (outside[index] for index in sorted(outside)))
     found.each("gaps", sorted(visible(tables.plain(path)) for path in tables.excerpt.folder.gaps))
     return found

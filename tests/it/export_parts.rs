@@ -57,7 +57,8 @@ fn the_history_of_a_file_begins_when_it_arrives_and_ends_when_it_leaves() {
     let found = export(&root, "docs/audit");
     assert_eq!(column(&root, "case/files.csv", "path"), "audit audit/edited audit/kept audit/own");
     assert_eq!(column(&root, "case/audit.csv", "operation"), "mkdir put put move-in move-in move-out note put");
-    assert_eq!(json!([found["moves"], found["moved-in"]]), json!([[3, []], [1, ["audit/kept"]]]));
+    assert_eq!(json!([found["moves"], found["moved-in"]]), json!([[3, []], [2, ["audit/edited", "audit/kept"]]]));
+    assert!(found["history-begins"].is_null());
     assert_eq!(json!([found["gaps"], found["unlisted"], found["no-author"]]), json!([null, null, null]));
     root.shell(
         r#"grep ",$(id -un).*,mv,.*,move-out,audit/leaving," case/audit.csv
@@ -89,7 +90,67 @@ fn a_renamed_folder_has_neither_its_former_name_nor_what_had_its_path() {
     let found = export(&root, "docs/clients/ann");
     assert_eq!(column(&root, "case/audit.csv", "operation"), "move-in move-in move-in move-in note");
     assert_eq!(found["moved-in"], json!([2, ["clients/ann/letter", "clients/ann/link"]]));
+    assert_eq!(found["history-begins"][0], 1);
     root.run("export docs/never other").expect(11);
+}
+
+#[test]
+fn a_folder_that_returns_has_its_history_and_nothing_of_the_time_between() {
+    let root = or_skip!(mounted(""));
+    root.shell(
+        "cd docs
+        mkdir acc
+        echo 1 | tee acc/edited acc/deleted
+        wizefs note docs/acc/deleted 'looks wrong'
+        echo 2 >acc/edited
+        rm acc/deleted
+        wizefs sync
+        mv acc SECRET
+        mkdir acc
+        echo 3 >acc/SECRET
+        wizefs note docs/acc/SECRET SECRET
+        mv acc other
+        mv SECRET acc
+        echo 4 >acc/edited
+        wizefs sync",
+    );
+
+    let found = export(&root, "docs/acc");
+    let operations = column(&root, "case/audit.csv", "operation");
+    assert!(operations.contains("remove") && operations.ends_with(" move-out move-in move-in put"), "{operations}");
+    assert_eq!(column(&root, "case/audit.csv", "note").trim(), "looks wrong");
+    assert_eq!(found["moved-in"], json!([1, ["acc/edited"]]));
+    assert_eq!(found["history-begins"][0], 1);
+    assert_eq!(json!([found["gaps"], found["unlisted"]]), json!([null, null]));
+
+    root.shell(
+        "mv docs/acc docs/accounts
+        echo 5 >docs/accounts/edited
+        wizefs sync",
+    );
+    let found = export(&root, "docs/accounts");
+    assert_eq!(found["moved-in"], json!([1, ["accounts/edited"]]));
+    root.shell(
+        "wizefs verify case --export --policy keys >said
+        grep '1 file is as the exporter has signed' said
+        grep 'the history of this part begins' said",
+    );
+}
+
+#[test]
+fn a_new_folder_in_the_place_of_another_says_where_its_history_begins() {
+    let root = or_skip!(mounted(""));
+    root.shell(
+        "cd docs
+        mkdir acc
+        echo 1 | tee acc/copied acc/SECRET
+        wizefs sync
+        mv acc former
+        mkdir acc
+        cp former/copied acc
+        wizefs sync",
+    );
+    assert_eq!(export(&root, "docs/acc")["history-begins"][0], 1);
 }
 
 #[test]
@@ -105,7 +166,7 @@ fn a_folder_that_passes_through_shows_only_what_stays() {
         mv audit/renamed/deep/wanted audit
         mv audit/renamed SECRET",
     );
-    assert_eq!(export(&root, "docs/audit")["moved-in"], json!([1, ["audit/wanted"]]));
+    assert_eq!(export(&root, "docs/audit")["moved-in"], json!([2, ["audit/misfiled/deep/wanted", "audit/wanted"]]));
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Chooses the entries of the log that a package shows. It names nothing of another bucket.
 
 use super::Export;
-use super::part::{Part, Shown};
+use super::part::{Absence, Part, Shown};
 use crate::error::{Error, Kind, Result};
 use crate::features::witnesses::Witnesses;
 use crate::node::chain::notes::{Note, Notes};
@@ -38,6 +38,8 @@ pub(super) struct Choice {
     pub(super) changes: HashSet<u64>,
     /// Only of a part: what stands for each move across its boundary, by the index of that move.
     pub(super) moves: BTreeMap<u64, Vec<Moved>>,
+    /// Only of a part, in the order of the log.
+    pub(super) absences: Vec<Absence>,
     pub(super) statements: Vec<Judged>,
     /// By the sizes of their logs.
     pub(super) dates: BTreeMap<u64, Vec<Date>>,
@@ -174,7 +176,8 @@ impl Choice {
         let mut reader = Reader { export, choice: Choice::default(), part, first_index: None, later_change: None };
         reader.read_all()?;
 
-        let Reader { mut choice, first_index, .. } = reader;
+        let Reader { mut choice, first_index, part, .. } = reader;
+        choice.absences = part.map(Part::into_absences).unwrap_or_default();
         choice.last_change = choice.entries.last().copied().unwrap_or_default();
         let end = choice.count_erased(export)?;
         choice.add_notes(export, first_index, end)?;
@@ -247,7 +250,7 @@ impl Choice {
         Ok(end)
     }
 
-    /// Add the notes that were made before the folder changed again. A part has those that were made in it, since its history began.
+    /// Add the notes that were made before the folder changed again. A part has those that were made in it, while it had its path.
     fn add_notes(&mut self, export: &Export, first_index: Option<u64>, end: u64) -> Result<()> {
         for note in Notes::of(&export.node).all(export.then.id) {
             let Note { number, logged, record } = note?;
@@ -255,7 +258,9 @@ impl Choice {
                 self.note = self.note.max(number);
             }
             let Some(path) = record.and_then(|record| TreePath::new(record.path.bytes()).ok()) else { continue };
-            let is_in_part = path.below(&export.top.stored_path).is_some() && logged.index > first_index;
+            let is_absent = |index: u64| self.absences.iter().any(|absence| absence.indexes.contains(&index));
+            let had_path = logged.index > first_index && !logged.index.is_some_and(is_absent);
+            let is_in_part = had_path && path.below(&export.top.stored_path).is_some();
             if (is_in_part || !export.is_part()) && number <= self.note {
                 self.add(export, &logged)?;
             }

@@ -1,15 +1,16 @@
 //! Finds the history of a part of a bucket, from the newest change to the oldest. It has no path outside the part.
 //!
 //! A move across the boundary names such a path, so the package states its effect instead: an entry's history begins when it arrives,
-//! and ends when it leaves. Whatever had the path of the part before the part itself arrived stays out.
+//! and ends when it leaves. That also holds for the part itself, so one that returns has its earlier history. Whatever else had
+//! its path stays out, and the package says when.
 
 use super::Export;
 use crate::error::Result;
 use crate::node::errors;
 use crate::package::moved::Moved;
-use std::collections::{BTreeMap, BTreeSet};
-use std::ops::ControlFlow;
-use wizefs_ledger::{Cause, Entry, EntryNode, FileBody, FileOp, Leaf, Logged, Put, Transaction, TreePath, TxId};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::ops::{ControlFlow, Range};
+use wizefs_ledger::{Cause, Entry, EntryNode, FileBody, FileOp, Hash, Leaf, Logged, Put, Transaction, TreePath, TxId};
 
 /// How a package shows a change.
 pub(super) enum Shown {
@@ -25,6 +26,15 @@ enum Fate {
     Leaves,
 }
 
+/// A stretch of the log in which the path of the part meant something else.
+pub(super) struct Absence {
+    /// It begins at 0, unless the part had left.
+    pub(super) indexes: Range<u64>,
+    pub(super) end_us: u64,
+    /// Whether the part has come from elsewhere, or something has happened at its path.
+    pub(super) hides_history: bool,
+}
+
 pub(super) struct Part<'a> {
     export: &'a Export,
     top: &'a TreePath,
@@ -34,6 +44,11 @@ pub(super) struct Part<'a> {
     candidates: BTreeSet<u64>,
     /// The entries that are moved later, by their paths at the position of the reading.
     fates: BTreeMap<Vec<u8>, Fate>,
+    /// The ids of the folders that are later moved to the path of the part, and are shown there.
+    arriving: HashSet<Hash>,
+    /// The absence at the position of the reading, and the later ones.
+    absence: Option<Absence>,
+    later_absences: Vec<Absence>,
 }
 
 /// A path and the folders above it, the innermost first.
@@ -50,6 +65,9 @@ impl<'a> Part<'a> {
             document: past.document(ledger, export.then.end, top).map_err(errors::ledger)?,
             candidates: past.transactions_near(ledger, top).map_err(errors::ledger)?,
             fates: BTreeMap::new(),
+            arriving: HashSet::new(),
+            absence: None,
+            later_absences: Vec::new(),
         })
     }
 
@@ -61,6 +79,11 @@ impl<'a> Part<'a> {
     /// The index of the next older change that may be needed.
     pub(super) fn next(&mut self) -> Option<u64> {
         self.candidates.pop_last()
+    }
+
+    /// The oldest comes first.
+    pub(super) fn into_absences(self) -> Vec<Absence> {
+        self.absence.into_iter().chain(self.later_absences.into_iter().rev()).collect()
     }
 
     fn has(&self, path: &TreePath) -> bool {
@@ -76,10 +99,9 @@ impl<'a> Part<'a> {
 
         let mut effects = Vec::new();
         if self.is_beginning(change) {
-            self.candidates.clear();
-            if moves.iter().any(|(to, _)| self.top.below(to).is_some()) {
-                effects = self.arrivals(index, self.top, change.cause)?;
-            }
+            effects = self.step_over_beginning(logged, change)?;
+        } else if let Some(absence) = &mut self.absence {
+            absence.hides_history |= inside > 0;
         } else if inside > 0 && self.is_other_document(index)? {
             self.candidates.clear();
         } else if inside == 1 && other.is_some() {
@@ -106,6 +128,38 @@ impl<'a> Part<'a> {
             change: FileBody { bucket: change.bucket, change: change.change, cause, prior: None, source: None, op },
         };
         Ok(Shown::Moved(effects.into_iter().map(moved).collect()))
+    }
+
+    /// The operations for a change that takes the part away from its path, or brings it there. An exchange can do both.
+    fn step_over_beginning(&mut self, logged: &Logged, change: &FileBody) -> Result<Vec<(TxId, Cause, FileOp)>> {
+        let (ledger, past, top) = (self.export.node.ledger(), &self.export.then.past, self.top);
+        let index = logged.index.unwrap_or_default();
+        let entry_at = |end| past.entry(ledger, end, top).map_err(errors::ledger);
+
+        let mut effects = Vec::new();
+        if self.absence.is_none() {
+            let arrived = entry_at(index + 1)?;
+            if let Some(arrived) = &arrived {
+                self.arriving.extend(arrived.directory_id());
+                effects = self.arrivals(index, top, change.cause)?;
+            }
+            self.absence =
+                Some(Absence { indexes: 0..index, end_us: logged.time_us, hides_history: arrived.is_some() });
+        }
+
+        let returns = match entry_at(index)?.map(|left| left.directory_id()) {
+            None => false,
+            Some(Some(folder)) => self.arriving.contains(&folder),
+            Some(None) => {
+                self.document.is_some() && past.document(ledger, index, top).map_err(errors::ledger)? == self.document
+            }
+        };
+        if let Some(mut absence) = self.absence.take_if(|_| returns) {
+            absence.indexes.start = index;
+            self.later_absences.push(absence);
+            effects.insert(0, (logged.txid, change.cause, FileOp::Remove { path: top.clone() }));
+        }
+        Ok(effects)
     }
 
     /// Whether the path of the part meant something else before a change. A single file keeps its meaning through a save by renaming.

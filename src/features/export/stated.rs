@@ -70,6 +70,8 @@ impl Export {
         stated.count(Code::NotFinal, self.pending_notes());
         if self.is_part() {
             stated.count(Code::AroundPart, self.around_part(choice)?);
+            let hiding = choice.absences.iter().filter(|absence| absence.hides_history);
+            stated.list(Code::HistoryBegins, hiding.map(|absence| table::time(absence.end_us)));
         }
 
         self.state_bucket(&mut stated)?;

@@ -77,6 +77,8 @@ export const de: PackageTexts = {
       'Der exportierende Computer konnte den Ordner nicht mit dem Verlauf vergleichen, also können neue Änderungen fehlen',
     'not-final': 'Änderungen und Notizen, die noch nicht endgültig waren und fehlen',
     part: 'Das ist ein Teil des Ordners, und nur der Absender sagt, dass er vollständig ist',
+    'history-begins':
+      'Zeitpunkte, an denen der Verlauf dieses Teils beginnt oder wieder einsetzt. Was unter einem anderen Pfad oder mit Vorgängern geschah, fehlt',
     'around-part':
       'Weitere Änderungen und Notizen zu den Pfaden dieses Teils oder zu Ordnern darüber, die das Paket nicht zeigt',
     moves: 'Verschiebungen in diesen Teil oder aus ihm heraus, die nur der Absender angibt',

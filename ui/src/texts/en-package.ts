@@ -74,6 +74,8 @@ export const en = {
       'The exporting machine could not compare the folder with its history, so recent changes may be missing',
     'not-final': 'Changes and notes that were not final yet, and are left out',
     part: 'This is a part of the folder, and only the exporter says that it is complete',
+    'history-begins':
+      'Times at which the history of this part begins or resumes. What happened to it under another path, or to what had its path, is not shown',
     'around-part':
       'Other changes and notes about the paths of this part, or the folders above it, which the package does not show',
     moves: 'Moves into or out of this part, which only the exporter states',

@@ -87,10 +87,12 @@ export const exceptionsOf = (read: Package, trusted: ReturnType<typeof earliestO
   const all = new Exceptions();
   const outside = addRows(all, read, trusted);
 
+  const arrivals = excerpt.events.filter(({ index, after }) => index === UNLOGGED && after);
+  const movedIn = new Set(arrivals.map(({ path }) => tables.shown(path)));
   const missing: string[] = [];
   for (const { path, file, kind, entry } of read.listed) {
     if (kind === 'file' && !file) missing.push(path);
-    if (entry.leaf?.put.index === UNLOGGED) all.list('moved-in', [path]);
+    if (entry.leaf?.put.index === UNLOGGED) movedIn.add(path);
     if (!entry.leaf?.mark) continue;
     all.list(entry.leaf.mark, [path]);
     outside.delete(entry.leaf.put.index);
@@ -106,6 +108,7 @@ export const exceptionsOf = (read: Package, trusted: ReturnType<typeof earliestO
   if (excerpt.isEncrypted) all.add('encrypted');
   if (withheld > 0) all.add('withheld', withheld);
   if (withheldNotes > 0) all.add('withheld-notes', withheldNotes);
+  all.list('moved-in', [...movedIn].toSorted());
   all.list('unlisted', read.unlisted);
   all.list('gaps', Array.from(excerpt.folder.gaps, (path) => tables.shown(path)).toSorted());
   all.list(
