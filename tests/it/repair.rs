@@ -188,3 +188,30 @@ fn an_erasure_takes_the_saved_files_that_it_names_and_no_others() {
         has secret-elsewhere"
     ));
 }
+
+#[test]
+fn damaged_bytes_are_erased_with_the_version_that_they_stood_in_for() {
+    or_skip!(TestRoot::with_fuse()).shell(&format!(
+        r#"{UNDO}
+        wizefs create docs --versions present --mount
+        undo docs/removed secret-removed
+        undo docs/renamed secret-renamed
+        undo docs/twin secret-twin
+
+        rm root/mnt/docs/removed
+        wizefs sync
+        wizefs log docs/removed --json | grep '"op":"put"' >puts
+        for txid in $(grep -o '"txid":"[0-9a-f]*' puts | cut -d'"' -f4); do
+            wizefs forget --yes $txid
+        done
+        never 1 grep -r secret-removed root/replaced
+        grep -r secret-renamed root/replaced
+
+        mv root/mnt/docs/renamed root/mnt/docs/new
+        rm root/mnt/docs/new
+        wizefs sync
+        wizefs forget --yes --content docs/new
+        never 1 grep -r secret-renamed root/replaced
+        grep -r secret-twin root/replaced"#
+    ));
+}

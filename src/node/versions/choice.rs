@@ -32,7 +32,7 @@ pub(super) struct Choice {
     /// The present files elsewhere that belong to it: in the trash, or the backups of editors. Each has its size.
     pub(super) leftovers: BTreeMap<TreePath, u64>,
     /// The documents that belong to it.
-    documents: HashSet<u64>,
+    pub(super) documents: HashSet<u64>,
 }
 
 /// Whom the versions of some documents belong to. A home is a path outside the chosen one.
@@ -313,7 +313,7 @@ impl Job<'_> {
         Ok(())
     }
 
-    fn document_of_put(&self, past: &Past, put: &TxId) -> Result<Option<u64>> {
+    pub(super) fn document_of_put(&self, past: &Past, put: &TxId) -> Result<Option<u64>> {
         let Some(index) = self.index_of(put)? else { return Ok(None) };
         Ok(past.events_at(self.ledger, index).map_err(errors::ledger)?.pop().map(|event| event.document))
     }

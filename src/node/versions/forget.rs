@@ -3,6 +3,7 @@
 use super::choice::{self, Choice};
 use super::erase::Erasure;
 use super::job::{Job, PAGE};
+use super::saved_files::Erasing;
 use super::tally::content_put;
 use super::{Holds, Versions, rows, unwatched};
 use crate::api::lines::Watch;
@@ -18,7 +19,7 @@ use crate::node::past::{PastTree, Pending, Scope};
 use crate::node::{PastMounts, errors};
 use crate::warning::{self, Warning};
 use crate::when::When;
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use wizefs_fs::BucketPath;
 use wizefs_ledger::{BucketId, FileBody, FileOp, Past, Replaced, Transaction, TreePath, TxId};
 
@@ -208,13 +209,12 @@ impl Versions<'_> {
         Holds::of(self.node).refuse(&job.bucket.id)?;
 
         let transaction = self.node.logged(txid)?.and_then(|logged| logged.transaction);
-        let content = match transaction.as_ref().and_then(Transaction::file) {
+        let put = match transaction.as_ref().and_then(Transaction::file) {
             // After an erased move, only the earlier path leads to the content.
-            Some(FileBody { op: FileOp::Rename { .. }, source: Some(put), .. }) => {
-                self.node.logged(put)?.and_then(|logged| Some(content_put(&logged.transaction?)?.0))
-            }
-            _ => transaction.as_ref().and_then(content_put).map(|(content, _)| content),
+            Some(FileBody { op: FileOp::Rename { .. }, source: Some(put), .. }) => put,
+            _ => txid,
         };
+        let content = self.node.logged(put)?.and_then(|logged| Some(content_put(&logged.transaction?)?.0));
         let other = match content {
             Some((size, blake3))
                 if repository.settings().mode != VersionsMode::Off
@@ -227,7 +227,8 @@ impl Versions<'_> {
         let other = other.map(|(_, path)| job.shown(&path)).transpose()?;
         let Some(forget) = forget else { return Ok(other) };
 
-        let forget = || forget().and_then(|()| content.map_or(Ok(()), |content| job.erase_saved_with(content)));
+        let saved = content.map(|content| job.saved_with(put, content)).transpose()?.unwrap_or_default();
+        let forget = || forget().and_then(|()| saved.iter().try_for_each(SavedFile::remove));
 
         let _paused = PastMounts::of(self.node).before_erasure(id)?;
         if repository.settings().mode == VersionsMode::Off && repository.packs.bytes() == 0 {
@@ -315,8 +316,10 @@ impl Versions<'_> {
         if let Some(since) = &since {
             job.narrow(&past, &mut choice, since.end, selection.by)?;
         }
-        let contents: BTreeSet<_> = choice.chosen.iter().map(|row| (row.size, row.blake3)).collect();
-        let saved = job.choose_saved(&past, &contents, since.is_none().then_some((&top, before)))?;
+        let contents = choice.chosen.iter().map(|row| (row.size, row.blake3)).collect();
+        let all_before = if since.is_none() { before } else { 0 };
+        let erasing = Erasing { contents, documents: &choice.documents, top: Some(&top), all_before };
+        let saved = job.choose_saved(&past, &erasing)?;
         let mut reply = job.describe(job.plan(&past, &choice, &saved)?, dry_run)?;
         reply.present = job.count_present(&past, &top)?;
         if !dry_run {

@@ -1,17 +1,30 @@
 //! The files of a bucket in `ROOT/replaced`. None stays beside a version that has the same bytes, and each erasure reaches them.
+//!
+//! Damaged bytes have no recorded hash. So a saved file also goes with the version that the ledger had at its path when it was saved.
 
 use super::job::Job;
 use super::replica::Content;
 use super::{Versions, unwatched};
 use crate::api::VersionsMode;
 use crate::error::Result;
+use crate::node::chain::marks::is_foreign;
 use crate::node::errors;
 use crate::node::files::replaced::{Replaced, SavedFile};
 use crate::node::health::incidents;
 use crate::problem::Code;
 use std::collections::{BTreeSet, HashSet};
 use wizefs_fs::{AnyBucket, BucketPath, FoundKind, Purpose};
-use wizefs_ledger::{BucketId, Past, TreePath};
+use wizefs_ledger::{BucketId, Past, TreePath, TxId};
+
+/// What an erasure is about.
+pub(super) struct Erasing<'a> {
+    pub(super) contents: BTreeSet<Content>,
+    /// Its files are these documents, and all that was at or below `top`.
+    pub(super) documents: &'a HashSet<u64>,
+    pub(super) top: Option<&'a TreePath>,
+    /// All that was saved of them before this position goes, whatever it stood in for.
+    pub(super) all_before: u64,
+}
 
 fn has_one_of(file: &SavedFile, contents: &BTreeSet<Content>) -> bool {
     let has_size = contents.range((file.size, [0; 32])..=(file.size, [u8::MAX; 32])).next().is_some();
@@ -31,28 +44,42 @@ impl Job<'_> {
         Ok(files)
     }
 
-    /// The saved files that go with these contents. With `all_of`, also all at or below a path that were saved before a position.
-    pub(super) fn choose_saved(
-        &self,
-        past: &Past,
-        contents: &BTreeSet<Content>,
-        all_of: Option<(&TreePath, u64)>,
-    ) -> Result<Vec<SavedFile>> {
+    /// The saved files that go with an erasure.
+    pub(super) fn choose_saved(&self, past: &Past, erasing: &Erasing<'_>) -> Result<Vec<SavedFile>> {
         let mut chosen: Vec<SavedFile> = Vec::new();
         for (file, time_us) in self.saved_files()? {
             self.advance(0, 0)?;
-            let position = past.end_at_time(self.ledger, time_us).map_err(errors::ledger)?.unwrap_or(0);
-            let is_named = all_of.is_some_and(|(top, end)| file.path.below(top).is_some() && position < end);
-            if is_named || has_one_of(&file, contents) {
+            if self.stood_in_for_erased(past, &file.path, time_us, erasing)? || has_one_of(&file, &erasing.contents) {
                 chosen.push(file);
             }
         }
         Ok(chosen)
     }
 
-    pub(super) fn erase_saved_with(&self, content: Content) -> Result<()> {
-        let (files, contents) = (self.saved_files()?, BTreeSet::from([content]));
-        files.iter().filter(|(file, _)| has_one_of(file, &contents)).try_for_each(|(file, _)| file.remove())
+    /// Whether an erasure is about what the ledger had at a path at some time.
+    fn stood_in_for_erased(&self, past: &Past, path: &TreePath, time_us: u64, erasing: &Erasing<'_>) -> Result<bool> {
+        let position = past.end_at_time(self.ledger, time_us).map_err(errors::ledger)?.unwrap_or(0);
+        let document = past.document(self.ledger, position, path).map_err(errors::ledger)?;
+        let is_its_file = erasing.top.is_some_and(|top| path.below(top).is_some())
+            || document.is_some_and(|document| erasing.documents.contains(&document));
+
+        // What a copy saves beside a foreign content is the last good one.
+        let recorded = past.entry(self.ledger, position, path).map_err(errors::ledger)?;
+        let content = recorded.filter(|entry| !is_foreign(entry)).and_then(|entry| entry.hashed());
+        let is_its_version = position < erasing.all_before || content.is_some_and(|it| erasing.contents.contains(&it));
+        Ok(is_its_file && is_its_version)
+    }
+
+    /// The saved files that go with the content of a put. Call this while the ledger still has that.
+    pub(super) fn saved_with(&self, put: &TxId, content: Content) -> Result<Vec<SavedFile>> {
+        // Without versions, the index of the past may not exist yet.
+        if self.saved_files()?.is_empty() {
+            return Ok(Vec::new());
+        }
+        let past = self.past()?;
+        let documents: HashSet<u64> = self.document_of_put(&past, put)?.into_iter().collect();
+        let erasing = Erasing { contents: BTreeSet::from([content]), documents: &documents, top: None, all_before: 0 };
+        self.choose_saved(&past, &erasing)
     }
 
     pub(super) fn erase_all_saved(&self) -> Result<()> {
