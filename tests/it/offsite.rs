@@ -52,6 +52,22 @@ fn drill(old: &TestRoot, exit: i32) -> (TestRoot, Ran) {
     (new, ran)
 }
 
+#[test]
+fn the_closed_top_folder_of_an_archive_is_closed_after_a_restore() {
+    let old = or_skip!(TestRoot::with_fuse());
+    old.shell(
+        "wizefs create docs --kind lz --mount
+        echo 1 >root/mnt/docs/a
+        chmod 700 root/mnt/docs
+        wizefs offsite add store --recovery rescue
+        wizefs sync --offsite
+        wizefs unmount docs
+        wizefs stop",
+    );
+    let (new, _) = drill(&old, 0);
+    assert_eq!(new.shell("stat -c %a root/buckets/docs/data").stdout, "700\n");
+}
+
 /// The script whose `decrypted` prints all that the store has, without encryption and compression.
 const DECRYPTED: &str = "decrypted() {
     find store -type f | while read -r object; do age -d -i rescue $object | case $object in */packs/*) cat;; *) zstd -d;; esac; done

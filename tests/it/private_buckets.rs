@@ -79,6 +79,18 @@ fn a_crash_during_a_hand_leaves_no_reader() {
 }
 
 #[test]
+fn the_copy_of_an_archive_has_the_permissions_of_its_top_folder() {
+    or_skip!(TestRoot::with_fuse());
+    let [office, lab] = &named(["office", "lab"]);
+    office.shell("wizefs create docs --kind lz --copies 2 --mount");
+    for mode in ["700", "750"] {
+        office.shell(&format!("chmod {mode} root/mnt/docs"));
+        office.run_long("sync docs --copies 2").expect(0);
+        assert_eq!(lab.shell("stat -c %a root/buckets/docs/data").stdout.trim(), mode);
+    }
+}
+
+#[test]
 fn an_archive_with_a_passphrase_stays_on_its_home() {
     let [office, lab] = &named(["office", "lab"]);
     office.shell(

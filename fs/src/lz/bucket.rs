@@ -480,7 +480,7 @@ impl LzBucket {
         }
         if synced.is_ok() && self.stage.is_committed() {
             self.stage.leave_unread()?;
-            self.stage.keep_top_mode()?;
+            self.stage.report_top_mode()?;
         }
         self.bucket.close()?;
         match synced.and_then(|_| self.commit_rest()) {

@@ -385,6 +385,9 @@ impl Vfs for StageFs {
         if set.size.is_none() {
             self.stage.touch(&inode);
         }
+        if ino == Ino::ROOT && set.mode.is_some() {
+            self.stage.report_top_mode()?;
+        }
         Ok(attr)
     }
 

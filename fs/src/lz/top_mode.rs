@@ -1,19 +1,24 @@
-//! The permissions of the top folder. It is not a member of the archive, so the bucket's table has them between sessions.
+//! The permissions of the top folder. It is not a member of the archive, and the snapshots of an archive have no manifest.
+//!
+//! So they are reported as a change, which reaches copies and backups. Its row has them for the next stage.
 
 use super::stage::Stage;
-use crate::change::{ChangeSink, Row};
+use crate::change::{Cause, ChangeSink, Op, Row};
 use crate::error::FsResult;
+use crate::path::BucketPath;
 use crate::stat::Stat;
 
 const KEY: &[u8] = b"zip-top-mode";
 const DEFAULT: u32 = 0o755;
+/// The node must be able to fill a stage or a copy, so its owner keeps all permissions.
+const OF_OWNER: u32 = 0o700;
 
-/// The mode for a new stage. The node must be able to fill it, so its owner keeps all permissions.
+/// The mode for a new stage.
 ///
 /// # Errors
 /// The error of the sink.
 pub(super) fn of(sink: &dyn ChangeSink) -> FsResult<u32> {
-    Ok(mode_in(sink.row(KEY)?) | 0o700)
+    Ok(mode_in(sink.row(KEY)?))
 }
 
 fn mode_in(row: Option<Vec<u8>>) -> u32 {
@@ -21,15 +26,17 @@ fn mode_in(row: Option<Vec<u8>>) -> u32 {
 }
 
 impl Stage {
-    /// Call this before the stage is removed.
+    /// Report the mode if it is new. Call this after a `chmod`, and before the stage is removed.
     ///
     /// # Errors
     /// The stage cannot be read; the error of the sink.
-    pub(super) fn keep_top_mode(&self) -> FsResult<()> {
-        let mode = Stat::of_fd(&self.open_tree()?)?.mode;
-        let stream = &self.recorder()?.stream;
-        if mode != mode_in(stream.row(KEY)?) {
-            stream.note(vec![Row { key: KEY.to_vec(), value: Some(mode.to_le_bytes().to_vec()) }]);
+    pub(super) fn report_top_mode(&self) -> FsResult<()> {
+        let (tree, recorder) = (self.open_tree()?, self.recorder()?);
+        let names = recorder.lock_names();
+        let mode = Stat::of_fd(&tree)?.mode | OF_OWNER;
+        if mode != mode_in(recorder.stream.row(KEY)?) {
+            let row = Row { key: KEY.to_vec(), value: Some(mode.to_le_bytes().to_vec()) };
+            recorder.emit(&names, Cause::Mount, Op::Mkdir { path: BucketPath::ROOT, mode }, vec![row], Vec::new());
         }
         Ok(())
     }

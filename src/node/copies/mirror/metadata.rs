@@ -127,7 +127,7 @@ impl Mirror<'_> {
         Ok(())
     }
 
-    /// Give a path the metadata of its home, or else what the chain has. The permission bits are always the chain's.
+    /// Give a path the metadata of its home, or else what the chain has. The permission bits below the top are the chain's.
     pub(super) fn apply_metadata(&self, item: &Item, asked: &Asked) -> Result<()> {
         let (mode, leaf) = match &item.recorded {
             Recorded::Nothing => return Ok(()),
@@ -148,7 +148,9 @@ impl Mirror<'_> {
                 (wanted.uid, wanted.gid) = (own.uid, own.gid);
             }
         }
-        wanted.mode = mode.unwrap_or(wanted.mode);
+        // The ledger has the mode of the top folder only from the time when the bucket was an archive.
+        let is_newer = item.path.is_root() && (given.is_of_home || given.is_listed);
+        wanted.mode = mode.filter(|_| !is_newer).unwrap_or(wanted.mode);
         let applied = self.write(&item.at, Present, &wanted)?;
         if applied.lacks_xattrs {
             self.note_loss(item, "extended attributes", "its disk or its user cannot set them");
