@@ -17,6 +17,7 @@ mod given_up;
 mod health;
 mod holders;
 mod holdings;
+mod home_refusal;
 mod lacking;
 mod list;
 mod mirror;
@@ -508,6 +509,7 @@ impl<'a> Copies<'a> {
             // A former reader keeps what it has.
             return if self.node.registry.lock().contains(name) { Ok(()) } else { Err(error) };
         }
+        self.check_home_shares(name, &bucket)?;
         self.set_dropped(&bucket.id, false)?;
         self.make_copy(name, &bucket)?;
         let size = self.node.ledger.size();

@@ -95,7 +95,7 @@ fn the_other_machines_of_a_chain_do_not_get_the_messages() {
         assert!(root.run(line).expect(1).stderr.contains("private messages"), "{line}");
     }
     // A mount makes a copy of any other bucket.
-    lab.run_long("mount messages");
+    assert_ne!(lab.run_long("mount messages").code, 0);
     assert_ne!(lab.run("get card messages -").code, 0);
     assert!(!has_on_disk(&lab, "confidential"));
     lab.run("contact card").expect(0);

@@ -107,7 +107,10 @@ fn an_archive_with_a_passphrase_stays_on_its_home() {
 
     // A mount asks for the files, whatever the number of copies is.
     or_skip!(TestRoot::with_fuse());
-    lab.run_long("mount scans").expect(0);
-    assert_ne!(lab.run_long("get scan scans -").code, 0);
+    office.run_long("sync").expect(0);
+    crate::cluster::expect_one_history(&[office, lab]);
+    assert!(lab.run_long("mount scans").expect(1).stderr.contains("with a passphrase"));
+    assert!(!lab.path("buckets/scans").exists());
+    assert!(lab.run_long("get scan scans -").stderr.contains("use it on office"));
     lab.shell("never 1 grep -r -D skip --exclude-dir mnt diagnosis-4711 root");
 }

@@ -165,7 +165,14 @@ impl Node {
             Some(Ok(Some((_, home)))) => {
                 let error =
                     Error::new(error.kind, format!("{name} is a bucket of {home}, and this machine has no copy"));
-                error.hint(format!("wizefs mount {name} makes one"))
+                let known = self.ledger.bucket_named(name.as_str()).ok().flatten();
+                let is_zip = known.is_some_and(|bucket| bucket.record.kind == wizefs_ledger::BucketKind::Zip);
+                error.hint(match is_zip {
+                    true => {
+                        format!("if it has a passphrase, use it on {home}. Otherwise wizefs mount {name} makes a copy")
+                    }
+                    false => format!("wizefs mount {name} makes one"),
+                })
             }
             _ => error,
         }

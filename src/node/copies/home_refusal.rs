@@ -1,0 +1,34 @@
+//! Asks the home before a mount whether this machine can get the files, because the mount would otherwise be an empty folder.
+
+use super::Copies;
+use super::versions::is_away;
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::cluster::Cluster;
+use crate::node::errors;
+use crate::peer::copying::Source;
+use wizefs_ledger::{Bucket, BucketKind};
+
+impl Copies<'_> {
+    /// Pass on the refusal that a copy would get for each file. Only the home knows of an archive's passphrase, and of its messages.
+    pub(super) fn check_home_shares(&self, name: &BucketName, bucket: &Bucket) -> Result<()> {
+        let may_be_refused = bucket.record.kind == BucketKind::Zip || self.node.is_mail(name);
+        let has_copy = self.node.registry.lock().contains(name);
+        if !may_be_refused || has_copy && !self.is_home_reachable(bucket) {
+            return Ok(());
+        }
+        let cluster = Cluster::of(self.node);
+        let Some((number, home)) = cluster.home_elsewhere(name)? else { return Ok(()) };
+
+        let is_only_there = !has_copy && self.node.ledger.copies(&bucket.id).map_err(errors::ledger)? == Some(1);
+        let source = Source { links: self.links(), node: number, bucket: &bucket.id };
+        match cluster.runtime()?.block_on(source.metadata(&[])) {
+            Err(error) if error.kind == Kind::Refused => Err(error.hint(format!("use it on {home}"))),
+            Err(error) if is_only_there && is_away(&error) => {
+                let text = format!("only {home} has the files of {name}, and cannot be reached");
+                Err(Error::new(Kind::Unreachable, text).hint("try again when it is back"))
+            }
+            _ => Ok(()),
+        }
+    }
+}
