@@ -58,14 +58,14 @@ fn the_closed_top_folder_of_an_archive_is_closed_after_a_restore() {
     old.shell(
         "wizefs create docs --kind lz --mount
         echo 1 >root/mnt/docs/a
-        chmod 700 root/mnt/docs
+        chmod 770 root/mnt/docs
         wizefs offsite add store --recovery rescue
         wizefs sync --offsite
         wizefs unmount docs
         wizefs stop",
     );
     let (new, _) = drill(&old, 0);
-    assert_eq!(new.shell("stat -c %a root/buckets/docs/data").stdout, "700\n");
+    assert_eq!(new.shell("stat -c %a root/buckets/docs/data").stdout, "770\n");
 }
 
 /// The script whose `decrypted` prints all that the store has, without encryption and compression.

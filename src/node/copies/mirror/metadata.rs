@@ -162,7 +162,9 @@ impl Mirror<'_> {
     /// then be too wide without it. So they wait for the home.
     fn apply_recorded(&self, item: &Item, mode: u32, leaf: Option<&Leaf>, asked: &Asked) -> Result<()> {
         let of_group_alone = mode & 0o070 & !(mode << 3);
-        let old_mode = item.old_mode.or(item.old_folder_mode).filter(|_| !matches!(asked, Asked::Done));
+        // The recorded mode of the top folder is that of an archive, which has no such list.
+        let may_lack_list = !matches!(asked, Asked::Done) && !item.path.is_root();
+        let old_mode = item.old_mode.or(item.old_folder_mode).filter(|_| may_lack_list);
         let withheld = old_mode.map_or(0, |old| of_group_alone & !old);
 
         let mut wanted = self.files.recorded_metadata(&item.at).map_err(errors::fs)?;
