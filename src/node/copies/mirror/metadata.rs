@@ -127,7 +127,7 @@ impl Mirror<'_> {
         Ok(())
     }
 
-    /// Give a path the metadata of its home, or else what the chain has. The permission bits are always the chain's.
+    /// Give a path the metadata of its home, or else what the chain has. The permission bits below the top are the chain's.
     pub(super) fn apply_metadata(&self, item: &Item, asked: &Asked) -> Result<()> {
         let (mode, leaf) = match &item.recorded {
             Recorded::Nothing => return Ok(()),
@@ -148,7 +148,9 @@ impl Mirror<'_> {
                 (wanted.uid, wanted.gid) = (own.uid, own.gid);
             }
         }
-        wanted.mode = mode.unwrap_or(wanted.mode);
+        // The ledger has the mode of the top folder only from the time when the bucket was an archive.
+        let is_newer = item.path.is_root() && (given.is_of_home || given.is_listed);
+        wanted.mode = mode.filter(|_| !is_newer).unwrap_or(wanted.mode);
         let applied = self.write(&item.at, Present, &wanted)?;
         if applied.lacks_xattrs {
             self.note_loss(item, "extended attributes", "its disk or its user cannot set them");
@@ -160,7 +162,9 @@ impl Mirror<'_> {
     /// then be too wide without it. So they wait for the home.
     fn apply_recorded(&self, item: &Item, mode: u32, leaf: Option<&Leaf>, asked: &Asked) -> Result<()> {
         let of_group_alone = mode & 0o070 & !(mode << 3);
-        let old_mode = item.old_mode.or(item.old_folder_mode).filter(|_| !matches!(asked, Asked::Done));
+        // The recorded mode of the top folder is that of an archive, which has no such list.
+        let may_lack_list = !matches!(asked, Asked::Done) && !item.path.is_root();
+        let old_mode = item.old_mode.or(item.old_folder_mode).filter(|_| may_lack_list);
         let withheld = old_mode.map_or(0, |old| of_group_alone & !old);
 
         let mut wanted = self.files.recorded_metadata(&item.at).map_err(errors::fs)?;
