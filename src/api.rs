@@ -374,6 +374,9 @@ pub struct Mounted {
     /// Programs that opened the folder before it was mounted over itself. They bypass the mount.
     #[serde(default)]
     pub bypassing: Vec<String>,
+    /// Whether root cannot use the folder that the mount covers, because `/etc/fuse.conf` lacks `user_allow_other`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) keeps_root_out: bool,
     /// The moment, for a mount of the past.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) moment: Option<Moment>,

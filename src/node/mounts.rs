@@ -188,6 +188,7 @@ impl Node {
     }
 
     fn mount_reply(&self, name: &BucketName, mountpoint: PathBuf, read_only: bool) -> api::Mounted {
+        let is_in_place = self.mount_request(name).is_some_and(|request| request.in_place);
         api::Mounted {
             v: api::V,
             bucket: name.clone(),
@@ -198,6 +199,7 @@ impl Node {
             recovered: 0,
             rest: self.listeners().rest.map(|address| address.to_string()),
             bypassing: Vec::new(),
+            keeps_root_out: is_in_place && !mountpoint::may_allow_other(),
             moment: None,
             own_path: None,
         }

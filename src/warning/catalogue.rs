@@ -69,6 +69,9 @@ catalogue! {
     mount_bypassed(folder: Text<'_>, items: Items<'_>) =>
         ("these programs opened {folder} before and bypass the mount: {}", items.join(", "))
         .hint("enter the folder again, in a shell with: cd \"$PWD\"");
+    root_kept_out(bucket: Text<'_>, folder: Text<'_>) =>
+        ("root cannot read {folder} now, so a backup of the whole machine misses it: /etc/fuse.conf lacks user_allow_other")
+        .hint(format!("echo user_allow_other | sudo tee -a /etc/fuse.conf; wizefs unmount {bucket}; wizefs mount {bucket}"));
     own_path_not_recorded(bucket: Text<'_>, folder: Text<'_>) =>
         ("work in {folder} itself is not recorded: it gets no version and no backup")
         .hint(format!("to record it: wizefs unmount {bucket}; wizefs mount {bucket} --in-place --at-start"));

@@ -172,6 +172,19 @@ fn a_mount_that_would_take_away_the_access_of_other_accounts_is_refused() {
 }
 
 #[test]
+fn a_mount_warns_if_it_keeps_root_out() {
+    let (root, _) = or_skip!(adopted());
+    root.shell("chmod go= tree");
+    let mounted = root.run("mount work").expect(0);
+    let options = root.shell("findmnt --noheadings --output OPTIONS --mountpoint $PWD/tree").stdout;
+    root.run("unmount work").expect(0);
+
+    for words in ["root cannot read", "echo user_allow_other"] {
+        assert_eq!(mounted.stderr.contains(words), !options.contains("allow_other"), "{options} {mounted:?}");
+    }
+}
+
+#[test]
 fn a_shell_in_the_folder_is_told_how_to_enter_and_to_leave_the_mount() {
     or_skip!(TestRoot::with_fuse()).shell(
         r#"mkdir tree

@@ -99,7 +99,9 @@ impl Reader {
         let ran = self.shell(&format!("exec 2>&1\n{before}\n{typed}"));
         let printed: Vec<&str> = ran.stdout.split(END).collect();
         for (at, Shown { command, lines }) in shown.iter().enumerate() {
-            let printed: Vec<&str> = printed.get(at).copied().unwrap_or_default().lines().collect();
+            let mut printed: Vec<&str> = printed.get(at).copied().unwrap_or_default().lines().collect();
+            // This warning depends on the account and the machine.
+            printed.retain(|line| !line.contains("user_allow_other"));
             let same =
                 printed.len() == lines.len() && printed.iter().zip(lines).all(|(line, shown)| is_as_shown(line, shown));
             assert!(same, "$ {command}\nprinted {printed:#?}\n{page} shows {lines:#?}");

@@ -123,6 +123,9 @@ impl Warns for Mounted {
         if !self.bypassing.is_empty() {
             warnings.push(warning::mount_bypassed(&self.mountpoint.display(), &self.bypassing));
         }
+        if self.keeps_root_out {
+            warnings.push(warning::root_kept_out(&self.bucket, &self.mountpoint.display()));
+        }
         warnings.extend(self.own_path.as_ref().map(|folder| warning::own_path_not_recorded(&self.bucket, folder)));
         warnings
     }

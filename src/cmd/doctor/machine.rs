@@ -65,7 +65,7 @@ fn helper() -> Vec<Finding> {
     let others = if may_allow_other() {
         Finding::ok("fuse.conf", "user_allow_other is set: mount --allow-other works")
     } else {
-        let text = "user_allow_other is not set: mount --allow-other will be refused";
+        let text = "user_allow_other is not set: mount --allow-other will be refused, and root cannot read your mounts";
         // Most users do not need it. A mount that fails without it is in the list of problems.
         Finding { hint: Some(ALLOW_OTHERS.to_owned()), ..Finding::ok("fuse.conf", text) }
     };

@@ -1,7 +1,8 @@
 //! Whether other accounts keep their access to a folder when it is mounted over itself.
 //!
 //! A node of root keeps all of it. The mount of another node admits other accounts only if `/etc/fuse.conf` allows that, and they
-//! cannot create files in it, because the node cannot make them the owner. Root does not count here, since no folder keeps it out.
+//! cannot create files in it, because the node cannot make them the owner. Without that permission it keeps root out too.
+//! That is only a warning, because a refusal would hit every folder of an ordinary user.
 
 use super::mountpoint::{may_allow_other, real};
 use crate::error::{Error, Kind, Result};

@@ -336,6 +336,7 @@ impl<'n> PastMounts<'n> {
             recovered: 0,
             rest: node.listeners().rest.map(|address| address.to_string()),
             bypassing: Vec::new(),
+            keeps_root_out: false,
             moment: (!is_history).then_some(moment),
             own_path: None,
         };

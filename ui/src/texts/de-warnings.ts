@@ -30,6 +30,8 @@ export const warnings: typeof en.warnings = {
   'snapshot-incomplete': 'Der Snapshot von {bucket} ist unvollständig.',
   'mount-bypassed':
     'Diese Programme waren schon vorher in {folder}, daher werden ihre Änderungen nicht aufgezeichnet. Starten Sie sie neu.',
+  'root-kept-out':
+    'Das Konto root kann {folder} jetzt nicht lesen, daher fehlt der Ordner in einer Sicherung des ganzen Computers. Um das zu ändern, fügen Sie die Zeile user_allow_other zu /etc/fuse.conf hinzu, und starten Sie wizefs neu.',
   'own-path-not-recorded': 'Arbeit direkt in {folder} bekommt weder Versionen noch eine Sicherung.',
   'clock-went-back':
     'Die Uhr wurde von {time_from} auf {time_to} zurückgestellt, daher kann diese Zeit einen anderen Moment meinen.',

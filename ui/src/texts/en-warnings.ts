@@ -26,6 +26,8 @@ export const warnings = {
   'still-hashed': 'Only the size of {path} is recorded so far.',
   'snapshot-incomplete': 'The snapshot of {bucket} is incomplete.',
   'mount-bypassed': 'These programs were in {folder} before, so their changes are not recorded. Restart them.',
+  'root-kept-out':
+    'The account root cannot read {folder} now, so a backup of the whole computer misses it. To change that, add the line user_allow_other to /etc/fuse.conf, and restart wizefs.',
   'own-path-not-recorded': 'Work in {folder} itself gets no versions and no backup.',
   'clock-went-back': 'The clock went back from {time_from} to {time_to}, so this time may mean another moment.',
   'dated-by-author': 'Only the clock of its author dates the last change. The voters signed it on {time}.',
