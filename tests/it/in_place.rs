@@ -172,6 +172,19 @@ fn a_mount_that_would_take_away_the_access_of_other_accounts_is_refused() {
 }
 
 #[test]
+fn the_default_mount_hides_no_other_bucket() {
+    let (root, _) = or_skip!(adopted());
+    root.shell(
+        "chmod go= tree
+        wizefs create inner
+        wizefs mount inner tree/sub
+        never 7 wizefs mount work 2> said
+        grep 'would hide the bucket at .*/tree/sub' said
+        wizefs unmount inner",
+    );
+}
+
+#[test]
 fn a_mount_warns_if_it_keeps_root_out() {
     let (root, _) = or_skip!(adopted());
     root.shell("chmod go= tree");

@@ -5,7 +5,7 @@
 
 use super::Mounted;
 use super::guard::Guard;
-use super::mountpoint::{MountedThere, Place, mounted_at, real};
+use super::mountpoint::{MountedThere, Place, mounted_at, our_mounts, real};
 use super::wanted::WantedMounts;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName, pasted};
@@ -44,6 +44,17 @@ pub(super) fn prepare(conf: &BucketConf, wanted: Option<&Path>) -> Result<Place>
 /// Whether a bucket can be mounted over its own folder.
 pub(in crate::node) fn is_possible(conf: &BucketConf) -> bool {
     conf.adopted && conf.kind().is_ok_and(|kind| kind == BucketKind::Loopback)
+}
+
+/// Refuse to mount a bucket over `folder` if that would hide another bucket's mount, which could then not be unmounted.
+pub(super) fn check_no_mount_below(name: &BucketName, folder: &Path) -> Result<()> {
+    let folder = real(folder);
+    let is_below = |place: &PathBuf| place.starts_with(&folder) && *place != folder;
+    let Some(place) = our_mounts()?.into_iter().find(is_below) else { return Ok(()) };
+
+    let text = format!("a mount over {} would hide the bucket at {}", folder.display(), place.display());
+    let hint = format!("unmount that bucket first, or name another place: wizefs mount {name} MOUNTPOINT");
+    Err(Error::new(Kind::Mountpoint, text).hint(hint))
 }
 
 /// Note the new path of a folder that has moved together with the mount over it.

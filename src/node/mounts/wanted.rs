@@ -110,11 +110,14 @@ impl<'n> WantedMounts<'n> {
     /// Call this before wizefs itself chooses a bucket's adopted folder as its mountpoint.
     ///
     /// # Errors
-    /// [`Kind::Mountpoint`] if other accounts would lose their access to the folder.
+    /// [`Kind::Mountpoint`] if that would hide another mount, or other accounts would lose their access to the folder.
     pub(in crate::node) fn check_own_folder(&self, name: &BucketName) -> Result<()> {
         let has_place = self.has(name) || self.node.mount_request(name).is_some();
         match self.node.conf(name) {
-            Ok(conf) if in_place::is_possible(&conf) && !has_place => other_accounts::check(name, &conf.originpath),
+            Ok(conf) if in_place::is_possible(&conf) && !has_place => {
+                in_place::check_no_mount_below(name, &conf.originpath)?;
+                other_accounts::check(name, &conf.originpath)
+            }
             // The mount reports an unknown bucket.
             _ => Ok(()),
         }
