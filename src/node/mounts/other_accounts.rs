@@ -7,11 +7,17 @@
 use super::mountpoint::{may_allow_other, real};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
+use std::collections::VecDeque;
 use std::os::unix::fs::MetadataExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 const WRITE: u32 = 0o2;
 const SEARCH: u32 = 0o1;
+
+/// How many entries are read in the search for a subfolder that others may write to, so that a large tree does not delay its mount.
+const MOST_ENTRIES: usize = 10_000;
+
+const NEEDS_ROOT: &str = "they can create files there only if the node runs as root";
 
 /// The tags of the entries of an ACL, as the kernel encodes it.
 const NAMED_USER: u16 = 0x02;
@@ -87,16 +93,39 @@ impl Accounts {
         (of_owner | of_entries | mode) & 0o7
     }
 
-    /// Why others would lose their access to the first of these folders. The rest are its parents.
+    /// Whether a mount can take anything from others in the first of these folders. The rest are its parents.
+    fn are_affected(&self, folders: &[Rights]) -> bool {
+        self.own != 0 && folders.iter().all(|folder| self.granted(folder) & SEARCH != 0)
+    }
+
+    /// Why others would lose their access to the first of these folders itself.
     fn obstacle(&self, folders: &[Rights], may_allow_other: bool) -> Option<&'static str> {
-        let can_enter = folders.iter().all(|folder| self.granted(folder) & SEARCH != 0);
-        if self.own == 0 || !can_enter {
+        if !self.are_affected(folders) {
             None
         } else if self.granted(folders.first()?) & WRITE != 0 {
-            Some("they can create files there only if the node runs as root")
+            Some(NEEDS_ROOT)
         } else {
             (!may_allow_other).then_some("/etc/fuse.conf lacks the line user_allow_other")
         }
+    }
+
+    /// A folder below `top` that others can reach and write to. The search begins with the upper levels.
+    fn open_subfolder(&self, top: &Path) -> Option<PathBuf> {
+        let (mut folders, mut entries_left) = (VecDeque::from([top.to_owned()]), MOST_ENTRIES);
+        while let Some(folder) = folders.pop_front() {
+            for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
+                entries_left = entries_left.checked_sub(1)?;
+                if !entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+                    continue;
+                }
+                match Rights::of(&entry.path()).map_or(0, |rights| self.granted(&rights)) {
+                    granted if granted & SEARCH == 0 => {}
+                    granted if granted & WRITE == 0 => folders.push_back(entry.path()),
+                    _ => return Some(entry.path()),
+                }
+            }
+        }
+        None
     }
 }
 
@@ -107,7 +136,14 @@ pub(in crate::node) fn check(name: &BucketName, folder: &Path) -> Result<()> {
     let table = |path: &str| std::fs::read_to_string(path).unwrap_or_default();
     let own = rustix::process::geteuid().as_raw();
     let accounts = Accounts { own, passwd: table("/etc/passwd"), groups: table("/etc/group") };
-    let Some(why) = accounts.obstacle(&folders, may_allow_other()) else { return Ok(()) };
+    let why = match accounts.obstacle(&folders, may_allow_other()) {
+        Some(why) => why.to_owned(),
+        None if accounts.are_affected(&folders) => {
+            let Some(open) = accounts.open_subfolder(folder) else { return Ok(()) };
+            format!("they may write to {}, but {NEEDS_ROOT}", open.display())
+        }
+        None => return Ok(()),
+    };
 
     let text = format!("a mount over {} would take away the access of other accounts: {why}", folder.display());
     let hint = format!(
@@ -120,6 +156,7 @@ pub(in crate::node) fn check(name: &BucketName, folder: &Path) -> Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::os::unix::fs::PermissionsExt;
 
     const ANN: u32 = 1000;
     const BOB: u32 = 1001;
@@ -151,6 +188,21 @@ mod tests {
             ("an ACL for another, within its mask", with_acl(BOB), 5),
         ] {
             assert_eq!(accounts(ANN).granted(&rights), granted, "{case}");
+        }
+    }
+
+    #[test]
+    fn an_open_subfolder_counts_if_others_can_reach_it() {
+        let top = tempfile::tempdir().unwrap();
+        let (above, open) = (top.path().join("above"), top.path().join("above/open"));
+        std::fs::create_dir_all(&open).unwrap();
+        let accounts = accounts(rustix::process::geteuid().as_raw());
+
+        for (mode_above, mode, is_found) in [(0o755, 0o777, true), (0o700, 0o777, false), (0o755, 0o755, false)] {
+            std::fs::set_permissions(&above, std::fs::Permissions::from_mode(mode_above)).unwrap();
+            std::fs::set_permissions(&open, std::fs::Permissions::from_mode(mode)).unwrap();
+            let expected = is_found.then(|| open.clone());
+            assert_eq!(accounts.open_subfolder(top.path()), expected, "{mode_above:o} {mode:o}");
         }
     }
 
