@@ -5,7 +5,7 @@ use crate::api::{Proof, Published, Site, SiteChange, SiteChanged, Staying, Store
 use crate::client::{Client, segment};
 use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result, listed};
-use crate::name::{BucketName, Target, escape, pasted};
+use crate::name::{BucketName, Target, escape, is_left_out, pasted};
 use crate::proof_check;
 use crate::site::base::Base;
 use crate::site::fill::{Filling, Listing, change, known};
@@ -15,6 +15,7 @@ use crate::site::surprises::Surprises;
 use crate::site::{KEY, PROOF, STATE, SUMS, is_added};
 use crate::spool::Spool;
 use crate::terminal::{Measure, Progress, count};
+use crate::warning::{self, Warning};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use serde_json::json;
@@ -83,7 +84,7 @@ impl Source {
     /// The files of the site. The others are named.
     fn files(&self, context: &Context, client: &Client) -> Result<Vec<SourceFile>> {
         let mut left_out = Vec::new();
-        let files = match self {
+        let mut files = match self {
             Source::Folder(folder) => source::of_folder(folder, &mut left_out)?,
             Source::Bucket(target) => source::of_bucket(client, &target.bucket, target.path.as_bytes(), &mut left_out)?,
         };
@@ -96,12 +97,30 @@ impl Source {
                 listed(&names)
             ));
         }
+        warn_of_private(context, &source::take_private(&mut files));
         // The generator may have failed, and the site should not vanish with its output.
         if files.is_empty() {
             return Err(Error::new(Kind::FileMissing, "there is no file to publish").hint("build the site first"));
         }
         Ok(files)
     }
+}
+
+fn warn_of_private(context: &Context, paths: &[Vec<u8>]) {
+    let names: Vec<String> = paths.iter().map(|path| String::from_utf8_lossy(path).into_owned()).collect();
+    context.out.hear((!names.is_empty()).then(|| warning::site_lacks_private(&names)));
+}
+
+/// Serve a bucket as it is. The node decides at each request whether a file is private.
+fn serve_whole(context: &Context, client: &Client, name: &BucketName) -> Result<()> {
+    let site = change(client, name, &SiteChange { serve: true, ..SiteChange::default() })?;
+    if !site.note.filled {
+        let Listing { files, private, .. } = Listing::read(client, name, b"")?;
+        let is_hidden = |path: &[u8]| path.split(|byte| *byte == b'/').any(is_left_out);
+        let paths = files.into_keys().filter(|path| private.contains(path) && !is_hidden(path));
+        warn_of_private(context, &Vec::from_iter(paths));
+    }
+    Ok(())
 }
 
 /// `public` may have been meant as `./public`.
@@ -161,8 +180,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     // A temporary node does the work, so that a failure leaves none behind.
     let done = context.with_node(|client| {
         if is_whole {
-            change(client, &name, &SiteChange { serve: true, ..SiteChange::default() })?;
-            return Ok(None);
+            return serve_whole(context, client, &name).map(|()| None);
         }
         publish(context, client, &source, &name, base.as_ref()).map(Some)
     });
@@ -228,7 +246,7 @@ struct Done {
     stored: u64,
     removed: u64,
     links_to: Option<String>,
-    warnings: Vec<crate::warning::Warning>,
+    warnings: Vec<Warning>,
 }
 
 fn publish(

@@ -19,6 +19,12 @@ use crate::name::BucketName;
 use crate::node::Node;
 use crate::node::buckets::conf::bucket_id;
 
+/// Whether everybody may read a file, or enter a folder, with these permission bits. A web server serves nothing else.
+pub(crate) fn is_public(mode: u32, is_folder: bool) -> bool {
+    let needed = if is_folder { 0o001 } else { 0o004 };
+    mode & needed != 0
+}
+
 /// The sites of a node.
 pub(crate) struct Sites<'a> {
     node: &'a Node,

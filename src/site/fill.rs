@@ -4,6 +4,7 @@ use super::sums::folders_above;
 use crate::api::{Changed, Entries, EntryState, Site, SiteChange, SiteChanged, Sites, Stored, Synced};
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
+use crate::features::sites::is_public;
 use crate::name::BucketName;
 use axum::http::Method;
 use rustix::fs::{FlockOperation, flock};
@@ -19,6 +20,8 @@ pub(crate) struct Listing {
     pub(crate) files: BTreeMap<Vec<u8>, Option<String>>,
     /// Folders.
     pub(crate) folders: BTreeSet<Vec<u8>>,
+    /// The files and folders that not everybody may use, and all that is in such folders.
+    pub(crate) private: BTreeSet<Vec<u8>>,
 }
 
 impl Listing {
@@ -32,6 +35,9 @@ impl Listing {
             let uri = format!("/v1/buckets/{}/entries/{}", segment(name.as_str().as_bytes()), segments(&folder));
             for entry in client.get::<Entries>(&uri)?.entries {
                 let path = entry.path.bytes();
+                if found.private.contains(&folder) || !is_public(entry.mode, entry.kind == "directory") {
+                    found.private.insert(path.clone());
+                }
                 if entry.kind == "directory" {
                     found.folders.insert(path.clone());
                     left.push(path);

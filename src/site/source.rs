@@ -7,12 +7,15 @@ use super::{is_added, is_page};
 use crate::api;
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
+use crate::features::sites::is_public;
 use crate::name::{BucketName, escape, is_left_out, pasted};
 use crate::spool::Spool;
 use sha2::{Digest, Sha256};
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{Cursor, Read};
 use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
@@ -28,6 +31,8 @@ const CHUNK: usize = 1 << 20;
 pub(crate) struct SourceFile {
     /// Its path in the site.
     pub(crate) path: Vec<u8>,
+    /// Whether its permissions, or those of a folder in the site, keep others from reading it.
+    is_private: bool,
     place: Place,
 }
 
@@ -64,6 +69,15 @@ fn sorted(mut files: Vec<SourceFile>) -> Vec<SourceFile> {
     files
 }
 
+/// Take the private files out of a site, and return their paths. If all are private, as with the umask 077, their permissions
+/// single out none, so all stay.
+pub(crate) fn take_private(files: &mut Vec<SourceFile>) -> Vec<Vec<u8>> {
+    if files.iter().all(|file| file.is_private) {
+        return Vec::new();
+    }
+    files.extract_if(.., |file| file.is_private).map(|file| file.path).collect()
+}
+
 /// The files of a folder in a bucket.
 /// `left_out` gets the paths that a site does not have.
 ///
@@ -77,7 +91,8 @@ pub(crate) fn of_bucket(
 ) -> Result<Vec<SourceFile>> {
     let prefix = if below.is_empty() { Vec::new() } else { [below, b"/"].concat() };
     let mut files = Vec::new();
-    for (place, sha256) in Listing::read(client, name, below)?.files {
+    let listing = Listing::read(client, name, below)?;
+    for (place, sha256) in listing.files {
         let Some(path) = place.strip_prefix(prefix.as_slice()).map(<[u8]>::to_vec) else {
             let text = format!("{name}/{} is not a folder", String::from_utf8_lossy(below));
             return Err(Error::new(Kind::NotAFile, text));
@@ -89,7 +104,8 @@ pub(crate) fn of_bucket(
         if sha256.is_none() {
             expect_vouched_file(client, name, &place)?;
         }
-        files.push(SourceFile { path, place: Place::Bucket(name.clone(), place) });
+        let is_private = listing.private.contains(&place);
+        files.push(SourceFile { path, is_private, place: Place::Bucket(name.clone(), place) });
     }
     Ok(sorted(files))
 }
@@ -128,7 +144,7 @@ pub(crate) fn of_folder(folder: &Path, left_out: &mut Vec<Vec<u8>>) -> Result<Ve
         Error::io(Kind::FileMissing, format!("cannot read {}", path.display()), e).without_hint()
     };
     let top = std::fs::canonicalize(folder).map_err(|e| cannot(folder, &e))?;
-    let (mut files, mut folders) = (Vec::new(), 0);
+    let (mut files, mut folders, mut private) = (Vec::new(), 0, BTreeSet::new());
     let mut left: Vec<Left> = vec![(top.clone(), Vec::new(), vec![top.clone()])];
     while let Some((folder, below, above)) = left.pop() {
         for entry in std::fs::read_dir(&folder).map_err(|e| cannot(&folder, &e))? {
@@ -146,15 +162,17 @@ pub(crate) fn of_folder(folder: &Path, left_out: &mut Vec<Vec<u8>>) -> Result<Ve
             let is_link = entry.file_type().map_err(|e| cannot(&place, &e))?.is_symlink();
             let real = if is_link { linked(&top, &place)? } else { place.clone() };
             let found = std::fs::metadata(&real).map_err(|e| cannot(&place, &e))?;
+            let is_private = private.contains(&below) || !is_public(found.mode(), found.is_dir());
             if found.is_dir() {
                 // As bytes, because comparing parts takes minutes in a deep tree.
                 if above.iter().any(|folder| folder.as_os_str() == real.as_os_str()) {
                     return Err(odd(&place, "leads to a folder around it"));
                 }
                 folders += 1;
+                private.extend(is_private.then(|| path.clone()));
                 left.push((real.clone(), path, [above.as_slice(), &[real]].concat()));
             } else if found.is_file() {
-                files.push(SourceFile { path, place: Place::Disk(real) });
+                files.push(SourceFile { path, is_private, place: Place::Disk(real) });
             } else {
                 return Err(odd(&place, "is not a file"));
             }

@@ -300,6 +300,9 @@ catalogue! {
     site_loads_from_others(items: Items<'_>) =>
         ("a site can load only its own files, and this one loads from {}", listed(items));
     site_lacks_files(items: Items<'_>) => ("pages load files that the site lacks: {}", listed(items));
+    site_lacks_private(items: Items<'_>) =>
+        ("these files are not published, because their permissions do not let everybody read them: {}", listed(items))
+        .hint("to publish them, run chmod o+rX on them and their folders");
     site_for_subfolder(items: Items<'_>) =>
         ("pages load files that the site lacks, as if it was built for a subfolder: {}", listed(items));
     redirects_too_large(bytes: u64) => ("_redirects has no effect, because it has more than {}", size(bytes));

@@ -289,6 +289,34 @@ fn publish_refuses_what_would_lose_or_reveal_something() {
     root.run("get private mine - ").expect(0);
 }
 
+#[test]
+fn only_what_everybody_may_read_is_published() {
+    let root = TestRoot::new();
+    let pages = [("index.html", "home"), ("secret.html", "secret"), ("closed/a.html", "secret")];
+    write(&root.outside().join("site"), &pages);
+    root.shell(
+        "chmod -R go=rX site
+        chmod go= site/secret.html site/closed
+        wizefs create whole --from site",
+    );
+    let sites = Sites::start(root, "");
+    let statuses =
+        |name: &str| pages.map(|(path, _)| sites.get(&format!("{name}.localhost"), &format!("/{path}"), "").0);
+
+    for (source, name) in [("whole", "whole"), ("whole", "copy"), ("./site", "folder")] {
+        let said = sites.root().run(&format!("publish {source} {name}")).expect(0).stderr;
+        assert!(said.contains("closed/a.html; secret.html"), "{name}: {said}");
+        assert_eq!(statuses(name), [200, 404, 404], "{name}");
+    }
+    assert!(!sites.get("folder.localhost", "/SHA256SUMS", "").2.contains("secret"));
+
+    sites.root().shell(
+        "chmod -R go= site
+        wizefs publish ./site folder",
+    );
+    assert_eq!(statuses("folder"), [200, 200, 200]);
+}
+
 /// Fill a folder with pages that say their version many times.
 fn pages(folder: &Path, count: usize, version: &str) {
     fs::create_dir_all(folder).unwrap();

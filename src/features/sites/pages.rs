@@ -3,7 +3,7 @@
 //! The host name of a request chooses the site. Files are found as GitHub Pages finds them. Nothing else of the node can be
 //! reached under such a name, and a site can neither read another one nor leave anything in the browser that outlives it.
 
-use super::Sites;
+use super::{Sites, is_public};
 use crate::api::url::segments;
 use crate::api::{PUBLIC_TOKENS, SiteNote};
 use crate::error::{Error, Kind, Result};
@@ -11,8 +11,8 @@ use crate::features::sites::redirects::Route;
 use crate::features::tokens;
 use crate::http::{blocking, content};
 use crate::name::{BucketName, is_left_out};
-use crate::node::Node;
 use crate::node::access::Caller;
+use crate::node::{Node, errors};
 use crate::web::AGENT;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, Uri, header};
@@ -176,7 +176,7 @@ fn find(node: &Node, name: &BucketName, note: &SiteNote, uri: &Uri, head: &Heade
     let is_follower = head.get(header::USER_AGENT).is_some_and(|agent| agent.as_bytes().starts_with(AGENT.as_bytes()));
     let is_shadowed = route.as_ref().is_some_and(|route| route.is_forced) && !is_follower;
     for spelling in spellings(asked).into_iter().filter(|_| !is_shadowed) {
-        if let Some(page) = own_page(node, name, &spelling, &query)? {
+        if let Some(page) = own_page(node, name, note, &spelling, &query)? {
             return Ok(page);
         }
     }
@@ -190,12 +190,12 @@ fn find(node: &Node, name: &BucketName, note: &SiteNote, uri: &Uri, head: &Heade
         }
         let shown: Vec<u8> = percent_decode_str(to.split(['?', '#']).next().unwrap_or_default()).collect();
         for shown in [shown.clone(), [&shown, &b"/"[..]].concat()] {
-            if let Some(Page::File(path, _)) = own_page(node, name, &shown, "")? {
+            if let Some(Page::File(path, _)) = own_page(node, name, note, &shown, "")? {
                 return Ok(Page::File(path, status));
             }
         }
     }
-    Ok(match own_page(node, name, b"/404.html", "")? {
+    Ok(match own_page(node, name, note, b"/404.html", "")? {
         Some(Page::File(path, _)) => Page::File(path, StatusCode::NOT_FOUND),
         _ => Page::Missing,
     })
@@ -216,11 +216,14 @@ fn spellings(asked: Vec<u8>) -> Vec<Vec<u8>> {
 }
 
 /// The file for a decoded path: itself, `P.html`, or `P/index.html`, for which `P` leads to `P/`.
-fn own_page(node: &Node, name: &BucketName, asked: &[u8], query: &str) -> Result<Option<Page>> {
+fn own_page(node: &Node, name: &BucketName, note: &SiteNote, asked: &[u8], query: &str) -> Result<Option<Page>> {
     let bare = asked.strip_prefix(b"/").unwrap_or(asked);
     let path = BucketPath::new(bare.strip_suffix(b"/").unwrap_or(bare)).ok().filter(|path| !is_hidden(path));
     let Some(path) = path else { return Ok(None) };
-    let is_file = |path: &BucketPath| Ok::<_, Error>(node.kind_at(name, path)? == Some(FoundKind::File));
+    let is_file = |path: &BucketPath| -> Result<bool> {
+        // What `publish` and `follow` have copied is meant for everybody.
+        Ok(node.kind_at(name, path)? == Some(FoundKind::File) && (note.filled || is_public_file(node, name, path)?))
+    };
     let is_folder = path.is_root() || asked.ends_with(b"/");
     if !is_folder {
         let page = BucketPath::new([path.as_bytes(), b".html"].concat()).ok();
@@ -237,6 +240,20 @@ fn own_page(node: &Node, name: &BucketName, asked: &[u8], query: &str) -> Result
         })),
         _ => Ok(None),
     }
+}
+
+/// Whether the permissions of a file and of its folders let everybody read it. The top folder was published by name.
+fn is_public_file(node: &Node, name: &BucketName, file: &BucketPath) -> Result<bool> {
+    let bucket = node.bucket(name)?;
+    let fs = bucket.fs()?;
+    let upwards = std::iter::successors(Some(file.clone()), |path| Some(path.split_last()?.0));
+    for path in upwards.take_while(|path| !path.is_root()) {
+        let found = fs.inspect(&path).map_err(errors::fs)?;
+        if !found.is_some_and(|found| is_public(found.mode, found.kind == FoundKind::Directory)) {
+            return Ok(false);
+        }
+    }
+    Ok(true)
 }
 
 /// Whether visitors never get this file: a bucket of the user may contain `.git` or `.env`.

@@ -198,6 +198,8 @@ export const warnings: typeof en.warnings = {
   'box-failed': 'Ein Postfach ist zurzeit nicht nutzbar.',
   'left-out-of-message': 'In dieser Nachricht fehlt etwas.',
   'site-without-index': 'Die Website hat keine index.html, daher zeigt ihre Adresse keine Seite.',
+  'site-lacks-private':
+    'Diese Dateien werden nicht veröffentlicht, weil ihre Berechtigungen nicht allen das Lesen erlauben.',
   'site-loads-from-others': 'Eine Website darf nur eigene Dateien laden, und diese lädt von anderen Servern.',
   'site-lacks-files': 'Seiten laden Dateien, die der Website fehlen.',
   'site-for-subfolder': 'Seiten laden Dateien, die der Website fehlen, als wäre sie für einen Unterordner gebaut.',

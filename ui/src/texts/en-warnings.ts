@@ -172,6 +172,7 @@ export const warnings = {
   'box-failed': 'A mailbox cannot be used for now.',
   'left-out-of-message': 'Something is missing in this message.',
   'site-without-index': 'The site has no index.html, so its address shows no page.',
+  'site-lacks-private': 'These files are not published, because their permissions do not let everybody read them.',
   'site-loads-from-others': 'A site can load only its own files, and this one loads from other hosts.',
   'site-lacks-files': 'Pages load files that the site lacks.',
   'site-for-subfolder': 'Pages load files that the site lacks, as if it was built for a subfolder.',
