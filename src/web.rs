@@ -183,6 +183,15 @@ pub(crate) fn cause(mut error: &(dyn std::error::Error + 'static)) -> String {
     error.downcast_ref().map_or_else(|| error.to_string(), plain)
 }
 
+/// Refuse plain HTTP to another machine, for requests that carry a secret or that anybody on the way could use again.
+pub(crate) fn check_encrypted(url: &Url) -> Result<()> {
+    if url.scheme() == "http" && !is_loopback(url) {
+        let error = Error::new(Kind::Usage, format!("{url} is reached without encryption"));
+        return Err(error.hint("use https, or allow that with --insecure"));
+    }
+    Ok(())
+}
+
 /// Whether requests to this address stay on this machine.
 pub(crate) fn is_loopback(url: &Url) -> bool {
     match url.host() {
@@ -204,6 +213,19 @@ mod tests {
     use super::*;
     use std::io::{BufRead, BufReader, Write};
     use std::net::TcpListener;
+
+    #[test]
+    fn plain_http_stays_on_this_machine() {
+        for (url, is_allowed) in [
+            ("https://example.org", true),
+            ("http://localhost:8080", true),
+            ("http://127.0.0.9", true),
+            ("http://example.org", false),
+            ("http://192.0.2.1:8080", false),
+        ] {
+            assert_eq!(check_encrypted(&Url::parse(url).unwrap()).is_ok(), is_allowed, "{url}");
+        }
+    }
 
     #[test]
     fn names_below_localhost_are_this_machine() {

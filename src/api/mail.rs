@@ -245,6 +245,9 @@ pub struct BoxLine {
     pub v: u32,
     /// The address of the host, and the secret of the box.
     pub line: String,
+    /// In a request: allow plain HTTP to another machine.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub insecure: bool,
 }
 
 /// A box that this root keeps for somebody.

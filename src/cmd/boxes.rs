@@ -14,8 +14,8 @@ use axum::http::Method;
 A mailbox is on a node that others can reach: your own, or that of a friend. Its host cannot read the messages.
 
 Examples:
-  wizefs node --site-listen 0.0.0.0:8080              on the host
-  wizefs box add bob --at http://example.org:8080     prints a line for Bob alone
+  wizefs node --site-listen 127.0.0.1:8080            on the host, behind a web server that adds HTTPS
+  wizefs box add bob --at https://example.org         prints a line for Bob alone
   wizefs box use LINE                                 Bob: fetch from this mailbox, and put it on the card")]
 pub struct Args {
     #[command(subcommand)]
@@ -41,6 +41,9 @@ enum What {
         /// What box add has printed
         #[arg(value_name = "LINE", required = true)]
         line: Vec<String>,
+        /// Allow plain HTTP to another machine, as in a VPN or through Tor
+        #[arg(long)]
+        insecure: bool,
     },
     /// List the mailboxes that you keep, and those that you use
     List,
@@ -87,9 +90,9 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
                     out.line(&format!("wizefs box use {}", added.line))
                 };
             }
-            What::Use { line } => {
-                let boxes =
-                    client.call(Method::POST, "/v1/boxes", Some(&BoxLine { v: api::V, line: line.join(" ") }))?;
+            What::Use { line, insecure } => {
+                let request = BoxLine { v: api::V, line: line.join(" "), insecure: *insecure };
+                let boxes = client.call(Method::POST, "/v1/boxes", Some(&request))?;
                 sending::exchange(client)?;
                 out.done("letters for you wait in this box from now on");
                 out.hint("give others your new card: wizefs contact card -o FILE");

@@ -4,7 +4,7 @@ use super::Slot;
 use crate::config::{self, unreadable};
 use crate::error::{Error, Kind, Result};
 use crate::root::{Root, make_folder};
-use crate::web::{Certificates, is_loopback, web_url};
+use crate::web::{Certificates, check_encrypted, web_url};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::fs::File;
@@ -62,11 +62,8 @@ impl Address {
     /// Refuse plain HTTP to another machine, because anybody on the way could use the signed requests again.
     pub(crate) fn expect_secure(&self) -> Result<()> {
         match self {
-            Address::S3(url) if url.scheme() == "http" && !is_loopback(url) => {
-                let error = Error::new(Kind::Usage, format!("{url} is reached without encryption"));
-                Err(error.hint("use https, or allow that with --insecure"))
-            }
-            _ => Ok(()),
+            Address::S3(url) => check_encrypted(url),
+            Address::Folder(_) => Ok(()),
         }
     }
 }

@@ -125,7 +125,7 @@ export const network = async () => {
       hub.shell(`ip link add ${name} type veth peer eth0 netns ${host.holder.pid}; ip link set ${name} master hub up`);
       host.shell(`ip address add ${host.address}/24 dev eth0; ip link set eth0 up; ip route add default via ${HUB}`);
       host.start();
-      host.node.run('box', 'use', hub.node.json('box', 'add', name).line);
+      host.node.run('box', 'use', '--insecure', hub.node.json('box', 'add', name).line);
       host.node.run('contact', 'card', '-o', join(hub.node.home, name));
       host.chromium = await host.browser('--use-fake-device-for-media-stream');
       ends.push(() => host.chromium.close());

@@ -10,6 +10,7 @@ use crate::features::mail::box_client::BoxClient;
 use crate::features::mail::format::box_protocol::{BoxAddress, host_address, id_of};
 use crate::features::mail::format::keys::Keys;
 use crate::features::mail::format::{json_line, random};
+use crate::web::{check_encrypted, web_url};
 
 /// The usual size of a box, and the smallest one, in bytes.
 const QUOTA: u64 = 1 << 30;
@@ -72,17 +73,22 @@ impl Mail<'_> {
         }
         let (secret, about) = (api::hex(&random()?), json_line(&About { name: name.to_owned(), quota })?);
         self.made_store(BucketRole::Boxes)?.write(&format!("{}/{ABOUT}", id_of(&secret)), &(about + "\n"))?;
-        Ok(api::BoxLine { v: api::V, line: format!("{host}/#{secret}") })
+        Ok(api::BoxLine { v: api::V, line: format!("{host}/#{secret}"), insecure: false })
     }
 
     /// Fetch from this box from now on, and put it on the card. Earlier boxes are still emptied.
     ///
     /// # Errors
-    /// [`Kind::Usage`] for the line; [`Kind::Unreachable`] or [`Kind::NotFound`] if the box does not answer.
-    pub(crate) fn use_box(&self, line: &str) -> Result<api::Boxes> {
+    /// [`Kind::Usage`] for the line, or for plain HTTP; [`Kind::Unreachable`] or [`Kind::NotFound`] if the box does not answer.
+    pub(crate) fn use_box(&self, request: &api::BoxLine) -> Result<api::Boxes> {
         // People paste the whole command that the host has sent them.
-        let line = line.split_whitespace().last().unwrap_or_default();
+        let line = request.line.split_whitespace().last().unwrap_or_default();
         let (address, secret) = BoxAddress::of_line(line)?;
+        if !request.insecure
+            && let Some(host) = web_url(&address.host)
+        {
+            check_encrypted(&host)?;
+        }
         BoxClient::new(address, self.node.stopping())?.list(secret, "")?;
         self.changed_me(&|keys| {
             keys.boxes.retain(|known| !known.ends_with(secret));

@@ -173,7 +173,7 @@ async fn boxes(State(node): Shared) -> Response {
 }
 
 async fn use_box(State(node): Shared, _: InPerson, sent: Sent) -> Response {
-    answer(move || Mail::of(&node).use_box(&sent.json::<api::BoxLine>()?.line)).await
+    answer(move || Mail::of(&node).use_box(&sent.json::<api::BoxLine>()?)).await
 }
 
 async fn add_box(State(node): Shared, _: InPerson, uri: Uri, sent: Sent) -> Response {
