@@ -138,6 +138,12 @@ impl Guard {
         }
     }
 
+    /// Whether a request uses a name of `--name`. On the loopback port, such a request was passed on, even if nothing else shows that.
+    fn has_public_name(&self, headers: &HeaderMap) -> bool {
+        let host = text(headers, header::HOST.as_str()).unwrap_or_default();
+        self.names.iter().any(|name| name.eq_ignore_ascii_case(host_name(&host)))
+    }
+
     /// That takes milliseconds, which the only user of a node without tokens is spared.
     fn is_from_proxy_program<B>(&self, request: &HttpRequest<B>) -> bool {
         let Some(remote) = request.extensions().get::<Arc<Remote>>() else { return false };
@@ -151,7 +157,9 @@ impl Guard {
 
     fn admit_without_token<B>(&self, request: &HttpRequest<B>, actor: Actor) -> Result<Caller, Refusal> {
         // An address that other machines can reach has a token, or is open on purpose.
-        if self.token.is_some() || !self.reachable && (is_proxied(request) || self.is_from_proxy_program(request)) {
+        let is_through_proxy =
+            || is_proxied(request) || self.has_public_name(request.headers()) || self.is_from_proxy_program(request);
+        if self.token.is_some() || !self.reachable && is_through_proxy() {
             let message = if self.token.is_some() {
                 "this node requires a token"
             } else {

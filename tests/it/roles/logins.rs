@@ -23,6 +23,19 @@ fn a_proxied_request_is_asked_for_a_token_and_a_wrong_one_is_logged() {
     assert!(log.contains("forwarded_for=\"127.0.0.9\"") && !log.contains("guessed"), "{log}");
 }
 
+#[test]
+fn a_request_for_the_public_name_needs_a_token() {
+    let rest = Service::start_with(TestRoot::new(), "--name files.example");
+    rest.root.shell(&format!(
+        r#"token=$(wizefs user add ann --role read)
+        status() {{ curl -s --noproxy '*' -o reply -w '%{{http_code}}' "$@" http://{}/v1/status; }}
+        test $(status) = 200
+        test $(status -H 'Host: files.example') = 401
+        test $(status -H 'Host: files.example' -H "Authorization: Bearer $token") = 200"#,
+        rest.address
+    ));
+}
+
 fn session_of(rest: &Service, who: &str) -> String {
     let post = |path, head, body: Value| {
         serde_json::from_str::<Value>(&rest.ask("POST", path, head, &body.to_string()).1).unwrap()
