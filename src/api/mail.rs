@@ -148,6 +148,9 @@ pub struct MessageFile {
     pub range: Option<[u64; 2]>,
     /// Whether a proof shows that the sender's ledger has this content, and that it is not foreign there.
     pub proven: bool,
+    /// Whether its proof says that it came from outside wizefs. A file that was moved after its last save has no proof.
+    #[serde(default)]
+    pub foreign: bool,
     /// Where a received file is; null for a sent one, and after the end.
     pub at: Option<FileAt>,
 }

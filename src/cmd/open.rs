@@ -175,7 +175,8 @@ fn signed(out: &Terminal, client: &Client, args: &Args, message: &Message) -> Re
         let proof = match file.range {
             _ if file.proven => "and recorded in their ledger",
             Some(_) => "as a part that their ledger does not vouch for",
-            None => "but their ledger does not vouch for it: it came from outside wizefs",
+            None if file.foreign => "but their ledger does not vouch for it: it came from outside wizefs",
+            None => "without a proof from their ledger",
         };
         out.done(&format!("{}: signed by {}, {proof}", dest.display(), message.who));
     }

@@ -3,7 +3,7 @@
 use super::get;
 use crate::api::{Changed, Contacts, Delivery, FileAt, Message, Messages, NewMessage, Stopping};
 use crate::client::{Client, segment, segments};
-use crate::error::{Error, Kind, Result};
+use crate::error::{Error, Kind, Result, listed};
 use crate::features::mail::PASSPHRASE;
 use crate::features::mail::format::sealing;
 use crate::name::{Target, pasted};
@@ -107,6 +107,7 @@ pub(super) fn send(
         sent.messages.extend(reply.messages);
         sent.problems = reply.problems;
     }
+    sent.messages.iter().for_each(|message| note_unproven(out, message));
     let (is_alone, mut written) = (sent.messages.len() == 1, Vec::new());
     for message in &mut sent.messages {
         let Some(sealed) = message.sealed.take() else { continue };
@@ -140,6 +141,18 @@ pub(super) fn send(
         sent.messages.iter().try_for_each(|message| out.id(&message.id))?;
     }
     super::expect_complete(&sent.problems)
+}
+
+fn note_unproven(out: &Terminal, message: &Message) {
+    let moved = message.files.iter().filter(|file| !file.proven && !file.foreign && file.range.is_none());
+    let names: Vec<String> = moved.map(|file| file.name.clone()).collect();
+    if !names.is_empty() {
+        out.note(&format!(
+            "{} gets no proof of these, because it would show a former path: {}",
+            who(message),
+            listed(&names)
+        ));
+    }
 }
 
 /// Add to a failure who has got the message before it.

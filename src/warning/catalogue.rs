@@ -182,6 +182,9 @@ catalogue! {
     // Evidence
     differs_from_ledger(path: Text<'_>, detail: Text<'_>) => ("{path} {detail}; the proof shows only what was recorded")
         .hint(format!("wizefs verify {}", pasted(path.to_string())));
+    proof_shows_former_path(path: Text<'_>) =>
+        ("whoever gets this proof sees the path under which the file was saved: {path}")
+        .hint("if that path is confidential, save a copy of the file, and prove that");
     witness_missing(witness: Text<'_>, detail: Text<'_>) =>
         ("the witness {witness} is missing in this proof: {detail}");
     witnesses_unreadable(detail: Text<'_>) => ("no witness is asked: {detail}");

@@ -225,6 +225,31 @@ fn a_letter_says_that_its_file_came_from_outside() {
 }
 
 #[test]
+fn the_former_path_of_a_moved_file_does_not_leave_unnoticed() {
+    let (ann, bob) = (with_plan(or_skip!(TestRoot::with_fuse())), TestRoot::new());
+    introduce(&ann, "bob", &bob);
+    introduce(&bob, "ann", &ann);
+    ann.shell(
+        "mkdir m
+        wizefs put plan.pdf docs/takeover/offer.pdf
+        wizefs mount docs m
+        mv m/takeover/offer.pdf m/offer.pdf
+        wizefs sync
+        wizefs proof docs/offer.pdf -o moved.proof 2> said
+        grep 'was saved: takeover/offer.pdf' said
+        wizefs proof docs/plan.pdf -o unmoved.proof 2> said
+        never 1 grep 'was saved' said
+        wizefs share docs/offer.pdf bob -o offer.age 2> said
+        grep 'gets no proof' said
+        wizefs unmount docs",
+    );
+
+    let opened = bob.run(&format!("open {}/offer.age", ann.outside().display())).expect(0);
+    assert!(opened.stderr.contains("signed by ann, without a proof"), "{opened:?}");
+    assert_eq!(text(&bob, "offer.pdf"), plan());
+}
+
+#[test]
 fn parts_and_folders_arrive_and_nothing_else() {
     let (ann, bob) = pair();
     for (first, last, is_proven) in [(5, 20, false), (16384, 32767, true)] {

@@ -9,6 +9,7 @@ use crate::api::{
 use crate::name::BucketName;
 use crate::warning::{self, Warning};
 use std::collections::BTreeMap;
+use wizefs_ledger::{FileOp, ProofFile, Transaction};
 
 fn shown(path: &WirePath) -> String {
     if path.text().is_empty() { "." } else { path.text() }.to_owned()
@@ -144,6 +145,14 @@ impl Warns for Synced {
 }
 
 impl Proof {
+    /// The path that the proof shows, if the file was moved after its last save. The paths of an encrypted bucket show nothing.
+    pub(crate) fn former_path(&self) -> Option<String> {
+        let transaction = Transaction::from_bytes(&ProofFile::parse(self.proof.as_deref()?).ok()?.bytes).ok()?;
+        let (FileOp::Put(put) | FileOp::Accept(put)) = &transaction.file()?.op else { return None };
+        let is_plain_file = put.content.file().is_some() && !put.content.is_sealed();
+        (is_plain_file && put.path.as_bytes() != self.path.bytes()).then(|| put.path.to_string())
+    }
+
     /// `path` is `ORIGIN/PATH`.
     pub(crate) fn all_warnings(&self, path: &str) -> Vec<Warning> {
         let on_disk = self.on_disk.map(|difference| match difference {
@@ -156,7 +165,8 @@ impl Proof {
             _ => past.is_partial.then(|| warning::content_unfinished(&path)),
         });
         let on_disk = on_disk.map(|what| warning::differs_from_ledger(&path, &what));
-        on_disk.into_iter().chain(of_past).chain(self.warnings.clone()).collect()
+        let moved = self.former_path().map(|former| warning::proof_shows_former_path(&former));
+        on_disk.into_iter().chain(of_past).chain(moved).chain(self.warnings.clone()).collect()
     }
 }
 

@@ -131,15 +131,14 @@ impl<'a> Mail<'a> {
                 && (last + 1 == size || (last + 1) % GROUP_BYTES == 0)
                 && last - first < slice::MOST
         };
-        if note.range.is_none_or(|range| with_slices && !is_encrypted && is_exact(range)) {
-            let proof = if is_encrypted {
-                self.node.prove_opened(name, path, false)
-            } else {
-                self.node.prove(name, path, false)
-            }?;
-            if proof.txid != recorded.stored.txid {
-                return Err(changed(name, path));
-            }
+        let is_provable = note.range.is_none_or(|range| with_slices && !is_encrypted && is_exact(range));
+        let prove = if is_encrypted { Node::prove_opened } else { Node::prove };
+        let proof = is_provable.then(|| prove(self.node, name, path, false)).transpose()?;
+        if proof.as_ref().is_some_and(|proof| proof.txid != recorded.stored.txid) {
+            return Err(changed(name, path));
+        }
+        // The sender has not chosen to show where a moved file was. People without wizefs get no proof anyway.
+        if let Some(proof) = proof.filter(|proof| !with_slices || proof.former_path().is_none()) {
             // The route warns if the upload still fails when the letter is sealed.
             crate::features::evidence::release(self.node)?;
             (note.proof, note.open) = (proof.proof, proof.open);

@@ -139,6 +139,7 @@ impl Store<'_> {
             sha256: if concealed(file).is_some() { String::new() } else { file.sha256.clone() },
             range: file.range,
             proven: file.is_vouched_for(),
+            foreign: file.proof.is_some() && !file.is_vouched_for(),
             at: (!mine && ended.is_none()).then(|| self.at(format!("{}/{}", files_of(person, &note.id), file.name))),
         });
         Ok(api::Message {

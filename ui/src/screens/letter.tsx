@@ -46,14 +46,14 @@ export const Delivery = ({
 
 const linkTo = ({ bucket, path }: FileAt): string => link('file', bucket, encode(path));
 
-const Attached = ({ file: { name, at, range, proven, size: bytes } }: { file: MessageFile }): JSX.Element => (
+const Attached = ({ file: { name, at, range, proven, foreign, size: bytes } }: { file: MessageFile }): JSX.Element => (
   <p class="attached">
     {at ? <a href={linkTo(at)}>{safe(name)}</a> : safe(name)}{' '}
     <small>
       {size(bytes)}
       {range && `, ${t.mail.part(number(range[0] ?? 0), number(range[1] ?? 0))}`}
       {at && proven && `, ${t.mail.proven}`}
-      {at && !proven && !range && `, ${t.mail.foreign}`}
+      {at && foreign && `, ${t.mail.foreign}`}
     </small>
   </p>
 );

@@ -115,6 +115,8 @@ export const warnings: typeof en.warnings = {
   'versions-only-in-store': '{bytes} an Versionen liegen jetzt nur noch in dieser Sicherung.',
   'versions-overfull': '{bucket} hat mehr Versionen als Platz. Die ältesten werden verworfen, wenn ihre Tage um sind.',
   'differs-from-ledger': '{path} weicht von der Aufzeichnung ab. Der Nachweis zeigt nur den aufgezeichneten Inhalt.',
+  'proof-shows-former-path':
+    'Wer diesen Nachweis bekommt, sieht den Pfad, unter dem die Datei gespeichert wurde: {path}',
   'witness-missing': 'Der Zeuge {witness} fehlt in diesem Nachweis.',
   'witnesses-unreadable': 'Kein Zeuge wird gefragt.',
   'no-witness-here': 'Noch kein Zeuge bestätigt die Zeit dieses Nachweises, und dieser Computer fragt keinen.',

@@ -100,6 +100,7 @@ export const warnings = {
   'versions-only-in-store': '{bytes} of versions are now only in that backup.',
   'versions-overfull': '{bucket} has more versions than its space, so the oldest are dropped when their days are over.',
   'differs-from-ledger': '{path} differs from what was recorded. The proof shows only the recorded content.',
+  'proof-shows-former-path': 'Whoever gets this proof sees the path under which the file was saved: {path}',
   'witness-missing': 'The witness {witness} is missing in this proof.',
   'witnesses-unreadable': 'No witness is asked.',
   'no-witness-here': 'No witness confirms the time of this proof yet, and this computer asks none.',
