@@ -4,6 +4,7 @@ use super::recovery::Recovery;
 use super::settings::{Address, Settings};
 use crate::error::{Error, Kind, Result};
 use crate::root::Root;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 /// A larger file is not read in the search for a recovery file, in bytes.
@@ -37,6 +38,20 @@ pub(crate) fn check_recovery_place(root: &Root, file: &Path, added: Option<&Addr
     Ok(())
 }
 
+/// The folder of a backup whose disk also has this recovery file.
+pub(crate) fn backup_beside(root: &Root, file: &Path) -> Option<PathBuf> {
+    Settings::readable(root).into_iter().find_map(|settings| match settings.address() {
+        Ok(Address::Folder(backup)) if are_together_elsewhere(file, &backup, root.path()) => Some(backup),
+        _ => None,
+    })
+}
+
+/// Whether a file and a backup are on one file system. That of the data directory does not count, because it has the keys anyway.
+fn are_together_elsewhere(file: &Path, backup: &Path, data_directory: &Path) -> bool {
+    let device = |path: &Path| path.metadata().ok().map(|found| found.dev());
+    device(file).is_some_and(|own| device(backup) == Some(own) && device(data_directory) != Some(own))
+}
+
 fn entries_of(folder: &Path) -> impl Iterator<Item = std::fs::DirEntry> + use<> {
     std::fs::read_dir(folder).into_iter().flatten().flatten()
 }
@@ -53,4 +68,20 @@ pub(crate) fn check_backup_place(address: &Address, own: &Recovery) -> Result<()
         Recovery::read(file).is_ok_and(|found| found.has_key_of(own)) || crate::recovery_key::load(file).is_ok()
     };
     small.map(|entry| entry.path()).find(is_recovery_file).map_or(Ok(()), |file| Err(inside(&file, backup)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_shared_disk_other_than_the_data_directorys_counts() {
+        let folder = tempfile::tempdir().unwrap();
+        // Every machine has this second file system.
+        let (here, there) = (folder.path(), Path::new("/proc"));
+        assert!(are_together_elsewhere(here, here, there));
+        assert!(!are_together_elsewhere(here, here, here));
+        assert!(!are_together_elsewhere(here, there, there));
+        assert!(!are_together_elsewhere(&here.join("missing"), &here.join("away"), there));
+    }
 }

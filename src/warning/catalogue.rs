@@ -159,6 +159,9 @@ catalogue! {
         ("this store does not refuse a second write of a name, so two machines that write at once may not notice it");
     store_on_same_disk() =>
         ("the store is on the same disk as your files, in memory, or inside a container, so it is no independent backup");
+    recovery_beside_backup(path: Text<'_>, folder: Text<'_>) =>
+        ("the recovery file {path} is on the same disk as the backup {folder}, so whoever finds that disk can read all your files")
+        .hint("move the recovery file to another place");
     backup_needs_current(bucket: Text<'_>) =>
         ("{bucket} still keeps its current files, because the backup needs them");
     store_moved() => ("earlier recovery files name the old address, so a rescue with them needs --from");

@@ -13,6 +13,7 @@ use crate::offsite::recovery::Recovery;
 use crate::offsite::settings::{self, Settings};
 use crate::root::{Root, container};
 use crate::terminal::{count, size};
+use crate::warning;
 use axum::http::Method;
 use jiff::SpanRelativeTo;
 use std::path::{Path, PathBuf};
@@ -193,6 +194,11 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
         context
             .out
             .alert("your recovery file opens this store too, but does not name it; --recovery FILE writes it again");
+    }
+    if let Some(file) = &recovery
+        && let Some(backup) = apart::backup_beside(&root, file)
+    {
+        context.out.hear([warning::recovery_beside_backup(&file.display(), &backup.display())]);
     }
     show(context, args, &added)
 }

@@ -97,6 +97,8 @@ export const warnings: typeof en.warnings = {
   'store-full': 'Die Sicherung ist voll.',
   'store-unconditional':
     'Dieser Dienst lässt Überschreiben zu. Zwei Computer, die gleichzeitig schreiben, bemerken das vielleicht nicht.',
+  'recovery-beside-backup':
+    'Die Wiederherstellungsdatei {path} liegt auf demselben Datenträger wie die Sicherung {folder}. Wer ihn findet, kann alle Ihre Dateien lesen.',
   'store-on-same-disk':
     'Die Sicherung liegt auf derselben Festplatte wie Ihre Dateien, im Arbeitsspeicher oder in einem Container. Sie ginge mit ihnen verloren.',
   'backup-needs-current': '{bucket} bewahrt die aktuellen Versionen weiter auf, weil die Sicherung sie braucht.',

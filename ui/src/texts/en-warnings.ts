@@ -84,6 +84,8 @@ export const warnings = {
   'store-full': 'The backup is full.',
   'store-unconditional':
     'This service lets objects be overwritten, so two computers that write at once may not notice it.',
+  'recovery-beside-backup':
+    'The recovery file {path} is on the same disk as the backup {folder}, so whoever finds that disk can read all your files.',
   'store-on-same-disk':
     'The backup is on the same disk as your files, in memory, or inside a container. It would be lost with them.',
   'backup-needs-current': '{bucket} still keeps its current versions, because the backup needs them.',
