@@ -30,7 +30,7 @@ pub struct Args {
     /// Drop only this machine's copy of another's bucket, with its versions. A copy that is still wanted is made again
     #[arg(long, conflicts_with = "dry_run")]
     copy: bool,
-    /// Do not ask for confirmation (without a terminal, wizefs never asks)
+    /// Do not ask for confirmation; a script needs this only for --copy --force
     #[arg(short, long)]
     yes: bool,
     /// Go on without a majority of the machines; with --copy, also under a hold, or if no other machine has its contents
@@ -59,9 +59,17 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
         }
         return foretell(context, args, &checked);
     }
-    confirm(&context.out, Effect::Change, args.yes, || {
+    let may_be_last_copy = args.copy && args.force;
+    let effect = if may_be_last_copy { Effect::Loss } else { Effect::Change };
+    confirm(&context.out, effect, args.yes, || {
         // The root folder is not locked while a person thinks.
         let checked: Checked = context.with_node(|client| client.get(&check))?;
+        if may_be_last_copy {
+            let what = contents(&checked);
+            return Ok(Some(format!(
+                "erase this copy of {name} ({what}) and its versions, even if no other machine has them"
+            )));
+        }
         question(context, &checked).map(Some)
     })?;
     let mut home = None;

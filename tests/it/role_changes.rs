@@ -146,6 +146,7 @@ fn a_copy_is_rebuilt_gives_versions_back_and_is_dropped_unless_it_is_the_last() 
         wizefs bucket versions docs off --yes; rm root/buckets/docs/data/a",
     );
     assert!(lab.run_long("delete docs --copy -y").expect(1).stderr.contains("wizefs repair docs"));
+    assert!(lab.run_long("delete docs --copy --force").expect(2).stderr.contains("--yes"));
     office.shell("wizefs repair docs; never 1 wizefs delete docs --copy -y");
     lab.shell(r#"wizefs delete docs --copy -y; test -z "$(ls -A root/buckets)$(ls -A root/versions)""#);
 }
