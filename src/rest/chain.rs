@@ -368,6 +368,7 @@ async fn transfer(State(node): State<Arc<Node>>, sent: Sent) -> Response {
     answer(move || {
         let api::TransferBytes { bytes, minenow } = sent.json()?;
         let bytes = STANDARD.decode(bytes).map_err(|_| Error::new(Kind::Usage, "the transfer is not base64"))?;
+        Tokens::of(&node).check_payees(&bytes)?;
         node.transfer(bytes, minenow)
     })
     .await

@@ -144,7 +144,7 @@ pub(crate) fn of_folder(folder: &Path, left_out: &mut Vec<Vec<u8>>) -> Result<Ve
         Error::io(Kind::FileMissing, format!("cannot read {}", path.display()), e).without_hint()
     };
     let top = std::fs::canonicalize(folder).map_err(|e| cannot(folder, &e))?;
-    let (mut files, mut folders, mut private) = (Vec::new(), 0, BTreeSet::new());
+    let (mut files, mut folders, mut private) = (Vec::new(), 0, BTreeSet::<Vec<u8>>::new());
     let mut left: Vec<Left> = vec![(top.clone(), Vec::new(), vec![top.clone()])];
     while let Some((folder, below, above)) = left.pop() {
         for entry in std::fs::read_dir(&folder).map_err(|e| cannot(&folder, &e))? {

@@ -259,7 +259,15 @@ fn no_coins_go_to_a_contact_on_another_ledger() {
 
     let key = ann.run("wallet show --json").expect(0).json()["public_key"].clone();
     let rest = Service::start(ann);
+    let other = Wallet::from_secret(&[7; 32]).unwrap().address().to_string();
+    let draft = posted(&rest, "/v1/transfers/draft", &json!({"from": key, "to": other, "amount": 777}));
+    let mut draft = Transaction::from_bytes(&STANDARD.decode(draft["bytes"].as_str().unwrap()).unwrap()).unwrap();
+    let Envelope::Transfer(transfer) = &mut draft.envelope else { panic!("{draft:?}") };
+    transfer.outputs[0].address = to.as_str().unwrap().parse().unwrap();
+    let signed = STANDARD.encode(draft.signed_by(&Wallet::load(&rest.root.path("wallets/default")).unwrap()));
+
     for (path, body) in [
+        ("/v1/transfers", json!({"bytes": signed})),
         ("/v1/wallets/default/send", json!({"to": to, "amount": 777})),
         ("/send", json!({"from": from, "to": to, "amount": 777})),
         ("/prepare", json!({"from": from, "to": to, "amount": 777, "pubkey": key})),

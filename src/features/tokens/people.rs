@@ -6,7 +6,7 @@ use crate::features::mail::Mail;
 use crate::node::errors;
 use crate::wallets;
 use crate::warning::{self, Warning};
-use wizefs_ledger::{AddressHash, PublicKey};
+use wizefs_ledger::{AddressHash, Envelope, PublicKey, Transaction};
 
 /// A wallet with a name.
 pub(super) struct Person {
@@ -63,6 +63,21 @@ impl Tokens<'_> {
             "nothing was sent: that is the address of {name}, who is on another ledger and would not get the coins"
         );
         Err(Error::new(Kind::Refused, text).without_hint())
+    }
+
+    /// As [`Tokens::check_payee`], for a transfer that was prepared elsewhere. Its change may return to anybody who has signed it.
+    pub(crate) fn check_payees(&self, signed: &[u8]) -> Result<()> {
+        // The ledger refuses everything else.
+        let Ok(Transaction { envelope: Envelope::Transfer(transfer), .. }) = Transaction::from_bytes(signed) else {
+            return Ok(());
+        };
+        let sender = self.node.address_of(&transfer.author.address())?;
+        for output in &transfer.outputs {
+            if self.node.address_of(&output.address)? != sender {
+                self.check_payee(&output.address)?;
+            }
+        }
+        Ok(())
     }
 
     /// The address that a name, a public key or an address means, and its key if that is known.
