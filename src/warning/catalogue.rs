@@ -69,6 +69,9 @@ catalogue! {
     mount_bypassed(folder: Text<'_>, items: Items<'_>) =>
         ("these programs opened {folder} before and bypass the mount: {}", items.join(", "))
         .hint("enter the folder again, in a shell with: cd \"$PWD\"");
+    root_kept_out(bucket: Text<'_>, folder: Text<'_>) =>
+        ("root cannot read {folder} now, so a backup of the whole machine misses it: /etc/fuse.conf lacks user_allow_other")
+        .hint(format!("echo user_allow_other | sudo tee -a /etc/fuse.conf; wizefs unmount {bucket}; wizefs mount {bucket}"));
     own_path_not_recorded(bucket: Text<'_>, folder: Text<'_>) =>
         ("work in {folder} itself is not recorded: it gets no version and no backup")
         .hint(format!("to record it: wizefs unmount {bucket}; wizefs mount {bucket} --in-place --at-start"));
@@ -156,6 +159,9 @@ catalogue! {
         ("this store does not refuse a second write of a name, so two machines that write at once may not notice it");
     store_on_same_disk() =>
         ("the store is on the same disk as your files, in memory, or inside a container, so it is no independent backup");
+    recovery_beside_backup(path: Text<'_>, folder: Text<'_>) =>
+        ("the recovery file {path} is on the same disk as the backup {folder}, so whoever finds that disk can read all your files")
+        .hint("move the recovery file to another place");
     backup_needs_current(bucket: Text<'_>) =>
         ("{bucket} still keeps its current files, because the backup needs them");
     store_moved() => ("earlier recovery files name the old address, so a rescue with them needs --from");
@@ -179,6 +185,9 @@ catalogue! {
     // Evidence
     differs_from_ledger(path: Text<'_>, detail: Text<'_>) => ("{path} {detail}; the proof shows only what was recorded")
         .hint(format!("wizefs verify {}", pasted(path.to_string())));
+    proof_shows_former_path(path: Text<'_>) =>
+        ("whoever gets this proof sees the path under which the file was saved: {path}")
+        .hint("if that path is confidential, save a copy of the file, and prove that");
     witness_missing(witness: Text<'_>, detail: Text<'_>) =>
         ("the witness {witness} is missing in this proof: {detail}");
     witnesses_unreadable(detail: Text<'_>) => ("no witness is asked: {detail}");
@@ -297,6 +306,9 @@ catalogue! {
     site_loads_from_others(items: Items<'_>) =>
         ("a site can load only its own files, and this one loads from {}", listed(items));
     site_lacks_files(items: Items<'_>) => ("pages load files that the site lacks: {}", listed(items));
+    site_lacks_private(items: Items<'_>) =>
+        ("these files are not published, because their permissions do not let everybody read them: {}", listed(items))
+        .hint("to publish them, run chmod o+rX on them and their folders");
     site_for_subfolder(items: Items<'_>) =>
         ("pages load files that the site lacks, as if it was built for a subfolder: {}", listed(items));
     redirects_too_large(bytes: u64) => ("_redirects has no effect, because it has more than {}", size(bytes));

@@ -30,6 +30,8 @@ export const warnings: typeof en.warnings = {
   'snapshot-incomplete': 'Der Snapshot von {bucket} ist unvollständig.',
   'mount-bypassed':
     'Diese Programme waren schon vorher in {folder}, daher werden ihre Änderungen nicht aufgezeichnet. Starten Sie sie neu.',
+  'root-kept-out':
+    'Das Konto root kann {folder} jetzt nicht lesen, daher fehlt der Ordner in einer Sicherung des ganzen Computers. Um das zu ändern, fügen Sie die Zeile user_allow_other zu /etc/fuse.conf hinzu, und starten Sie wizefs neu.',
   'own-path-not-recorded': 'Arbeit direkt in {folder} bekommt weder Versionen noch eine Sicherung.',
   'clock-went-back':
     'Die Uhr wurde von {time_from} auf {time_to} zurückgestellt, daher kann diese Zeit einen anderen Moment meinen.',
@@ -95,6 +97,8 @@ export const warnings: typeof en.warnings = {
   'store-full': 'Die Sicherung ist voll.',
   'store-unconditional':
     'Dieser Dienst lässt Überschreiben zu. Zwei Computer, die gleichzeitig schreiben, bemerken das vielleicht nicht.',
+  'recovery-beside-backup':
+    'Die Wiederherstellungsdatei {path} liegt auf demselben Datenträger wie die Sicherung {folder}. Wer ihn findet, kann alle Ihre Dateien lesen.',
   'store-on-same-disk':
     'Die Sicherung liegt auf derselben Festplatte wie Ihre Dateien, im Arbeitsspeicher oder in einem Container. Sie ginge mit ihnen verloren.',
   'backup-needs-current': '{bucket} bewahrt die aktuellen Versionen weiter auf, weil die Sicherung sie braucht.',
@@ -113,6 +117,8 @@ export const warnings: typeof en.warnings = {
   'versions-only-in-store': '{bytes} an Versionen liegen jetzt nur noch in dieser Sicherung.',
   'versions-overfull': '{bucket} hat mehr Versionen als Platz. Die ältesten werden verworfen, wenn ihre Tage um sind.',
   'differs-from-ledger': '{path} weicht von der Aufzeichnung ab. Der Nachweis zeigt nur den aufgezeichneten Inhalt.',
+  'proof-shows-former-path':
+    'Wer diesen Nachweis bekommt, sieht den Pfad, unter dem die Datei gespeichert wurde: {path}',
   'witness-missing': 'Der Zeuge {witness} fehlt in diesem Nachweis.',
   'witnesses-unreadable': 'Kein Zeuge wird gefragt.',
   'no-witness-here': 'Noch kein Zeuge bestätigt die Zeit dieses Nachweises, und dieser Computer fragt keinen.',
@@ -196,6 +202,8 @@ export const warnings: typeof en.warnings = {
   'box-failed': 'Ein Postfach ist zurzeit nicht nutzbar.',
   'left-out-of-message': 'In dieser Nachricht fehlt etwas.',
   'site-without-index': 'Die Website hat keine index.html, daher zeigt ihre Adresse keine Seite.',
+  'site-lacks-private':
+    'Diese Dateien werden nicht veröffentlicht, weil ihre Berechtigungen nicht allen das Lesen erlauben.',
   'site-loads-from-others': 'Eine Website darf nur eigene Dateien laden, und diese lädt von anderen Servern.',
   'site-lacks-files': 'Seiten laden Dateien, die der Website fehlen.',
   'site-for-subfolder': 'Seiten laden Dateien, die der Website fehlen, als wäre sie für einen Unterordner gebaut.',

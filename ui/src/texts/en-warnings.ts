@@ -26,6 +26,8 @@ export const warnings = {
   'still-hashed': 'Only the size of {path} is recorded so far.',
   'snapshot-incomplete': 'The snapshot of {bucket} is incomplete.',
   'mount-bypassed': 'These programs were in {folder} before, so their changes are not recorded. Restart them.',
+  'root-kept-out':
+    'The account root cannot read {folder} now, so a backup of the whole computer misses it. To change that, add the line user_allow_other to /etc/fuse.conf, and restart wizefs.',
   'own-path-not-recorded': 'Work in {folder} itself gets no versions and no backup.',
   'clock-went-back': 'The clock went back from {time_from} to {time_to}, so this time may mean another moment.',
   'dated-by-author': 'Only the clock of its author dates the last change. The voters signed it on {time}.',
@@ -82,6 +84,8 @@ export const warnings = {
   'store-full': 'The backup is full.',
   'store-unconditional':
     'This service lets objects be overwritten, so two computers that write at once may not notice it.',
+  'recovery-beside-backup':
+    'The recovery file {path} is on the same disk as the backup {folder}, so whoever finds that disk can read all your files.',
   'store-on-same-disk':
     'The backup is on the same disk as your files, in memory, or inside a container. It would be lost with them.',
   'backup-needs-current': '{bucket} still keeps its current versions, because the backup needs them.',
@@ -98,6 +102,7 @@ export const warnings = {
   'versions-only-in-store': '{bytes} of versions are now only in that backup.',
   'versions-overfull': '{bucket} has more versions than its space, so the oldest are dropped when their days are over.',
   'differs-from-ledger': '{path} differs from what was recorded. The proof shows only the recorded content.',
+  'proof-shows-former-path': 'Whoever gets this proof sees the path under which the file was saved: {path}',
   'witness-missing': 'The witness {witness} is missing in this proof.',
   'witnesses-unreadable': 'No witness is asked.',
   'no-witness-here': 'No witness confirms the time of this proof yet, and this computer asks none.',
@@ -170,6 +175,7 @@ export const warnings = {
   'box-failed': 'A mailbox cannot be used for now.',
   'left-out-of-message': 'Something is missing in this message.',
   'site-without-index': 'The site has no index.html, so its address shows no page.',
+  'site-lacks-private': 'These files are not published, because their permissions do not let everybody read them.',
   'site-loads-from-others': 'A site can load only its own files, and this one loads from other hosts.',
   'site-lacks-files': 'Pages load files that the site lacks.',
   'site-for-subfolder': 'Pages load files that the site lacks, as if it was built for a subfolder.',
