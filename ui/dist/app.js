@@ -762,7 +762,7 @@ var Delete = ({ bucket, versions, close, done }) => {
   };
   return /* @__PURE__ */ a(Dialog, { title: t.deleteTitle(labelOf(bucket.origin)), close, children: /* @__PURE__ */ a("form", { onSubmit: send, children: [
     data?.adopted && /* @__PURE__ */ a("p", { children: t.deleteKeeps(data.backing) }),
-    versions && /* @__PURE__ */ a("p", { children: t.removed.keptFor(Math.max(versions.days, 1)) }),
+    data && /* @__PURE__ */ a("p", { children: t.removed.keptFor(data.days_after_deletion) }),
     versions?.hold && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.keeping.heldStays }) }),
     /* @__PURE__ */ a("label", { children: [
       t.typeName(labelOf(bucket.origin)),

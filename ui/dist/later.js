@@ -1083,6 +1083,7 @@ var de = {
     "not-compared": "Der exportierende Computer konnte den Ordner nicht mit dem Verlauf vergleichen, also können neue Änderungen fehlen",
     "not-final": "Änderungen und Notizen, die noch nicht endgültig waren und fehlen",
     part: "Das ist ein Teil des Ordners, und nur der Absender sagt, dass er vollständig ist",
+    "history-begins": "Zeitpunkte, an denen der Verlauf dieses Teils beginnt oder wieder einsetzt. Was unter einem anderen Pfad oder mit Vorgängern geschah, fehlt",
     "around-part": "Weitere Änderungen und Notizen zu den Pfaden dieses Teils oder zu Ordnern darüber, die das Paket nicht zeigt",
     moves: "Verschiebungen in diesen Teil oder aus ihm heraus, die nur der Absender angibt",
     "moved-in": "Dateien, die in diesen Teil verschoben wurden. Nur der Absender sagt, was für sie aufgezeichnet wurde",
@@ -1159,6 +1160,7 @@ var warnings = {
   "still-hashed": "Von {path} ist bisher nur die Größe aufgezeichnet.",
   "snapshot-incomplete": "Der Snapshot von {bucket} ist unvollständig.",
   "mount-bypassed": "Diese Programme waren schon vorher in {folder}, daher werden ihre Änderungen nicht aufgezeichnet. Starten Sie sie neu.",
+  "root-kept-out": "Das Konto root kann {folder} jetzt nicht lesen, daher fehlt der Ordner in einer Sicherung des ganzen Computers. Um das zu ändern, fügen Sie die Zeile user_allow_other zu /etc/fuse.conf hinzu, und starten Sie wizefs neu.",
   "own-path-not-recorded": "Arbeit direkt in {folder} bekommt weder Versionen noch eine Sicherung.",
   "clock-went-back": "Die Uhr wurde von {time_from} auf {time_to} zurückgestellt, daher kann diese Zeit einen anderen Moment meinen.",
   "dated-by-author": "Nur die Uhr des Urhebers datiert die letzte Änderung. Die Abstimmenden haben sie am {time} signiert.",
@@ -1207,6 +1209,7 @@ var warnings = {
   "store-refuses-deletion": "Die Sicherung verweigert das Löschen, daher bleiben gelöschte Daten dort.",
   "store-full": "Die Sicherung ist voll.",
   "store-unconditional": "Dieser Dienst lässt Überschreiben zu. Zwei Computer, die gleichzeitig schreiben, bemerken das vielleicht nicht.",
+  "recovery-beside-backup": "Die Wiederherstellungsdatei {path} liegt auf demselben Datenträger wie die Sicherung {folder}. Wer ihn findet, kann alle Ihre Dateien lesen.",
   "store-on-same-disk": "Die Sicherung liegt auf derselben Festplatte wie Ihre Dateien, im Arbeitsspeicher oder in einem Container. Sie ginge mit ihnen verloren.",
   "backup-needs-current": "{bucket} bewahrt die aktuellen Versionen weiter auf, weil die Sicherung sie braucht.",
   "store-moved": "Frühere Wiederherstellungsdateien nennen die alte Adresse der Sicherung.",
@@ -1221,6 +1224,7 @@ var warnings = {
   "versions-only-in-store": "{bytes} an Versionen liegen jetzt nur noch in dieser Sicherung.",
   "versions-overfull": "{bucket} hat mehr Versionen als Platz. Die ältesten werden verworfen, wenn ihre Tage um sind.",
   "differs-from-ledger": "{path} weicht von der Aufzeichnung ab. Der Nachweis zeigt nur den aufgezeichneten Inhalt.",
+  "proof-shows-former-path": "Wer diesen Nachweis bekommt, sieht den Pfad, unter dem die Datei gespeichert wurde: {path}",
   "witness-missing": "Der Zeuge {witness} fehlt in diesem Nachweis.",
   "witnesses-unreadable": "Kein Zeuge wird gefragt.",
   "no-witness-here": "Noch kein Zeuge bestätigt die Zeit dieses Nachweises, und dieser Computer fragt keinen.",
@@ -1289,6 +1293,7 @@ var warnings = {
   "box-failed": "Ein Postfach ist zurzeit nicht nutzbar.",
   "left-out-of-message": "In dieser Nachricht fehlt etwas.",
   "site-without-index": "Die Website hat keine index.html, daher zeigt ihre Adresse keine Seite.",
+  "site-lacks-private": "Diese Dateien werden nicht veröffentlicht, weil ihre Berechtigungen nicht allen das Lesen erlauben.",
   "site-loads-from-others": "Eine Website darf nur eigene Dateien laden, und diese lädt von anderen Servern.",
   "site-lacks-files": "Seiten laden Dateien, die der Website fehlen.",
   "site-for-subfolder": "Seiten laden Dateien, die der Website fehlen, als wäre sie für einen Unterordner gebaut.",
@@ -1367,6 +1372,7 @@ var en = {
     "not-compared": "The exporting machine could not compare the folder with its history, so recent changes may be missing",
     "not-final": "Changes and notes that were not final yet, and are left out",
     part: "This is a part of the folder, and only the exporter says that it is complete",
+    "history-begins": "Times at which the history of this part begins or resumes. What happened to it under another path, or to what had its path, is not shown",
     "around-part": "Other changes and notes about the paths of this part, or the folders above it, which the package does not show",
     moves: "Moves into or out of this part, which only the exporter states",
     "moved-in": "Files that were moved into this part, so that only the exporter says what was recorded for them",
@@ -1443,6 +1449,7 @@ var warnings2 = {
   "still-hashed": "Only the size of {path} is recorded so far.",
   "snapshot-incomplete": "The snapshot of {bucket} is incomplete.",
   "mount-bypassed": "These programs were in {folder} before, so their changes are not recorded. Restart them.",
+  "root-kept-out": "The account root cannot read {folder} now, so a backup of the whole computer misses it. To change that, add the line user_allow_other to /etc/fuse.conf, and restart wizefs.",
   "own-path-not-recorded": "Work in {folder} itself gets no versions and no backup.",
   "clock-went-back": "The clock went back from {time_from} to {time_to}, so this time may mean another moment.",
   "dated-by-author": "Only the clock of its author dates the last change. The voters signed it on {time}.",
@@ -1491,6 +1498,7 @@ var warnings2 = {
   "store-refuses-deletion": "The backup refuses to delete, so erased data stays there.",
   "store-full": "The backup is full.",
   "store-unconditional": "This service lets objects be overwritten, so two computers that write at once may not notice it.",
+  "recovery-beside-backup": "The recovery file {path} is on the same disk as the backup {folder}, so whoever finds that disk can read all your files.",
   "store-on-same-disk": "The backup is on the same disk as your files, in memory, or inside a container. It would be lost with them.",
   "backup-needs-current": "{bucket} still keeps its current versions, because the backup needs them.",
   "store-moved": "Earlier recovery files name the old address of the backup.",
@@ -1505,6 +1513,7 @@ var warnings2 = {
   "versions-only-in-store": "{bytes} of versions are now only in that backup.",
   "versions-overfull": "{bucket} has more versions than its space, so the oldest are dropped when their days are over.",
   "differs-from-ledger": "{path} differs from what was recorded. The proof shows only the recorded content.",
+  "proof-shows-former-path": "Whoever gets this proof sees the path under which the file was saved: {path}",
   "witness-missing": "The witness {witness} is missing in this proof.",
   "witnesses-unreadable": "No witness is asked.",
   "no-witness-here": "No witness confirms the time of this proof yet, and this computer asks none.",
@@ -1573,6 +1582,7 @@ var warnings2 = {
   "box-failed": "A mailbox cannot be used for now.",
   "left-out-of-message": "Something is missing in this message.",
   "site-without-index": "The site has no index.html, so its address shows no page.",
+  "site-lacks-private": "These files are not published, because their permissions do not let everybody read them.",
   "site-loads-from-others": "A site can load only its own files, and this one loads from other hosts.",
   "site-lacks-files": "Pages load files that the site lacks.",
   "site-for-subfolder": "Pages load files that the site lacks, as if it was built for a subfolder.",
@@ -1974,7 +1984,7 @@ var Cells = ({ entry, name = nameOf3(pathOf(entry)), href, time }) => {
   ] });
 };
 
-// ../../../../work/main/ui/node_modules/diff/libesm/util/yield.js
+// node_modules/diff/libesm/util/yield.js
 var enqueueTaskCalls = 0;
 var lastSetTimeoutTime = 0;
 function enqueueTask(callback) {
@@ -1991,7 +2001,7 @@ function enqueueTask(callback) {
   port2.postMessage(void 0);
 }
 
-// ../../../../work/main/ui/node_modules/diff/libesm/diff/base.js
+// node_modules/diff/libesm/diff/base.js
 var Diff = class _Diff {
   diff(oldStr, newStr, options = {}) {
     let callback;
@@ -2339,7 +2349,7 @@ var Diff = class _Diff {
   }
 };
 
-// ../../../../work/main/ui/node_modules/diff/libesm/diff/array.js
+// node_modules/diff/libesm/diff/array.js
 var ArrayDiff = class extends Diff {
   tokenize(value) {
     return value.slice();
@@ -3646,14 +3656,14 @@ var Delivery = ({
   ] });
 };
 var linkTo = ({ bucket, path: path2 }) => link("file", bucket, encode(path2));
-var Attached = ({ file: { name, at, range: range2, proven, size: bytes } }) => /* @__PURE__ */ a("p", { class: "attached", children: [
+var Attached = ({ file: { name, at, range: range2, proven, foreign, size: bytes } }) => /* @__PURE__ */ a("p", { class: "attached", children: [
   at ? /* @__PURE__ */ a("a", { href: linkTo(at), children: safe(name) }) : safe(name),
   " ",
   /* @__PURE__ */ a("small", { children: [
     size(bytes),
     range2 && `, ${t.mail.part(number(range2[0] ?? 0), number(range2[1] ?? 0))}`,
     at && proven && `, ${t.mail.proven}`,
-    at && !proven && !range2 && `, ${t.mail.foreign}`
+    at && foreign && `, ${t.mail.foreign}`
   ] })
 ] });
 var Recording = ({ file, folder }) => {

@@ -1,4 +1,4 @@
-// ../../../../work/main/ui/node_modules/@noble/hashes/_u64.js
+// node_modules/@noble/hashes/_u64.js
 var fromNumH = (n) => n / 2 ** 32 | 0;
 var fromNumL = (n) => n >>> 0;
 function setU64FromNum(view, byteOffset, n, isLE2) {
@@ -8,7 +8,7 @@ function setU64FromNum(view, byteOffset, n, isLE2) {
   view.setUint32(byteOffset + 4, isLE2 ? h : l, isLE2);
 }
 
-// ../../../../work/main/ui/node_modules/@noble/hashes/utils.js
+// node_modules/@noble/hashes/utils.js
 function isBytes(a) {
   return a instanceof Uint8Array || ArrayBuffer.isView(a) && a.constructor.name === "Uint8Array" && "BYTES_PER_ELEMENT" in a && a.BYTES_PER_ELEMENT === 1;
 }
@@ -279,7 +279,7 @@ var oidNist = (suffix) => ({
   oid: Uint8Array.from([6, 9, 96, 134, 72, 1, 101, 3, 4, 2, suffix])
 });
 
-// ../../../../work/main/ui/node_modules/@noble/hashes/_md.js
+// node_modules/@noble/hashes/_md.js
 var HashMD = class {
   blockLen;
   outputLen;
@@ -456,7 +456,7 @@ var SHA512_IV = /* @__PURE__ */ Uint32Array.from([
   327033209
 ]);
 
-// ../../../../work/main/ui/node_modules/@noble/hashes/sha2.js
+// node_modules/@noble/hashes/sha2.js
 var SHA256_K = /* @__PURE__ */ _primeRoots(
   /* @__PURE__ */ new Int32Array(64),
   Math.cbrt,
@@ -818,7 +818,7 @@ var sha384 = /* @__PURE__ */ sha512Wrap(
   SHA384_IV
 );
 
-// ../../../../work/main/ui/node_modules/@noble/curves/utils.js
+// node_modules/@noble/curves/utils.js
 function aarray(item, title, inner = () => {
 }) {
   if (!Array.isArray(item))
@@ -1022,7 +1022,7 @@ function validateObject(object, fields2 = {}, optFields = {}, title = "object") 
   iter(optFields, true);
 }
 
-// ../../../../work/main/ui/node_modules/@noble/curves/abstract/modular.js
+// node_modules/@noble/curves/abstract/modular.js
 var _0n2 = /* @__PURE__ */ BigInt(0);
 var _1n2 = /* @__PURE__ */ BigInt(1);
 var _2n = /* @__PURE__ */ BigInt(2);
@@ -1497,7 +1497,7 @@ function mapHashToField(key, fieldOrder, isLE2 = false) {
   return isLE2 ? numberToBytesLE(reduced, fieldLen) : numberToBytesBE(reduced, fieldLen);
 }
 
-// ../../../../work/main/ui/node_modules/@noble/curves/abstract/curve.js
+// node_modules/@noble/curves/abstract/curve.js
 var _0n3 = /* @__PURE__ */ BigInt(0);
 var _1n3 = /* @__PURE__ */ BigInt(1);
 var _4n2 = /* @__PURE__ */ BigInt(4);
@@ -1890,7 +1890,7 @@ function createKeygen(randomSecretKey, getPublicKey) {
   };
 }
 
-// ../../../../work/main/ui/node_modules/@noble/curves/abstract/edwards.js
+// node_modules/@noble/curves/abstract/edwards.js
 var _0n4 = /* @__PURE__ */ BigInt(0);
 var _1n4 = /* @__PURE__ */ BigInt(1);
 var _2n2 = /* @__PURE__ */ BigInt(2);
@@ -2358,7 +2358,7 @@ function eddsa(Point, cHash, eddsaOpts = {}) {
   });
 }
 
-// ../../../../work/main/ui/node_modules/@noble/curves/ed25519.js
+// node_modules/@noble/curves/ed25519.js
 var _1n5 = /* @__PURE__ */ BigInt(1);
 var _2n3 = /* @__PURE__ */ BigInt(2);
 var _5n2 = /* @__PURE__ */ BigInt(5);
@@ -2433,7 +2433,7 @@ function ed(opts) {
 }
 var ed25519 = /* @__PURE__ */ ed({});
 
-// ../../../../work/main/ui/node_modules/@noble/hashes/legacy.js
+// node_modules/@noble/hashes/legacy.js
 var SHA1_IV = /* @__PURE__ */ Uint32Array.from([
   1732584193,
   4023233417,
@@ -4358,6 +4358,7 @@ var de = {
     "not-compared": "Der exportierende Computer konnte den Ordner nicht mit dem Verlauf vergleichen, also können neue Änderungen fehlen",
     "not-final": "Änderungen und Notizen, die noch nicht endgültig waren und fehlen",
     part: "Das ist ein Teil des Ordners, und nur der Absender sagt, dass er vollständig ist",
+    "history-begins": "Zeitpunkte, an denen der Verlauf dieses Teils beginnt oder wieder einsetzt. Was unter einem anderen Pfad oder mit Vorgängern geschah, fehlt",
     "around-part": "Weitere Änderungen und Notizen zu den Pfaden dieses Teils oder zu Ordnern darüber, die das Paket nicht zeigt",
     moves: "Verschiebungen in diesen Teil oder aus ihm heraus, die nur der Absender angibt",
     "moved-in": "Dateien, die in diesen Teil verschoben wurden. Nur der Absender sagt, was für sie aufgezeichnet wurde",
@@ -4470,6 +4471,7 @@ var en = {
     "not-compared": "The exporting machine could not compare the folder with its history, so recent changes may be missing",
     "not-final": "Changes and notes that were not final yet, and are left out",
     part: "This is a part of the folder, and only the exporter says that it is complete",
+    "history-begins": "Times at which the history of this part begins or resumes. What happened to it under another path, or to what had its path, is not shown",
     "around-part": "Other changes and notes about the paths of this part, or the folders above it, which the package does not show",
     moves: "Moves into or out of this part, which only the exporter states",
     "moved-in": "Files that were moved into this part, so that only the exporter says what was recorded for them",
@@ -4531,7 +4533,7 @@ var bytesOf = (path) => Uint8Array.from(path, (char) => char.charCodeAt(0));
 var readable = (path) => new TextDecoder().decode(bytesOf(path));
 var isBelow = (path, folder) => `${path}/`.startsWith(`${folder}/`);
 
-// ../../../../work/main/ui/node_modules/@noble/hashes/hmac.js
+// node_modules/@noble/hashes/hmac.js
 var _HMAC = class {
   oHash;
   iHash;
@@ -4628,7 +4630,7 @@ var hmac = /* @__PURE__ */ (() => {
   return hmac_;
 })();
 
-// ../../../../work/main/ui/node_modules/@noble/curves/abstract/der.js
+// node_modules/@noble/curves/abstract/der.js
 var _0n5 = /* @__PURE__ */ BigInt(0);
 var DERErr = class extends Error {
   constructor(m = "") {
@@ -4755,7 +4757,7 @@ var DER = /* @__PURE__ */ (() => {
   return Object.freeze(_DER);
 })();
 
-// ../../../../work/main/ui/node_modules/@noble/curves/abstract/weierstrass.js
+// node_modules/@noble/curves/abstract/weierstrass.js
 var divNearest = (num, den) => (num + (num >= 0 ? den : -den) / _2n4) / den;
 function _splitEndoScalar(k, basis, n) {
   aInRange("scalar", k, _0n6, n);
@@ -5714,7 +5716,7 @@ function ecdsa(Point, hash2, ecdsaOpts = {}) {
   });
 }
 
-// ../../../../work/main/ui/node_modules/@noble/curves/secp256k1.js
+// node_modules/@noble/curves/secp256k1.js
 var secp256k1_CURVE = {
   p: BigInt("0xfffffffffffffffffffffffffffffffffffffffffffffffffffffffefffffc2f"),
   n: BigInt("0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141"),
@@ -5761,7 +5763,7 @@ var Pointk1 = /* @__PURE__ */ weierstrass(secp256k1_CURVE, {
 });
 var secp256k1 = /* @__PURE__ */ ecdsa(Pointk1, sha256);
 
-// ../../../../work/main/ui/node_modules/@noble/hashes/blake2.js
+// node_modules/@noble/hashes/blake2.js
 var swapWordsIfBE = swap32IfBE;
 var _BLAKE2 = class {
   S;
@@ -5864,7 +5866,7 @@ var _BLAKE2 = class {
   }
 };
 
-// ../../../../work/main/ui/node_modules/@noble/hashes/blake3.js
+// node_modules/@noble/hashes/blake3.js
 var B3_Flags = {
   CHUNK_START: 1,
   CHUNK_END: 2,
@@ -8493,10 +8495,12 @@ var exceptionsOf = (read2, trusted) => {
   const { excerpt, tables, stated, withheld, withheldNotes } = read2;
   const all = new Exceptions();
   const outside = addRows(all, read2, trusted);
+  const arrivals = excerpt.events.filter(({ index, after }) => index === UNLOGGED && after);
+  const movedIn = new Set(arrivals.map(({ path }) => tables.shown(path)));
   const missing = [];
   for (const { path, file, kind, entry } of read2.listed) {
     if (kind === "file" && !file) missing.push(path);
-    if (entry.leaf?.put.index === UNLOGGED) all.list("moved-in", [path]);
+    if (entry.leaf?.put.index === UNLOGGED) movedIn.add(path);
     if (!entry.leaf?.mark) continue;
     all.list(entry.leaf.mark, [path]);
     outside.delete(entry.leaf.put.index);
@@ -8511,6 +8515,7 @@ var exceptionsOf = (read2, trusted) => {
   if (excerpt.isEncrypted) all.add("encrypted");
   if (withheld > 0) all.add("withheld", withheld);
   if (withheldNotes > 0) all.add("withheld-notes", withheldNotes);
+  all.list("moved-in", [...movedIn].toSorted());
   all.list("unlisted", read2.unlisted);
   all.list("gaps", Array.from(excerpt.folder.gaps, (path) => tables.shown(path)).toSorted());
   all.list(

@@ -4,7 +4,7 @@ var __export = (target, all2) => {
     __defProp(target, name, { get: all2[name], enumerable: true });
 };
 
-// ../../../../work/main/ui/node_modules/preact/dist/preact.mjs
+// node_modules/preact/dist/preact.mjs
 var n;
 var t;
 var r;
@@ -272,7 +272,7 @@ n = { __e: function(n3, t5, r4, i4) {
   return n3.__v.__b - t5.__v.__b;
 }, e = /* @__PURE__ */ Symbol(), l = /(PointerCapture)$|Capture$/i, c = 0, a = {}, s = 0;
 
-// ../../../../work/main/ui/node_modules/preact/hooks/dist/hooks.mjs
+// node_modules/preact/hooks/dist/hooks.mjs
 var t2;
 var r2;
 var u2;
@@ -420,7 +420,7 @@ function D2(n3, t5) {
   return "function" == typeof t5 ? t5(n3) : t5;
 }
 
-// ../../../../work/main/ui/node_modules/@preact/signals-core/dist/signals-core.module.js
+// node_modules/@preact/signals-core/dist/signals-core.module.js
 var i3 = /* @__PURE__ */ Symbol.for("preact-signals");
 function t3() {
   if (!(e3 > 1)) {
@@ -814,7 +814,7 @@ function x3(i4, t5) {
   return r4;
 }
 
-// ../../../../work/main/ui/node_modules/@preact/signals/dist/signals.module.js
+// node_modules/@preact/signals/dist/signals.module.js
 var m4;
 var y4;
 var _4;
@@ -1586,7 +1586,7 @@ var language = known ?? "en";
 var region = navigator.languages.find((tag) => tag.startsWith(language)) ?? language;
 var t4 = (await import(`/ui/${language}.js`))[language];
 
-// ../../../../work/main/ui/node_modules/preact/jsx-runtime/dist/jsxRuntime.mjs
+// node_modules/preact/jsx-runtime/dist/jsxRuntime.mjs
 var f4 = /* @__PURE__ */ Symbol.for("pv");
 var o4 = 0;
 function a4(t5, e4, n3, u4, a5, i4) {
@@ -1614,7 +1614,7 @@ var followAddress = () => {
   });
 };
 
-// ../../../../work/main/ui/node_modules/@noble/hashes/_u64.js
+// node_modules/@noble/hashes/_u64.js
 var fromNumH = (n3) => n3 / 2 ** 32 | 0;
 var fromNumL = (n3) => n3 >>> 0;
 function setU64FromNum(view, byteOffset, n3, isLE) {
@@ -1624,7 +1624,7 @@ function setU64FromNum(view, byteOffset, n3, isLE) {
   view.setUint32(byteOffset + 4, isLE ? h4 : l4, isLE);
 }
 
-// ../../../../work/main/ui/node_modules/@noble/hashes/utils.js
+// node_modules/@noble/hashes/utils.js
 function isBytes(a5) {
   return a5 instanceof Uint8Array || ArrayBuffer.isView(a5) && a5.constructor.name === "Uint8Array" && "BYTES_PER_ELEMENT" in a5 && a5.BYTES_PER_ELEMENT === 1;
 }
@@ -1714,7 +1714,7 @@ var oidNist = (suffix) => ({
   oid: Uint8Array.from([6, 9, 96, 134, 72, 1, 101, 3, 4, 2, suffix])
 });
 
-// ../../../../work/main/ui/node_modules/@noble/hashes/_md.js
+// node_modules/@noble/hashes/_md.js
 var HashMD = class {
   blockLen;
   outputLen;
@@ -1855,7 +1855,7 @@ var SHA256_IV = /* @__PURE__ */ _primeRoots(
   -1516613119
 );
 
-// ../../../../work/main/ui/node_modules/@noble/hashes/sha2.js
+// node_modules/@noble/hashes/sha2.js
 var SHA256_K = /* @__PURE__ */ _primeRoots(
   /* @__PURE__ */ new Int32Array(64),
   Math.cbrt,
