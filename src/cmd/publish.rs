@@ -84,7 +84,7 @@ impl Source {
     /// The files of the site. The others are named.
     fn files(&self, context: &Context, client: &Client) -> Result<Vec<SourceFile>> {
         let mut left_out = Vec::new();
-        let mut files = match self {
+        let files = match self {
             Source::Folder(folder) => source::of_folder(folder, &mut left_out)?,
             Source::Bucket(target) => source::of_bucket(client, &target.bucket, target.path.as_bytes(), &mut left_out)?,
         };
@@ -97,18 +97,13 @@ impl Source {
                 listed(&names)
             ));
         }
-        warn_of_private(context, &source::take_private(&mut files));
+        source::check_public(&files)?;
         // The generator may have failed, and the site should not vanish with its output.
         if files.is_empty() {
             return Err(Error::new(Kind::FileMissing, "there is no file to publish").hint("build the site first"));
         }
         Ok(files)
     }
-}
-
-fn warn_of_private(context: &Context, paths: &[Vec<u8>]) {
-    let names: Vec<String> = paths.iter().map(|path| String::from_utf8_lossy(path).into_owned()).collect();
-    context.out.hear((!names.is_empty()).then(|| warning::site_lacks_private(&names)));
 }
 
 /// Serve a bucket as it is. The node decides at each request whether a file is private.
@@ -118,7 +113,8 @@ fn serve_whole(context: &Context, client: &Client, name: &BucketName) -> Result<
         let Listing { files, private, .. } = Listing::read(client, name, b"")?;
         let is_hidden = |path: &[u8]| path.split(|byte| *byte == b'/').any(is_left_out);
         let paths = files.into_keys().filter(|path| private.contains(path) && !is_hidden(path));
-        warn_of_private(context, &Vec::from_iter(paths));
+        let names: Vec<String> = paths.map(|path| String::from_utf8_lossy(&path).into_owned()).collect();
+        context.out.hear((!names.is_empty()).then(|| warning::site_lacks_private(&names)));
     }
     Ok(())
 }

@@ -6,7 +6,7 @@ use super::sums::MOST_FILES;
 use super::{is_added, is_page};
 use crate::api;
 use crate::client::{Client, segment, segments};
-use crate::error::{Error, Kind, Result};
+use crate::error::{Error, Kind, Result, listed};
 use crate::features::sites::is_public;
 use crate::name::{BucketName, escape, is_left_out, pasted};
 use crate::spool::Spool;
@@ -69,13 +69,15 @@ fn sorted(mut files: Vec<SourceFile>) -> Vec<SourceFile> {
     files
 }
 
-/// Take the private files out of a site, and return their paths. If all are private, as with the umask 077, their permissions
-/// single out none, so all stay.
-pub(crate) fn take_private(files: &mut Vec<SourceFile>) -> Vec<Vec<u8>> {
-    if files.iter().all(|file| file.is_private) {
-        return Vec::new();
+/// Refuse a site with private files. Publishing them would reveal them, and leaving them out could take a site offline unnoticed.
+pub(crate) fn check_public(files: &[SourceFile]) -> Result<()> {
+    let private = files.iter().filter(|file| file.is_private);
+    let names: Vec<String> = private.map(|file| escape(&String::from_utf8_lossy(&file.path))).collect();
+    if names.is_empty() {
+        return Ok(());
     }
-    files.extract_if(.., |file| file.is_private).map(|file| file.path).collect()
+    let text = format!("nothing was published, because not everybody may read these files: {}", listed(&names));
+    Err(Error::new(Kind::Refused, text).hint("move them out of the site, or run chmod o+rX on them and their folders"))
 }
 
 /// The files of a folder in a bucket.

@@ -303,16 +303,17 @@ fn only_what_everybody_may_read_is_published() {
     let statuses =
         |name: &str| pages.map(|(path, _)| sites.get(&format!("{name}.localhost"), &format!("/{path}"), "").0);
 
-    for (source, name) in [("whole", "whole"), ("whole", "copy"), ("./site", "folder")] {
-        let said = sites.root().run(&format!("publish {source} {name}")).expect(0).stderr;
+    for (source, name, code) in [("whole", "whole", 0), ("whole", "copy", 1), ("./site", "folder", 1)] {
+        let said = sites.root().run(&format!("publish {source} {name}")).expect(code).stderr;
         assert!(said.contains("closed/a.html; secret.html"), "{name}: {said}");
-        assert_eq!(statuses(name), [200, 404, 404], "{name}");
     }
-    assert!(!sites.get("folder.localhost", "/SHA256SUMS", "").2.contains("secret"));
+    assert_eq!(["whole", "copy", "folder"].map(statuses), [[200, 404, 404], [404; 3], [404; 3]]);
 
     sites.root().shell(
-        "chmod -R go= site
-        wizefs publish ./site folder",
+        "chmod -R o+rX site
+        wizefs publish ./site folder
+        chmod go= site/index.html
+        never 1 wizefs publish ./site folder",
     );
     assert_eq!(statuses("folder"), [200, 200, 200]);
 }
