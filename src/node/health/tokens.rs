@@ -1,4 +1,4 @@
-//! Finds the access tokens with the role `write` whose account cannot write to their buckets.
+//! Finds the access tokens with the role `write` that cannot write to their buckets.
 
 use crate::api::{Actor, Status, User, UserRole};
 use crate::name::{BucketName, bucket_path, pasted};
@@ -21,8 +21,20 @@ pub(super) fn inspect(node: &Node, status: &Status) -> Vec<Problem> {
     let tokens = node.users.list().unwrap_or_default().into_iter();
     tokens
         .filter(|token| !token.removed && !token.expired)
-        .filter_map(|token| problem_of(node, status, &token))
+        .filter_map(|token| replaced_bucket(node, status, &token).or_else(|| problem_of(node, status, &token)))
         .collect()
+}
+
+/// A token does not cover a new bucket that has got the name of its deleted one.
+fn replaced_bucket(node: &Node, status: &Status, token: &User) -> Option<Problem> {
+    let (name, caller) = (&token.name, Caller::of_token(token.clone(), Actor::default()));
+    let mut present = status.buckets.iter().map(|bucket| &bucket.origin);
+    let bucket = present.find(|bucket| token.permissions.buckets.contains(bucket) && !caller.can_read(node, bucket))?;
+
+    let message =
+        format!("the token of {name} cannot write to {bucket}, because it is for an earlier bucket of that name");
+    let remedy = format!("add a new token for the present one, and remove this one: wizefs user remove {name}");
+    (token.permissions.role == UserRole::Write).then(|| Problem::new(Code::TOKEN_CANNOT_WRITE, name, message, remedy))
 }
 
 /// A token for some buckets should be able to write to each of them, and one for all buckets to at least one.

@@ -163,9 +163,9 @@ fn an_owner_with_an_account_and_the_admitted_accounts_are_announced() {
     root.shell(
         r#"echo daemon >> root/users
         sed -i 's/"role": "write"/"role": "owner"/' root/user-tokens
-        wizefs list 2> said
-        grep 'since this upgrade.*wizefs user set scanner --role owner' said
-        grep 'since this upgrade.*wizefs node --owner NAME' said
+        wizefs list 2> news
+        grep 'since this upgrade.*wizefs user set scanner --role owner' news
+        grep 'since this upgrade.*wizefs node --owner NAME' news
         wizefs user list | grep 'scanner.*write'"#,
     );
 }

@@ -187,6 +187,16 @@ rows! {
         },
         repair: "advises 'continues by itself'; rm failing",
     }
+    token_of_an_earlier_bucket {
+        code: "token-cannot-write",
+        subject: "scanner",
+        cause: "
+            wizefs create scans
+            wizefs user add scanner --bucket scans
+            wizefs delete scans
+            wizefs create scans",
+        repair: "follow 'wizefs user remove [^(]*'",
+    }
     token_of_an_account_without_permission {
         code: "token-cannot-write",
         subject: "scanner",

@@ -10,7 +10,7 @@ export const advice: typeof en.advice = {
   'keys-exposed': 'Schließen Sie die Schlüssel für andere Benutzer.',
   'keys-damaged': 'Stellen Sie den Schlüssel aus einer Sicherung wieder her, bevor Sie wizefs neu starten.',
   'token-cannot-write':
-    'Erlauben Sie seinem Konto das Schreiben im Ordner, oder geben Sie dem Token ein anderes Konto.',
+    'Erlauben Sie seinem Konto das Schreiben im Ordner, geben Sie dem Token ein anderes Konto, oder erstellen Sie ein neues Token.',
   unreadable: 'Weitere Probleme bleiben dadurch unerkannt. Prüfen Sie die Datei, die in den Details steht.',
   'task-failed': 'wizefs versucht es weiter. Die Ursache steht in den Details.',
   'unclean-stop': 'Prüfen Sie Ihre Ordner. Die Meldung endet nach einem Tag.',

@@ -10,7 +10,7 @@ export const advice = {
   'clock-wrong': 'Set the clock, best by turning on automatic time.',
   'keys-exposed': 'Close the keys to other users.',
   'keys-damaged': 'Restore the key from a backup before wizefs is restarted.',
-  'token-cannot-write': 'Let its account write to the folder, or give the token another account.',
+  'token-cannot-write': 'Let its account write to the folder, give the token another account, or make a new token.',
   unreadable: 'Other problems may stay unnoticed. Check the file that is named above.',
   'task-failed': 'wizefs keeps trying. Remove the cause that is named above.',
   'unclean-stop': 'Check your folders. This ends after a day.',
