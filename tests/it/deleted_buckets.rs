@@ -2,7 +2,7 @@
 
 use crate::agreement::eventually;
 use crate::boxes::later;
-use crate::cluster::{expect_one_history, machines};
+use crate::cluster::{expect_one_history, joined, machines};
 use crate::offsite::is_killed_at;
 use crate::root::TestRoot;
 use crate::sweep::sample;
@@ -284,6 +284,29 @@ fn the_mounts_at_the_start_come_back_to_their_places() {
         eventually is_mounted Documents
         eventually is_mounted old
         wizefs stop",
+    );
+}
+
+#[test]
+fn the_mount_of_a_copy_comes_back_too() {
+    let roots = joined(vec![TestRoot::new(), or_skip!(TestRoot::with_fuse())], &["office", "lab"]);
+    let (office, lab) = (&roots[0], &roots[1]);
+    office.run("create docs").expect(0);
+    two_versions(office, "docs");
+    office.run_long("sync --copies 2").expect(0);
+    lab.shell(
+        "mkdir shared
+        wizefs mount docs shared --at-start",
+    );
+
+    delete(office, "docs");
+    eventually("the deletion on the copy", || !lab.path("buckets/docs").exists());
+    office.run_long("undelete docs").expect(0);
+    office.run_long("put first docs/later").expect(0);
+    lab.shell(
+        "eventually grep first shared/later
+        grep second shared/a
+        wizefs unmount docs",
     );
 }
 

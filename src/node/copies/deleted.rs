@@ -66,7 +66,9 @@ impl Copies<'_> {
             self.set_own_work_aside(name, bucket, &self.node.stored_bucket(name)?.fs()?.stored())?;
         }
 
-        self.remove_here(name, &bucket.id, || Ok(()))?;
+        // A copy returns with its place and its mounts. The folder of a home that was restored lacks the last files.
+        let is_own = bucket.record.owner == *self.node.wallet.public();
+        self.remove_here(name, &bucket.id, if is_own { Fate::Erased } else { Fate::Kept }, || Ok(()))?;
         Versions::of(self.node).changed(&bucket.id);
         tracing::info!(bucket = %name, "deleted, because its home deleted it");
         Ok(true)
@@ -85,18 +87,24 @@ impl Copies<'_> {
         )?;
 
         let folder = self.node.registry.lock().state_dir(name);
-        self.remove_here(name, id, || replaced.take(&folder))?;
+        self.remove_here(name, id, Fate::Erased, || replaced.take(&folder))?;
         let versions = Versions::of(self.node).folder().join(id.to_string());
         if versions.exists() { replaced.take_as(&versions, "versions") } else { Ok(()) }
     }
 
     /// Unmount a bucket and remove it. `save` runs when it is closed.
-    fn remove_here(&self, name: &BucketName, id: &BucketId, save: impl FnOnce() -> Result<()>) -> Result<()> {
+    fn remove_here(
+        &self,
+        name: &BucketName,
+        id: &BucketId,
+        fate: Fate,
+        save: impl FnOnce() -> Result<()>,
+    ) -> Result<()> {
         let _one_at_a_time = self.node.lifecycle.lock();
         if self.node.mount_state(name).0 != api::MountState::Unmounted {
             self.node.unmount_now(name, true)?;
         }
-        self.node.remove_bucket(name, id, Fate::Erased, save)?;
+        self.node.remove_bucket(name, id, fate, save)?;
         self.forget_problems(id);
         Ok(())
     }
