@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
 /// The least number of digits that mean an id.
-const ID_DIGITS: usize = 8;
+pub(crate) const ID_DIGITS: usize = 8;
 
 /// A deleted bucket of which this machine still has files or versions.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]

@@ -198,6 +198,22 @@ fn the_days_hold_in_each_mode_and_a_jump_of_the_clock_costs_one() {
 }
 
 #[test]
+fn the_days_begin_again_when_a_hold_ends() {
+    let root = with_docs("");
+    root.run("bucket versions docs --days 1 --yes").expect(0);
+    Version::put(&root, "docs/a", 1, 3000);
+    delete(&root, "docs");
+    root.run("bucket hold docs audit").expect(0);
+    for day in 1..=3 {
+        later(&root, day, "sync").expect(0);
+    }
+
+    for line in ["bucket hold docs --end --yes", "sync", "sync", "undelete docs"] {
+        later(&root, 3, line).expect(0);
+    }
+}
+
+#[test]
 fn an_adopted_folder_comes_back_with_its_versions_and_is_never_erased() {
     TestRoot::new().shell(&format!(
         "mkdir papers

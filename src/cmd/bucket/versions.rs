@@ -54,7 +54,7 @@ Examples:
   wizefs bucket hold docs                 show it
   wizefs bucket hold docs --end           without a terminal, add --yes")]
 pub(super) struct HoldArgs {
-    /// The bucket
+    /// The bucket, or the id of a deleted one
     #[arg(value_name = "BUCKET", add = ArgValueCompleter::new(complete::buckets))]
     origin: String,
     /// Begin a hold for this reason

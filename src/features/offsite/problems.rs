@@ -13,7 +13,7 @@ use crate::offsite::recovery::Recovery;
 use crate::offsite::settings::{self, DEFAULT_AWAY};
 use crate::problem::Action;
 use crate::problem::{Code, Problem};
-use crate::terminal::{count, size};
+use crate::terminal::{count, short, size};
 use std::time::Duration;
 
 const SYNC: Action = Action::BackUp;
@@ -170,7 +170,15 @@ impl Backup<'_> {
         let Some(until_us) = announced.iter().map(|(_, leaving)| leaving.until_us).min() else { return Ok(None) };
         let mut names: Vec<String> = Vec::new();
         for (id, _) in &announced {
-            names.extend(Offsite::of(self.node).bucket_name(id)?.map(|name| name.to_string()));
+            let Some(name) = Offsite::of(self.node).bucket_name(id)? else { continue };
+            let bucket = self.node.ledger().bucket(id).map_err(errors::ledger)?;
+            // Another bucket may have the name of a deleted one.
+            let is_deleted = bucket.is_some_and(|bucket| bucket.record.closed);
+            names.push(if is_deleted {
+                format!("{} (the deleted {name})", short(&id.to_string()))
+            } else {
+                name.to_string()
+            });
         }
 
         let bytes = size(announced.iter().map(|(_, leaving)| leaving.bytes).sum());
@@ -182,7 +190,7 @@ impl Backup<'_> {
         );
         let step = self.step_before_erasure()?.map(|step| format!(" --step {step}")).unwrap_or_default();
         let remedy = format!(
-            "to delete them now: wizefs offsite prune. If nobody has ordered that, keep them with wizefs bucket hold ORIGIN REASON, \
+            "to delete them now: wizefs offsite prune. If nobody has ordered that, keep them with wizefs bucket hold BUCKET REASON, \
             and get them back with wizefs --root NEW-DIR offsite rescue FILE --from {}{step}",
             pasted(self.settings()?.store)
         );

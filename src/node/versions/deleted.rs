@@ -4,6 +4,7 @@
 use super::days::days_after;
 use super::erase::Erasure;
 use super::job::Job;
+use super::repository::Repository;
 use super::settings::{LEAST_DELETED_DAYS, Settings, Source};
 use super::tally::Tally;
 use super::{Archives, Holds, Versions, rows, unwatched};
@@ -23,6 +24,18 @@ fn erased_key(id: &BucketId) -> Vec<u8> {
     [b"erased-bucket/", &id.0[..]].concat()
 }
 
+impl Repository {
+    /// Let the days of a deleted bucket begin with the next job that finds no hold. So the end of a hold erases nothing at once.
+    pub(super) fn restart_deleted_days(&self) -> Result<()> {
+        let settings = self.settings();
+        if settings.deleted_us.is_none() {
+            Ok(())
+        } else {
+            self.save_settings(Settings { deleted_us: None, ..settings })
+        }
+    }
+}
+
 impl Job<'_> {
     /// Erase a deleted bucket whose days are over. They begin when this machine follows the deletion.
     pub(super) fn expire(&self) -> Result<()> {
@@ -34,8 +47,11 @@ impl Job<'_> {
             return self.remove_all();
         }
         let settings = self.repository.settings();
-        if matches!(settings.source, Source::Damaged(_)) || Holds::of(self.node).get(id)?.is_some() {
+        if matches!(settings.source, Source::Damaged(_)) {
             return Ok(());
+        }
+        if Holds::of(self.node).get(id)?.is_some() {
+            return self.repository.restart_deleted_days();
         }
         let has_contents = settings.mode != VersionsMode::Off
             || KeptFolder::of(&self.node.root, id).exists()

@@ -55,12 +55,21 @@ impl<'n> Holds<'n> {
         Err(hold.refusal(&bucket.map_or_else(|| id.to_string(), |bucket| bucket.record.name.to_string())))
     }
 
-    /// A hold needs no copy of the bucket on this machine.
+    /// A hold needs no copy of the bucket on this machine. A deleted one can be named by its id, also if only a backup still has it.
     fn bucket(&self, name: &BucketName) -> Result<BucketId> {
         match self.node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? {
             Some(bucket) => Ok(bucket.id),
-            None => Versions::of(self.node).named(name),
+            None => Versions::of(self.node).named(name).or_else(|unknown| self.deleted_with_id(name)?.ok_or(unknown)),
         }
+    }
+
+    fn deleted_with_id(&self, digits: &BucketName) -> Result<Option<BucketId>> {
+        let (ledger, digits) = (&self.node.ledger, digits.as_str());
+        let is_meant = |id: &BucketId| digits.len() >= api::ID_DIGITS && id.to_string().starts_with(digits);
+        let Some(id) = ledger.all_buckets().map_err(errors::ledger)?.into_iter().find(is_meant) else {
+            return Ok(None);
+        };
+        Ok(ledger.bucket(&id).map_err(errors::ledger)?.filter(|bucket| bucket.record.closed).map(|bucket| bucket.id))
     }
 
     /// # Errors
@@ -110,6 +119,9 @@ impl<'n> Holds<'n> {
             }
             (None, None) => return Err(Error::new(Kind::Refused, format!("{name} is under no hold"))),
             _ => {}
+        }
+        if reason.is_none() {
+            repository.restart_deleted_days()?;
         }
         let pairs =
             Pair::setting(&hold_key(&id), reason.map(str::as_bytes)).map_err(|why| Error::new(Kind::Usage, why))?;

@@ -137,6 +137,28 @@ fn a_hold_saves_what_an_intruder_has_erased_from_the_disk_that_returns() {
 }
 
 #[test]
+fn a_hold_by_id_saves_an_erased_bucket_whose_name_is_in_use() {
+    run(
+        &with_two_disks(),
+        "wizefs sync --offsite
+        wizefs delete docs
+        wizefs bucket erase docs --yes
+        wizefs create docs
+        swap
+        wizefs node
+        wizefs sync --offsite
+        never 1 wizefs problems > said 2>&1
+        id=$(grep -oP '[0-9a-f]+(?= .the deleted docs)' said)
+        step=$(grep -o -- '--step [0-9]*' said)
+        wizefs bucket hold $id attack
+        advance 10 days
+        wizefs sync --offsite
+        wizefs offsite rescue rescue docs --from store $step --to back
+        cmp a back/a",
+    );
+}
+
+#[test]
 fn a_disk_that_returns_keeps_its_ledger_from_before_the_erasure_of_transactions() {
     run(
         &with_two_disks(),
