@@ -235,6 +235,23 @@ fn an_adopted_folder_comes_back_with_its_versions_and_is_never_erased() {
 }
 
 #[test]
+fn the_hint_leads_to_the_files_of_an_adopted_folder_that_is_gone() {
+    or_skip!(TestRoot::with_fuse()).shell(
+        r#"mkdir papers
+        echo letter > papers/a
+        wizefs create docs --from papers
+        wizefs sync
+        wizefs delete docs
+        rm -r papers
+        wizefs undelete docs
+        never 11 wizefs mount docs 2> said
+        eval "$(sed -n 's/.*gone for good: //p' said)"
+        grep letter papers/a
+        wizefs unmount docs"#,
+    );
+}
+
+#[test]
 fn a_copy_follows_an_undelete_also_one_that_it_has_missed() {
     let roots = machines(&["office", "lab"]);
     let (office, lab) = (&roots[0], &roots[1]);

@@ -3,7 +3,7 @@
 use super::backing;
 use super::conf::bucket_id;
 use crate::error::{Error, Kind, Result};
-use crate::name::{BucketKind, BucketName};
+use crate::name::{BucketKind, BucketName, pasted};
 use crate::node::copies::Copies;
 use crate::node::mounts::guard::Guard;
 use crate::node::mounts::in_place;
@@ -239,7 +239,11 @@ impl<'a> Backing<'a> {
         let BucketConf { origin, originpath, .. } = self.conf;
         if !backing::is_there(self.conf)? {
             let text = format!("the backing of {origin} is missing: {}", originpath.display());
-            let hint = format!("mount or restore it and try again{}", if_moved(self.conf));
+            let if_gone = match self.is_adopted_folder()? {
+                true => format!(". If it is gone for good: mkdir {}; {}", pasted(originpath), refilling(origin)),
+                false => format!(". To get its stored files: wizefs restore {origin} --at now --to DIR"),
+            };
+            let hint = format!("mount or restore it and try again{}{if_gone}", if_moved(self.conf));
             return Err(Error::new(Kind::FileMissing, text).hint(hint));
         }
         let known = self.known();
@@ -315,11 +319,17 @@ impl<'a> Backing<'a> {
         };
 
         let hint = format!(
-            "mount its disk, or put the folder back{}. If it is gone for good: wizefs mount {name} --new-backing; wizefs repair {name}",
-            if_moved(self.conf)
+            "mount its disk, or put the folder back{}. If it is gone for good: {}",
+            if_moved(self.conf),
+            refilling(name)
         );
         Err(Error::new(Kind::FileMissing, format!("the backing of {name} is missing: {why}")).hint(hint))
     }
+}
+
+/// The commands that fill a new folder from the versions.
+fn refilling(name: &BucketName) -> String {
+    format!("wizefs mount {name} --new-backing; wizefs repair {name}")
 }
 
 impl Node {
