@@ -71,7 +71,7 @@ fn after_a_rescue_a_deleted_archive_with_a_passphrase_stays_and_reaches_another_
         zip -qm -P horse pay.zip pay
         wizefs create pay --kind zip --from pay.zip --passfile pass
         wizefs delete pay
-        wizefs stop
+        wizefs sync --offsite
         rm -r root
         wizefs offsite rescue rescue
         wizefs sync --offsite
