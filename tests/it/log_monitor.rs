@@ -8,6 +8,8 @@ use std::process::Command;
 
 /// The result of a monitor that reads the log of `rest`, and compares it with what it saved in `kept`.
 fn monitored(python: &str, rest: &Service, kept: &str) -> String {
+    // The monitor also asks beyond the end, so no snapshot may be due.
+    rest.root.run("sync").expect(0);
     let checker = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/log_monitor.py");
     let mut command = Command::new(python);
     command.current_dir(rest.root.outside()).args([checker, &format!("http://{}/log", rest.address), "vkey", kept]);

@@ -15,7 +15,6 @@ fn last_files_that_are_no_versions_reach_a_backup_that_was_away() {
         wizefs delete docs
         mv away store
         wizefs sync --offsite
-        wizefs stop
         rm -r root
         wizefs offsite rescue rescue
         wizefs undelete docs
@@ -112,7 +111,7 @@ fn a_backup_gives_a_deleted_bucket_30_days_which_outlast_its_removal() {
 fn the_removal_of_a_backup_fetches_the_last_files_that_only_it_has() {
     with_store().shell(
         "wizefs delete docs
-        wizefs stop
+        wizefs sync --offsite
         rm -r root
         wizefs offsite rescue rescue
         wizefs offsite remove
