@@ -352,7 +352,9 @@ impl Remote<'_> {
     pub(crate) fn keeps_deleted(&self, id: &BucketId, consent: Consent) -> Result<bool> {
         let replica = self.replica(id)?;
         let (sent, bytes) = (replica.sent(), replica.packs.bytes());
-        match course(bytes > 0, sent.notice, consent, now_us()) {
+        let is_held = sent.notice.is_some() && super::Holds::of(self.versions.node).get(id)?.is_some();
+        // A notice begins again when a hold ends.
+        match if is_held { Course::Announce } else { course(bytes > 0, sent.notice, consent, now_us()) } {
             Course::Announce => replica.save(&Sent { notice: Some(notice_of(bytes, now_us())), ..sent }).map(|()| true),
             course => Ok(course == Course::Wait && bytes > 0),
         }
