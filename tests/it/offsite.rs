@@ -62,8 +62,7 @@ fn the_closed_top_folder_of_an_archive_is_closed_after_a_restore() {
         chmod 770 root/mnt/docs
         wizefs offsite add store --recovery rescue
         wizefs sync --offsite
-        wizefs unmount docs
-        wizefs stop",
+        wizefs unmount docs",
     );
     let (new, _) = drill(&old, 0);
     assert_eq!(new.shell("stat -c %a root/buckets/docs/data").stdout, "770\n");

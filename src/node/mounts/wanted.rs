@@ -243,6 +243,10 @@ impl<'n> WantedMounts<'n> {
         if let Some(place) = place {
             Guard::of(self.node, name).set_before_first_mount(&place);
         }
+        // Nobody on this machine has unmounted a copy, so nobody would mount it again.
+        if Copies::of(self.node).home_of(&self.node.conf(name)?)?.is_some() {
+            self.retry(name);
+        }
         Ok(())
     }
 
