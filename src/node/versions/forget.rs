@@ -317,8 +317,9 @@ impl Versions<'_> {
             job.narrow(&past, &mut choice, since.end, selection.by)?;
         }
         let contents = choice.chosen.iter().map(|row| (row.size, row.blake3)).collect();
+        let puts = choice.chosen.iter().map(|row| row.put).collect();
         let all_before = if since.is_none() { before } else { 0 };
-        let erasing = Erasing { contents, documents: &choice.documents, top: Some(&top), all_before };
+        let erasing = Erasing { puts, contents, documents: &choice.documents, top: Some(&top), all_before };
         let saved = job.choose_saved(&past, &erasing)?;
         let mut reply = job.describe(job.plan(&past, &choice, &saved)?, dry_run)?;
         reply.present = job.count_present(&past, &top)?;

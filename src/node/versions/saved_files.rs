@@ -18,6 +18,8 @@ use wizefs_ledger::{BucketId, Past, TreePath, TxId};
 
 /// What an erasure is about.
 pub(super) struct Erasing<'a> {
+    /// The puts of its versions, and their contents.
+    pub(super) puts: HashSet<TxId>,
     pub(super) contents: BTreeSet<Content>,
     /// Its files are these documents, and all that was at or below `top`.
     pub(super) documents: &'a HashSet<u64>,
@@ -65,8 +67,8 @@ impl Job<'_> {
 
         // What a copy saves beside a foreign content is the last good one.
         let recorded = past.entry(self.ledger, position, path).map_err(errors::ledger)?;
-        let content = recorded.filter(|entry| !is_foreign(entry)).and_then(|entry| entry.hashed());
-        let is_its_version = position < erasing.all_before || content.is_some_and(|it| erasing.contents.contains(&it));
+        let put = recorded.filter(|entry| !is_foreign(entry)).map(|entry| entry.content_txid());
+        let is_its_version = position < erasing.all_before || put.is_some_and(|put| erasing.puts.contains(&put));
         Ok(is_its_file && is_its_version)
     }
 
@@ -78,7 +80,8 @@ impl Job<'_> {
         }
         let past = self.past()?;
         let documents: HashSet<u64> = self.document_of_put(&past, put)?.into_iter().collect();
-        let erasing = Erasing { contents: BTreeSet::from([content]), documents: &documents, top: None, all_before: 0 };
+        let (puts, contents) = (HashSet::from([*put]), BTreeSet::from([content]));
+        let erasing = Erasing { puts, contents, documents: &documents, top: None, all_before: 0 };
         self.choose_saved(&past, &erasing)
     }
 
