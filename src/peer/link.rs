@@ -315,7 +315,9 @@ impl Links {
             link.fitness.lock().has_other_history = own != *hash;
         }
         let is_comparable = !self.fitness(number).has_other_history;
-        if is_comparable && version.known_height > self.ledger.tip().header.height {
+        // A new block is reported when it is synced, which is a moment before it becomes the tip.
+        let own_height = self.ledger.tip().header.height.max(self.ledger.synced_height());
+        if is_comparable && version.known_height > own_height {
             self.note_warning(number);
         }
         link.is_set_back.store(version.set_back, Ordering::Release);

@@ -8,7 +8,7 @@ use super::rows::{self, Index};
 use super::sender::{Intake, Sender};
 use super::settings::Source;
 use super::store_sweep::{Consent, Course, course, notice_of};
-use super::{Archives, Protection, Versions};
+use super::{Archives, Holds, Protection, Versions};
 use crate::api::{self, VersionsMode, now_us};
 use crate::clock::{DAY, age};
 use crate::error::{Error, Kind, Result};
@@ -352,7 +352,7 @@ impl Remote<'_> {
     pub(crate) fn keeps_deleted(&self, id: &BucketId, consent: Consent) -> Result<bool> {
         let replica = self.replica(id)?;
         let (sent, bytes) = (replica.sent(), replica.packs.bytes());
-        let is_held = sent.notice.is_some() && super::Holds::of(self.versions.node).get(id)?.is_some();
+        let is_held = sent.notice.is_some() && Holds::of(self.versions.node).get(id)?.is_some();
         // A notice begins again when a hold ends.
         match if is_held { Course::Announce } else { course(bytes > 0, sent.notice, consent, now_us()) } {
             Course::Announce => replica.save(&Sent { notice: Some(notice_of(bytes, now_us())), ..sent }).map(|()| true),
