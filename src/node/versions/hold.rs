@@ -55,17 +55,21 @@ impl<'n> Holds<'n> {
         Err(hold.refusal(&bucket.map_or_else(|| id.to_string(), |bucket| bucket.record.name.to_string())))
     }
 
-    /// A hold needs no copy of the bucket on this machine. A deleted one can be named by its id, also if only a backup still has it.
+    /// A hold needs no copy of the bucket on this machine. Only a backup may still have a deleted one.
     fn bucket(&self, name: &BucketName) -> Result<BucketId> {
         match self.node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? {
             Some(bucket) => Ok(bucket.id),
-            None => Versions::of(self.node).named(name).or_else(|unknown| self.deleted_with_id(name)?.ok_or(unknown)),
+            None => Versions::of(self.node).named(name).or_else(|unknown| self.deleted(name)?.ok_or(unknown)),
         }
     }
 
-    fn deleted_with_id(&self, digits: &BucketName) -> Result<Option<BucketId>> {
-        let (ledger, digits) = (&self.node.ledger, digits.as_str());
-        let is_meant = |id: &BucketId| digits.len() >= api::ID_DIGITS && id.to_string().starts_with(digits);
+    /// The last deleted bucket with this name, or else the one whose id begins with it.
+    fn deleted(&self, wanted: &BucketName) -> Result<Option<BucketId>> {
+        let (ledger, wanted) = (&self.node.ledger, wanted.as_str());
+        if let Some(last) = ledger.buckets_ever_named(wanted).map_err(errors::ledger)?.last() {
+            return Ok(last.deleted.map(|_| last.id));
+        }
+        let is_meant = |id: &BucketId| wanted.len() >= api::ID_DIGITS && id.to_string().starts_with(wanted);
         let Some(id) = ledger.all_buckets().map_err(errors::ledger)?.into_iter().find(is_meant) else {
             return Ok(None);
         };
