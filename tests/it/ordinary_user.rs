@@ -126,7 +126,9 @@ fn copies_follow_what_happens_in_write_protected_folders() {
     ));
     roots[1].run("verify s").expect(0);
     roots[0].run_long("delete s --unmount").expect(0);
-    roots[1].wait_for("the copy goes whole", || fs::read_dir(roots[1].path("buckets")).unwrap().count() == 0);
+    roots[1].wait_for("the deletion on the copy", || !copy.exists());
+    roots[1].run_long("bucket erase s --yes").expect(0);
+    assert_eq!(fs::read_dir(roots[1].path("buckets")).unwrap().count(), 0, "the copy goes whole");
 }
 
 #[test]

@@ -331,7 +331,7 @@ impl Week<'_> {
         }
     }
 
-    /// The bucket is deleted on all machines, once its hold has ended. The person's own folder stays, and copies keep their versions.
+    /// The bucket is deleted on all machines, once its hold has ended. The person's own folder stays, and copies keep theirs until they erase it.
     fn delete(&self) {
         let office = self.office;
         if office.place == Place::OtherNode {
@@ -344,7 +344,7 @@ impl Week<'_> {
         self.way.delete(office, office.home()).unwrap();
         office.home().run_long(&format!("bucket erase {} --yes", office.name())).expect(0);
         for machine in &office.machines {
-            machine.wait_for("the end of the bucket", || fs::read_dir(machine.path("buckets")).unwrap().count() == 0);
+            machine.wait_for("the end of the bucket", || !machine.path("buckets").join(office.name()).exists());
             assert_eq!(machine.mounts(), Vec::<PathBuf>::new());
             assert!(status(machine)["not_recording"][0].is_null());
             stop(machine);
@@ -352,11 +352,15 @@ impl Week<'_> {
         if office.bucket == Bucket::InPlace {
             office.expect_as_model(&office.papers());
         }
-        assert_eq!(fs::read_dir(office.home().path("versions")).unwrap().count(), 0);
+        let stored =
+            |machine: &TestRoot| ["buckets", "versions"].map(|it| fs::read_dir(machine.path(it)).unwrap().count());
+        assert_eq!(stored(office.home()), [0, 0]);
         for copy in &office.machines[1..] {
             copy.run_long(&format!("mount {} --at {last} {}", office.name(), office.pass())).expect(0);
             copy.run_long(&format!("restore {} --at {last} --to rescued", office.name())).expect(0);
             office.expect_as_model(&copy.outside().join("rescued"));
+            copy.run_long(&format!("bucket erase {} --yes --force", office.name())).expect(0);
+            assert_eq!(stored(copy), [0, 0]);
             stop(copy);
         }
         office.home().run_long("integrity").expect(0);
