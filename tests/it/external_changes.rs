@@ -361,8 +361,8 @@ fn campaign_a_very_deep_folder_is_adopted_listed_and_verified() {
     let mut file = fs::File::from(openat(&at, "last", flags, 0o644.into()).unwrap());
     file.write_all(b"deep").unwrap();
     drop(file);
-    root.run("create docs --from folder").expect(0);
-    let found = root.run("verify docs --json").expect(0).json_lines();
+    root.run_long("create docs --from folder").expect(0);
+    let found = root.run_long("verify docs --json").expect(0).json_lines();
     assert_eq!((&found[0]["files"], &found[0]["ok"]), (&1.into(), &1.into()));
     let deepest = format!("docs{}", "/d".repeat(600));
     assert_eq!(root.run(&format!("list {deepest} --json")).expect(0).json()["entries"][0]["size"], 4);
