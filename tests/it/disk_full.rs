@@ -235,7 +235,10 @@ fn removing_frees_a_disk_that_is_full_to_the_last_byte_as_root() {
         root.run("status").expect(0);
         root.path("ledger/reserve").exists()
     });
+    // A node that notices the filling releases its reserve early, and the filler would take that too.
+    root.shell("kill -STOP $(cat root/node.lock)");
     fill(&root.path(""), 0);
+    root.shell("kill -CONT $(cat root/node.lock)");
     root.run("remove second docs").expect(0);
     root.run("list docs").expect(0);
     root.run("stop").expect(0);
