@@ -165,6 +165,7 @@ fn a_copy_keeps_its_versions_for_its_days_after_the_home_has_deleted_the_bucket(
     assert!(packs(office).is_empty() && versions.iter().flatten().all(|version| version.get(lab) == 0));
     lab.run("bucket versions early off -y").expect(0);
     assert_eq!(files_with(lab, "", &versions[1][0].content), "");
+    lab.run("bucket erase early -y").expect(0);
     lab.run("bucket versions docs --days 2 --deleted --yes").expect(0);
     expect_one_history(&[office, lab]);
     lab.run_long("stop").expect(0);
