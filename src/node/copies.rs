@@ -404,6 +404,8 @@ impl<'a> Copies<'a> {
         let backing = self.node.registry.lock().own_backing(name, BucketKind::Loopback);
         self.node.registry.lock().make_state_dir(name)?;
         super::buckets::backing::make(BucketKind::Loopback, &backing)?;
+        // This writes to the ledger. Once the bucket is listed, `status` would wait for that, also while the disk hangs.
+        crate::migrations::migrate_bucket(self.node, id)?;
         let conf = BucketConf::new(name.clone(), BucketKind::Loopback, backing, false);
         self.node.registry.lock().put_bucket(&BucketConf { id: id.to_string(), ..conf })?;
         tracing::info!(bucket = %name, "copying it from another node");
